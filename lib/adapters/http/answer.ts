@@ -200,6 +200,8 @@ interface Http2Message {
 /** The error code of HTTP/2 for an answer that breaks off: RFC 9113, section 7. */
 const INTERNAL_ERROR = 2
 
+const CLIENT = Symbol('client')
+
 /** The client of one request, whichever version of HTTP it speaks. */
 export class Client {
   readonly request: IncomingMessage
@@ -210,7 +212,14 @@ export class Client {
   readonly end: Promise<void>
   private readonly listeners = new Set<() => void>()
 
-  constructor({ request, response }: Pick<Client, 'request' | 'response'>) {
+  /** Returns the client of a request that may have one already: each costs some microseconds. */
+  static of(exchange: Pick<Client, 'request' | 'response'>): Client {
+    const { [CLIENT]: known } = exchange.response as { readonly [CLIENT]?: Client }
+    return known ?? new Client(exchange)
+  }
+
+  private constructor({ request, response }: Pick<Client, 'request' | 'response'>) {
+    ;(response as { [CLIENT]?: Client })[CLIENT] = this
     this.request = request
     this.response = response
     // It may have gone while its request has waited. No event tells that again.

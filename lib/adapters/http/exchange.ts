@@ -20,8 +20,12 @@ const EVENTS_POLL_MS = 100
 /** Time-out of a client that reads the rest of a stream of events which has ended. */
 const EVENTS_END_MS = 1_000
 
-/** Slots by the requests that this member is answering for them. */
-const owned = new WeakMap<IncomingMessage, Own>()
+/** Slot for which this member is answering a request. A WeakMap would cost a microsecond each. */
+const OWN = Symbol('own')
+
+interface OwnedRequest extends IncomingMessage {
+  [OWN]?: Own
+}
 
 /**
  * Finds the slot for which this member is answering a request; undefined if `httpOnRing` has not handed it
@@ -29,7 +33,7 @@ const owned = new WeakMap<IncomingMessage, Own>()
  * `ctx.req`.
  */
 export function ownOf(request: IncomingMessage): Own | undefined {
-  return owned.get(request)
+  return (request as OwnedRequest)[OWN]
 }
 
 interface ExchangeOptions {
@@ -50,7 +54,7 @@ export class Exchange {
   private readonly body: Body
 
   constructor(parts: ListenerParts, { request, response, handler }: ExchangeOptions) {
-    this.client = new Client({ request, response })
+    this.client = Client.of({ request, response })
     this.parts = parts
     this.handler = handler
     this.body = request.readableDidRead ? new ParsedBody(request) : new KeptBody({ request }, parts)
@@ -122,7 +126,7 @@ export class Exchange {
     const stopTelling = this.tellAtWork()
     let stopEnding: (() => void) | undefined
     if (own !== undefined) {
-      owned.set(request, own)
+      ;(request as OwnedRequest)[OWN] = own
       stopEnding = this.endEventsOf(own)
     }
     try {
@@ -141,18 +145,22 @@ export class Exchange {
    * Ends a stream of events once the slot is to move: else it would never end. Its client connects again, to
    * the next owner. Returns a function that stops this.
    */
-  private endEventsOf({ moving }: Own): () => void {
-    let timer: NodeJS.Timeout | undefined
+  private endEventsOf(own: Own): () => void {
+    let moving: AbortSignal | undefined
     const begin = (): void => {
       this.endEvents()
       // It may turn out to be one only later.
       timer = setInterval(() => this.endEvents(), EVENTS_POLL_MS)
     }
-    if (moving.aborted) begin()
-    else moving.addEventListener('abort', begin)
+    // Most answers have ended by then, and a timer costs less than a listener.
+    let timer = setTimeout(() => {
+      ;({ moving } = own)
+      if (moving.aborted) begin()
+      else moving.addEventListener('abort', begin)
+    }, EVENTS_POLL_MS)
     return () => {
-      clearInterval(timer)
-      moving.removeEventListener('abort', begin)
+      clearTimeout(timer)
+      moving?.removeEventListener('abort', begin)
     }
   }
 

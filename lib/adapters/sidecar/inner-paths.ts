@@ -7,6 +7,9 @@ const DECODINGS = 3
  */
 const SHORTENING = /^\.\.?$|\.(php|f?cgi|wsgi|pl)$|^\(/
 
+/** Paths that `readable` leaves as they are. */
+const PLAIN = /^[a-z0-9/_.-]*$/
+
 const BEYOND_ASCII = /[\u0080-\uffff]/
 const SEPARATORS = /[/\\;?#\0]+/
 /**
@@ -33,9 +36,10 @@ export class InnerPaths {
 
   /** `target`: as it stands in the first line of a request. */
   has(target: string): boolean {
-    const [path] = target.split('?', 1)
+    const query = target.indexOf('?')
+    const path = query < 0 ? target : target.slice(0, query)
     if (this.inner.length === 0 || path === this.open) return false
-    const text = readable(path)
+    const text = PLAIN.test(path) ? path : readable(path)
     // Nearly all requests end here.
     if (!this.inner.some((inner) => inner.every((part) => text.includes(part)))) return false
     const parts = partsOf(text)

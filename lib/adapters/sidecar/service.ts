@@ -261,14 +261,16 @@ function passOn(
   const hasBody = (length !== undefined && length !== '0') || coding !== undefined
   if (hasBody && length !== undefined) (passed.headers as string[]).push('content-length', length)
   return new Promise((resolve) => {
-    const client = new Client({ request, response })
+    const client = Client.of({ request, response })
     const settle = (outcome: Passed): void => {
       resolve(client.gone ? { outcome: 'answered' } : outcome)
     }
     const options = { leftMs: Infinity, needsWord: false, seen: to.seen }
     const answer = new ResponseRelay({ client, settle }, options)
     const body = (hasBody ? partsOf(request) : null) as Dispatcher.DispatchOptions['body']
-    to.agent.dispatch({ ...passed, body }, answer)
+    // Not by `...`: undici reads such an object slowly.
+    const { origin, path, method, headers } = passed
+    to.agent.dispatch({ origin, path, method, headers, body }, answer)
   })
 }
 
