@@ -3,7 +3,7 @@
 // if it is installed.
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { Agent, Told, until } from './agent.js'
+import { Agent, Fleet, Told } from './agent.js'
 import { buildMemberlist } from './memberlist/build.js'
 import { median, percentile, sleep, table } from './report.js'
 
@@ -12,9 +12,9 @@ import { median, percentile, sleep, table } from './report.js'
  *   profile?: string }} sizes
  */
 export async function benchAgents(sizes = {}) {
-  const { nodes = 32, kills = 20, leaves = 10, idleSeconds = 20, profile = 'lan' } = sizes
-  const { earlyKills = 10 } = sizes
-  // What runs often is compiled by then.
+  const { nodes = 32, kills = 100, leaves = 10, idleSeconds = 20, profile = 'lan' } = sizes
+  const { earlyKills = 40 } = sizes
+  // Rest before the first look at idle members; V8 goes on compiling for a minute or two, so a second follows.
   const { settleMs = 20_000 } = sizes
   const each = { nodes, kills, earlyKills, leaves, idleSeconds, settleMs }
   const figures = await measure(each, (id, seed) => new Agent(id, seed, profile))
@@ -37,73 +37,47 @@ export async function benchAgents(sizes = {}) {
   }
 }
 
-/** Time after which a new member is surely watched. */
-const WATCH_MS = 500
-
 /** `start`: starts a process with an id, and with where to find another one. */
 async function measure({ nodes, kills, earlyKills, leaves, idleSeconds, settleMs }, start) {
-  const agents = []
-  let serial = 0
-  const ids = () => agents.map((agent) => agent.id)
-  const allSeeAll = () => agents.every((agent) => agent.sees(ids()))
-  const add = () => {
-    const agent = start(`agent-${++serial}`, agents[0]?.endpoint)
-    agents.push(agent)
-    return agent
-  }
-  const figures = { nodes }
+  const fleet = new Fleet(start)
   try {
-    const first = add()
-    await until(() => first.endpoint !== undefined)
-    while (agents.length < nodes) add()
-    const started = performance.now()
-    await until(allSeeAll)
-    figures.joinMs = performance.now() - started
-
-    const killSome = async (count) => {
-      const detections = []
-      while (detections.length < count) {
-        // Members watch a new one only after a moment.
-        await sleep(WATCH_MS)
-        detections.push(await killOne(agents))
-        add()
-        await until(allSeeAll)
-      }
-      return detections
-    }
-    const early = await killSome(earlyKills)
+    const joinMs = await fleet.fill(nodes)
+    const early = await fleet.loseInTurn({ rounds: earlyKills })
     await sleep(settleMs)
-    Object.assign(figures, await idle(agents, idleSeconds))
-
-    const late = await killSome(kills)
-    const detections = [...early, ...late]
-    const dead = new Set(detections.map((detection) => detection.id))
-    const events = agents.flatMap((agent) => agent.events)
-    const isFalse = ({ state, member }) => state === 'faulty' && !dead.has(member)
-    const youngest = early.flatMap((detection) => detection.times)
-    figures.earlyKillMedianMs = median(youngest)
-    figures.earlyKillP99Ms = percentile(youngest, 0.99)
-    const all = late.flatMap((detection) => detection.times)
-    figures.killMedianMs = median(all)
-    figures.killP99Ms = percentile(all, 0.99)
-    figures.killMaxMs = Math.max(...all)
-    figures.falseFaulty = events.filter(isFalse).length
-    figures.missed = detections.reduce((sum, detection) => sum + detection.missed, 0)
-
-    if (leaves === 0) return figures
-    const left = []
-    for (let i = 0; i < leaves; i++) {
-      left.push(await leaveOne(agents))
-      add()
-      await until(allSeeAll)
+    const young = await idle(fleet.agents, idleSeconds)
+    await sleep(3 * settleMs)
+    const atRest = await idle(fleet.agents, idleSeconds)
+    const late = await fleet.loseInTurn({ rounds: kills })
+    const figures = {
+      nodes,
+      joinMs,
+      ...atRest,
+      youngIdleCpuPercent: young.idleCpuPercent,
+      earlyKills,
+      earlyKillMedianMs: median(early),
+      earlyKillP99Ms: percentile(early, 0.99),
+      kills,
+      killMedianMs: median(late),
+      killP99Ms: percentile(late, 0.99),
+      falseFaulty: fleet.falseFaulty,
+      missed: [...early, ...late].filter((ms) => ms === Infinity).length,
     }
-    figures.leaveMedianMs = median(left.flatMap((leave) => leave.times))
-    figures.leaverSuspected = left.reduce((sum, leave) => sum + leave.suspected, 0)
-    return figures
+    return leaves === 0 ? figures : { ...figures, ...(await leaving(fleet, leaves)) }
   } finally {
-    for (const agent of agents) agent.child.kill('SIGKILL')
-    await Promise.all(agents.map((agent) => agent.gone))
+    await fleet.stop()
   }
+}
+
+async function leaving(fleet, rounds) {
+  const leavers = new Set()
+  const end = ({ id, child }) => {
+    leavers.add(id)
+    child.kill('SIGTERM')
+  }
+  const times = await fleet.loseInTurn({ rounds, end, state: 'left' })
+  const isDoubt = ({ member, state }) => state === 'suspect' && leavers.has(member)
+  const leaverSuspected = fleet.agents.flatMap(({ events }) => events).filter(isDoubt).length
+  return { leaveMedianMs: median(times), leaverSuspected }
 }
 
 /** What an idle member costs, in processor time, memory and bytes on the network. */
@@ -126,31 +100,6 @@ function bytesSent() {
   const lines = readFileSync('/proc/net/netstat', 'utf8').split('\n')
   const [names, values] = lines.filter((line) => line.startsWith('IpExt:')).map((l) => l.split(' '))
   return Number(values[names.indexOf('OutOctets')])
-}
-
-async function killOne(agents) {
-  const [victim] = agents.splice(1 + Math.floor(Math.random() * (agents.length - 1)), 1)
-  const killed = performance.timeOrigin + performance.now()
-  victim.child.kill('SIGKILL')
-  const seen = () => agents.filter((agent) => agent.states.get(victim.id) === 'faulty')
-  await until(() => seen().length === agents.length, 60_000)
-  const times = seen().map((agent) => {
-    const event = agent.events.find(
-      ({ member, state }) => member === victim.id && state === 'faulty',
-    )
-    return event.t - killed
-  })
-  return { id: victim.id, times, missed: agents.length - times.length }
-}
-
-async function leaveOne(agents) {
-  const [leaver] = agents.splice(1 + Math.floor(Math.random() * (agents.length - 1)), 1)
-  const asked = performance.timeOrigin + performance.now()
-  leaver.child.kill('SIGTERM')
-  await until(() => agents.every((agent) => agent.states.get(leaver.id) === 'left'))
-  const about = agents.flatMap((agent) => agent.events.filter(({ member }) => member === leaver.id))
-  const times = about.filter(({ state }) => state === 'left').map(({ t }) => t - asked)
-  return { times, suspected: about.filter(({ state }) => state === 'suspect').length }
 }
 
 /**
@@ -177,14 +126,16 @@ export function describeAgents({ memberlist: beside, ...gyre }) {
       row('all see all, ms after the last start', 'joinMs', 0),
       row('kill −9 in the first minute known to all, median ms', 'earlyKillMedianMs', 0),
       row('  p99', 'earlyKillP99Ms', 0),
+      row('  kills', 'earlyKills', 0),
       row('kill −9 known to all, median ms', 'killMedianMs', 0, killed),
       row('  p99', 'killP99Ms', 0),
+      row('  kills', 'kills', 0),
       row('healthy members declared dead', 'falseFaulty', 0),
-      row('survivors that missed a kill', 'missed', 0),
+      row('kills that a survivor missed', 'missed', 0),
       row('leave seen by all, median ms', 'leaveMedianMs', 0),
       row('leavers suspected', 'leaverSuspected', 0),
-      row('idle: % of a core', 'idleCpuPercent', 2, ['0.16', '', '0.96', '']),
-      row('idle: bytes sent a second', 'idleBytesPerSecond', 0),
+      row('idle: % of a core, 20 s after the last start', 'youngIdleCpuPercent', 3),
+      row('idle: % of a core, 100 s after it', 'idleCpuPercent', 3, ['0.16', '', '0.96', '']),
       row('idle: bytes sent a second, as the kernel counts them', 'idleIpBytesPerSecond', 0),
       row('resident MB', 'residentMb', 0, ['', '', '58', '51']),
     ].filter((cells) => cells.length > 0),
