@@ -113,14 +113,17 @@ export class Inbound implements DriverListener {
     this.stallRecords?.look()
     if (driver.loop.latest >= this.lookAt) {
       this.lookAt = driver.loop.latest + LOOK_MS
-      this.parts.reachability.look()
-      this.parts.networkFaults.look()
+      const now = this.parts.runtime.now()
+      this.parts.reachability.look(now)
+      this.parts.networkFaults.look(now)
     }
-    if (!notifier.flush(() => rings.refresh())) return
+    if (!notifier.flush(this.refreshRings)) return
     rings.stepAside()
     this.watchAlone()
     if (driver.transport.failures.streamsUnopened > this.unopened.count) this.tellUnopened()
   }
+
+  private readonly refreshRings = (): void => this.parts.rings.refresh()
 
   failed(error: unknown): void {
     this.parts.shutdown.fail(error)

@@ -266,7 +266,7 @@ export function withChecksum(bytes: Uint8Array): Buffer {
 export function withoutChecksum(bytes: Uint8Array): Uint8Array | undefined {
   const end = bytes.length - CHECK_BYTES
   if (end < 0) return undefined
-  const sum = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).readUInt32BE(end)
+  const sum = (bytes[end] << 24) | (bytes[end + 1] << 16) | (bytes[end + 2] << 8) | bytes[end + 3]
   const rest = bytes.subarray(0, end)
-  return crc32(rest) === sum ? rest : undefined
+  return crc32(rest) === sum >>> 0 ? rest : undefined
 }

@@ -324,7 +324,7 @@ export class SendPool {
     this.out++
     const pooled = this.free.pop()
     const buffer = pooled !== undefined && pooled.length >= length ? pooled : newBuffer(length)
-    for (let i = 0; i < length; i++) buffer[i] = bytes[i]
+    buffer.set(length === bytes.length ? bytes : bytes.subarray(0, length))
     return buffer
   }
 

@@ -179,7 +179,8 @@ t.test('members of two versions of IP are told so', async (t) => {
   })
   const judge = async (own: string, reached: object): Promise<string[]> => {
     let now = 20_000
-    const self = { table: { endpoint: () => `${own}:7946` }, self: 0 }
+    const counters = { probesRelayed: 0, probesFailed: 0 }
+    const self = { table: { endpoint: () => `${own}:7946` }, self: 0, counters }
     const others = [member('b', '10.0.0.2'), member('c', '[fd00::3]')].slice(
       0,
       own.includes('.') ? 2 : 1,
@@ -204,12 +205,12 @@ t.test('members of two versions of IP are told so', async (t) => {
       },
     } as unknown as ConstructorParameters<typeof NetworkFaults>[0])
     for (let i = 0; i < 2; i++) {
-      judged.look()
+      judged.look(now)
       await new Promise(setImmediate)
       now += 10_000
     }
-    judged.look()
-    judged.look()
+    judged.look(now)
+    judged.look(now)
     return judged.present.map(({ sentence }) => sentence)
   }
   t.same(await judge('[fd00::1]', { datagrams: false, streams: true }), [

@@ -103,6 +103,8 @@ export class Paths {
   private readonly relaying = new Map<string, number>()
   /** Streams that have not opened: perhaps none does. */
   failures = 0
+  /** Streams that have needed another way or found none, and standbys that were opened to us. */
+  detours = 0
   private stopped = false
   /** Since when no stream opens between us and any other member, from neither side; Infinity: some do. */
   cutOffAt: number = Infinity
@@ -126,6 +128,7 @@ export class Paths {
     const now = this.parts.runtime.now()
     for (const [other, until] of this.doubts) if (until < now) this.doubts.delete(other)
     this.doubts.set(id, now + KEPT_MS)
+    this.detours++
   }
 
   /** Whether a member that no other one can connect to keeps a stream to us open for this. */
@@ -343,6 +346,7 @@ export class Paths {
     // Where it can be reached, this may be another process that wants its calls.
     if (await this.answers(endpoint, id)) return
     this.standbys.set(id, stream)
+    this.detours++
     stream.inUse = true
     // Nothing more comes on it.
     await stream.receive(Infinity)

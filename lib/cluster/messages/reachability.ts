@@ -71,10 +71,14 @@ export class Reachability {
   clocks: ReadonlyMap<string, number> = new Map()
   /** False from a doubt until others reach us, or two questions have had the same bad answer. */
   isSure = true
+  /** Questions that have come to an end. */
+  questions = 0
   private readonly parts: ReachabilityParts
   private readonly standbys = new Map<string, Stream>()
   private checking = false
   private dueAt = 0
+  /** Whether the last question has found nothing wrong. */
+  private isFine = false
   private tryAt = 0
   /** Streams that had failed to open when we last tried one. */
   private failures = 0
@@ -94,23 +98,17 @@ export class Reachability {
   }
 
   /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */
-  look(): void {
-    const { failures } = this.parts.messenger.paths
-    const isDue =
-      this.parts.runtime.now() >= this.tryAt - (failures > this.failures ? SOONER_MS : 0)
-    if (isDue && !this.stopped) void this.tryStreams()
-    if (this.checking || this.stopped || this.parts.runtime.now() < this.dueAt) return
-    const { liveCount, counters } = this.parts.driver.node
-    const isFine = this.reached?.datagrams && this.reached.streams && this.isSure && !this.isSkewed
-    const isCalm = isFine && counters.refutations === this.refuted
-    if (liveCount === 1 || (isCalm && this.parts.runtime.now() < this.dueAt + REGULAR_MS)) return
-    this.refuted = counters.refutations
+  look(now: number): void {
+    if (this.stopped) return
+    const { driver, messenger } = this.parts
+    const soonerMs = messenger.paths.failures > this.failures ? SOONER_MS : 0
+    if (now >= this.tryAt - soonerMs) void this.tryStreams()
+    if (this.checking || now < this.dueAt) return
+    const { refutations } = driver.node.counters
+    const isCalm = this.isFine && this.isSure && refutations === this.refuted
+    if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
+    this.refuted = refutations
     void this.check()
-  }
-
-  /** Whether the clock of a member that was asked is apart from ours. */
-  private get isSkewed(): boolean {
-    return [...this.clocks.values()].some(areApart)
   }
 
   /** Asks again at once: our wall clock was set. */
@@ -129,11 +127,11 @@ export class Reachability {
     this.tryAt = Infinity
     this.failures = messenger.paths.failures
     const isNeeded = this.isCutOff || roster.get(self)?.rings.length !== 0
-    const others = roster.sample(Infinity)
-    if (isNeeded && others.length > 0) {
+    const others = isNeeded ? roster.sample(LINKS_MAX) : []
+    if (others.length > 0) {
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TRIED_MS)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
-      const rest = isOpened ? [] : others.filter((id) => roster.isLive(id)).slice(0, LINKS_MAX)
+      const rest = isOpened ? [] : others.filter((id) => roster.isLive(id))
       const links = await Promise.all(rest.map((id) => messenger.paths.isLinked(id)))
       if (isOpened || links.includes(true)) this.cutOff(false)
       // Members that have just ended open no streams either, but do not say so.
@@ -146,6 +144,7 @@ export class Reachability {
     if (isCutOff) {
       this.reached = { datagrams: true, streams: false }
       this.isSure = true
+      this.isFine = false
     } else if (this.isCutOff) this.dueAt = 0
     const { paths } = this.parts.messenger
     paths.cutOffAt = isCutOff ? Math.min(paths.cutOffAt, this.parts.runtime.now()) : Infinity
@@ -178,6 +177,9 @@ export class Reachability {
     const { datagrams, streams } = this.reached ?? { datagrams: true, streams: true }
     const isSame = before?.datagrams === datagrams && before.streams === streams
     this.isSure = (datagrams && streams) || isSame
+    const isSkewed = [...this.clocks.values()].some(areApart)
+    this.isFine = this.reached !== undefined && datagrams && streams && !isSkewed
+    this.questions++
     this.dueAt = runtime.now() + (this.isSure ? AGAIN_MS : CONFIRM_MS)
     this.checking = false
     if (!datagrams && !streams) this.standing.after(0)

@@ -25,6 +25,11 @@ export interface NetworkFault {
 
 /** Interval at which the faults are judged. */
 const LOOK_MS = 2_000
+/**
+ * The same while there is no fault, and no sign of one: to judge reads all members and asks the system for
+ * its addresses, which is a tenth of what an idle member costs.
+ */
+const CALM_LOOK_MS = 30_000
 /** Two members share an address for this long before it is a fault: one may just have replaced the other. */
 const SHARED_MS = 10_000
 /** How long the result of such an examination holds, and how many members are examined at a time. */
@@ -37,11 +42,11 @@ interface FaultsParts {
   readonly id: string
   readonly runtime: Runtime
   readonly driver: Pick<Driver, 'node'>
-  readonly roster: Pick<Roster, 'live' | 'since'>
+  readonly roster: Pick<Roster, 'live' | 'since' | 'version'>
   readonly messenger: Pick<Messenger, 'paths' | 'detoured'>
   readonly reachability: Pick<
     Reachability,
-    'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'doubt' | 'clockWasSet'
+    'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
   >
   readonly rings: Pick<Rings, 'refusers'>
   readonly notifier: Pick<Notifier, 'fault' | 'isHeard' | 'log'>
@@ -70,6 +75,10 @@ export class NetworkFaults {
   private readonly examined = new Map<string, Examined>()
   private examining = false
   private dueAt = 0
+  private judgedAt = 0
+  /** `signs` at the last look, and when it last changed. */
+  private signsSeen = -1
+  private signsAt = 0
   /** Seconds of the wall clock at the time 0 of the monotonic one. */
   private wallSeconds: number
   /** Our address, and those of this machine at the start. */
@@ -85,8 +94,7 @@ export class NetworkFaults {
   }
 
   /** Judges again if it is time. Call it after each input. */
-  look(): void {
-    const now = this.parts.runtime.now()
+  look(now: number): void {
     if (now < this.dueAt) return
     this.dueAt = now + LOOK_MS
     const wallSeconds = this.wallSecondsNow()
@@ -94,9 +102,33 @@ export class NetworkFaults {
       this.wallSeconds = wallSeconds
       this.parts.reachability.clockWasSet()
     }
+    if (this.isCalm(now) && now < this.judgedAt + CALM_LOOK_MS) return
+    this.judgedAt = now
     if (!this.examining) void this.examine(now)
     // Where others seem unreachable we may be the reason: that is found out first.
     if (this.parts.reachability.isSure) this.conclude()
+  }
+
+  /** Whether nothing is wrong, and nothing has happened for longer than a fault takes to show. */
+  private isCalm(now: number): boolean {
+    const { driver, messenger, reachability, rings, roster } = this.parts
+    const { probesRelayed, probesFailed } = driver.node.counters
+    // Each of these only rises.
+    const signs =
+      roster.version +
+      probesRelayed +
+      probesFailed +
+      messenger.paths.detours +
+      reachability.questions
+    if (signs !== this.signsSeen) this.signsAt = now
+    this.signsSeen = signs
+    const isClear = this.present.length + this.examined.size + rings.refusers.length === 0
+    return (
+      isClear &&
+      reachability.isSure &&
+      !reachability.isCutOff &&
+      now > this.signsAt + SHARED_MS + LOOK_MS
+    )
   }
 
   /** Reports what has begun and what has ended since the last time. */

@@ -48,11 +48,12 @@ export class Rings {
     this.parts = { ...parts, book: new RunBook(parts.runtime.random()) }
   }
 
-  /** Time of the latest term that our rings know, in milliseconds since 1970; 0: none is open. */
+  /** Members that refuse the slots that we hand off to them. */
   get refusers(): readonly string[] {
     return [...this.opened.values()].flatMap(({ ring }) => ring.refusers)
   }
 
+  /** Time of the latest term that our rings know, in milliseconds since 1970; 0: none is open. */
   get latestTermMs(): number {
     const latest = [...this.opened.values()].map(({ ring }) => ring.latestTermMs)
     this.seenTermMs = Math.max(this.parts.latestTermMs, this.seenTermMs, ...latest)

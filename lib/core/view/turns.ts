@@ -180,7 +180,8 @@ class Circle {
   /** The place of a member that is on the circle. */
   placeOf(table: MemberTable, member: MemberIndex): number {
     const key = keyOf(table, member)
-    let [low, high] = [0, this.size - 1]
+    let low = 0
+    let high = this.size - 1
     while (low < high) {
       const middle = (low + high) >> 1
       if (this.keys[middle] < key) low = middle + 1
