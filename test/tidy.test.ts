@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import t from 'tap'
+import ts from 'typescript'
 // @ts-expect-error -- plain JavaScript, since the linter's configuration reads it too
 import * as untyped from '../rules.js'
 
@@ -237,6 +238,19 @@ t.test('no two files of lib declare types of one name', async (t) => {
     declared.filter((name, at) => declared.indexOf(name) < at),
     [],
   )
+})
+
+t.test('a class that is made of several things gets its parts, then its options', async (t) => {
+  const positional = lib.flatMap((file) => {
+    const tree = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest)
+    const classes = tree.statements.filter(ts.isClassDeclaration).filter(({ members }) => {
+      const parameters = members.find(ts.isConstructorDeclaration)?.parameters ?? []
+      const [first] = parameters.map(({ name }) => name.getText(tree))
+      return parameters.length > 2 || (parameters.length === 2 && !/^(\{|parts$)/.test(first))
+    })
+    return classes.map(({ name }) => String(name?.text)).filter((name) => !name.endsWith('Error'))
+  })
+  t.same(positional, ['Rng', 'DenseTable', 'Ring'], 'but for errors, and what was released so')
 })
 
 t.test('a doc comment begins with a verb or a noun, which names its subject', async (t) => {

@@ -31,7 +31,7 @@ class JobRuns {
   /** Names of the jobs of which this process is doing a run, with the number of runs. */
   private readonly underWay = new Map<string, number>()
 
-  constructor(ring: ClusterRing) {
+  constructor({ ring }: { readonly ring: ClusterRing }) {
     this.ring = ring
     ring.peers.handle(RUN_BEGINS, (key) => (this.note(textOf(key)) ? YES : NO))
     ring.peers.handle(RUN_REQUEST, async (key) => ((await this.allows(textOf(key))) ? YES : NO))
@@ -176,7 +176,7 @@ export interface RunsOnRing {
  * one in `majority` and `lease`.
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
-  const runs = known.get(ring) ?? new JobRuns(ring)
+  const runs = known.get(ring) ?? new JobRuns({ ring })
   known.set(ring, runs)
   return { shouldRun: (key) => runs.isOurs(key), onComplete: (key) => runs.complete(key) }
 }

@@ -22,7 +22,10 @@ export class SteadyClock {
   private aheadMs: number
 
   /** `leastMs`: the shortest suspension that the time since the start of the machine can show. */
-  constructor(clocks: SystemClocks, { leastMs }: { readonly leastMs: number }) {
+  constructor(
+    { clocks }: { readonly clocks: SystemClocks },
+    { leastMs }: { readonly leastMs: number },
+  ) {
     this.clocks = clocks
     this.leastMs = leastMs
     this.startedMs = clocks.uptime() - clocks.monotonic()

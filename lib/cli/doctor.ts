@@ -47,7 +47,7 @@ class DoctorReport {
   isWell = true
   private readonly terminal: Terminal
 
-  constructor(terminal: Terminal) {
+  constructor({ terminal }: { readonly terminal: Terminal }) {
     this.terminal = terminal
   }
 
@@ -70,7 +70,7 @@ class DoctorReport {
 /** `gyre doctor`. Resolves with the exit code. */
 export async function doctor(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
-  const report = new DoctorReport(terminal)
+  const report = new DoctorReport({ terminal })
   const file = values['key-file']
   const ours = outsideOptions(values)
   if (file !== undefined) checkMode(file, report)

@@ -78,11 +78,11 @@ export class Conversations {
   answerer(first: StreamMessage, changeKeys: ChangeKeys): Conversation | undefined {
     const { node } = this.parts
     if (!node.started) return undefined
-    if ('offer' in first) return new SyncAnswerer(node)
-    if ('ping' in first && isUs(node, first.ping.target)) return new PingAnswerer(node)
+    if ('offer' in first) return new SyncAnswerer({ node })
+    if ('ping' in first && isUs(node, first.ping.target)) return new PingAnswerer({ node })
     if ('watch' in first && isUs(node, first.watch.target) && this.watchers < WATCHERS_MAX) {
       this.watchers++
-      return new WatchAnswerer(() => void this.watchers--)
+      return new WatchAnswerer({ ended: () => void this.watchers-- })
     }
     return 'keyChange' in first ? new KeyChangeAnswerer({ node, changeKeys }) : undefined
   }
@@ -165,7 +165,7 @@ class PingAnswerer implements Conversation {
   readonly waitMs: number = 0
   private readonly node: SwimNode
 
-  constructor(node: SwimNode) {
+  constructor({ node }: { readonly node: SwimNode }) {
     this.node = node
   }
 
@@ -360,7 +360,7 @@ export class SyncAnswerer implements Conversation {
   private readonly node: SwimNode
   private pages = 0
 
-  constructor(node: SwimNode) {
+  constructor({ node }: { readonly node: SwimNode }) {
     this.node = node
   }
 

@@ -156,7 +156,7 @@ export class WatchAnswerer implements Conversation {
   /** Called when the watch has ended. */
   private readonly ended: () => void
 
-  constructor(ended: () => void) {
+  constructor({ ended }: { readonly ended: () => void }) {
     this.ended = ended
   }
 

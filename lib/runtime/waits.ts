@@ -41,7 +41,7 @@ export class Once {
   private cancel: () => void = () => {}
 
   /** A promise that the job returns is the runtime's, which reports if it is rejected. */
-  constructor(runtime: Runtime, job: () => unknown) {
+  constructor({ runtime, job }: { readonly runtime: Runtime; readonly job: () => unknown }) {
     this.runtime = runtime
     this.job = job
   }
@@ -162,7 +162,7 @@ export class EitherSignal implements Abortable {
   private readonly both: readonly Abortable[]
   private either: AbortController | undefined
 
-  constructor(one: Abortable, other: Abortable) {
+  constructor({ one, other }: { readonly one: Abortable; readonly other: Abortable }) {
     this.both = [one, other]
   }
 

@@ -199,7 +199,7 @@ export class KeyringFile {
   private kept: readonly Key[]
 
   constructor(
-    kept: readonly Key[],
+    { kept }: { readonly kept: readonly Key[] },
     options: { readonly path: string; readonly writeMsMax?: number },
   ) {
     this.kept = kept

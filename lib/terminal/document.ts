@@ -27,16 +27,15 @@ export class Value {
   readonly name: string
   private readonly offset: number
 
+  /** `offset`: where it stands if it is missing. */
   constructor(
-    node: Node | null,
-    name: string,
-    source: ValuePosition,
-    offset: number = node?.range?.[0] ?? 0,
+    { node, source }: { readonly node: Node | null; readonly source: ValuePosition },
+    { name, offset = 0 }: { readonly name: string; readonly offset?: number },
   ) {
     this.node = node
     this.name = name
     this.source = source
-    this.offset = offset
+    this.offset = node?.range?.[0] ?? offset
   }
 
   /** Throws what was expected, with file, line and column. */
@@ -67,7 +66,7 @@ export class Value {
         const known = allowed.join(', ')
         this.source.refuse(from as number, `unknown key '${name}': expected one of ${known}`)
       }
-      fields.set(name, new Value(value, name, this.source, value?.range?.[0] ?? from))
+      fields.set(name, new Value({ node: value, source: this.source }, { name, offset: from }))
     }
     return fields
   }
@@ -84,7 +83,7 @@ export class Value {
   list(): Value[] {
     if (!yaml.isSeq(this.node)) return this.fail('a list')
     return (this.node.items as Node[]).map(
-      (item, i) => new Value(item, `${this.name}[${i}]`, this.source),
+      (item, i) => new Value({ node: item, source: this.source }, { name: `${this.name}[${i}]` }),
     )
   }
 
@@ -252,5 +251,5 @@ export function readDocument(
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false })
   const [error] = document.errors
   if (error !== undefined) source.refuse(...grammarFault(text, error))
-  return new Value(document.contents as Node | null, FILE, source)
+  return new Value({ node: document.contents as Node | null, source }, { name: FILE })
 }

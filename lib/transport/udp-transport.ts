@@ -110,7 +110,7 @@ class PlainSocket implements DatagramSocket {
   readonly socket: DgramSocket
   private readonly promised: SocketAsPromised
 
-  constructor(promised: SocketAsPromised) {
+  constructor({ promised }: { readonly promised: SocketAsPromised }) {
     this.promised = promised
     this.socket = promised.socket
   }
@@ -273,7 +273,7 @@ async function bindSocket(address: string, port: number): Promise<DatagramSocket
   const socket = DgramAsPromised.createSocket(options)
   try {
     await socket.bind({ address, port, exclusive: true })
-    return new PlainSocket(socket)
+    return new PlainSocket({ promised: socket })
   } catch (error) {
     await socket.close()
     throw error

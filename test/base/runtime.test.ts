@@ -20,7 +20,7 @@ t.test('a job is done once, however often it was asked for, and never once stopp
     after: (_ms: number, job: () => void) => (due.push(job), () => {}),
   }
   let done = 0
-  const once = new Once(runtime, () => void done++)
+  const once = new Once({ runtime, job: () => void done++ })
   once.after(1)
   once.after(1)
   t.equal(due.length, 1)
@@ -99,14 +99,14 @@ t.test('a signal that is first asked for after its end is aborted', async (t) =>
   early.abort('the first reason')
   early.abort('another one')
   t.equal(early.signal.reason, 'the first reason')
-  const either = new EitherSignal(other, new LazySignal())
+  const either = new EitherSignal({ one: other, other: new LazySignal() })
   t.equal(either.signal.aborted, false)
   other.abort('why')
   t.equal(either.signal.reason, 'why')
-  t.equal(new EitherSignal(new LazySignal(), other).signal.reason, 'why')
+  t.equal(new EitherSignal({ one: new LazySignal(), other }).signal.reason, 'why')
   const lasting = new LazySignal()
   const listeners = (): number => getEventListeners(lasting.signal, 'abort').length
-  const ended = new EitherSignal(lasting, new LazySignal())
+  const ended = new EitherSignal({ one: lasting, other: new LazySignal() })
   ended.stop()
   t.same([ended.signal.aborted, listeners()], [false, 1])
   ended.stop()
@@ -119,7 +119,7 @@ t.test(
     let [monotonic, wall, uptime] = [100, 5_000, 90_000]
     const clocks = { monotonic: () => monotonic, wall: () => wall, uptime: () => uptime }
     t.same(['linux', 'darwin'].map(leastSuspensionOn), [100, 1_000])
-    const clock = new SteadyClock(clocks, { leastMs: 100 })
+    const clock = new SteadyClock({ clocks }, { leastMs: 100 })
     const pass = (ms: number, isSuspended = false): number => {
       if (!isSuspended) monotonic += ms
       wall += ms

@@ -165,7 +165,7 @@ t.test(
     const { folder } = made(t)
     const path = pathTo(folder, 'keys')
     const [old, next, last] = [newKey(), newKey(), newKey()].map((key) => keyOf(key))
-    const file = new KeyringFile([old], { path, writeMsMax: 700 })
+    const file = new KeyringFile({ kept: [old] }, { path, writeMsMax: 700 })
     const keyring = new Keyring([old])
     keyring.keep = (keys) => file.keep(keys)
     let goesOn = (): void => {}

@@ -184,7 +184,7 @@ t.test('A swarm over connections by hand', async (t) => {
     on: (_event, listener) => void connections.push(listener),
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm(fake, { topic: publicKey, nat: true })
+  const swarm = new Swarm({ swarm: fake }, { topic: publicKey, nat: true })
   const changes: number[] = []
   const end = swarm.seeds.watch!(() => changes.push(swarm.size))
   const { ends, fire, destroyed } = connected()
@@ -262,7 +262,7 @@ t.test('a swarm that is closed while it looks, looks no more', async (t) => {
     on: () => {},
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm(fake, { topic: new Uint8Array(32), nat: true })
+  const swarm = new Swarm({ swarm: fake }, { topic: new Uint8Array(32), nat: true })
   await until(() => refreshed === 1)
   await swarm.close()
   release()

@@ -20,7 +20,7 @@ t.test('a member keeps the changes of the last hour, for people', async (t) => {
     id: 'a',
     members: ['a', 'b', 'c'].map((id) => memberOf(id)),
   })
-  const events = new EventStream(fake as unknown as Cluster)
+  const events = new EventStream({ cluster: fake as unknown as Cluster })
   t.teardown(() => events.close())
   const tell = (id: string, was: string, more: Partial<Member> = {}): void => {
     now += 1_000

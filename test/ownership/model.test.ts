@@ -43,7 +43,7 @@ t.test('holders that own nothing any more are forgotten before there are too man
 
 t.test('news are sent as often as told, and new ones first', async (t) => {
   const claims = new Claims(1_024)
-  const news = new ClaimGossip(claims)
+  const news = new ClaimGossip({ claims })
   const sent = new Map<number, number>()
   const pick = (): number[] => {
     const slots = news.pick().flatMap((claim) => claim.slots)

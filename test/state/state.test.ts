@@ -189,7 +189,7 @@ t.test(
   'what is told to others: the least told first, and a packet takes only what it has room for',
   async (t) => {
     const states = new StateStore({ id: 'own', run: 1 })
-    const rumours = new StateRumours(states)
+    const rumours = new StateRumours({ states })
     const owners = Array.from({ length: 500 }, (_, i) => `member-${i}`)
     for (const owner of owners) {
       const facts = [{ key: 'k', version: 1, value: new Uint8Array(300), deleted: false }]

@@ -57,7 +57,9 @@ export class Exchange {
     this.client = Client.of({ request, response })
     this.parts = parts
     this.handler = handler
-    this.body = request.readableDidRead ? new ParsedBody(request) : new KeptBody({ request }, parts)
+    this.body = request.readableDidRead
+      ? new ParsedBody({ request })
+      : new KeptBody({ request }, parts)
     const { peer, waitsMs, hash, from } = takeOwnHeaders(request)
     const isPeers = peer === parts.ring.peers.tokens.own
     if (isPeers && from !== undefined) showAsAsked(request, from)
@@ -404,7 +406,7 @@ class ParsedBody implements Body {
   readonly decoded = true
   private readonly request: ParsedRequest
 
-  constructor(request: IncomingMessage) {
+  constructor({ request }: { readonly request: IncomingMessage }) {
     this.request = request
   }
 

@@ -67,7 +67,7 @@ export function listenerOf(
   const { idempotent = ({ method }) => IDEMPOTENT.has(method) } = options
   const numbers = optionsOf(HTTP_ROWS, options)
   const upstream = new Upstream({ ring, addressOf }, { tls })
-  const unowned = new ThrottledFault(ring)
+  const unowned = new ThrottledFault({ ring })
   const functions = { keyOf, addressOf, idempotent, upgrade, run }
   const parts = { ...numbers, ...functions, ring, upstream, unowned }
   const listen = async (

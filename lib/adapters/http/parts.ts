@@ -136,7 +136,7 @@ export class ThrottledFault {
   private readonly ring: ClusterRing
   private quietUntil = 0
 
-  constructor(ring: ClusterRing) {
+  constructor({ ring }: { readonly ring: ClusterRing }) {
     this.ring = ring
   }
 

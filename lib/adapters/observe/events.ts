@@ -123,7 +123,7 @@ export class EventStream {
   private timer: NodeJS.Timeout | undefined
   private rings = new Map<string, RingStatus>()
 
-  constructor(cluster: Cluster) {
+  constructor({ cluster }: { readonly cluster: Cluster }) {
     this.cluster = cluster
     this.recent = new RecentChanges(cluster.members)
     cluster.on('member', this.onMember)

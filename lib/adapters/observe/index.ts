@@ -66,7 +66,7 @@ const CONNECTIONS_MAX = 512
  * @throws GyreError `BAD_OPTION`
  */
 export function observe(cluster: Cluster, options: ObserveOptions = {}): Observer {
-  return new Observer(cluster, options)
+  return new Observer({ cluster }, options)
 }
 
 /** Shows one member over HTTP: `observe` makes it. */
@@ -82,12 +82,12 @@ export class Observer {
   private hidePage: () => void = () => {}
 
   /** @internal Use `observe`. */
-  constructor(cluster: Cluster, options: ObserveOptions) {
+  constructor({ cluster }: { readonly cluster: Cluster }, options: ObserveOptions) {
     checkNames({ hosts: true, ready: true, tokenFile: true, setTraits: true }, options)
     this.hosts = (options.hosts ?? []).map((name) => name.toLowerCase())
     this.cluster = cluster
     this.registry = exportMetrics(cluster)
-    this.events = new EventStream(cluster)
+    this.events = new EventStream({ cluster })
     this.views = new Views({ cluster, events: this.events, ready: options.ready ?? (() => true) })
     const { tokenFile, setTraits = (change) => cluster.setTraits(change) } = options
     if (tokenFile !== undefined) this.actions = new Actions({ cluster, setTraits }, { tokenFile })

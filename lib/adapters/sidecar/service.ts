@@ -56,7 +56,7 @@ export interface Health {
 }
 
 /** Answer whose status is not 200 to 299. */
-class BadStatus extends Error {
+class StatusError extends Error {
   readonly status: number
 
   constructor(status: number, path: string) {
@@ -126,7 +126,7 @@ export class Service {
       this.isSilent = false
       return { is: 'healthy' }
     } catch (error) {
-      if (error instanceof BadStatus) return { is: 'unhealthy', status: error.status }
+      if (error instanceof StatusError) return { is: 'unhealthy', status: error.status }
       const { code, name } = error as NodeJS.ErrnoException
       const isSilent = name === 'TimeoutError' || code === 'UND_ERR_CONNECT_TIMEOUT'
       return { is: isSilent ? 'silent' : 'unhealthy' }
@@ -172,7 +172,7 @@ export class Service {
     const { statusCode: status } = answer
     const said = new Uint8Array(await answer.body.arrayBuffer())
     if (status >= 200 && status < 300) return said
-    throw new BadStatus(status, url.pathname)
+    throw new StatusError(status, url.pathname)
   }
 
   /**

@@ -69,7 +69,7 @@ export class Lines implements Dialler {
    * Holds the answering side of a conversation, on a stream that another process opened with `first`.
    */
   async answer(stream: Stream, answerer: Conversation, first: StreamMessage): Promise<void> {
-    const line = new StreamLine(stream)
+    const line = new StreamLine({ stream })
     this.input((now) => answerer.receive(now, first, line))
     await drive(line, answerer, this.input)
   }
@@ -89,7 +89,7 @@ export function open(
   opener: Opener,
   input: Input,
 ): Promise<KeyRefusal | undefined> {
-  const line = new StreamLine(stream)
+  const line = new StreamLine({ stream })
   input((now) => opener.begin(now, line))
   return drive(line, opener, input)
 }
@@ -115,7 +115,7 @@ class StreamLine implements Line {
   readonly stream: Stream
   closed = false
 
-  constructor(stream: Stream) {
+  constructor({ stream }: { readonly stream: Stream }) {
     this.stream = stream
   }
 

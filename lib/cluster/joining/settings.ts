@@ -358,7 +358,7 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
   if (held === undefined) throw badOption(`keyring: ${path} does not exist yet: expected keys too`)
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)
-  const file = new KeyringFile(held, { path })
+  const file = new KeyringFile({ kept: held }, { path })
   keyring.keep = (all) => file.keep(all)
   return keyring
 }

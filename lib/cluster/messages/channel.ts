@@ -116,7 +116,7 @@ export class Channel {
     this.runtime = runtime
     this.usedAt = runtime.now()
     this.heardAt = this.usedAt
-    this.listening = new Once(runtime, () => this.listen())
+    this.listening = new Once({ runtime, job: () => this.listen() })
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
       this.isSilent ||= this.heardAt <= endsAt - timeoutMs
       const sentence = `${peer} has not answered ${topic} within ${timeoutMs} ms`
@@ -406,7 +406,7 @@ export class Channels {
 
   constructor(parts: ChannelsParts) {
     this.parts = parts
-    this.closingIdle = new Once(parts.runtime, () => this.closeIdle())
+    this.closingIdle = new Once({ runtime: parts.runtime, job: () => this.closeIdle() })
   }
 
   /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */

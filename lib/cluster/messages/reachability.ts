@@ -89,7 +89,7 @@ export class Reachability {
 
   constructor(parts: ReachabilityParts) {
     this.parts = parts
-    this.standing = new Once(parts.runtime, () => this.keepStandbys())
+    this.standing = new Once({ runtime: parts.runtime, job: () => this.keepStandbys() })
   }
 
   /** Whether no stream opens between us and any other member, from neither side: nobody can ask us. */

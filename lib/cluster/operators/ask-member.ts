@@ -123,7 +123,7 @@ async function checkedOutside(
   bind?: Endpoint,
 ): Promise<Transport> {
   const bound = await outside(member, ours, bind)
-  return ours.keys.length === 0 ? new CheckedTransport(bound) : bound
+  return ours.keys.length === 0 ? new CheckedTransport({ inner: bound }) : bound
 }
 
 /** Time that a member has to dial back, and to say that it has tried. */

@@ -52,7 +52,7 @@ export class Encounters {
 
   constructor(parts: EncountersParts) {
     this.parts = parts
-    this.looking = new Once(parts.runtime, () => this.look())
+    this.looking = new Once({ runtime: parts.runtime, job: () => this.look() })
     const { handlers } = parts.messenger
     handlers.addInternal(ORIGIN, (_body, from) => Buffer.from(JSON.stringify(this.originFor(from))))
     handlers.add(MERGED, ({ body, from }) => this.report(from, String(body).split(' ')))

@@ -84,7 +84,7 @@ export class BroadcastTree {
 
   constructor(parts: TreeParts) {
     this.parts = parts
-    this.flushing = new Once(parts.runtime, () => this.flush())
+    this.flushing = new Once({ runtime: parts.runtime, job: () => this.flush() })
     parts.messenger.handlers.addInternal(TREE, (body) => this.answer(body))
   }
 

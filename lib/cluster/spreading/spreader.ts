@@ -68,10 +68,10 @@ export class Spreader {
     this.counters = messenger.counters
     this.broadcasts = new Broadcasts({ origin: id, run: incarnation })
     this.states = new StateStore({ id, run: incarnation })
-    this.rumours = new StateRumours(this.states)
+    this.rumours = new StateRumours({ states: this.states })
     this.jobs = {
-      round: new Once(runtime, () => this.round()),
-      repair: new Once(runtime, () => this.repair()),
+      round: new Once({ runtime, job: () => this.round() }),
+      repair: new Once({ runtime, job: () => this.repair() }),
     }
     const learn = (facts: Facts, from: string, passOn: boolean): boolean => {
       const isNew = this.learn(facts, from, passOn)

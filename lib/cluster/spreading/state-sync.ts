@@ -46,9 +46,9 @@ export class StateSync {
     this.parts = parts
     const { runtime, messenger } = parts
     this.jobs = {
-      page: new Once(runtime, () => this.fillGap()),
-      hash: new Once(runtime, () => this.tellHash()),
-      fetch: new Once(runtime, () => this.fetchNext()),
+      page: new Once({ runtime, job: () => this.fillGap() }),
+      hash: new Once({ runtime, job: () => this.tellHash() }),
+      fetch: new Once({ runtime, job: () => this.fetchNext() }),
     }
     messenger.handlers.addInternal(STATE, (page) => this.answerState(page))
   }
@@ -193,7 +193,7 @@ export class StateRumours {
   /** Members by how often their changes have been sent; of those, the longest waiting first. */
   private readonly told: Set<string>[] = []
 
-  constructor(states: StateStore) {
+  constructor({ states }: { readonly states: StateStore }) {
     this.states = states
   }
 

@@ -40,7 +40,7 @@ export class ClaimSync {
 
   constructor(parts: Omit<SharedParts, 'runId' | 'held'>, { now }: { readonly now: number }) {
     this.parts = parts
-    this.gossip = new ClaimGossip(parts.claims)
+    this.gossip = new ClaimGossip({ claims: parts.claims })
     this.beginsAt = now + parts.options.aloneWaitMs
     this.digestAt = now
   }
@@ -275,7 +275,7 @@ export class ClaimGossip {
   /** Slots that have sends left. */
   private count = 0
 
-  constructor(claims: Claims) {
+  constructor({ claims }: { readonly claims: Claims }) {
     this.claims = claims
     this.left = new Uint8Array(claims.slots)
     this.after = Int32Array.from({ length: claims.slots + SENDS_MAX + 1 }, (_, place) => place)

@@ -82,7 +82,7 @@ export class OwnershipDriver implements OwnershipHost {
   readonly ringMembers: RingMembers
   readonly follower: PlacementFollower
   readonly ownership: Ownership
-  private readonly surroundings: RingSurroundings
+  private readonly parts: RingSurroundings
   /** Name of the ring in datagrams. */
   private readonly wireName: string
   private readonly detours = new Detours()
@@ -90,15 +90,15 @@ export class OwnershipDriver implements OwnershipHost {
   private tickAt = Infinity
   private closed = false
 
-  constructor(surroundings: RingSurroundings, of: OwnershipDriverOptions) {
-    const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = surroundings
-    const { voterMemory } = surroundings
+  constructor(parts: RingSurroundings, of: OwnershipDriverOptions) {
+    const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = parts
+    const { voterMemory } = parts
     const { name, wireName, settings } = of
     const { voters, mode, takeAfterMs, suspectOwns, batchMs, movesMax, hangMs } = settings
     // After `hangMs` others may have taken our slots.
     const stopAfterMs = Math.min(settings.stopAfterMs, mode === 'available' ? hangMs : Infinity)
     const { gossipIntervalMs: intervalMs, fanout } = protocol
-    this.surroundings = surroundings
+    this.parts = parts
     this.wireName = wireName
     this.ring = new Ring({ ...settings.ring, seed: name })
     const { ring } = this
@@ -108,7 +108,7 @@ export class OwnershipDriver implements OwnershipHost {
     const waits = { aloneWaitMs, firstWaitMs }
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
     this.ownership = new Ownership(
-      { host: this, work: surroundings.work, view: this.ringMembers },
+      { host: this, work: parts.work, view: this.ringMembers },
       {
         id,
         incarnation,
@@ -177,30 +177,30 @@ export class OwnershipDriver implements OwnershipHost {
   // `OwnershipHost`.
 
   send(to: string, message: RingMessage): void {
-    if (to === this.surroundings.id) {
-      return void this.surroundings.runtime.soon(() => this.receive(to, message))
+    if (to === this.parts.id) {
+      return void this.parts.runtime.soon(() => this.receive(to, message))
     }
     if (to !== STORE) {
       const packet = encodeUserPacket({ ring: { name: this.wireName, message } })
-      if (this.detours.isDue(this.now, to, message)) this.surroundings.detour(to, packet)
-      else this.surroundings.post(to, packet)
+      if (this.detours.isDue(this.now, to, message)) this.parts.detour(to, packet)
+      else this.parts.post(to, packet)
       return
     }
-    this.surroundings.askStore(message as Ask, (grant) => {
+    this.parts.askStore(message as Ask, (grant) => {
       this.receive(STORE, grant)
     })
   }
 
   remember(memory: VoterMemory): void {
-    this.surroundings.remember(memory)
+    this.parts.remember(memory)
   }
 
   isUnwritten(): boolean {
-    return this.surroundings.isUnwritten()
+    return this.parts.isUnwritten()
   }
 
   sendKept(to: string, message: VotersNews | VoterVote | Grant): void {
-    this.surroundings.whenKept((isKept) => {
+    this.parts.whenKept((isKept) => {
       if (message.kind !== 'grant') this.send(to, { ...message, isKept })
       else this.send(to, isKept ? message : { ...message, slots: [], seen: NO_TERM })
     })
@@ -208,19 +208,19 @@ export class OwnershipDriver implements OwnershipHost {
 
   votersChanged(): void {
     this.ringMembers.elect(this.voterLists)
-    this.surroundings.votersChanged()
+    this.parts.votersChanged()
   }
 
   begunWithout(ids: readonly string[]): void {
-    this.surroundings.begunWithout(ids)
+    this.parts.begunWithout(ids)
   }
 
   wallMs(): number {
-    return this.surroundings.runtime.wallMs()
+    return this.parts.runtime.wallMs()
   }
 
   random(): number {
-    return this.surroundings.runtime.random()
+    return this.parts.runtime.random()
   }
 
   /** Voters in force; during a change also the next ones. */
@@ -230,12 +230,12 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   private get now(): number {
-    return this.surroundings.runtime.now()
+    return this.parts.runtime.now()
   }
 
   /** Has ownership follow the placement, which has caught up with the members. */
   private followed(moves: readonly Move[]): void {
-    if (moves.length > 0) this.surroundings.placed(moves)
+    if (moves.length > 0) this.parts.placed(moves)
     this.input((now) => this.ownership.membersChanged(now))
   }
 
@@ -249,7 +249,7 @@ export class OwnershipDriver implements OwnershipHost {
       this.arm(run(this.now))
     } catch (error) {
       this.end()
-      this.surroundings.failed(error)
+      this.parts.failed(error)
     }
   }
 
@@ -258,7 +258,7 @@ export class OwnershipDriver implements OwnershipHost {
     this.cancelTick()
     this.tickAt = deadline
     const waitMs = Math.max(0, deadline - this.now)
-    this.cancelTick = soonOrAfter(this.surroundings.runtime, waitMs, () => {
+    this.cancelTick = soonOrAfter(this.parts.runtime, waitMs, () => {
       this.tickAt = Infinity
       this.input((now) => this.ownership.tick(now))
     })

@@ -164,11 +164,12 @@ export class OwnTerm implements Own {
   }
 
   get signal(): AbortSignal {
-    return (this.either ??= new EitherSignal(this.own, this.outbid)).signal
+    return (this.either ??= new EitherSignal({ one: this.own, other: this.outbid })).signal
   }
 
   get moving(): AbortSignal {
-    return (this.eitherMoving ??= new EitherSignal(this.leaving, this.outbid)).signal
+    return (this.eitherMoving ??= new EitherSignal({ one: this.leaving, other: this.outbid }))
+      .signal
   }
 
   readonly check = (): boolean => this.last === undefined && this.own.check()
@@ -201,7 +202,7 @@ class OwnUntil implements Own {
 
   constructor({ own, given }: { readonly own: OwnTerm; readonly given: Abortable }) {
     this.own = own
-    this.either = new EitherSignal(own, given)
+    this.either = new EitherSignal({ one: own, other: given })
   }
 
   stop(): void {
