@@ -29,7 +29,7 @@ const LOOK_MS = 2_000
  * The same while there is no fault, and no sign of one: to judge reads all members and asks the system for
  * its addresses, which is a tenth of what an idle member costs.
  */
-const CALM_LOOK_MS = 30_000
+const CALM_LOOK_MS = 15_000
 /** Two members share an address for this long before it is a fault: one may just have replaced the other. */
 const SHARED_MS = 10_000
 /** How long the result of such an examination holds, and how many members are examined at a time. */
