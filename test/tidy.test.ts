@@ -81,7 +81,7 @@ t.test('adapters import what users can, and each other', async (t) => {
   const inner = adapters.flatMap(({ name, imports }) => {
     return imports.filter((one) => !open.includes(one)).map((one) => `${name}: ${one}`)
   })
-  t.same(inner, ['hyperswarm: transport'], 'but for the one that is a transport itself')
+  t.same(inner, [])
 })
 
 t.test('layers stand on those below them', async (t) => {
@@ -250,7 +250,11 @@ t.test('a class that is made of several things gets its parts, then its options'
     })
     return classes.map(({ name }) => String(name?.text)).filter((name) => !name.endsWith('Error'))
   })
-  t.same(positional, ['Rng', 'DenseTable', 'Ring'], 'but for errors, and what was released so')
+  t.same(
+    positional.toSorted(),
+    ['DenseTable', 'Ring', 'Rng'],
+    'but for errors, and what was released so',
+  )
 })
 
 t.test('a doc comment begins with a verb or a noun, which names its subject', async (t) => {

@@ -55,7 +55,7 @@ export class Conversations {
     const { table } = this.parts.node
     const { relayBudgetMs } = this.protocol
     const target = utf8Bytes(table.id(member))
-    const opener = new PingOpener(this.parts, { sequence, target, relayBudgetMs }, member)
+    const opener = new PingOpener(this.parts, { sequence, target, relayBudgetMs, member })
     this.pings.push(opener)
     this.parts.dialler.dial(table.endpoint(member), opener, table.id(member))
   }
@@ -112,8 +112,10 @@ export class PingOpener implements Opener {
 
   constructor(
     { node, dialler }: ConversationParts,
-    ping: StreamPing & { readonly relayBudgetMs: number },
-    member: MemberIndex,
+    {
+      member,
+      ...ping
+    }: StreamPing & { readonly relayBudgetMs: number; readonly member: MemberIndex },
   ) {
     this.node = node
     this.dialler = dialler

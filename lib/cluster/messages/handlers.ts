@@ -64,7 +64,7 @@ export class Handlers {
     const ended = new LazySignal()
     this.delivering.add(ended)
     try {
-      await handler(new M.Received({ topic, from, kind }, body, ended))
+      await handler(new M.Received({ asked: ended }, { topic, from, kind, body }))
     } catch (error) {
       this.parts.notifier.fault(error, `the handler of ${topic}`)
     } finally {
@@ -80,8 +80,11 @@ export class Handlers {
     if (handler === undefined) return failed('NO_HANDLER', `no handler for ${topic}`)
     this.parts.counters.messagesReceived++
     try {
+      const message = new M.Received(
+        { asked },
+        { topic, from, kind: KINDS[kind] ?? 'request', body },
+      )
       const about = { topic, kind: KINDS[kind] ?? 'request', from, peer: from }
-      const message = new M.Received(about, body, asked)
       const { tracing } = this.parts
       const reply = await (tracing
         ? tracing.incoming(about, call.trace as string, async () => handler(message))

@@ -63,7 +63,8 @@ export class Topic<T, R = T> {
   handle(handler: (message: TypedMessage<T>) => R | void | Promise<R | void>): () => void {
     return this.cluster.handle(this.name, async (message) => {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
-      const answer = await handler(new Received(message, body, message))
+      const { topic, from, kind } = message
+      const answer = await handler(new Received({ asked: message }, { topic, from, kind, body }))
       return answer === undefined ? undefined : this.answers.encode(answer)
     })
   }
