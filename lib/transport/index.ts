@@ -1,7 +1,9 @@
-export { Arrivals } from './transport.js'
-export { CheckedTransport, withChecksum, withoutChecksum } from './transport.js'
-export { Networks } from './transport.js'
+/** `gyre/transport`: parts for a transport of your own, the option `transport` of `joinCluster`. */
 export { frame, FrameReader } from './frames.js'
-export { noFailures, StreamRefused, StreamUnanswered } from './transport.js'
+export { Arrivals, Networks, noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
-export { bindUdp, openServer, type DatagramSocket, type Sockets } from './udp-transport.js'
+export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'
+/** @internal */
+export { CheckedTransport, withChecksum, withoutChecksum } from './transport.js'
+/** @internal */
+export { openServer } from './udp-transport.js'
