@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { run } from '../lib/cli/command.js'
 import { shippedScenarios, EXPERIMENTS } from '../sim/index.js'
@@ -106,4 +106,44 @@ t.test('commands in documents exist, with their flags', async (t) => {
       }
     }
   }
+})
+
+/** Forms that one of sh, zsh, cmd and PowerShell does not know, or takes for something else. */
+const NOT_EVERYWHERE = /^\w+=|^(export|source) |\$|[`;|&*<~]|\\$|(^| )#|\/tmp\/|^npm .* -- /
+
+/** Commands in blocks of `sh`, and in the comment with which an example begins. Text in double quotes is left out. */
+function commandsIn(text: string): string[] {
+  const blocks = [...text.matchAll(/^ *```sh\n([^]*?)\n *```$/gm)].flatMap(([, lines]) =>
+    lines.split('\n'),
+  )
+  const usage =
+    text.match(/(?<=^(?:\/\/ {5}|# {3}| {4}))(?:node|npx|npm|gyre|curl|kubectl|python3) .*/gm) ?? []
+  return [...blocks, ...usage].map((line) => line.trim().replaceAll(/"[^"$`]*"/g, ''))
+}
+
+t.test('commands that users copy run in the shells of all systems', async (t) => {
+  const beside = ['examples', 'deploy'].flatMap((folder) => {
+    const names = readdirSync(folder, { recursive: true }) as string[]
+    return names
+      .filter((name) => /\.(js|ts|py|md|yaml)$/.test(name))
+      .map((name) => `${folder}/${name}`)
+  })
+  const commands = [...DOCUMENTS, 'SECURITY.md', ...beside].flatMap((name) => {
+    return commandsIn(readFileSync(name, 'utf8'))
+  })
+  t.ok(commands.length > 40)
+  t.same(
+    commands.filter((line) => NOT_EVERYWHERE.test(line)),
+    [],
+  )
+  const posix = [
+    'PORT=1 npm start',
+    'npm start -- --port 1',
+    'npm test # quick',
+    'gyre sim merge *.json',
+  ]
+  const found = commandsIn(`\`\`\`sh\n${posix.join('\n')}\n\`\`\``).filter((line) =>
+    NOT_EVERYWHERE.test(line),
+  )
+  t.same(found, posix, 'such lines are found')
 })

@@ -2,7 +2,8 @@
 //
 //     node examples/carts/server.js --port 8001 --bind 127.0.0.1:7101
 //     node examples/carts/server.js --port 8002 --seed 127.0.0.1:7101
-//     curl -X POST localhost:8001/ann/apples; curl localhost:8002/ann
+//     curl -X POST localhost:8001/ann/apples
+//     curl localhost:8002/ann
 //
 // Each customer has one owner. When a process is stopped (SIGTERM) or started, carts move with the customers,
 // so a rolling restart loses none. A process that is killed takes its carts along.

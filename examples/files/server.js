@@ -1,8 +1,9 @@
 // A small file service: two members keep each file, and any member can be asked for it.
 //
-//     node examples/files/server.js --dir /tmp/a --port 8001 --bind 127.0.0.1:7501
-//     node examples/files/server.js --dir /tmp/b --port 8002 --seed 127.0.0.1:7501
-//     curl -T README.md localhost:8001/README.md; curl localhost:8002/README.md
+//     node examples/files/server.js --dir files-a --port 8001 --bind 127.0.0.1:7501
+//     node examples/files/server.js --dir files-b --port 8002 --seed 127.0.0.1:7501
+//     curl -T README.md localhost:8001/README.md
+//     curl localhost:8002/README.md
 //
 // The owner of a file's name writes the file, and its replica has a copy. When members join or die,
 // files are copied and deleted until each one is on its present owner and replica only.

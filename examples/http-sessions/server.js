@@ -2,7 +2,8 @@
 //
 //     node examples/http-sessions/server.js --port 8001 --bind 127.0.0.1:7101
 //     node examples/http-sessions/server.js --port 8002 --seed 127.0.0.1:7101
-//     curl -X POST localhost:8001/visits/ann; curl localhost:8002/visits/ann
+//     curl -X POST localhost:8001/visits/ann
+//     curl localhost:8002/visits/ann
 //
 // Each visitor has one owner, which counts the visits; a replica has a copy. All processes give the same
 // answer, while others join, leave, or are killed.

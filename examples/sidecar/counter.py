@@ -6,7 +6,7 @@ others take over. Start three copies, each with an agent of its own, so six term
     python3 examples/sidecar/counter.py 3001
     npx gyre agent --config examples/sidecar/gyre.yaml --env N=1
 
-The others have 3002 and N=2, 3003 and N=3. Ask any agent:
+On Windows python3 is called py. The other copies have 3002 and N=2, 3003 and N=3. Ask any agent:
 
     curl -H "x-user: ann" http://127.0.0.1:8082/count
 

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
@@ -10,8 +11,9 @@ export function mergeVerb(
   _name: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
-  files: readonly string[],
+  paths: readonly string[],
 ): number {
+  const files = paths.flatMap(filesAt)
   if (files.length === 0) {
     throw new SimError('USAGE', 'expected the files that sweeps with --shard have written')
   }
@@ -51,6 +53,13 @@ export function mergeVerb(
     runs,
   }
   return tellReport(whole, last - first + 1, flags, terminal)
+}
+
+/** A file, or the results in a folder: the shells of Windows do not expand `*.json`. */
+function filesAt(path: string): string[] {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path]
+  const names = readdirSync(path).filter((name) => name.endsWith('.json'))
+  return names.map((name) => join(path, name))
 }
 
 function reportIn(file: string): SweepReport {

@@ -12,8 +12,8 @@ import { noPostgres, startPostgres } from '../net/postgres.js'
 const [, section] = /^## Examples$([^]*?)^## /m.exec(
   `${readFileSync('docs/guide.md', 'utf8')}\n## `,
 )!
-const [, further] = /npm i ([\w -]+) && cd node_modules\/gyre/.exec(section)!
-const commands = [...section.matchAll(/^node (examples\/\S+)([^#\n]*)/gm)]
+const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(section)!
+const commands = [...section.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
 
 /** A project with gyre, and the packages that the guide names; returns the folder of gyre in it. */
 function installed(t: Test): string {

@@ -67,7 +67,9 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   const { stdout } = await run(process.execPath, ['--test', 'dist/test/'], { cwd })
   t.match(stdout, /# pass 1\n# fail 0/)
   // As its README starts it, with free ports.
-  const commands = readFileSync(join(cwd, 'README.md'), 'utf8').match(/(?<=^npm start -- ).*$/gm)!
+  const commands = readFileSync(join(cwd, 'README.md'), 'utf8').match(
+    /(?<=^node dist\/src\/main.js ).*$/gm,
+  )!
   const ports = new Map<string, string>()
   for (const [port] of commands.join().matchAll(/\b\d{4}\b/g))
     ports.set(port, `${await freePort()}`)

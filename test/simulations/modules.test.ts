@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -133,6 +133,9 @@ t.test('shards of a sweep, merged, are the whole sweep', async (t) => {
   t.equal(merged.code, 0)
   const [one, other] = [merged, whole].map(({ out }) => JSON.parse(out[0]))
   t.same({ ...one, cpuSeconds: 0 }, { ...other, cpuSeconds: 0 })
+  const folder = t.testdir({ 'notes.txt': 'no result' })
+  for (const name of ['1-2.json', '2-2.json']) cpSync(file(name), join(folder, name))
+  t.same(await call(['merge', folder, '--json']), merged, 'also given as their folder')
   t.match((await call(['merge', file('1-2.json')])).err, [/1 of 2 shards are missing: 2/])
   const twice = await call(['merge', file('1-2.json'), file('1-2.json')])
   t.match(twice.err, [/shard 1\/2 is there twice/])
