@@ -1,14 +1,14 @@
 // Makes docs/options.md from the tables of options and their documentation: `npm run docs`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { ChoiceRow, NumberRow } from '../lib/base/option-rows.js'
-import { JOIN_ROWS } from '../lib/cluster/joining/settings.js'
+import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../lib/cluster/messages/message.js'
 import { RING_ROWS } from '../lib/cluster/rings/options/ring-settings.js'
 import { ROUTE_ROWS } from '../lib/cluster/rings/routing/router.js'
 import { EXPERIMENTS } from '../lib/core/options/experiment-options.js'
 import { OPERATION, type OPTIONS, type OptionRow } from '../lib/core/options/protocol-options.js'
 import { PROFILES, type ProfileName } from '../lib/core/index.js'
-import { HTTP_ROWS } from '../lib/adapters/http/parts.js'
+import { HTTP_ROWS } from '../lib/adapters/http/listener-options.js'
 import { PLACEMENT_ROWS } from '../lib/ring/index.js'
 
 type Row = (NumberRow | ChoiceRow) & { readonly default: number | string | boolean | undefined }
@@ -35,7 +35,7 @@ export const GROUPS: readonly Group[] = [
   {
     title: 'Joining',
     says: 'Numbers among the options of `joinCluster`.',
-    file: 'lib/cluster/joining/settings.ts',
+    file: 'lib/cluster/joining/cluster-options.ts',
     rows: JOIN_ROWS,
   },
   {
@@ -53,7 +53,7 @@ export const GROUPS: readonly Group[] = [
   {
     title: 'HTTP',
     says: 'Numbers among the options of `httpOnRing` of `gyre/http`.',
-    file: 'lib/adapters/http/parts.ts',
+    file: 'lib/adapters/http/listener-options.ts',
     rows: HTTP_ROWS,
   },
   {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { run } from '../lib/cli/command.js'
+import { run } from '../lib/cli/dispatch.js'
 import { shippedScenarios, EXPERIMENTS } from '../sim/index.js'
 import { FakeTerminal } from './cli/terminal.js'
 import { project, run as compile, TSC } from './consumers/project.js'

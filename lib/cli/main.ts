@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { run } from './command.js'
+import { run } from './dispatch.js'
 import { processTerminal } from '../terminal/index.js'
 
 async function main(): Promise<void> {

@@ -21,7 +21,7 @@ import {
 } from '../terminal/index.js'
 import type { Explanation, MemberEvent } from '../index.js'
 import { MEMBER_FLAGS, OPEN_HELP, askAll, outsideOptions, statusFrom } from './keys.js'
-import { AskedMember, PLACE_HELP, placeIn } from './operating/page.js'
+import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
 import { part } from './operating/verbs.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { saidBy } from '../base/error.js'

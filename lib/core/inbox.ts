@@ -10,7 +10,7 @@ import type { Outbox } from './seam/agenda.js'
 import { PACKET, PacketReader } from './packets/packet-reader.js'
 import type { Relayer } from './probing/relayer.js'
 import type { IdConflict } from './probing/id-conflict.js'
-import type { Sender, SendingParts } from './probing/sender.js'
+import type { Sender, SendingParts } from './probing/packet-sender.js'
 import type { MemberTable } from './view/table.js'
 import { isLive } from './view/word.js'
 

@@ -15,7 +15,7 @@ import { type Identity, Proofs, checkId, checkMeta } from './membership/proofs.j
 import { Relayer } from './probing/relayer.js'
 import { IdConflict } from './probing/id-conflict.js'
 import { Rng } from '../base/hash.js'
-import { Sender, type SendingParts } from './probing/sender.js'
+import { Sender, type SendingParts } from './probing/packet-sender.js'
 import {
   type MemberRecord,
   Sync,
@@ -27,7 +27,7 @@ import { Directory, type MemberIndex, NO_SLOT } from './view/directory.js'
 import { DenseTable, type MemberTable } from './view/table.js'
 import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/label.js'
 import type { NodeParts } from './membership/node-parts.js'
-import { Turns } from './view/turns.js'
+import { Turns } from './view/probe-order.js'
 import { SKEW_SECONDS_MAX, SUSPECT, stateOf } from './view/word.js'
 
 /** Between two searches for tombstones to forget, at most. */

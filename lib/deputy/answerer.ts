@@ -1,7 +1,7 @@
 import { ALIVE, incarnationOf, PACKET, PacketReader, PacketWriter, stateOf } from '../core/index.js'
 import { Datagrams, keyOf, Keyring, MixedDatagrams, type SealWorld } from '../seal/index.js'
 import { withChecksum, withoutChecksum } from '../transport/index.js'
-import type { Introduction } from './notes.js'
+import type { Introduction } from './thread-messages.js'
 
 /** The answer goes where the ping came from, so one name stands for every peer. */
 const ASKER = ''

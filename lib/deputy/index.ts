@@ -17,9 +17,9 @@ import type {
   DeputyStart,
   Introduction,
   Stage,
-} from './notes.js'
+} from './thread-messages.js'
 
-export type { Stage } from './notes.js'
+export type { Stage } from './thread-messages.js'
 
 /** Interval between two attempts to start the thread again. */
 const RESTART_MS = 1_000

@@ -8,7 +8,7 @@ import {
   type DeputyReport,
   type DeputyStart,
   OwnNews,
-} from './notes.js'
+} from './thread-messages.js'
 import { Watchdog } from './watchdog.js'
 
 // The thread that has the member's UDP socket. It hands all that comes to the main thread; while that is

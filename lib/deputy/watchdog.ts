@@ -1,4 +1,4 @@
-import type { Carried } from './notes.js'
+import type { Carried } from './thread-messages.js'
 
 /** Datagrams that wait for the main thread at one time: as the system's own buffer, it has an end. */
 const WAITING_MAX = 8_192

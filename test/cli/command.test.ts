@@ -1,6 +1,6 @@
 import t from 'tap'
 import { AgentLog } from '../../lib/cli/agent.js'
-import { run } from '../../lib/cli/command.js'
+import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from './terminal.js'
 
 // What `gyre` says without a cluster; the rest is in test/net/command.test.ts.

@@ -1,7 +1,7 @@
 import { Rng } from '../../lib/base/hash.js'
 import { Directory, type MemberIndex } from '../../lib/core/view/directory.js'
 import { DenseTable } from '../../lib/core/view/table.js'
-import { Pairing, Turns } from '../../lib/core/view/turns.js'
+import { Pairing, Turns } from '../../lib/core/view/probe-order.js'
 import { ViewHash } from '../../lib/core/view/view-hash.js'
 import * as W from '../../lib/core/view/word.js'
 import t from 'tap'

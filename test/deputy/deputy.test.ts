@@ -16,7 +16,7 @@ import {
 } from '../../lib/core/index.js'
 import { StallRecords } from '../../lib/cluster/members/stall-records.js'
 import { Answerer } from '../../lib/deputy/answerer.js'
-import { type Carried, OwnNews, type Stage } from '../../lib/deputy/notes.js'
+import { type Carried, OwnNews, type Stage } from '../../lib/deputy/thread-messages.js'
 import { Watchdog } from '../../lib/deputy/watchdog.js'
 import { keyOf, Keyring, newKey } from '../../lib/seal/index.js'
 import { Datagrams } from '../../lib/seal/datagrams.js'

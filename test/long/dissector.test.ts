@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { run } from '../../lib/cli/command.js'
+import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { cluster } from '../net/real-cluster.js'
 

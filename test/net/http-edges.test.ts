@@ -9,9 +9,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Dispatcher } from 'undici'
 import { GyreError } from '../../lib/base/error.js'
-import { type Client, type Passed, ResponseRelay } from '../../lib/adapters/http/answer.js'
+import { type Client, type Passed, ResponseRelay } from '../../lib/adapters/http/response-relay.js'
 import { fetchOnRing } from '../../lib/adapters/http/index.js'
-import { type ListenerParts, otherOwner, runIfOurs } from '../../lib/adapters/http/parts.js'
+import {
+  type ListenerParts,
+  otherOwner,
+  runIfOurs,
+} from '../../lib/adapters/http/listener-options.js'
 import { OwnerSearch } from '../../lib/adapters/http/owner-search.js'
 import type { ClusterRing, Own } from '../../lib/index.js'
 import { agent, ask } from './ask.js'

@@ -1,4 +1,4 @@
-// Stands for the sources' `lib/cli/command.ts` where the tests of a release run with today's build.
+// Stands for the sources' `lib/cli/dispatch.ts` where the tests of a release run with today's build.
 import { spawnSync } from 'node:child_process'
 
 export async function run(args, terminal) {

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, saidBy } from '../../base/error.js'
 import type { Member, Own, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
-import { Client } from './answer.js'
+import { Client } from './response-relay.js'
 import {
   type Body,
   EVENTS,
@@ -11,7 +11,7 @@ import {
   showAsAsked,
   takeOwnHeaders,
 } from './headers.js'
-import { type HttpHandler, type ListenerParts, otherOwner, runIfOurs } from './parts.js'
+import { type HttpHandler, type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
 
 /** Interval at which answers of a slot that is to move are checked for streams of events. */

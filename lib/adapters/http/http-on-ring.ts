@@ -12,7 +12,7 @@ import {
   type HttpOnRingOptions,
   type Runner,
   ThrottledFault,
-} from './parts.js'
+} from './listener-options.js'
 import { Upgrade } from './upgrade.js'
 import { Upstream } from './upstream.js'
 

@@ -12,7 +12,7 @@ import {
   showAsAsked,
   takeOwnHeaders,
 } from './headers.js'
-import { type ListenerParts, otherOwner, runIfOurs } from './parts.js'
+import { type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
 import type { PassedOptions } from './upstream.js'
 

@@ -5,7 +5,7 @@ import type { ConnectionOptions } from 'node:tls'
 import { Agent, buildConnector, type Dispatcher } from 'undici/index.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
-import { type Client, type Passed, ResponseRelay } from './answer.js'
+import { type Client, type Passed, ResponseRelay } from './response-relay.js'
 import { type Body, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
 import { hashKey } from '../../ring/index.js'
 

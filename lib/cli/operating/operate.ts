@@ -1,7 +1,7 @@
 import { jsonLine, printable } from '../../base/utf8.js'
 import type { SeenPacket } from '../../cluster/index.js'
 import { parse, parseFlags, UsageError, type Flags, type Terminal } from '../../terminal/index.js'
-import { PLACE_FLAGS, PLACE_HELP, Page, placeIn } from './page.js'
+import { PLACE_FLAGS, PLACE_HELP, Page, placeIn } from './page-client.js'
 import { VERBS, type Verb } from './verbs.js'
 
 const SHARED = {

@@ -5,7 +5,7 @@ import type { ClusterStatus, MemberStatus, RingStatus } from '../../cluster/inde
 import { leaveText } from '../../core/index.js'
 import { KeyIdentity } from '../../seal/index.js'
 import { readText, table, UsageError, type Flags } from '../../terminal/index.js'
-import { type Page, textIn } from './page.js'
+import { type Page, textIn } from './page-client.js'
 
 /** Input of a command: its arguments by name, and its flags. */
 export interface Given {

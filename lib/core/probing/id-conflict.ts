@@ -1,5 +1,5 @@
 import { DUE } from '../seam/agenda.js'
-import type { SendingParts } from './sender.js'
+import type { SendingParts } from './packet-sender.js'
 
 /** Pings that a rival leaves unanswered before the claim counts as false. */
 const TRIES = 4

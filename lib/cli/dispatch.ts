@@ -22,7 +22,7 @@ import {
   status,
   top,
 } from './status.js'
-import { Page, placeIn } from './operating/page.js'
+import { Page, placeIn } from './operating/page-client.js'
 import { VERBS } from './operating/verbs.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
