@@ -65,9 +65,10 @@ t.test('timers that fire up to 16 ms late make no member slow or suspect', async
         }
         await world.sleep(120_000)
         t.same(doubted, [], profile)
-        t.ok(
+        // The profile `lan` calls nothing late below 16 ms.
+        t.equal(
           clusters.some(({ stats }) => stats.lateTicks > 0),
-          'though they notice it',
+          profile === 'local',
         )
       },
     )
@@ -106,6 +107,7 @@ t.test(
         ({ id, state }) => state === 'faulty' && dead.add(`${cluster.id}: ${id}`),
       )
     }
+    clusters[3].on('fault', () => {})
     await transports[3].close()
     await until(() => dead.size >= 3)
     t.same([...dead].toSorted(), ['a: d', 'b: d', 'c: d'])
