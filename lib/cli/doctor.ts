@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs'
 import { isLoopback, splitEndpoint, type Endpoint } from '../base/endpoint.js'
 import { saidBy, type GyreError } from '../base/error.js'
-import { openMode, printable, quoted } from '../base/utf8.js'
+import { printable, quoted } from '../base/printable.js'
+import { openMode } from '../base/utf8.js'
 import {
   askDialBack,
   askPing,

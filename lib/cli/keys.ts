@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { type Stats, fstatSync, statSync, writeFileSync } from 'node:fs'
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError, saidBy, systemWords } from '../base/error.js'
-import { jsonLine, openMode, printable } from '../base/utf8.js'
+import { jsonLine, printable } from '../base/printable.js'
+import { openMode } from '../base/utf8.js'
 import {
   type ClusterStatus,
   type KeyDeed,

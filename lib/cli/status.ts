@@ -1,5 +1,5 @@
 import { hash32Text } from '../base/hash.js'
-import { jsonLine, printable } from '../base/utf8.js'
+import { jsonLine, printable } from '../base/printable.js'
 import {
   type ClusterStatus,
   type MemberStatus,

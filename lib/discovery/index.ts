@@ -1,10 +1,11 @@
 import { type Discovery, together } from './discovery.js'
-import { fileSeeds, hosts, parseHost, srvSeeds } from './file.js'
+import { hosts, parseHost, srvSeeds } from './dns.js'
+import { fileSeeds } from './file.js'
 import { kubernetesSeeds } from './kubernetes.js'
 import { mdnsSeeds } from './mdns.js'
 
 export { together, type Discovery, type Found } from './discovery.js'
-export { withPort } from './file.js'
+export { withPort } from './dns.js'
 
 /**
  * A seed: `host:port`, `file:PATH`, `srv:NAME`, `k8s:SERVICE:PORT`, `mdns:NAME`, or a `Discovery` of your

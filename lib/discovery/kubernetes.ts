@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { endpointOf, type Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { printable } from '../base/utf8.js'
+import { printable } from '../base/printable.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** Folder with a pod's access to the API of its cluster. */

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events'
 import { GyreError, saidBy } from '../base/error.js'
-import { printable } from '../base/utf8.js'
+import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
 import { debuglog } from 'node:util'
 

@@ -1,4 +1,4 @@
-import { printable } from '../../lib/base/utf8.js'
+import { printable } from '../../lib/base/printable.js'
 import type { Course } from '../report/recorder.js'
 import { summaryOf } from '../report/summary.js'
 import { failuresOf, foundSaid } from '../runs/failures.js'

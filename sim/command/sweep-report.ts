@@ -1,4 +1,4 @@
-import { printable } from '../../lib/base/utf8.js'
+import { printable } from '../../lib/base/printable.js'
 import { spentLine, spentOf } from '../runs/budget.js'
 import { placeOf, ruleOf } from '../runs/failures.js'
 import { failedOf, type Failed, type Judged, type SweepReport, type Swept } from '../runs/sweep.js'

@@ -1,5 +1,5 @@
 import { hash32Text } from '../../base/hash.js'
-import { quoted } from '../../base/utf8.js'
+import { quoted } from '../../base/printable.js'
 import { type Endpoint, STATE_NAMES, type StateName, type SwimNode } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
