@@ -5,54 +5,63 @@ import { readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Agent, Fleet, Told } from './agent.js'
 import { buildMemberlist } from './memberlist/build.js'
+import { inOwnNetwork } from './own-network.js'
 import { median, percentile, sleep, table } from './report.js'
 
+/** Seconds by which gyre starts later: its 32 starts would slow down those of memberlist. */
+const HEAD_START_SECONDS = 3
+
 /**
- * @param {{ nodes?: number, kills?: number, earlyKills?: number, leaves?: number, idleSeconds?: number,
+ * Measures both side by side, since what a wake-up costs differs from one minute to the next.
+ * @param {{ nodes?: number, kills?: number, earlyKills?: number, leaves?: number, minuteSeconds?: number,
  *   profile?: string }} sizes
  */
 export async function benchAgents(sizes = {}) {
-  const { nodes = 32, kills = 100, leaves = 10, idleSeconds = 20, profile = 'lan' } = sizes
-  const { earlyKills = 40 } = sizes
-  // Rest before the first look at idle members; V8 goes on compiling for a minute or two, so a second follows.
-  const { settleMs = 20_000 } = sizes
-  const each = { nodes, kills, earlyKills, leaves, idleSeconds, settleMs }
-  const figures = await measure(each, (id, seed) => new Agent(id, seed, profile))
+  const { nodes = 32, kills = 100, earlyKills = 40, leaves = 10 } = sizes
+  const { minuteSeconds = 60, profile = 'lan' } = sizes
+  const each = { nodes, kills, earlyKills, leaves, minuteSeconds, profile }
+  const apart = (one) => inOwnNetwork(import.meta.url, 'measureAgents', one)
   const other = await buildMemberlist()
-  if (other === undefined) return figures
+  if (other === undefined) return apart(each)
   const { program, version } = other
-  let port = 20_000 + Math.floor(Math.random() * 10_000)
-  const start = (id, seed = []) => new Told(id, program, [id, `${port++}`].concat(seed))
+  // It does not tell a leave from a death, and a death takes it 8 s.
+  const fewer = { kills: Math.min(kills, 5), earlyKills: Math.min(earlyKills, 3), leaves: 0 }
   try {
-    // It does not tell a leave from a death.
-    const fewer = {
-      ...each,
-      kills: Math.min(kills, 5),
-      earlyKills: Math.min(earlyKills, 3),
-      leaves: 0,
-    }
-    return { ...figures, memberlist: { version, ...(await measure(fewer, start)) } }
+    const [gyre, memberlist] = await Promise.all([
+      sleep(1_000 * HEAD_START_SECONDS).then(() => apart(each)),
+      apart({ ...each, ...fewer, program }),
+    ])
+    return { ...gyre, memberlist: { version, ...memberlist } }
   } finally {
     rmSync(dirname(program), { recursive: true })
   }
 }
 
-/** `start`: starts a process with an id, and with where to find another one. */
-async function measure({ nodes, kills, earlyKills, leaves, idleSeconds, settleMs }, start) {
-  const fleet = new Fleet(start)
-  try {
+/** Measures `gyre agent`, or the `program` of memberlist. */
+export async function measureAgents(sizes) {
+  const { nodes, kills, earlyKills, leaves, minuteSeconds, profile, program } = sizes
+  let port = 20_000 + Math.floor(Math.random() * 10_000)
+  const start = (id, seed) => {
+    if (program === undefined) return new Agent(id, seed, profile)
+    return new Told(id, program, [id, `${port++}`].concat(seed ?? []))
+  }
+  // Members go on trying those that were killed: a cluster that has lost some is not idle.
+  const atRest = await withFleet(start, async (fleet) => {
     const joinMs = await fleet.fill(nodes)
+    await sleep((1_000 * minuteSeconds) / 3)
+    // V8 still compiles then, and gives back the memory of the start.
+    const young = await idle(fleet.agents, (2 * minuteSeconds) / 3)
+    // All that a member does regularly, it does within two minutes.
+    const later = await idle(fleet.agents, 2 * minuteSeconds)
+    return { joinMs, youngIdleCpuPercent: young.idleCpuPercent, ...later }
+  })
+  return withFleet(start, async (fleet) => {
+    await fleet.fill(nodes)
     const early = await fleet.loseInTurn({ rounds: earlyKills })
-    await sleep(settleMs)
-    const young = await idle(fleet.agents, idleSeconds)
-    await sleep(3 * settleMs)
-    const atRest = await idle(fleet.agents, idleSeconds)
     const late = await fleet.loseInTurn({ rounds: kills })
     const figures = {
       nodes,
-      joinMs,
       ...atRest,
-      youngIdleCpuPercent: young.idleCpuPercent,
       earlyKills,
       earlyKillMedianMs: median(early),
       earlyKillP99Ms: percentile(early, 0.99),
@@ -63,6 +72,13 @@ async function measure({ nodes, kills, earlyKills, leaves, idleSeconds, settleMs
       missed: [...early, ...late].filter((ms) => ms === Infinity).length,
     }
     return leaves === 0 ? figures : { ...figures, ...(await leaving(fleet, leaves)) }
+  })
+}
+
+async function withFleet(start, work) {
+  const fleet = new Fleet(start)
+  try {
+    return await work(fleet)
   } finally {
     await fleet.stop()
   }
@@ -134,8 +150,13 @@ export function describeAgents({ memberlist: beside, ...gyre }) {
       row('kills that a survivor missed', 'missed', 0),
       row('leave seen by all, median ms', 'leaveMedianMs', 0),
       row('leavers suspected', 'leaverSuspected', 0),
-      row('idle: % of a core, 20 s after the last start', 'youngIdleCpuPercent', 3),
-      row('idle: % of a core, 100 s after it', 'idleCpuPercent', 3, ['0.16', '', '0.96', '']),
+      row('idle: % of a core, from 20 to 60 s after the start', 'youngIdleCpuPercent', 3),
+      row('idle: % of a core, in the next two minutes', 'idleCpuPercent', 3, [
+        '0.16',
+        '',
+        '0.96',
+        '',
+      ]),
       row('idle: bytes sent a second, as the kernel counts them', 'idleIpBytesPerSecond', 0),
       row('resident MB', 'residentMb', 0, ['', '', '58', '51']),
     ].filter((cells) => cells.length > 0),

@@ -5,16 +5,19 @@ import { connect, createServer } from 'node:net'
 
 /** Calls `each` with every message of a socket: 4 bytes of length, then the body. */
 function readMessages(socket, each) {
-  let held = Buffer.alloc(0)
+  let pieces = []
+  let missing = 0
   socket.on('data', (piece) => {
-    held = held.length === 0 ? piece : Buffer.concat([held, piece])
+    pieces.push(piece)
+    missing -= piece.length
+    // A long message is put together once.
+    if (missing > 0) return
+    const held = pieces.length === 1 ? piece : Buffer.concat(pieces)
+    const endOf = (at) => at + 4 + (held.length - at < 4 ? 0 : held.readUInt32BE(at))
     let at = 0
-    while (held.length - at >= 4 && held.length - at >= 4 + held.readUInt32BE(at)) {
-      const end = at + 4 + held.readUInt32BE(at)
-      each(held.subarray(at, end))
-      at = end
-    }
-    held = held.subarray(at)
+    for (; endOf(at) <= held.length; at = endOf(at)) each(held.subarray(at, endOf(at)))
+    pieces = at === held.length ? [] : [held.subarray(at)]
+    missing = endOf(at) - held.length
   })
 }
 

@@ -1,4 +1,4 @@
-// Measures what is named, or what takes about five minutes:
+// Measures what is named, or what takes about a quarter of an hour:
 //     npm run bench [-- NAME…] [--tiny] [--json]
 // With `--json > bench/results/2026-12-21.json` and `npm run docs`, docs/measured.md and README.md have the new figures.
 import { parseArgs } from 'node:util'
@@ -8,6 +8,7 @@ const USUAL = [
   'ring',
   'ring-refresh',
   'forward',
+  'start',
   'http',
   'seal',
   'simulator',

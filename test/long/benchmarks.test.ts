@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
+import { withoutNamespaces } from '../net/namespace.js'
 
 const run = promisify(execFile)
 
@@ -15,6 +16,7 @@ t.test('the benchmarks run, tiny', async (t) => {
   ])
   const figures = JSON.parse(stdout) as Record<string, any>
   t.match(figures, { ring: { lookups: { best: Number } }, simulator: [{ violations: 0 }] })
+  t.ok(figures.start.loaded.residentMb > figures.start.bare.residentMb)
   t.match(figures.agents, { falseFaulty: 0, missed: 0, leaverSuspected: 0, killMedianMs: Number })
   const lines = await run(process.execPath, [
     '--import=./test/typescript.mjs',
@@ -61,6 +63,13 @@ t.test('members that work while others die and come back are in order after that
     code: 64,
     stderr: /expected --hours/,
   })
+})
+
+t.test('hosts are killed and unplugged', { skip: withoutNamespaces() }, async (t) => {
+  const args = ['--import=./test/typescript.mjs', 'bench/main.js', 'hosts', '--tiny', '--json']
+  const { hosts } = JSON.parse((await run(process.execPath, args)).stdout)
+  t.ok(hosts.length >= 5)
+  for (const row of hosts) t.match(row, { p50Ms: Number, falseFaulty: 0 }, row.name)
 })
 
 const CHROMIUM = '/usr/bin/chromium'
