@@ -1,4 +1,4 @@
-import { blockTcp } from '../../sim/network/rules.js'
+import { blockTcp, blockUdp } from '../../sim/network/rules.js'
 import t from 'tap'
 import type { Cluster } from '../../lib/cluster/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
@@ -68,6 +68,29 @@ t.test('what comes from a member that we do not know yet waits for it', async (t
   t.same(got, ['new after 4'])
   tree.stop()
 })
+
+t.test(
+  'a broadcast that gossip has missed is repaired, also after a flood of others',
+  async (t) => {
+    await simulate({ nodes: 4, seed: 1, profile: 'lan' }, async (world) => {
+      const { clusters, got } = await audience(world, 4)
+      await world.sleep(5_000)
+      const mend = world.rule(blockUdp({ to: [3], ways: 'one' }))
+      await clusters[0].broadcast('load', Buffer.from('gossiped'))
+      await world.sleep(900)
+      t.same([got[1], got[3]], [['gossiped'], []])
+      for (const text of numbers(2_999))
+        await clusters[0].broadcast('load', Buffer.from(text.padEnd(2_000)))
+      await world.sleep(500)
+      mend()
+      await world.sleep(30_000)
+      t.same(
+        got.map(({ length }) => length),
+        [3_000, 3_000, 3_000, 3_000],
+      )
+    })
+  },
+)
 
 t.test('a death in the middle of the tree loses nothing', async (t) => {
   for (const seed of isWhole ? [1, 2, 3, 4, 5] : [1]) {

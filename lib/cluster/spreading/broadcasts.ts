@@ -33,6 +33,8 @@ export interface KeptBroadcast {
   readonly until: number
   readonly isEarly: boolean
   sends: number
+  /** Whether gossip spreads it, which may miss a member; the tree does not. */
+  isGossiped: boolean
   /** Its name in digests, once it was asked for. */
   name?: string
 }
@@ -112,7 +114,9 @@ export class Broadcasts {
   /** Has gossip pass a broadcast on, and keeps it. */
   spread(now: number, broadcast: Broadcast, arrival: Arrival = {}): void {
     const known = this.kept.findLast((kept) => kept.broadcast === broadcast)
-    this.pending.push(known ?? this.keep(now, broadcast, arrival))
+    const kept = known ?? this.keep(now, broadcast, arrival)
+    kept.isGossiped = true
+    this.pending.push(kept)
     if (this.pending.length > PENDING_MAX) this.dropMostSent()
   }
 
@@ -124,17 +128,33 @@ export class Broadcasts {
   ): KeptBroadcast {
     const bytes = broadcastBytes(broadcast)
     const since = isLate ? now - KEPT_MS : now
-    const kept = { broadcast, bytes, since, until: now + KEPT_MS, isEarly, sends: 0 }
+    const kept = {
+      broadcast,
+      bytes,
+      since,
+      until: now + KEPT_MS,
+      isEarly,
+      sends: 0,
+      isGossiped: false,
+    }
     this.kept.push(kept)
     this.keptBytes += bytes
     const isFull = this.kept.length > KEPT_MAX || this.keptBytes > KEPT_BYTES
-    if (isFull) this.drop(Math.ceil(DROPPED * this.kept.length))
+    if (isFull) this.makeRoom()
     return kept
   }
 
-  /** Drops the oldest of those that are kept. */
-  private drop(count: number): void {
-    for (const { bytes } of this.kept.splice(0, count)) this.keptBytes -= bytes
+  /** Drops the oldest, those of gossip last: a flood over the tree would sweep them out unrepaired. */
+  private makeRoom(): void {
+    const count = Math.ceil(DROPPED * this.kept.length)
+    const others = this.kept.slice(0, -1).filter(({ isGossiped }) => !isGossiped)
+    this.drop((others.length >= count ? others : this.kept).slice(0, count))
+  }
+
+  private drop(some: readonly KeptBroadcast[]): void {
+    const dropped = new Set(some)
+    this.kept = this.kept.filter((kept) => !dropped.has(kept))
+    for (const { bytes } of some) this.keptBytes -= bytes
   }
 
   /**
@@ -181,13 +201,14 @@ export class Broadcasts {
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
     }
-    // Who keeps as many as it can has had more before: it lacks nothing that is older than what both have.
+    // Who keeps as many as it can has had more before: of the tree's it lacks none older than what both have.
     const isFull = theirs.size >= (1 - DROPPED) * KEPT_MAX
-    const first = isFull ? this.kept.findIndex((kept) => theirs.has(nameOf(kept))) : 0
+    const isShared = (kept: KeptBroadcast): boolean => !kept.isGossiped && theirs.has(nameOf(kept))
+    const first = isFull ? this.kept.findIndex(isShared) : 0
     const lacking: Broadcast[] = []
     let bytes = 0
-    for (const kept of this.kept.slice(Math.max(0, first))) {
-      if (theirs.has(nameOf(kept)) || !isFor(kept)) continue
+    for (const [at, kept] of this.kept.entries()) {
+      if ((at < first && !kept.isGossiped) || theirs.has(nameOf(kept)) || !isFor(kept)) continue
       bytes += kept.bytes
       if (bytes > bytesMax) break
       lacking.push(kept.broadcast)
@@ -203,8 +224,7 @@ export class Broadcasts {
   /** Forgets broadcasts that have been kept long enough, also those that were never sent. */
   expire(now: number): void {
     this.pending = this.pending.filter(({ until }) => until > now)
-    const first = this.kept.findIndex(({ until }) => until > now)
-    this.drop(first < 0 ? this.kept.length : first)
+    this.drop(this.kept.filter(({ until }) => until <= now))
   }
 
   /** A member has been forgotten. */
