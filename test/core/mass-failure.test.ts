@@ -35,6 +35,16 @@ t.test('after a host that refuses, the next member is probed at once', async (t)
   t.ok(alone.length > 5, 'rumours are not wasted on the dead')
 })
 
+t.test('where most hosts refuse, the one that answers makes no pause', async (t) => {
+  const rig = amongTheDead()
+  const isSuspect = (name: string): boolean => name === 'b' || rig.standing(name) === SUSPECT
+  while (names.filter(isSuspect).length < 5) refuseUntil(rig, rig.now + 1)
+  rig.take()
+  refuseUntil(rig, rig.now + 400)
+  const pinged = rig.of('ping').map(({ to }) => nameOf(to))
+  t.ok(pinged.filter((name) => name === 'b').length >= 2, pinged.join(' '))
+})
+
 t.test('where most are suspected, the others hear all accusations again', async (t) => {
   const rig = amongTheDead()
   refuseUntil(rig, rig.now + 4_000)

@@ -7,6 +7,6 @@ timeline:
   - { at: 5s, kill: 3..62 }
 expect: { detectionMs: 8s, falseDeaths: 0 }
 budget:
-  detectionMs: { p50: 5s }
+  detectionMs: { p50: 3.5s }
   datagrams: { mean: 8.9 }
   syncs: { mean: 1 }
