@@ -17,6 +17,12 @@ const AGAIN_MS = 5_000
 const REGULAR_MS = 120_000
 /** Pause before the question is repeated whose answer was new and bad: those asked may be the reason. */
 const CONFIRM_MS = 1_000
+/**
+ * Equal bad answers in a row after which they count; more where streams alone fail while probes are lost,
+ * too. With 30 % loss, two would call an open port closed in one of ten clusters within a minute.
+ */
+const ANSWERS = 2
+const LOSSY_ANSWERS = 6
 /** Interval at which lost standby streams are opened again. */
 const STANDBY_MS = 1_000
 /**
@@ -69,7 +75,7 @@ export class Reachability {
   reached: Reached | undefined
   /** How far ahead of ours the wall clocks of the members are that have answered last, in seconds. */
   clocks: ReadonlyMap<string, number> = new Map()
-  /** False from a doubt until others reach us, or two questions have had the same bad answer. */
+  /** False from a doubt until others reach us, or enough questions have had the same bad answer. */
   isSure = true
   /** Questions that have come to an end. */
   questions = 0
@@ -79,6 +85,10 @@ export class Reachability {
   private dueAt = 0
   /** Whether the last question has found nothing wrong. */
   private isFine = false
+  /** Questions in a row with the same answer, and probes that were lost before the one before them. */
+  private sameAnswers = 0
+  private lostBefore = 0
+  private lost = 0
   private tryAt = 0
   /** Streams that had failed to open when we last tried one. */
   private failures = 0
@@ -176,13 +186,23 @@ export class Reachability {
     }
     const { datagrams, streams } = this.reached ?? { datagrams: true, streams: true }
     const isSame = before?.datagrams === datagrams && before.streams === streams
-    this.isSure = (datagrams && streams) || isSame
+    this.isSure = this.isBelieved(isSame, { datagrams, streams })
     const isSkewed = [...this.clocks.values()].some(areApart)
     this.isFine = this.reached !== undefined && datagrams && streams && !isSkewed
     this.questions++
     this.dueAt = runtime.now() + (this.isSure ? AGAIN_MS : CONFIRM_MS)
     this.checking = false
     if (!datagrams && !streams) this.standing.after(0)
+  }
+
+  /** Counts an answer. Returns whether it is good, or has come often enough. */
+  private isBelieved(isSame: boolean, { datagrams, streams }: Reached): boolean {
+    const { probesRelayed, probesFailed } = this.parts.driver.node.counters
+    if (!isSame) this.lostBefore = this.lost
+    this.lost = probesRelayed + probesFailed
+    this.sameAnswers = isSame ? this.sameAnswers + 1 : 1
+    const isLossy = datagrams && this.lost > this.lostBefore
+    return (datagrams && streams) || this.sameAnswers >= (isLossy ? LOSSY_ANSWERS : ANSWERS)
   }
 
   stop(): void {
