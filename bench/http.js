@@ -69,7 +69,7 @@ export async function benchHttp({ count = 2_000 } = {}) {
 
 export function describeHttp(rows) {
   const ms = (value) => value.toFixed(2)
-  return table('HTTP through a member that is not the owner, p50 ms; loopback', [
+  const lines = table('HTTP through a member that is not the owner, p50 ms; loopback', [
     ['request', 'direct', 'gyre/http', 'http-proxy-3', 'hop ÷ hop'],
     ...rows.map((row) => [
       `${row.method} ${row.length} B`,
@@ -79,4 +79,8 @@ export function describeHttp(rows) {
       (row.hopMs / row.proxyHopMs).toFixed(2),
     ]),
   ])
+  return [
+    ...lines,
+    '  http-proxy-3 knows one address; gyre finds the owner, which tells that it has taken a POST.',
+  ]
 }

@@ -44,7 +44,7 @@ async function answering(port) {
 }
 
 /** @param {{ seconds?: number, rounds?: number }} sizes */
-export async function benchSidecar({ seconds = 2, rounds = 3 } = {}) {
+export async function benchSidecar({ seconds = 2, rounds = 5 } = {}) {
   await run('wrk', ['--version']).catch(({ code }) => {
     // Its version comes with exit code 1.
     if (code === 'ENOENT') throw new Error('expected wrk, as in `apt-get install wrk`')
@@ -109,11 +109,15 @@ export function describeSidecar(figures) {
     (routed.aSecond / direct.aSecond).toFixed(2),
     (bySocket.aSecond / direct.aSecond).toFixed(2),
     (passed.aSecond / direct.aSecond).toFixed(2),
+    (routed.aSecond / passed.aSecond).toFixed(2),
     direct.p50Ms.toFixed(2),
     routed.p50Ms.toFixed(2),
     bySocket.p50Ms.toFixed(2),
   ])
-  const ratios = ['by port', 'by Unix socket', 'bare proxy']
+  const ratios = ['by port', 'by Unix socket', 'bare proxy', 'agent ÷ bare']
   const head = ['clients', 'direct /s', 'agent /s', ...ratios, 'direct ms', 'by port', 'by socket']
-  return table('a service in Python, straight and behind an agent', [head, ...rows])
+  return [
+    ...table('a service in Python, straight and behind an agent', [head, ...rows]),
+    '  The bare proxy is the floor: Node and undici, without owners, forwarding headers, back pressure or a second try.',
+  ]
 }

@@ -23,6 +23,8 @@ const EVENTS_END_MS = 1_000
 /** Slot for which this member is answering a request. A WeakMap would cost a microsecond each. */
 const OWN = Symbol('own')
 
+const NO_BYTES = Buffer.alloc(0)
+
 interface OwnedRequest extends IncomingMessage {
   [OWN]?: Own
 }
@@ -99,8 +101,10 @@ export class Exchange {
     if (this.peerWaitsMs !== undefined) return this.refuse(key)
     const { parts, client } = this
     // The client may take long to send it, and the key may move meanwhile.
-    await this.body.small().catch(() => {})
-    if (await this.here(key)) return
+    if (hasBody(client.request)) {
+      await this.body.small().catch(() => {})
+      if (await this.here(key)) return
+    }
     const seeking = new OwnerSearch(parts, { key })
     while (seeking.leftMs > 0 && !client.gone) {
       const owner = seeking.next()
@@ -253,8 +257,6 @@ class KeptBody implements Body {
   private size = 0
   private last: Buffer | undefined
   private reading: Promise<Buffer | undefined> | undefined
-  /** Whether there is nothing to read: then the request is left alone. */
-  private readonly isEmpty: boolean
   private listening = false
   private woken: (() => void) | undefined
   /** The whole body, once `small` has put it together. */
@@ -270,9 +272,9 @@ class KeptBody implements Body {
   ) {
     this.request = request
     this.most = keptBytes
-    this.isEmpty = !hasBody(request)
     // From now on it is being read, and a listener of `readable` does not read by itself.
-    if (!this.isEmpty) request.read(0)
+    if (hasBody(request)) request.read(0)
+    else this.joined = NO_BYTES
   }
 
   /** The whole body, if it has at most `most` bytes. @throws Error if the client has gone */
@@ -322,7 +324,7 @@ class KeptBody implements Body {
 
   private async read(): Promise<Buffer | undefined> {
     const { request } = this
-    while (!this.isEmpty) {
+    for (;;) {
       // What the owner has begun to take is never put back.
       const length = request.readableLength - (this.whole ? 1 : 0)
       if (length > 0 && this.last === undefined) {
@@ -340,7 +342,6 @@ class KeptBody implements Body {
       if (request.destroyed) throw new Error('the client has gone')
       await this.change()
     }
-    return undefined
   }
 
   /**
@@ -360,6 +361,7 @@ class KeptBody implements Body {
   private readonly wake = (): void => this.woken?.()
 
   private stop(): void {
+    if (!this.listening) return
     this.request.off('readable', this.wake)
     this.request.off('end', this.wake)
     this.request.off('close', this.wake)

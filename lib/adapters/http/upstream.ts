@@ -86,13 +86,16 @@ export class Upstream {
     if (address === undefined || token === undefined) return undefined
     // Express cuts off the path under which a middleware is mounted.
     const { originalUrl = request.url } = request as { readonly originalUrl?: string }
+    const headers = passedHeaders(request, token, body)
+    headers.push(HASH_HEADER, `${hashKey(key)}`)
     return {
       origin: `${this.scheme}://${address}`,
       // Otherwise undici opens a connection for each host that clients name.
       servername: address,
       path: originalUrl as string,
       method: request.method as Dispatcher.HttpMethod,
-      headers: [...passedHeaders(request, token, body), HASH_HEADER, `${hashKey(key)}`],
+      headers,
+      body: null,
     }
   }
 
@@ -127,7 +130,9 @@ export class Upstream {
       this.watch(answer, owner.id)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
-      this.agent.dispatch({ ...options, body: sent as Buffer }, answer)
+      // Not a copy made by `...`: undici reads such an object slowly.
+      options.body = sent as Buffer
+      this.agent.dispatch(options, answer)
     })
   }
 

@@ -243,7 +243,8 @@ function optionsOf(
     origin,
     path: request.url as string,
     method: request.method as Dispatcher.HttpMethod,
-    headers: [...passedHeaders(request), ...headers],
+    headers: passedHeaders(request).concat(headers),
+    body: null,
   }
 }
 
@@ -267,10 +268,8 @@ function passOn(
     }
     const options = { leftMs: Infinity, needsWord: false, seen: to.seen }
     const answer = new ResponseRelay({ client, settle }, options)
-    const body = (hasBody ? partsOf(request) : null) as Dispatcher.DispatchOptions['body']
-    // Not by `...`: undici reads such an object slowly.
-    const { origin, path, method, headers } = passed
-    to.agent.dispatch({ origin, path, method, headers, body }, answer)
+    if (hasBody) passed.body = partsOf(request) as unknown as Buffer
+    to.agent.dispatch(passed, answer)
   })
 }
 
