@@ -109,7 +109,7 @@ async function calling(sizes) {
 const LARGE_BYTES = 1_000_000
 
 async function load(ask, sizes) {
-  const { seconds = 4, atOnce = 128, singles = 2_000, steady = 30_000, burst = 10_000 } = sizes
+  const { seconds = 4, atOnce = 128, singles = 20_000, steady = 30_000, burst = 10_000 } = sizes
   let answered = 0
   const many = async (forSeconds, count = Infinity) => {
     const until = performance.now() + 1_000 * forSeconds

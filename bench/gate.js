@@ -5,14 +5,17 @@ import { Ring } from 'gyre/ring'
 import { benchForward } from './forward.js'
 import { cpuSeconds, table } from './report.js'
 import { benchRing } from './ring.js'
+import { benchStart } from './start.js'
 
 /**
- * By name: the ratio, and the least that passes, well below what was measured: one build had 0.8 to 1.7 times the
- * requests within minutes on shared cores, and 1.3 to 3 times the look-ups. So the best of some rounds counts: code that
+ * By name: the ratio, and the least that passes, well below what was measured: one build had 1.3 to 3 times the
+ * look-ups within minutes on shared cores. So the best of some rounds counts: code that
  * has become slower is so in each.
  */
 const RATIOS = {
-  'requests a CPU second: gyre to moleculer': { least: 0.9, of: forwarding },
+  'requests a CPU second: gyre to moleculer': { least: 1.6, of: forwarding },
+  'CPU for bodies of 1 MB: a plain socket to gyre': { least: 0.5, of: largeBodies },
+  "CPU of a start: Node alone to one with import 'gyre'": { least: 0.4, of: loading },
   'CPU a request, 128 at once to 10,000 at once': { least: 0.2, of: inFlight },
   'first computation of a ring: equal weights to unequal ones': { least: 0.35, of: weights },
   'look-ups a CPU second: gyre to consistent-hash': { least: 1, of: lookUps },
@@ -31,6 +34,17 @@ async function forwarding() {
 async function inFlight() {
   const { gyre } = await benchForward({ ...SHORT, burst: 10_000, only: ['gyre'] })
   return 1e6 / gyre.perCpuSecond / gyre.burstCpuMicros
+}
+
+async function largeBodies() {
+  const sizes = { ...SHORT, seconds: 0.1, larges: 40, only: ['gyre', 'socket'] }
+  const { gyre, socket } = await benchForward(sizes)
+  return socket.cpuMsPerMb / gyre.cpuMsPerMb
+}
+
+async function loading() {
+  const { bare, loaded } = await benchStart({ rounds: 3, agents: 0 })
+  return bare.cpuMs / loaded.cpuMs
 }
 
 function weights() {
@@ -52,7 +66,7 @@ function lookUps() {
 const rows = [['', 'now', 'at least']]
 for (const [name, { least, of }] of Object.entries(RATIOS)) {
   const ratios = []
-  for (let round = 0; round < ROUNDS; round++) ratios.push(await of())
+  while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= least)) ratios.push(await of())
   const ratio = Math.max(...ratios)
   if (ratio < least) process.exitCode = 1
   rows.push([name, ratio.toFixed(2), least.toFixed(2)])
