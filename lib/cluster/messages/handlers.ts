@@ -87,8 +87,8 @@ export class Handlers {
       const about = { topic, kind: KINDS[kind] ?? 'request', from, peer: from }
       const { tracing } = this.parts
       const reply = await (tracing
-        ? tracing.incoming(about, call.trace as string, async () => handler(message))
-        : handler(message))
+        ? tracing.incoming(about, call.trace as string, async () => M.copied(handler(message)))
+        : M.copied(handler(message)))
       return replied(answered(topic, reply))
     } catch (error) {
       return this.failure(topic, error)

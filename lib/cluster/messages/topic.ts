@@ -10,6 +10,7 @@ import {
   Received,
   type SendOptions,
   decodeWith,
+  takeAnswer,
 } from './message.js'
 
 /** A message of a topic, with its body as a value. */
@@ -64,8 +65,10 @@ export class Topic<T, R = T> {
     return this.cluster.handle(this.name, async (message) => {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
       const { topic, from, kind } = message
-      const answer = await handler(new Received({ asked: message }, { topic, from, kind, body }))
-      return answer === undefined ? undefined : this.answers.encode(answer)
+      const returned = handler(new Received({ asked: message }, { topic, from, kind, body }))
+      return takeAnswer(returned, (answer) =>
+        answer === undefined ? undefined : this.answers.encode(answer),
+      )
     })
   }
 

@@ -22,7 +22,9 @@ import {
   badOption,
   checkBody,
   checkWait,
+  copied,
   decodeWith,
+  takeAnswer,
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
 import type { RingParts } from '../slots/ring-events.js'
@@ -81,7 +83,7 @@ export class Router {
    */
   async forward(
     name: string,
-    key: RingKey,
+    givenKey: RingKey,
     given: Uint8Array,
     options: ForwardOptions,
   ): Promise<Uint8Array> {
@@ -90,10 +92,11 @@ export class Router {
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
     checkOption('idempotent', ROUTE_ROWS.idempotent, idempotent ?? false)
     // Refuses what cannot be a key: in a ring of one slot, `slotOf` does not look at it.
-    hashKey(key)
+    hashKey(givenKey)
     checkWait(timeoutMs, signal)
     checkBody(name, given)
     // The caller may use its bytes again before we send them the last time.
+    const key = copied(givenKey)
     const body = Buffer.from(given)
     let now = runtime.now()
     const endsAt = now + timeoutMs
@@ -424,7 +427,7 @@ export class Routed<B> extends WithSignal implements Omit<RoutedRequest, 'body'>
 /** Calls a handler. Returns its answer, and throws the error that the caller is to get. */
 async function answerOf(handle: () => ReturnType<RouteHandler>): Promise<Uint8Array> {
   try {
-    return answered('the request', await handle())
+    return answered('the request', await copied(handle()))
   } catch (cause) {
     if (cause instanceof RelayedError) throw cause
     throw new GyreError('HANDLER_FAILED', saidBy(cause), { cause })
@@ -482,8 +485,10 @@ export class Route<T, R = T> {
       const body = decodeWith(codec, request.body, `a request of ${this.name}`)
       // Only with `hedge` is there a request without a slot, and then the handler takes it.
       const { own, key, from } = request as RoutedRequest
-      const answer = await handler(new Routed({ own, asked: request }, { key, body, from }))
-      return answer === undefined ? undefined : answers.encode(answer)
+      const returned = handler(new Routed({ own, asked: request }, { key, body, from }))
+      return takeAnswer(returned, (answer) =>
+        answer === undefined ? undefined : answers.encode(answer),
+      )
     }
     return ring.handler(this.name, handle, options)
   }
