@@ -130,3 +130,42 @@ t.test('pathPart finds one key for one user, however the address is spelled', (t
   for (const place of [0, 1.5, NaN]) t.throws(() => pathPart(place), { code: 'BAD_OPTION' })
   t.end()
 })
+
+t.test(
+  'a handler sees the length of an empty body as it was given, and no header of members',
+  async (t) => {
+    const all = await webNodes(t, 2, () => (asked, response) => {
+      const { 'content-length': length, ...others } = asked.headersDistinct
+      const names = Object.keys(others).filter((name) => name.startsWith('gyre'))
+      response.end(`${asked.headers['content-length']} ${length} ${others.host} [${names}]`)
+    })
+    for (const owner of ['m0', 'm1']) {
+      const ask = async (method: string, more: string): Promise<string | undefined> => {
+        const head = `${method} ${pathOf(all[0].ring, owner)} HTTP/1.1\r\nGyre-Empty: 0\r\n${more}${close}`
+        return (await raw(all[0].port, head)).split('\r\n').at(-1)
+      }
+      for (const method of ['GET', 'DELETE', 'POST']) {
+        t.equal(await ask(method, ''), 'undefined undefined x []', `${method} at ${owner}`)
+        t.equal(await ask(method, 'Content-Length: 0\r\n'), '0 0 x []', `${method} at ${owner}`)
+      }
+    }
+  },
+)
+
+t.test('a stream of events ends when its slot moves, however its type was given', async (t) => {
+  const all = await webNodes(t, 2, () => (_asked, response) => {
+    response.writeHead(200, { 'Content-Type': 'Text/Event-Stream' }).write('data: 1\n\n')
+  })
+  const path = pathOf(all[0].ring, 'm1')
+  const answers = await Promise.all(
+    all.map(
+      async ({ port }) =>
+        (await once(request({ port, path }).end(), 'response'))[0] as IncomingMessage,
+    ),
+  )
+  all[1].cluster.setTraits({ weight: 0 })
+  const ended = answers.map((answer) =>
+    once(answer.resume(), 'end', { signal: AbortSignal.timeout(5_000) }),
+  )
+  await t.resolves(Promise.all(ended))
+})

@@ -9,6 +9,7 @@ import {
   MISDIRECTED,
   ownerHeader,
   showAsAsked,
+  showAsEmpty,
   takeOwnHeaders,
 } from './headers.js'
 import { type HttpHandler, type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
@@ -62,9 +63,10 @@ export class Exchange {
     this.body = request.readableDidRead
       ? new ParsedBody({ request })
       : new KeptBody({ request }, parts)
-    const { peer, waitsMs, hash, from } = takeOwnHeaders(request)
+    const { peer, waitsMs, hash, from, empty } = takeOwnHeaders(request)
     const isPeers = peer === parts.ring.peers.tokens.own
     if (isPeers && from !== undefined) showAsAsked(request, from)
+    if (isPeers && empty !== undefined) showAsEmpty(request, empty)
     this.peerWaitsMs = isPeers ? waitsMs : undefined
     this.peersKey = isPeers && Number.isInteger(hash) ? keyOfHash(hash) : undefined
   }
@@ -174,9 +176,11 @@ export class Exchange {
     const { client } = this
     const { request, response } = client
     if (!response.headersSent || response.writableEnded) return
-    // What was given to `writeHead` cannot be read again; then only clients for such streams are known.
-    const type = response.getHeader('content-type') ?? request.headers.accept
-    if (String(type).split(';')[0] === EVENTS) {
+    // What was given to `writeHead` alone is kept only in the text of the head, and only by Node.
+    const { _header: head } = response as { readonly _header?: string }
+    const type =
+      response.getHeader('content-type') ?? /^content-type: (.*)/im.exec(String(head))?.[1]
+    if (EVENTS.test(String(type ?? request.headers.accept))) {
       // The handler may still write to it; without a listener, that error would end the process.
       response.on('error', () => {}).end()
       // A client that reads nothing would hold up the move.

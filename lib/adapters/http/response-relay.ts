@@ -120,7 +120,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     }
     const type = headers['content-type']
     // What is given to `writeHead` alone cannot be read again, and such streams must be known.
-    this.isEndless = type?.startsWith(EVENTS) === true
+    this.isEndless = EVENTS.test(String(type))
     if (this.isEndless) response.setHeader('content-type', type as string)
     response.writeHead(status, answeredHeaders(headers))
     this.length = Number(headers['content-length'])

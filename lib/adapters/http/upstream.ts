@@ -6,7 +6,7 @@ import { Agent, buildConnector, type Dispatcher } from 'undici/index.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
 import { type Client, type Passed, ResponseRelay } from './response-relay.js'
-import { type Body, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
+import { type Body, EMPTY_HEADER, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
 import { hashKey } from '../../ring/index.js'
 
 /** Parts by which other members are found. */
@@ -108,9 +108,11 @@ export class Upstream {
     const small = await body.small()
     const options = await this.optionsFor(owner, client.request, key, body)
     if (options === undefined || client.gone) return { outcome: 'failed', sent: false }
-    if (small === undefined) {
-      const length = client.request.headers['content-length']
-      if (length !== undefined) options.headers.push('content-length', length)
+    const { 'content-length': length, 'transfer-encoding': coding } = client.request.headers
+    if (small === undefined && length !== undefined) options.headers.push('content-length', length)
+    const isSized = (length ?? coding) !== undefined
+    if (small?.length === 0 && (isSized || options.method !== 'GET')) {
+      options.headers.push(EMPTY_HEADER, isSized ? '0' : 'none')
     }
     // A long body is sent only after the owner has accepted the request (102). Where a request must not be
     // handled twice, the 102 tells whether it has begun. Otherwise only a slow answer needs one.
