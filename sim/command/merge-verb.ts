@@ -15,7 +15,8 @@ export function mergeVerb(
 ): number {
   const files = paths.flatMap(filesAt)
   if (files.length === 0) {
-    throw new SimError('USAGE', 'expected the files that sweeps with --shard have written')
+    const where = paths.map((path) => ` in ${path}`).join()
+    throw new SimError('USAGE', `expected the files that sweeps with --shard have written${where}`)
   }
   const shards = files.map((file) => reportIn(file))
   const [{ scenario, seeds, shard, sometimes, expect, budget }] = shards

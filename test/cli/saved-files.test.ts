@@ -161,6 +161,7 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
   const path = join(t.testdir(), 'saved.yaml')
   const latin = (text: string): Buffer => Buffer.from(text, 'latin1')
   for (const [read, text, message] of [
+    [agentFile, 'id: ${constructor}', /saved.yaml:1:5: .*constructor/],
     [agentFile, latin('id: köln'), /saved.yaml:1:5: id: expected text in UTF-8: save the file as/],
     [
       agentFile,

@@ -95,6 +95,7 @@ t.test('what is no simulation is refused', async (t) => {
     [['sweep', 'crash', '--shard', '3/2'], /--shard: expected i\/n/],
     [['sweep', 'crash', '--shard', 'x'], /--shard: expected i\/n/],
     [['merge'], /expected the files/],
+    [['merge', '.ci'], /have written in .ci/],
     [['merge', 'package.json'], /expected what 'gyre sim sweep --result' writes/],
     [['merge', 'nowhere'], /cannot read nowhere/],
   ]
