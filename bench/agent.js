@@ -118,7 +118,9 @@ export class Fleet {
     const isThere = (id, at) => at < (this.#gone.get(id)?.ended ?? Infinity) - 1
     const all = [...this.agents, ...[...this.#gone.values()].map(({ agent }) => agent)]
     return all.flatMap(({ id, events }) => {
-      return events.filter(({ state, member, t }) => state === 'faulty' && isThere(id, t) && isThere(member, t))
+      return events.filter(
+        ({ state, member, t }) => state === 'faulty' && isThere(id, t) && isThere(member, t),
+      )
     }).length
   }
 

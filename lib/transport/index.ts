@@ -1,4 +1,5 @@
 /** `gyre/transport`: parts for a transport of your own, the option `transport` of `joinCluster`. */
+export type { Endpoint } from '../base/endpoint.js'
 export { frame, FrameReader } from './frames.js'
 export { Arrivals, Networks, noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
