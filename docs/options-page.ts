@@ -1,6 +1,6 @@
 // Makes docs/options.md from the tables of options and their documentation: `npm run docs`.
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { ChoiceRow, NumberRow } from '../lib/base/option-rows.js'
+import type { ChoiceRow, NumberRow } from '../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../lib/cluster/messages/message.js'
 import { RING_ROWS } from '../lib/cluster/rings/options/ring-settings.js'

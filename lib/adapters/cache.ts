@@ -1,4 +1,4 @@
-import { type OptionRows, checkNames, optionsOf } from '../base/option-rows.js'
+import { type OptionRows, checkNames, optionsOf } from '../base/option-validation.js'
 import {
   type ClusterRing,
   type Codec,

@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { checkNames } from '../base/option-rows.js'
+import { checkNames } from '../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../index.js'
 import type { Evaluate } from './guards.js'
 

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { didYouMean } from '../base/option-rows.js'
+import { didYouMean } from '../base/option-validation.js'
 import { GyreError } from '../base/error.js'
 import { EXIT_USAGE, UsageError, type Terminal } from '../terminal/index.js'
 import { agent, AGENT_HELP } from './agent.js'
@@ -7,7 +7,7 @@ import { type Commands, completion, COMPLETION_HELP } from './completion.js'
 import { demo, DEMO_HELP } from './demo/demo.js'
 import { demoMember } from './demo/member-process.js'
 import { doctor, DOCTOR_HELP } from './doctor.js'
-import { inFlags } from './in-flags.js'
+import { inFlags } from './flag-errors.js'
 import { init, INIT_HELP } from './init.js'
 import { keygen, KEYGEN_HELP, keys, KEYS_HELP } from './keys.js'
 import {
@@ -20,7 +20,7 @@ import {
   status,
   top,
 } from './status.js'
-import { helpOf, monitor, MONITOR_HELP, operate, VERBS } from './operating/verbs.js'
+import { helpOf, monitor, MONITOR_HELP, operate, VERBS } from './operating/operator-commands.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
 

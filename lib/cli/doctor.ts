@@ -14,7 +14,7 @@ import { ownAddresses } from '../runtime/index.js'
 import { seedsOf, withPort } from '../discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
 import { bindUdp } from '../transport/index.js'
-import { endpointIn } from './in-flags.js'
+import { endpointIn } from './flag-errors.js'
 import { OPEN_HELP, outsideOptions } from './keys.js'
 
 export const DOCTOR_HELP = `gyre doctor — find out why a member does not join, or is called dead

@@ -24,7 +24,7 @@ import {
   readText,
   table,
 } from '../terminal/index.js'
-import { named } from './in-flags.js'
+import { named } from './flag-errors.js'
 import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
 
 export const KEYGEN_HELP = `gyre keygen [FILE] — make a new key for a cluster: 32 random bytes in base64

@@ -22,7 +22,7 @@ import {
 import type { Explanation, MemberEvent } from '../index.js'
 import { MEMBER_FLAGS, OPEN_HELP, askAll, outsideOptions, statusFrom } from './keys.js'
 import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
-import { part } from './operating/verbs.js'
+import { part } from './operating/operator-commands.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { saidBy } from '../base/error.js'
 

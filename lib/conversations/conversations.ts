@@ -17,7 +17,7 @@ import {
   type StreamMessage,
   type StreamPing,
 } from './messages.js'
-import { type ConversationParts, WatchAnswerer, Watches } from './watches.js'
+import { type ConversationParts, WatchAnswerer, Watches } from './crash-watches.js'
 import { GyreError } from '../base/error.js'
 import { utf8Bytes } from '../base/utf8.js'
 

@@ -13,4 +13,4 @@ export type {
 } from './messages.js'
 export type { DialBack, PathMessage, RelayOpen, Reverse, Reversed, Standby } from './messages.js'
 export { SyncOpener } from './conversations.js'
-export type { Watches } from './watches.js'
+export type { Watches } from './crash-watches.js'

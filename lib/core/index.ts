@@ -4,7 +4,7 @@
  */
 export type { Counters } from './observing/counters.js'
 export type { Endpoint } from '../base/endpoint.js'
-export type { ToldView } from './inbox.js'
+export type { ToldView } from './packet-handler.js'
 export {
   ENDPOINT_BYTES_MAX,
   endpointOf,
@@ -18,8 +18,8 @@ export type { KnownView } from './membership/membership.js'
 export type { Inside, ProbeView, SuspicionView } from './observing/counters.js'
 export { Histogram, type HistogramView } from './observing/counters.js'
 export { Journal, NOTES, type Note, type NoteName } from './observing/journal.js'
-export { SwimNode } from './node.js'
-export type { SwimNodeOptions } from './node.js'
+export { SwimNode } from './swim-node.js'
+export type { SwimNodeOptions } from './swim-node.js'
 export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
 export { PROFILES, type ProfileName } from './options/protocol-options.js'
 export { protocolOptions } from './options/protocol-options.js'
@@ -36,8 +36,13 @@ export {
   type PacketKind,
 } from './packets/packet-reader.js'
 export { PacketWriter, type PacketHeader } from './packets/packet-writer.js'
-export type { Identity } from './membership/proofs.js'
-export { encodeAhead, leaveText, PROOF_BYTES, type RecordAhead } from './membership/proofs.js'
+export type { Identity } from './membership/signed-records.js'
+export {
+  encodeAhead,
+  leaveText,
+  PROOF_BYTES,
+  type RecordAhead,
+} from './membership/signed-records.js'
 export { Rng } from '../base/hash.js'
 export type {
   MemberRecord,
@@ -47,22 +52,22 @@ export type {
   SyncAnswer,
   SyncClose,
   SyncOffer,
-} from './agreement/sync.js'
-export type { Difference } from './agreement/agreement.js'
+} from './agreement/anti-entropy.js'
+export type { Difference } from './agreement/view-comparison.js'
 export { rumourBudget } from './gossip/rumours.js'
-export { suspicionSpan } from './suspicion/suspicion-span.js'
+export { suspicionSpan } from './suspicion/suspicion-timeout.js'
 /** `TableSlot`: the earlier name of `MemberIndex`. */
 export {
   Directory,
   NO_SLOT,
   type MemberIndex,
   type MemberIndex as TableSlot,
-} from './view/directory.js'
-export { DenseTable, NO_WORD, type AddressView, type MemberTable } from './view/table.js'
+} from './view/member-ids.js'
+export { DenseTable, NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
 export { ViewHash } from './view/view-hash.js'
-export { SKEW_SECONDS_MAX } from './view/word.js'
+export { SKEW_SECONDS_MAX } from './view/incarnation-word.js'
 export { watchedBy } from './probing/relayer.js'
-export { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/label.js'
+export { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/wire-constants.js'
 export {
   ABSENT,
   ALIVE,
@@ -78,7 +83,7 @@ export {
   type State,
   type StateName,
   type Word,
-} from './view/word.js'
-export type { KnownEndpoint } from './view/directory.js'
+} from './view/incarnation-word.js'
+export type { KnownEndpoint } from './view/member-ids.js'
 export type { UpdateView } from './packets/packet-reader.js'
-export type { SuspicionSpan } from './suspicion/suspicion-span.js'
+export type { SuspicionSpan } from './suspicion/suspicion-timeout.js'

@@ -1,7 +1,7 @@
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { systemRuntime } from '../runtime/index.js'
-import { Answerer } from './answerer.js'
+import { Answerer } from './ping-responder.js'
 import {
   type Carried,
   type DeputyOrder,

@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { optionsOf, type OptionRows } from '../base/option-rows.js'
+import { optionsOf, type OptionRows } from '../base/option-validation.js'
 import { utf8Length } from '../base/utf8.js'
 
 /**

@@ -1,8 +1,8 @@
 import { GyreError, assert } from '../base/error.js'
-import { type NamesOf, checkNames, show } from '../base/option-rows.js'
+import { type NamesOf, checkNames, show } from '../base/option-validation.js'
 import { type RingKey, hashKey } from './key-hash.js'
 import { Matching, capacities } from './load-bound.js'
-import { Points } from './points.js'
+import { Points } from './virtual-nodes.js'
 import { Rendezvous } from './rendezvous.js'
 import {
   PLACEMENT_ROWS,

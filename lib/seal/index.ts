@@ -1,4 +1,4 @@
-export { Datagrams, MixedDatagrams, SEAL_BYTES, type SealWorld } from './datagrams.js'
+export { Datagrams, MixedDatagrams, SEAL_BYTES, type SealWorld } from './sealed-datagrams.js'
 export { KeyIdentity, newIdentity, type TrustedKeys } from './identity.js'
 export { KeyringFile, keyLines, readKeyring, writeKeyring } from './keyring.js'
 export { type Key, keyOf, Keyring, newKey } from './keyring.js'

@@ -1,5 +1,5 @@
 import type { Stream } from '../transport/index.js'
-import { derive, type Dropped, nonceOf, open, seal } from './datagrams.js'
+import { derive, type Dropped, nonceOf, open, seal } from './sealed-datagrams.js'
 import type { Key, Keyring } from './keyring.js'
 
 /**

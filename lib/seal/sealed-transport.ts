@@ -1,6 +1,6 @@
 import type { Endpoint } from '../base/endpoint.js'
 import type { Receiver, Stream, Transport, TransportFailures } from '../transport/index.js'
-import { Datagrams, type Dropped, MixedDatagrams, type SealWorld } from './datagrams.js'
+import { Datagrams, type Dropped, MixedDatagrams, type SealWorld } from './sealed-datagrams.js'
 import type { Keyring } from './keyring.js'
 import { type ClearWay, SealedStream } from './sealed-stream.js'
 

@@ -1,4 +1,4 @@
-import { type NamesOf, checkNames, didYouMean } from '../../lib/base/option-rows.js'
+import { type NamesOf, checkNames, didYouMean } from '../../lib/base/option-validation.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Fault } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'

@@ -1,4 +1,4 @@
-import type { NamesOf } from '../../lib/base/option-rows.js'
+import type { NamesOf } from '../../lib/base/option-validation.js'
 import type { ProfileName } from '../../lib/core/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Fault, FaultKind } from '../plans/plan.js'

@@ -1,5 +1,5 @@
 import { commentOf, GROUPS, optionsPage, rangeOf, shown } from '../../docs/options-page.js'
-import { checkOption, optionsOf } from '../../lib/base/option-rows.js'
+import { checkOption, optionsOf } from '../../lib/base/option-validation.js'
 
 import {
   PROFILES,

@@ -1,4 +1,4 @@
-import type { Parts } from '../../lib/cluster/parts.js'
+import type { Parts } from '../../lib/cluster/wiring.js'
 import type { Cluster } from '../../lib/index.js'
 
 /** The parts of a cluster, for tests that look behind its methods. */

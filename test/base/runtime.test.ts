@@ -1,8 +1,8 @@
 import { SteadyClock } from '../../lib/base/steady-clock.js'
 import { leastSuspensionOn, systemRuntime } from '../../lib/runtime/runtime.js'
-import { Once } from '../../lib/runtime/waits.js'
+import { Once } from '../../lib/runtime/timers-and-signals.js'
 import { EventEmitter, getEventListeners } from 'node:events'
-import { ShortLivedMap } from '../../lib/base/short-lived-map.js'
+import { ShortLivedMap } from '../../lib/base/integer-map.js'
 import { Deadlines, EitherSignal, LazySignal, Notifier, type Due } from '../../lib/runtime/index.js'
 import t from 'tap'
 

@@ -9,7 +9,7 @@ import {
   encodeForwardReply,
   encodeStream,
 } from '../../lib/wire/index.js'
-import { decodeUserPacket, encodeUserPacket } from '../../lib/wire/payload-codec.js'
+import { decodeUserPacket, encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { gyre } from '#proto/gyre'
 

@@ -4,7 +4,7 @@ import { systemWords } from '../../lib/base/error.js'
 import { cut } from '../../lib/cli/demo/show.js'
 import { hireProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/status.js'
-import { inFlags } from '../../lib/cli/in-flags.js'
+import { inFlags } from '../../lib/cli/flag-errors.js'
 import { fitted, processTerminal, table, type Terminal, widthOf } from '../../lib/terminal/index.js'
 
 t.test('the terminal of this process writes, draws over itself, and hears signals', async (t) => {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { assert } from '../../lib/base/error.js'
-import type { Driver } from '../../lib/cluster/driver/driver.js'
+import type { Driver } from '../../lib/cluster/driver/network-driver.js'
 import type { RingGeneration } from '../../lib/cluster/rings/slots/ring-generation.js'
 import type { Cluster, ClusterRing } from '../../lib/index.js'
 import { partsOf } from '../base/parts.js'

@@ -1,7 +1,7 @@
 import { gyre } from '#proto/gyre'
 import { type Endpoint, parseEndpoint } from '../../lib/base/endpoint.js'
 import { GyreError } from '../../lib/base/error.js'
-import { Driver } from '../../lib/cluster/driver/driver.js'
+import { Driver } from '../../lib/cluster/driver/network-driver.js'
 import { sayGoodbye } from '../../lib/cluster/shutdown.js'
 import { PROFILES } from '../../lib/core/index.js'
 import type { Runtime } from '../../lib/runtime/runtime.js'

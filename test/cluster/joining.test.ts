@@ -1,6 +1,6 @@
 import { type Endpoint, parseEndpoint } from '../../lib/base/endpoint.js'
 import { GyreError } from '../../lib/base/error.js'
-import type { Driver } from '../../lib/cluster/driver/driver.js'
+import type { Driver } from '../../lib/cluster/driver/network-driver.js'
 import { Joiner } from '../../lib/cluster/joining/joiner.js'
 import type { Roster } from '../../lib/cluster/members/roster.js'
 import type { Discovery } from '../../lib/discovery/index.js'

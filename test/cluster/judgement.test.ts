@@ -1,7 +1,12 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import type { Cluster, ClusterStatus, MemberStatus, RingStatus } from '../../lib/index.js'
-import { Judge, answerView, judge, type Trouble } from '../../lib/cluster/operators/judgement.js'
+import {
+  Judge,
+  answerView,
+  judge,
+  type Trouble,
+} from '../../lib/cluster/operators/cluster-diagnosis.js'
 import { simulate } from '../../sim/index.js'
 import { endpoint } from '../core/rig.js'
 
@@ -145,7 +150,7 @@ t.test('each trouble has its line in docs/operations.md, and its alert exists', 
   const docs = readFileSync('docs/operations.md', 'utf8')
   const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
   const known = CASES.flatMap(([seen]) => judge(statusOf(seen)))
-  const judgement = readFileSync('lib/cluster/operators/judgement.ts', 'utf8')
+  const judgement = readFileSync('lib/cluster/operators/cluster-diagnosis.ts', 'utf8')
   const codes = new Set([...judgement.matchAll(/^ {4}\| '([A-Z_]+)'/gm)].map(([, code]) => code))
   t.ok(codes.size >= 10)
   for (const code of codes) t.ok(docs.includes(`| \`${code}\``), code)

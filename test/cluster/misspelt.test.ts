@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { checkNames } from '../../lib/base/option-rows.js'
+import { checkNames } from '../../lib/base/option-validation.js'
 import { objectGuard, sqlGuard } from '../../lib/adapters/guards.js'
 import { fetchOnRing, httpOnRing } from '../../lib/adapters/http/index.js'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'

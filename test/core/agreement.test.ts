@@ -1,4 +1,4 @@
-import { ViewAgreement } from '../../lib/core/agreement/agreement.js'
+import { ViewAgreement } from '../../lib/core/agreement/view-comparison.js'
 import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from './rig.js'

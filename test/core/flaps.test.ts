@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
-import { Flaps } from '../../lib/core/suspicion/suspicion-span.js'
-import type { MemberIndex } from '../../lib/core/view/directory.js'
+import { Flaps } from '../../lib/core/suspicion/suspicion-timeout.js'
+import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import { accuser, dead, alive, claim, Rig } from './rig.js'
 import t from 'tap'
 

@@ -5,13 +5,13 @@ import {
   explanationOf,
   toldOf,
   type Explanation,
-} from '../../lib/cluster/operators/explain.js'
+} from '../../lib/cluster/operators/explain-member.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import * as core from '../../lib/core/index.js'
 import { Histogram } from '../../lib/core/observing/counters.js'
 import { Journal } from '../../lib/core/observing/journal.js'
-import type { MemberIndex } from '../../lib/core/view/directory.js'
-import * as W from '../../lib/core/view/word.js'
+import type { MemberIndex } from '../../lib/core/view/member-ids.js'
+import * as W from '../../lib/core/view/incarnation-word.js'
 import { alive, claim, Rig } from './rig.js'
 import t from 'tap'
 

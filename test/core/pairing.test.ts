@@ -1,9 +1,9 @@
 import { Rng } from '../../lib/base/hash.js'
-import { Directory, type MemberIndex } from '../../lib/core/view/directory.js'
-import { DenseTable } from '../../lib/core/view/table.js'
+import { Directory, type MemberIndex } from '../../lib/core/view/member-ids.js'
+import { DenseTable } from '../../lib/core/view/member-table.js'
 import { Pairing, Turns } from '../../lib/core/view/probe-order.js'
 import { ViewHash } from '../../lib/core/view/view-hash.js'
-import * as W from '../../lib/core/view/word.js'
+import * as W from '../../lib/core/view/incarnation-word.js'
 import t from 'tap'
 
 const slot = (n: number): MemberIndex => n as MemberIndex

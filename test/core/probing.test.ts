@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 
 import { HEALTH_MAX, healthAfter } from '../../lib/core/probing/detector.js'
 import { RelayedProbes } from '../../lib/core/probing/relayer.js'
-import type { MemberIndex } from '../../lib/core/view/directory.js'
+import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import { World } from '../../sim/index.js'
 import { alive, claim, nameOf, Rig } from './rig.js'
 import t from 'tap'

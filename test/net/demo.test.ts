@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { BusyTimes, CpuWait, cpuShare } from '../../lib/cli/demo/cpu-wait.js'
 import { calledAs, demo, summary } from '../../lib/cli/demo/demo.js'
-import { Ledger } from '../../lib/cli/demo/ledger.js'
+import { Ledger } from '../../lib/cli/demo/ownership-ledger.js'
 import {
   type DemoReport,
   type Hire,

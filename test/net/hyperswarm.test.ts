@@ -5,7 +5,7 @@ import {
   type NoiseConnection,
   Peer,
   newHyperswarm,
-} from '../../lib/adapters/hyperswarm/peer.js'
+} from '../../lib/adapters/hyperswarm/peer-connection.js'
 import { Swarm, type SwarmOptions, openSwarm } from '../../lib/adapters/hyperswarm/index.js'
 import { joinCluster, type Cluster, type ClusterOptions, type Stream } from '../../lib/index.js'
 import { frame } from '../../lib/transport/index.js'

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events'
 import t from 'tap'
 import { EventStream, type PastChange } from '../../lib/adapters/observe/events.js'
 import { observe } from '../../lib/adapters/observe/index.js'
-import { Views } from '../../lib/adapters/observe/views.js'
+import { Views } from '../../lib/adapters/observe/status-endpoints.js'
 import type { Cluster, Member } from '../../lib/index.js'
 import { cluster } from '../net/real-cluster.js'
 

@@ -8,7 +8,7 @@ import {
 import { ClaimGossip, pages } from '../../lib/ownership/claims/claim-sync.js'
 import { LeaseQuorum } from '../../lib/ownership/leases/lease-quorum.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
-import { encodeUserPacket } from '../../lib/wire/payload-codec.js'
+import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { OutgoingHandoffs } from '../../lib/ownership/handoff/handoff-sender.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './rig.js'

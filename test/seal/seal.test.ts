@@ -6,7 +6,7 @@ import {
   ReplayWindow,
   WINDOW,
   halfSipHash,
-} from '../../lib/seal/datagrams.js'
+} from '../../lib/seal/sealed-datagrams.js'
 import { keyOf, Keyring, newKey, notSealed, readRefusal, SEAL_BYTES } from '../../lib/seal/index.js'
 import { type ClearWay, SealedStream, type StreamParts } from '../../lib/seal/sealed-stream.js'
 import { type Stream, withChecksum, withoutChecksum } from '../../lib/transport/index.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { InnerPaths } from '../../lib/adapters/sidecar/inner-paths.js'
+import { InnerPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
 
 // Which requests of clients an agent refuses, since only it may ask for these paths.
 

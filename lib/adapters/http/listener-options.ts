@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
-import type { NamesOf, OptionRows } from '../../base/option-rows.js'
+import type { NamesOf, OptionRows } from '../../base/option-validation.js'
 import type { ClusterRing, Member, Own, RingKey } from '../../index.js'
 import type { Upstream } from './upstream.js'
 import { GyreError } from '../../base/error.js'

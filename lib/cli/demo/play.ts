@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { BusyTimes, CpuWait } from './cpu-wait.js'
-import { Ledger } from './ledger.js'
+import { Ledger } from './ownership-ledger.js'
 import type { DemoReport, Hand, Hire } from './member-process.js'
 import type { Row, Show } from './show.js'
 import type { ProfileName } from '../../core/index.js'

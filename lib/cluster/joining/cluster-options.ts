@@ -11,7 +11,12 @@ import {
 } from '../../core/index.js'
 import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, badOption } from '../../base/error.js'
-import { type NamesOf, type OptionRows, checkNames, optionsOf } from '../../base/option-rows.js'
+import {
+  type NamesOf,
+  type OptionRows,
+  checkNames,
+  optionsOf,
+} from '../../base/option-validation.js'
 import { utf8Length } from '../../base/utf8.js'
 import { type Logger, type Tracing, debugged, readable } from '../../runtime/index.js'
 import {

@@ -2,7 +2,7 @@ import { GyreError } from '../../base/error.js'
 import type { Endpoint } from '../../core/index.js'
 import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
 import { atMost, type Runtime, type Notifier } from '../../runtime/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
 
 /** Seeds that are tried together; and the longest wait for them before the next ones are tried, too. */

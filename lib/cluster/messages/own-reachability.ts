@@ -2,10 +2,10 @@ import type { Endpoint } from '../../core/index.js'
 import { Once, type Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from './messenger.js'
-import type { Reached } from './paths.js'
+import type { Reached } from './stream-paths.js'
 
 /** Members that are asked at a time whether they reach us. */
 const ASKED = 2

@@ -2,7 +2,7 @@ import { GyreError } from '../../base/error.js'
 import { keyOf, type Keyring } from '../../seal/index.js'
 import type { KeyChange } from '../../conversations/index.js'
 import { pause, type Runtime, type Notifier } from '../../runtime/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 

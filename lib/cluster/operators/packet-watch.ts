@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../core/index.js'
 import type { Runtime, Notifier } from '../../runtime/index.js'
 import { digestOf, type PacketDigest } from '../../wire/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 
 /** A datagram that a member has sent or received. */
 export interface SeenPacket extends PacketDigest {

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { checkNames } from '../../base/option-rows.js'
+import { checkNames } from '../../base/option-validation.js'
 import type { RingMessage, VoterMemory } from '../../ownership/index.js'
 import { broken, pause } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
@@ -17,9 +17,9 @@ import {
   mismatch,
   othersIn,
   configOf,
-} from './options/ring-config.js'
+} from './options/rules-in-force.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { RunBook } from './slots/slot-runs.js'
+import { RunBook } from './slots/in-flight-work.js'
 import { type ClusterRingOptions, RING_NAMES, ringSettings } from './options/ring-settings.js'
 
 interface OwnParts extends RingParts {

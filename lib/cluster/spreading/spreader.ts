@@ -13,7 +13,7 @@ import { type MessageCounters, checkBody, checkTopic } from '../messages/message
 import type { Messenger } from '../messages/messenger.js'
 import { BroadcastTree } from './broadcast-tree.js'
 import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcasts.js'
-import { StateRumours, StateSync } from './state-sync.js'
+import { StateRumours, StateSync } from './shared-state-sync.js'
 import { OrderedDelivery, type SequencePoint } from './ordered-delivery.js'
 
 /** Interval of requests for broadcasts that gossip has missed. */

@@ -2,9 +2,9 @@ import { type Agenda, DUE } from '../seam/agenda.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
 import { NO_RUMOUR, Rumours, rumourBudget, type Rumour } from './rumours.js'
-import { NO_SLOT, type MemberIndex } from '../view/directory.js'
-import type { MemberTable } from '../view/table.js'
-import { UPDATES_MAX } from '../packets/label.js'
+import { NO_SLOT, type MemberIndex } from '../view/member-ids.js'
+import type { MemberTable } from '../view/member-table.js'
+import { UPDATES_MAX } from '../packets/wire-constants.js'
 
 /** Scratch shared by all nodes of this process: the rumours of the packet that is being filled. */
 const picked = new Int32Array(UPDATES_MAX)

@@ -1,5 +1,5 @@
-import type { MemberIndex } from '../view/directory.js'
-import { MemberCells } from '../view/member-cells.js'
+import type { MemberIndex } from '../view/member-ids.js'
+import { MemberCells } from '../view/member-hash-map.js'
 
 /** Upper bound of budgets: with 10⁶ members `ln` gives 24, at most doubled for loss, and `swim` 42. */
 const SENDS_MAX = 64

@@ -4,9 +4,9 @@ import type { Gossip } from '../gossip/gossip.js'
 import type { Journal } from '../observing/journal.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Rng } from '../../base/hash.js'
-import type { Directory, MemberIndex } from '../view/directory.js'
-import type { MemberTable } from '../view/table.js'
-import type { Proofs } from './proofs.js'
+import type { Directory, MemberIndex } from '../view/member-ids.js'
+import type { MemberTable } from '../view/member-table.js'
+import type { Proofs } from './signed-records.js'
 
 /** Collaborators that all parts of a node share. */
 export interface NodeParts {

@@ -1,6 +1,6 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-ids.js'
 import { Histogram, type SuspicionView } from './counters.js'
-import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/word.js'
+import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/incarnation-word.js'
 
 /** Notes about a member, in words. A note's number is its index here. */
 export const NOTES = [

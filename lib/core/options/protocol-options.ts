@@ -5,7 +5,7 @@ import {
   type ValueOf,
   checkOption,
   show,
-} from '../../base/option-rows.js'
+} from '../../base/option-validation.js'
 import { EXPERIMENTS } from './experiment-options.js'
 
 /** Options of the protocol that an operator chooses. Times in milliseconds. Part of `OPTIONS`. */

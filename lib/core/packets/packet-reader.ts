@@ -1,9 +1,9 @@
 import { ENDPOINT_BYTES_MAX, validEndpoint } from '../../base/endpoint.js'
-import { ID_BYTES_MAX } from '../view/directory.js'
-import { META_BYTES_MAX } from '../view/table.js'
+import { ID_BYTES_MAX } from '../view/member-ids.js'
+import { META_BYTES_MAX } from '../view/member-table.js'
 import { utf8Valid } from '../../base/utf8.js'
-import { DATAGRAM_BYTES_MAX, FIELD, UPDATES_MAX } from './label.js'
-import { ALIVE, stateOf } from '../view/word.js'
+import { DATAGRAM_BYTES_MAX, FIELD, UPDATES_MAX } from './wire-constants.js'
+import { ALIVE, stateOf } from '../view/incarnation-word.js'
 
 /** The kinds of packets, by their body; `gossip` has none. */
 export const PACKET = { gossip: 0, ping: 1, ack: 2, pingReq: 3, nack: 4, message: 5 } as const

@@ -1,8 +1,8 @@
-import type { MemberIndex } from '../view/directory.js'
-import type { MemberTable } from '../view/table.js'
+import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberTable } from '../view/member-table.js'
 import { utf8Length, utf8Write } from '../../base/utf8.js'
-import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/word.js'
-import { DATAGRAM_BYTES_MAX, EVIDENCE_BITS, FIELD, UPDATES_MAX } from './label.js'
+import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/incarnation-word.js'
+import { DATAGRAM_BYTES_MAX, EVIDENCE_BITS, FIELD, UPDATES_MAX } from './wire-constants.js'
 
 /** Header that all packets of one sender share, and their length. */
 export interface PacketHeader {

@@ -4,9 +4,9 @@ import type { Gossip } from '../gossip/gossip.js'
 import type { Membership, MembershipParts } from '../membership/membership.js'
 import type { Outbox } from '../seam/agenda.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
-import { NO_SLOT, type MemberIndex } from '../view/directory.js'
-import type { MemberTable } from '../view/table.js'
-import { ALIVE, incarnationOf, stateOf } from '../view/word.js'
+import { NO_SLOT, type MemberIndex } from '../view/member-ids.js'
+import type { MemberTable } from '../view/member-table.js'
+import { ALIVE, incarnationOf, stateOf } from '../view/incarnation-word.js'
 
 /** Shared by all engines of a process: the outbox is done with a packet before the next one begins. */
 const sharedWriter = new PacketWriter()

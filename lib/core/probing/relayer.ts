@@ -3,9 +3,9 @@ import type { Endpoint } from '../../base/endpoint.js'
 import type { Detector } from './detector.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { SendingParts } from './packet-sender.js'
-import type { MemberTable } from '../view/table.js'
-import { incarnationOf, isLive } from '../view/word.js'
-import { type MemberIndex, NO_SLOT } from '../view/directory.js'
+import type { MemberTable } from '../view/member-table.js'
+import { incarnationOf, isLive } from '../view/incarnation-word.js'
+import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 
 /** A relay sends its nack after this part of the budget given by the asker. */
 const NACK_PART = 0.8

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import type { MemberIndex } from '../view/directory.js'
-import type { Standing } from '../view/word.js'
+import type { MemberIndex } from '../view/member-ids.js'
+import type { Standing } from '../view/incarnation-word.js'
 
 /** The deadlines of a node, by their index in the agenda. */
 export const DUE = {

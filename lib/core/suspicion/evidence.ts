@@ -1,5 +1,5 @@
-import { EVIDENCE_BITS } from '../packets/label.js'
-import type { MemberIndex } from '../view/directory.js'
+import { EVIDENCE_BITS } from '../packets/wire-constants.js'
+import type { MemberIndex } from '../view/member-ids.js'
 
 /**
  * Evidence of an accuser about its target, besides that it did not answer. It is sent in the two lowest

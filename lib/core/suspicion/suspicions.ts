@@ -1,9 +1,9 @@
 import { type Agenda, DUE, newAgenda } from '../seam/agenda.js'
 import { EVIDENCE, evidenceOf, isOfProcess, isSameAccuser } from './evidence.js'
 import type { SuspicionView } from '../observing/counters.js'
-import type { MemberIndex } from '../view/directory.js'
-import { MemberCells } from '../view/member-cells.js'
-import { type SuspicionSpan, suspicionTimeoutMs } from './suspicion-span.js'
+import type { MemberIndex } from '../view/member-ids.js'
+import { MemberCells } from '../view/member-hash-map.js'
+import { type SuspicionSpan, suspicionTimeoutMs } from './suspicion-timeout.js'
 import { assert } from '../../base/error.js'
 
 /**

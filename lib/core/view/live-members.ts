@@ -1,7 +1,7 @@
 import type { Rng } from '../../base/hash.js'
-import { NO_SLOT, type MemberIndex } from './directory.js'
-import type { MemberTable } from './table.js'
-import { isLive } from './word.js'
+import { NO_SLOT, type MemberIndex } from './member-ids.js'
+import type { MemberTable } from './member-table.js'
+import { isLive } from './incarnation-word.js'
 
 /** The largest sample. */
 export const SAMPLE_MAX = 16

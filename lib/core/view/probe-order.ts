@@ -1,7 +1,7 @@
-import { type Directory, type MemberIndex, NO_SLOT } from './directory.js'
-import type { MemberTable } from './table.js'
+import { type Directory, type MemberIndex, NO_SLOT } from './member-ids.js'
+import type { MemberTable } from './member-table.js'
 import type { ViewHash } from './view-hash.js'
-import { ALIVE, isLive, stateOf, type WallClock } from './word.js'
+import { ALIVE, isLive, stateOf, type WallClock } from './incarnation-word.js'
 import { type Rng, fmix32 } from '../../base/hash.js'
 
 /**

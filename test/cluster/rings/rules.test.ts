@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { Member } from '../../../lib/cluster/members/member.js'
-import { readRules } from '../../../lib/cluster/members/ring-rules.js'
+import { readRules } from '../../../lib/cluster/members/ring-rules-codec.js'
 import {
   NO_TRAITS,
   type RingPart,
@@ -16,7 +16,7 @@ import {
   isDue,
   mismatch,
   othersIn,
-} from '../../../lib/cluster/rings/options/ring-config.js'
+} from '../../../lib/cluster/rings/options/rules-in-force.js'
 import {
   ringSettings,
   rulesOf,

@@ -6,7 +6,7 @@ import {
   checkNames,
   checkOption,
   optionsOf,
-} from '../../../base/option-rows.js'
+} from '../../../base/option-validation.js'
 import { type RingKey, hashKey } from '../../../ring/index.js'
 import { type Abortable, WithSignal, pause } from '../../../runtime/index.js'
 import {
@@ -28,8 +28,8 @@ import {
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
 import type { RingParts } from '../slots/ring-events.js'
-import { calledFrom, runsNow } from '../slots/slot-runs.js'
-import type { Own } from '../slots/own-slot.js'
+import { calledFrom, runsNow } from '../slots/in-flight-work.js'
+import type { Own } from '../slots/own-slot-handle.js'
 
 /** Hints about the owner that we follow in a row, before we wait for news. */
 const HOPS_MAX = 2

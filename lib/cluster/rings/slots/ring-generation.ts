@@ -18,10 +18,10 @@ import {
 } from '../driver/ownership-driver.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { OwnerLookup, type RingTally } from './ring-status.js'
-import { SlotStates } from './slot-states.js'
+import { SlotStates } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
 import { type RingChange, type RingParts, shareOf, termsAsText } from './ring-events.js'
-import type { OwnSlot } from './own-slot.js'
+import type { OwnSlot } from './own-slot-handle.js'
 
 /** The parts of a ring that last over all of its generations. */
 export interface GenerationParts

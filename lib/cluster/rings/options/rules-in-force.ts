@@ -3,7 +3,12 @@ import type { Participant } from '../../../ownership/index.js'
 import { type Member, isLiveMember } from '../../members/member.js'
 import type { Roster } from '../../members/roster.js'
 import type { RingPart } from '../../members/traits.js'
-import { type SentRules, readRules, rulesAsData, rulesAsText } from '../../members/ring-rules.js'
+import {
+  type SentRules,
+  readRules,
+  rulesAsData,
+  rulesAsText,
+} from '../../members/ring-rules-codec.js'
 import { type RingSettings, rulesOf, settingsUnder, votersAsText } from './ring-settings.js'
 import { hash32Text } from '../../../base/hash.js'
 

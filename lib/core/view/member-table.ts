@@ -1,7 +1,7 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint, writeEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import { NO_SLOT, type Directory, type MemberIndex } from './directory.js'
-import type { State, Word } from './word.js'
+import { NO_SLOT, type Directory, type MemberIndex } from './member-ids.js'
+import type { State, Word } from './incarnation-word.js'
 
 export const META_BYTES_MAX = 1_024
 

@@ -2,9 +2,9 @@ import type { ProtocolOptions } from '../options/protocol-options.js'
 import { rumourBudget } from '../gossip/rumours.js'
 import { DUE } from '../seam/agenda.js'
 import type { MembershipParts } from '../membership/membership.js'
-import { type MemberIndex, NO_SLOT } from '../view/directory.js'
+import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 import type { ViewHash } from '../view/view-hash.js'
-import { FAULTY, stateOf } from '../view/word.js'
+import { FAULTY, stateOf } from '../view/incarnation-word.js'
 
 const NEVER = -1
 /** Pairs of views that are remembered: a cluster that has more parts than this hardly ever agrees. */

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { ShortLivedMap } from '../../../base/short-lived-map.js'
+import { ShortLivedMap } from '../../../base/integer-map.js'
 import { atMost, type Runtime } from '../../../runtime/index.js'
 import { RUNS_MAX } from '../../../wire/index.js'
 

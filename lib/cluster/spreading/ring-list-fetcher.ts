@@ -1,5 +1,5 @@
 import { atMost, pause, type Runtime, type Notifier } from '../../runtime/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { RingLists } from '../members/traits.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { Runtime } from './runtime.js'
-import type { ShortLivedMap } from '../base/short-lived-map.js'
+import type { ShortLivedMap } from '../base/integer-map.js'
 
 // Ways to wait that use the runtime's clock, so that they also work in the simulator.
 

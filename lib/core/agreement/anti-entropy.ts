@@ -1,13 +1,13 @@
 import { HEARD, type MembershipParts, SYNCED, type Source } from '../membership/membership.js'
 import { type UpdateView, emptyUpdate, validUpdate } from '../packets/packet-reader.js'
-import { ID_BYTES_MAX, type MemberIndex } from '../view/directory.js'
-import { META_BYTES_MAX } from '../view/table.js'
+import { ID_BYTES_MAX, type MemberIndex } from '../view/member-ids.js'
+import { META_BYTES_MAX } from '../view/member-table.js'
 import { ENDPOINT_BYTES_MAX } from '../../base/endpoint.js'
 import { utf8Bytes } from '../../base/utf8.js'
 import { BUCKETS, bucketHashes, bucketOf } from '../view/view-hash.js'
-import type { WireVersions } from '../packets/label.js'
-import { PROOF_BYTES } from '../membership/proofs.js'
-import { type Word, incarnationOf, stateOf } from '../view/word.js'
+import type { WireVersions } from '../packets/wire-constants.js'
+import { PROOF_BYTES } from '../membership/signed-records.js'
+import { type Word, incarnationOf, stateOf } from '../view/incarnation-word.js'
 
 /** A message takes records, or whole buckets of them, until they exceed this length on the wire. */
 const PAGE_BYTES = 1_048_576

@@ -1,7 +1,7 @@
-import { ViewAgreement } from './agreement/agreement.js'
+import { ViewAgreement } from './agreement/view-comparison.js'
 import type { Counters } from './observing/counters.js'
 import type { Detector } from './probing/detector.js'
-import { NO_SLOT, type MemberIndex } from './view/directory.js'
+import { NO_SLOT, type MemberIndex } from './view/member-ids.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { utf8Equals } from '../base/utf8.js'
 import { HEARD, type Membership } from './membership/membership.js'
@@ -11,8 +11,8 @@ import { PACKET, PacketReader } from './packets/packet-reader.js'
 import type { Relayer } from './probing/relayer.js'
 import type { IdConflict } from './probing/id-conflict.js'
 import type { Sender, SendingParts } from './probing/packet-sender.js'
-import type { MemberTable } from './view/table.js'
-import { isLive } from './view/word.js'
+import type { MemberTable } from './view/member-table.js'
+import { isLive } from './view/incarnation-word.js'
 
 /**
  * Shared by all engines of this process: it holds a packet only during `receive`, which is never

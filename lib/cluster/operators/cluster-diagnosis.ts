@@ -6,7 +6,7 @@ import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
-import type { NetworkFault } from './network-faults.js'
+import type { NetworkFault } from './network-diagnosis.js'
 
 /** Trouble of the cluster, as one member sees it: page, `/status` and `gyre status` tell the same. */
 export interface Trouble {

@@ -22,7 +22,7 @@ import {
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { EngineLoop } from './engine-loop.js'
-import { Lines, Reception, type StreamServices } from './lines.js'
+import { Lines, Reception, type StreamServices } from './stream-driver.js'
 
 /** Notes that the journal keeps, of all members together: 20 bytes each. */
 const JOURNAL_NOTES = 16_384

@@ -1,13 +1,13 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { Notifier, Runtime } from '../../runtime/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import { areApart, type Reachability } from '../messages/own-reachability.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import type { Rings } from '../rings/rings.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
-import type { Reached } from '../messages/paths.js'
+import type { Reached } from '../messages/stream-paths.js'
 
 /** Fault of the network, as one member sees it: nothing gets through to a member, or only by a detour. */
 export interface NetworkFault {

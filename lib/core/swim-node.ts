@@ -1,4 +1,4 @@
-import * as W from './view/word.js'
+import * as W from './view/incarnation-word.js'
 import { DUE, type Outbox, newAgenda, nextDue } from './seam/agenda.js'
 import type { Evidence } from './suspicion/evidence.js'
 import { type Counters, type Inside, newCounters } from './observing/counters.js'
@@ -6,12 +6,12 @@ import { Detector, Slowness } from './probing/detector.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
 import { Gossip } from './gossip/gossip.js'
-import { type Difference, Healer } from './agreement/agreement.js'
-import { Inbox, type ToldView } from './inbox.js'
+import { type Difference, Healer } from './agreement/view-comparison.js'
+import { Inbox, type ToldView } from './packet-handler.js'
 import type { Journal } from './observing/journal.js'
 import { type KnownView, Membership, SYNCED } from './membership/membership.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
-import { type Identity, Proofs, checkId, checkMeta } from './membership/proofs.js'
+import { type Identity, Proofs, checkId, checkMeta } from './membership/signed-records.js'
 import { Relayer } from './probing/relayer.js'
 import { IdConflict } from './probing/id-conflict.js'
 import { Rng } from '../base/hash.js'
@@ -22,13 +22,13 @@ import {
   type SyncAnswer,
   type SyncClose,
   type SyncOffer,
-} from './agreement/sync.js'
-import { Directory, type MemberIndex, NO_SLOT } from './view/directory.js'
-import { DenseTable, type MemberTable } from './view/table.js'
-import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/label.js'
+} from './agreement/anti-entropy.js'
+import { Directory, type MemberIndex, NO_SLOT } from './view/member-ids.js'
+import { DenseTable, type MemberTable } from './view/member-table.js'
+import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/wire-constants.js'
 import type { NodeParts } from './membership/node-parts.js'
 import { Turns } from './view/probe-order.js'
-import { SKEW_SECONDS_MAX, SUSPECT, stateOf } from './view/word.js'
+import { SKEW_SECONDS_MAX, SUSPECT, stateOf } from './view/incarnation-word.js'
 
 /** Between two searches for tombstones to forget, at most. */
 const FORGET_INTERVAL_MS = 60_000

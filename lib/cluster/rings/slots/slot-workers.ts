@@ -1,5 +1,5 @@
 import { GyreError, saidBy } from '../../../base/error.js'
-import type { Own, OwnSlot, OwnTerm } from './own-slot.js'
+import type { Own, OwnSlot, OwnTerm } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
 
 /** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */

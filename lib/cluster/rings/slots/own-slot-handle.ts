@@ -1,6 +1,6 @@
 import type { Ownership, Reason, Term } from '../../../ownership/index.js'
 import { EitherSignal, LazySignal, type Abortable, type Runtime } from '../../../runtime/index.js'
-import type { SlotRuns } from './slot-runs.js'
+import type { SlotRuns } from './in-flight-work.js'
 
 /** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
 export interface Own {

@@ -10,7 +10,7 @@ import {
 } from '../../../wire/index.js'
 import { badOption, checkBody } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import type { Own, OwnSlot } from './own-slot.js'
+import type { Own, OwnSlot } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
 
 /** The longest state of one slot, in bytes. */

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { GyreError, systemWords } from '../../base/error.js'
 import { fileText, openMode } from '../../base/utf8.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
-import { type PageAnswer, shown } from './views.js'
+import { type PageAnswer, shown } from './status-endpoints.js'
 
 /** Upper bound on the body of a request: that of a message. */
 const BODY_BYTES_MAX = 8 * 1_024 * 1_024

@@ -1,7 +1,7 @@
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
-import { Directory, ID_BYTES_MAX, type MemberIndex } from '../view/directory.js'
+import { Directory, ID_BYTES_MAX, type MemberIndex } from '../view/member-ids.js'
 import type { UpdateView } from '../packets/packet-reader.js'
-import { DenseTable, META_BYTES_MAX, type MemberTable, setAddress } from '../view/table.js'
+import { DenseTable, META_BYTES_MAX, type MemberTable, setAddress } from '../view/member-table.js'
 import {
   ALIVE,
   LEFT,
@@ -11,7 +11,7 @@ import {
   outranks,
   stateOf,
   wordOf,
-} from '../view/word.js'
+} from '../view/incarnation-word.js'
 import type { Endpoint } from '../../base/endpoint.js'
 import { GyreError, assert, badOption } from '../../base/error.js'
 import { PacketWriter } from '../packets/packet-writer.js'

@@ -11,7 +11,7 @@ import { type Endpoint, endpointOf } from '../../core/index.js'
 import { type Runtime, atMost, pause } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 

@@ -13,9 +13,9 @@ import { Keyring, SealedTransport, keyOf, readRefusal } from '../../seal/index.j
 import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import { open } from '../driver/lines.js'
-import type { Reached } from '../messages/paths.js'
-import { type Explanation, explanationOf } from './explain.js'
+import { open } from '../driver/stream-driver.js'
+import type { Reached } from '../messages/stream-paths.js'
+import { type Explanation, explanationOf } from './explain-member.js'
 import { type ClusterStatus, readStatus } from './status.js'
 
 const CONNECT_MS = 5_000

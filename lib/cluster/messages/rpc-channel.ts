@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { ShortLivedMap } from '../../base/short-lived-map.js'
+import { ShortLivedMap } from '../../base/integer-map.js'
 import { GyreError, type GyreErrorCode, assert } from '../../base/error.js'
 import type { Stream } from '../../transport/index.js'
 import type { Call, ChannelOpened, Reply } from '../../conversations/index.js'
@@ -14,7 +14,7 @@ import {
   type TracedCall,
 } from '../../runtime/index.js'
 import { ENVELOPE_BYTES_MAX, ENVELOPE_TOPIC, aborted } from './message.js'
-import type { Paths } from './paths.js'
+import type { Paths } from './stream-paths.js'
 
 /**
  * The values of `Call.kind`. `internal` calls are between parts of gyre on two members, not for

@@ -2,7 +2,7 @@ import { gyre } from '#proto/gyre'
 import type { RingKey } from '../ring/index.js'
 import { utf8Length, utf8Write } from '../base/utf8.js'
 import type { Call, Reply, StreamMessage } from '../conversations/index.js'
-import { decoded } from './payload-codec.js'
+import { decoded } from './user-packet-codec.js'
 
 /** A request on its way to the owner of its key: `Forwarded` of proto/gyre.proto. */
 export interface Forwarded {

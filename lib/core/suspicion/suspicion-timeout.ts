@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-ids.js'
 
 /** Bounds of one suspicion's time-out. */
 export interface SuspicionSpan {

@@ -8,7 +8,7 @@ import {
   type StateName,
 } from '../../core/index.js'
 import type { Told } from '../../conversations/index.js'
-import type { Driver } from '../driver/driver.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 
 /** Something that happened around a member, as this process saw it. */
