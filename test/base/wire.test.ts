@@ -120,6 +120,8 @@ t.test('calls and replies have the same bytes as the generated code makes', asyn
       t.match(decodeForwardReply(bytes), reply)
     }
   }
+  const later = Buffer.concat([encodeForwardReply({ handled: bodies[1] }), Buffer.of(120, 1)])
+  t.same(decodeForwardReply(later), { handled: bodies[1] }, 'with a field of a later release')
   const whole = encodeStream({ reply: { id: 300, failure: '', reason: '', body: bodies[2] } })
   for (let length = 0; length < whole.length; length++) {
     t.equal(decodeStream(whole.subarray(0, length)), undefined, `${length} of its bytes`)

@@ -3,6 +3,8 @@ import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { agent } from '../../lib/cli/agent.js'
+import { FakeTerminal } from './terminal.js'
 import { Actions } from '../../lib/adapters/observe/operator-actions.js'
 import { readConfig } from '../../lib/cli/config.js'
 import { readKeys } from '../../lib/cli/keys.js'
@@ -213,5 +215,16 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
   ] as const) {
     writeFileSync(path, text, { mode: 0o600 })
     await t.rejects(async () => read(path), { message }, String(text))
+  }
+})
+
+t.test('--env gives the values of a file, and is refused where it can give none', async (t) => {
+  const file = join(t.testdir({ 'gyre.yaml': 'ring: jobs:${N}' }), 'gyre.yaml')
+  for (const [flags, message] of [
+    [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*'a=b'/],
+    [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got 'N'/],
+    [['--env', 'N=1'], /--env: it is for --config, which is missing/],
+  ] as const) {
+    await t.rejects(agent(flags, new FakeTerminal()), { message })
   }
 })

@@ -153,15 +153,18 @@ t.test(
 )
 
 t.test('a stream of events ends when its slot moves, however its type was given', async (t) => {
-  const all = await webNodes(t, 2, () => (_asked, response) => {
-    response.writeHead(200, { 'Content-Type': 'Text/Event-Stream' }).write('data: 1\n\n')
+  const all = await webNodes(t, 2, () => ({ headers }, response) => {
+    const type = headers.accept === undefined ? { 'Content-Type': 'Text/Event-Stream' } : {}
+    response.writeHead(200, type).write('data: 1\n\n')
   })
   const path = pathOf(all[0].ring, 'm1')
+  const asked = all.flatMap(({ port }) => {
+    return [{}, { accept: 'text/event-stream' }].map((headers) =>
+      request({ port, path, headers }).end(),
+    )
+  })
   const answers = await Promise.all(
-    all.map(
-      async ({ port }) =>
-        (await once(request({ port, path }).end(), 'response'))[0] as IncomingMessage,
-    ),
+    asked.map(async (one) => (await once(one, 'response'))[0] as IncomingMessage),
   )
   all[1].cluster.setTraits({ weight: 0 })
   const ended = answers.map((answer) =>

@@ -109,11 +109,10 @@ export class Reachability {
 
   /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */
   look(now: number): void {
-    if (this.stopped) return
     const { driver, messenger } = this.parts
     const soonerMs = messenger.paths.failures > this.failures ? SOONER_MS : 0
-    if (now >= this.tryAt - soonerMs) void this.tryStreams()
-    if (this.checking || now < this.dueAt) return
+    if (now >= this.tryAt - soonerMs && !this.stopped) void this.tryStreams()
+    if (this.checking || this.stopped || now < this.dueAt) return
     const { refutations } = driver.node.counters
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
     if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
