@@ -39,40 +39,44 @@ export async function benchAgents(sizes = {}) {
 
 /** Measures `gyre agent`, or the `program` of memberlist. */
 export async function measureAgents(sizes) {
-  const { nodes, kills, earlyKills, leaves, minuteSeconds, profile, program } = sizes
+  const { nodes, minuteSeconds, profile, program } = sizes
   let port = 20_000 + Math.floor(Math.random() * 10_000)
   const start = (id, seed) => {
     if (program === undefined) return new Agent(id, seed, profile)
     return new Told(id, program, [id, `${port++}`].concat(seed ?? []))
   }
-  // Members go on trying those that were killed: a cluster that has lost some is not idle.
-  const atRest = await withFleet(start, async (fleet) => {
-    const joinMs = await fleet.fill(nodes)
-    await sleep((1_000 * minuteSeconds) / 3)
-    // V8 still compiles then, and gives back the memory of the start.
-    const young = await idle(fleet.agents, (2 * minuteSeconds) / 3)
-    // All that a member does regularly, it does within two minutes.
-    const later = await idle(fleet.agents, 2 * minuteSeconds)
-    return { joinMs, youngIdleCpuPercent: young.idleCpuPercent, ...later }
-  })
+  // Members go on trying those that were killed: a cluster that has lost some is not idle. So kills have their own.
   return withFleet(start, async (fleet) => {
-    await fleet.fill(nodes)
-    const early = await fleet.loseInTurn({ rounds: earlyKills })
-    const late = await fleet.loseInTurn({ rounds: kills })
-    const figures = {
-      nodes,
-      ...atRest,
-      earlyKills,
-      earlyKillMedianMs: median(early),
-      earlyKillP99Ms: percentile(early, 0.99),
-      kills,
-      killMedianMs: median(late),
-      killP99Ms: percentile(late, 0.99),
-      falseFaulty: fleet.falseFaulty,
-      missed: [...early, ...late].filter((ms) => ms === Infinity).length,
+    const joinMs = await fleet.fill(nodes)
+    const started = performance.now()
+    const idleIn = async (from, to) => {
+      await sleep(Math.max(0, started + 1_000 * from * minuteSeconds - performance.now()))
+      return idle(fleet.agents, (to - from) * minuteSeconds)
     }
-    return leaves === 0 ? figures : { ...figures, ...(await leaving(fleet, leaves)) }
+    // V8 compiles for minutes, and gives back the memory of the start.
+    const young = await idleIn(1 / 3, 1)
+    const losses = await withFleet(start, (other) => losing(other, sizes))
+    // All that a member does regularly, it does within two minutes.
+    const atRest = await idleIn(6, 8)
+    return { nodes, joinMs, youngIdleCpuPercent: young.idleCpuPercent, ...atRest, ...losses }
   })
+}
+
+async function losing(fleet, { nodes, kills, earlyKills, leaves }) {
+  await fleet.fill(nodes)
+  const early = await fleet.loseInTurn({ rounds: earlyKills })
+  const late = await fleet.loseInTurn({ rounds: kills })
+  const figures = {
+    earlyKills,
+    earlyKillMedianMs: median(early),
+    earlyKillP99Ms: percentile(early, 0.99),
+    kills,
+    killMedianMs: median(late),
+    killP99Ms: percentile(late, 0.99),
+    falseFaulty: fleet.falseFaulty,
+    missed: [...early, ...late].filter((ms) => ms === Infinity).length,
+  }
+  return leaves === 0 ? figures : { ...figures, ...(await leaving(fleet, leaves)) }
 }
 
 async function withFleet(start, work) {
@@ -151,7 +155,7 @@ export function describeAgents({ memberlist: beside, ...gyre }) {
       row('leave seen by all, median ms', 'leaveMedianMs', 0),
       row('leavers suspected', 'leaverSuspected', 0),
       row('idle: % of a core, from 20 to 60 s after the start', 'youngIdleCpuPercent', 3),
-      row('idle: % of a core, in the next two minutes', 'idleCpuPercent', 3, [
+      row('idle: % of a core, from 6 to 8 minutes after it', 'idleCpuPercent', 3, [
         '0.16',
         '',
         '0.96',

@@ -37,6 +37,8 @@ const { agents, ring, forward, sharding } = results
 const { memberlist } = agents
 const whole = (figure) => Math.round(figure).toLocaleString('en')
 const million = ({ middle }) => `${(middle / 1e6).toFixed(1)} M`
+const idleOf = (one) =>
+  [one.youngIdleCpuPercent, one.idleCpuPercent].map((figure) => figure.toFixed(2)).join(', ')
 /** The README's table: measured beside what people know, also where that is better. */
 const rows = [
   ['measured on 2 shared cores', 'gyre', 'others'],
@@ -61,9 +63,9 @@ const rows = [
     `memberlist ${whole(memberlist.residentMb)}`,
   ],
   [
-    'idle CPU of a member, % of a core',
-    agents.idleCpuPercent.toFixed(2),
-    `memberlist ${memberlist.idleCpuPercent.toFixed(2)}`,
+    'idle CPU of a member, % of a core: first minute, later',
+    idleOf(agents),
+    `memberlist ${idleOf(memberlist)}`,
   ],
   [
     'requests a second between two processes',

@@ -3,6 +3,7 @@ import { Paths } from '../../lib/cluster/messages/stream-paths.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
+import { blockTcp } from '../../sim/network/rules.js'
 import { HandStream, turns } from './hand-stream.js'
 import t from 'tap'
 
@@ -119,6 +120,17 @@ t.test('A member is reached', async (t) => {
     })
   })
 })
+
+t.test(
+  'A port that is closed while no member needs it is found within three minutes',
+  async (t) => {
+    await inNetwork([], async (world, _clusters, told) => {
+      world.rule(blockTcp({ to: [3], ways: 'one' }, 'stay'))
+      await world.until(() => told.length > 0, 180_000)
+      t.match(told, [/^node-3 NO_STREAMS: others reach this member over UDP only/])
+    })
+  },
+)
 
 t.test('A port is seldom called closed where a third of all packets is lost', async (t) => {
   const loss = { kind: 'loss', with: { rate: 0.3 } }

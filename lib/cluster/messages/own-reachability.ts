@@ -7,7 +7,7 @@ import type { Roster } from '../members/roster.js'
 import type { Messenger } from './messenger.js'
 import type { Reached } from './stream-paths.js'
 
-/** Members that are asked at a time whether they reach us. */
+/** Members that are asked at a time whether they reach us; without any reason to ask, one is. */
 const ASKED = 2
 /** How long they try, and how long we wait for them to say that they have. */
 const TRIES_MS = 3_000
@@ -117,7 +117,7 @@ export class Reachability {
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
     if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
     this.refuted = refutations
-    void this.check()
+    void this.check(isCalm ? 1 : ASKED)
   }
 
   /** Asks again at once: our wall clock was set. */
@@ -159,13 +159,15 @@ export class Reachability {
     paths.cutOffAt = isCutOff ? Math.min(paths.cutOffAt, this.parts.runtime.now()) : Infinity
   }
 
-  /** Asks two of the others. */
-  private async check(): Promise<void> {
+  /** Asks `count` of the others. */
+  private async check(count: number): Promise<void> {
     const { runtime, roster } = this.parts
     const before = this.reached
     this.checking = true
     const asked = roster.sample(Infinity).filter((id) => roster.get(id)?.relays)
-    let all = await Promise.all(asked.slice(0, ASKED).map((id) => this.ask(id)))
+    let all = await Promise.all(asked.slice(0, count).map((id) => this.ask(id)))
+    const isGood = typeof all[0] === 'object' && all[0].datagrams && all[0].streams
+    if (count < ASKED && !isGood) return this.check(ASKED)
     // Perhaps it is only the links to these, or packets are lost.
     if (all.every((one) => one === 'closed')) {
       all = await Promise.all(asked.slice(0, 2 * ASKED).map((id) => this.ask(id)))
