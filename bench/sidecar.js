@@ -44,7 +44,7 @@ async function answering(port) {
 }
 
 /** @param {{ seconds?: number, rounds?: number }} sizes */
-export async function benchSidecar({ seconds = 2, rounds = 5 } = {}) {
+export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
   await run('wrk', ['--version']).catch(({ code }) => {
     // Its version comes with exit code 1.
     if (code === 'ENOENT') throw new Error('expected wrk, as in `apt-get install wrk`')
@@ -77,8 +77,8 @@ export async function benchSidecar({ seconds = 2, rounds = 5 } = {}) {
       for (let round = 0; round < rounds; round++) {
         direct.push(await load(port, { seconds, clients }))
         routed.push(await load(agents[0].listen, { seconds, clients }))
-        bySocket.push(await load(agents[1].listen, { seconds, clients }))
         passed.push(await load(bare, { seconds, clients }))
+        bySocket.push(await load(agents[1].listen, { seconds, clients }))
       }
       const of = (runs) => ({
         aSecond: median(runs.map((run) => run.aSecond)),
@@ -90,6 +90,8 @@ export async function benchSidecar({ seconds = 2, rounds = 5 } = {}) {
         routed: of(routed),
         bySocket: of(bySocket),
         passed: of(passed),
+        // Of neighbours in time: the machine's speed changes from one round to the next.
+        ofBare: median(routed.map((run, i) => run.aSecond / passed[i].aSecond)),
       })
     }
     return figures
@@ -102,14 +104,14 @@ export async function benchSidecar({ seconds = 2, rounds = 5 } = {}) {
 }
 
 export function describeSidecar(figures) {
-  const rows = figures.map(({ clients, direct, routed, bySocket, passed }) => [
+  const rows = figures.map(({ clients, direct, routed, bySocket, passed, ofBare }) => [
     `${clients}`,
     direct.aSecond.toFixed(0),
     routed.aSecond.toFixed(0),
     (routed.aSecond / direct.aSecond).toFixed(2),
     (bySocket.aSecond / direct.aSecond).toFixed(2),
     (passed.aSecond / direct.aSecond).toFixed(2),
-    (routed.aSecond / passed.aSecond).toFixed(2),
+    ofBare.toFixed(2),
     direct.p50Ms.toFixed(2),
     routed.p50Ms.toFixed(2),
     bySocket.p50Ms.toFixed(2),

@@ -67,8 +67,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   private length: number | undefined
   /** A short body, as a whole. */
   private whole: Buffer | undefined
-  /** Sends the headers, unless a part of the body comes in the same turn. */
-  private flush: NodeJS.Immediate | undefined
+  /** Whether the headers wait for a part of the body, which mostly comes in the same read. */
+  private isHeadHeld = false
 
   constructor(parts: RelayParts, options: RelayOptions) {
     this.parts = parts
@@ -124,7 +124,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     if (this.isEndless) response.setHeader('content-type', type as string)
     response.writeHead(status, answeredHeaders(headers))
     this.length = Number(headers['content-length'])
-    this.flush = setImmediate(() => response.flushHeaders())
+    this.isHeadHeld = true
+    process.nextTick(() => this.isHeadHeld && response.flushHeaders())
   }
 
   /** Passes on links that a browser can load while it waits. */
@@ -141,7 +142,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     const { response } = this.parts.client
     const isAnswer = this.refusal === undefined
-    clearImmediate(this.flush)
+    this.isHeadHeld = false
     // Its end comes at once.
     if (isAnswer && chunk.length === this.length && chunk.length <= SHORT_BODY_BYTES) {
       this.whole = chunk
@@ -153,7 +154,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
 
   onResponseEnd(_controller: unknown, trailers: IncomingHttpHeaders = {}): void {
     const { response } = this.parts.client
-    clearImmediate(this.flush)
+    this.isHeadHeld = false
     if (this.refusal === undefined) {
       if (Object.keys(trailers).length > 0) response.addTrailers(trailers as OutgoingHttpHeaders)
       // As text of single bytes, Node joins it with the headers.

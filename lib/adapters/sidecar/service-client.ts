@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { Agent, buildConnector, type Dispatcher, request as ask } from 'undici/index.js'
+import { buildConnector, type Dispatcher, Pool, request as ask } from 'undici/index.js'
 import type { Own } from '../../index.js'
 import {
   ANSWERS,
@@ -70,11 +70,11 @@ export class Service {
   private readonly url: string
   /** The Unix socket on which it listens, if it does. */
   private readonly socketPath: string | undefined
-  private agent: Agent
+  private pool: Pool
   /** Connections over which it is told of slots. */
-  private tells: Agent
+  private tells: Pool
   /** Connections for health checks, which go on while it is unwell. */
-  private readonly questions: Agent
+  private readonly questions: Pool
   private isUnwell = false
   /** Whether it has not answered while it was unwell. */
   private isSilent = false
@@ -86,10 +86,10 @@ export class Service {
     const isUnix = url.startsWith(UNIX)
     this.socketPath = isUnix ? url.slice(UNIX.length) : undefined
     this.url = isUnix ? 'http://localhost' : new URL(url).origin
-    this.agent = this.newAgent()
-    this.tells = this.newAgent(SLOT_MS, SLOTS_AT_ONCE)
+    this.pool = this.newPool()
+    this.tells = this.newPool(SLOT_MS, SLOTS_AT_ONCE)
     // While its queue of connections is full, it is busy, not gone.
-    this.questions = this.newAgent(QUESTION_CONNECT_MS)
+    this.questions = this.newPool(QUESTION_CONNECT_MS)
   }
 
   /** Has the service answer a request. `own`: the slot of its key, which the service is told. */
@@ -156,7 +156,7 @@ export class Service {
 
   private async said(
     url: URL,
-    dispatcher: Agent,
+    dispatcher: Pool,
     asked: { readonly method: 'GET' | 'POST'; readonly body?: Uint8Array },
     timeoutMs: number,
   ): Promise<Uint8Array> {
@@ -182,14 +182,14 @@ export class Service {
   set isWell(isWell: boolean) {
     this.isUnwell = !isWell
     if (isWell) return
-    void this.agent.destroy()
+    void this.pool.destroy()
     void this.tells.destroy()
-    this.agent = this.newAgent()
-    this.tells = this.newAgent(SLOT_MS, SLOTS_AT_ONCE)
+    this.pool = this.newPool()
+    this.tells = this.newPool(SLOT_MS, SLOTS_AT_ONCE)
   }
 
   close(): void {
-    void this.agent.destroy()
+    void this.pool.destroy()
     void this.questions.destroy()
     void this.tells.destroy()
   }
@@ -200,13 +200,13 @@ export class Service {
   private to(own: Slot | undefined): Parameters<typeof passOn>[2] {
     const headers = own === undefined ? [] : ['gyre-slot', `${own.slot}`, 'gyre-token', own.token]
     const seen = (token: string): void => this.parts.seen?.(token, own?.slot)
-    return { agent: this.agent, origin: this.url, headers, seen }
+    return { pool: this.pool, origin: this.url, headers, seen }
   }
   /**
    * An answer may take as long as the service likes, but not a connection. Where state would be lost,
    * `connectMs` is longer: if a server's queue is full, the system tries again after 1 s, and after 3 s.
    */
-  private newAgent(connectMs: number = CONNECT_MS, connections: number | null = null): Agent {
+  private newPool(connectMs: number = CONNECT_MS, connections: number | null = null): Pool {
     const direct = buildConnector({ timeout: connectMs, socketPath: this.socketPath })
     const connect: buildConnector.connector = (options, done) => {
       const endsAt = performance.now() + connectMs
@@ -220,13 +220,13 @@ export class Service {
       }
       attempt()
     }
-    return new Agent({ ...ANSWERS, keepAliveTimeout: IDLE_MS, connect, connections })
+    return new Pool(this.url, { ...ANSWERS, keepAliveTimeout: IDLE_MS, connect, connections })
   }
 }
 
 /** A server that requests are passed on to. */
 interface ProxyTarget {
-  readonly agent: Agent
+  readonly pool: Pool
   /** Such as `http://127.0.0.1:3000`. */
   readonly origin: string
   /** Further headers, as names and values by turns. */
@@ -269,7 +269,7 @@ function passOn(
     const options = { leftMs: Infinity, needsWord: false, seen: to.seen }
     const answer = new ResponseRelay({ client, settle }, options)
     if (hasBody) passed.body = partsOf(request) as unknown as Buffer
-    to.agent.dispatch(passed, answer)
+    to.pool.dispatch(passed, answer)
   })
 }
 
@@ -293,7 +293,7 @@ function passUpgrade(
   let controller: Dispatcher.DispatchController | undefined
   const stop = (): void => controller?.abort(new Error('the client has gone'))
   socket.once('close', stop)
-  to.agent.dispatch(
+  to.pool.dispatch(
     { ...optionsOf(request, to), upgrade },
     {
       onRequestStart: (started) => {
