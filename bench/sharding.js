@@ -123,11 +123,11 @@ function dying(library, optionsOf, kills) {
     const all = []
     for (;;) {
       const [victim, asker] = [members[all.length % 3], members[(all.length + 1) % 3]]
+      // At any phase of its timers, and once keys have stopped moving to the member that came back.
+      await sleep(1_000 + 1_000 * Math.random())
       const [key] = await victim.owned(asker, FEW)
-      // At any phase of its timers.
-      await sleep(1_000 * Math.random())
       const from = performance.now()
-      void victim.end('SIGKILL')
+      await victim.end('SIGKILL')
       await asker.ask('add', { key })
       all.push(performance.now() - from)
       if (all.length === kills) return all
