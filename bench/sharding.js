@@ -221,6 +221,7 @@ export function describeSharding({ gyre, effect, isBusy }) {
   const note = [
     '  At most one owner: gyre in mode majority, which names three voters; the peer needs no names, but PostgreSQL.',
     "  Where the peer is better: its messages, schedules and workflows outlive all processes; gyre's do not.",
+    '  Its callers wait through a failover unasked; those of gyre with `idempotent`. Idle is just after the start.',
   ]
   if (isBusy) {
     note.push('  Other programs kept the processors busy meanwhile: compare the columns only.')
