@@ -343,7 +343,7 @@ export async function operate(
     terminal.err(`the token goes to ${host} unencrypted: better ask localhost:9700 over '${way}'`)
   }
   const told = await verb.run(page, given)
-  // Whoever has a GYRE_PAGE of yesterday sees it.
+  // Shows a GYRE_PAGE that is still set from earlier work.
   const answer = told === 'done' && !values.json ? `done at ${page.host}` : told
   const lines = values.json ? [jsonOf(verb, answer)] : linesOf(verb, answer)
   for (const line of lines) terminal.out(line)

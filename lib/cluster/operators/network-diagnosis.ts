@@ -26,8 +26,8 @@ export interface NetworkFault {
 /** Interval at which the faults are judged. */
 const LOOK_MS = 2_000
 /**
- * The same while there is no fault, and no sign of one: to judge reads all members and asks the system for
- * its addresses, which is a tenth of what an idle member costs.
+ * Interval of judging while there is no sign of a fault. Judging reads all members and asks the system for
+ * its addresses: every 2 s, that is a tenth of what an idle member costs.
  */
 const CALM_LOOK_MS = 15_000
 /** Two members share an address for this long before it is a fault: one may just have replaced the other. */
