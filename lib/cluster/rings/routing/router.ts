@@ -172,7 +172,7 @@ export class Router {
     const { id: from } = this.parts
     const handled = await route.asOwner({ key, body, from }, (work) => {
       const { ring, ownSlots } = this.parts.present()
-      return ownSlots.run(ring.slotOf(key), work, { timeoutMs, signal })
+      return ownSlots.runner.run(ring.slotOf(key), work, { timeoutMs, signal })
     })
     // As from another member: the handler may go on to use its bytes.
     return { handled: Buffer.from(handled) }
@@ -245,7 +245,7 @@ export class Router {
       const handled = await calledFrom(runs, () => {
         return route.asOwner({ key, body, from }, (work) => {
           const { ring, ownSlots } = this.parts.present()
-          return ownSlots.serve(ring.slotOf(key), work, message)
+          return ownSlots.runner.serve(ring.slotOf(key), work, message)
         })
       })
       return envelope.encodeForwardReply({ handled })
