@@ -1,6 +1,7 @@
 // One process for many files of tests, since starting one costs 1.6 s of CPU. test/tidy.test.ts finds what
 // is missing here.
 import './sim/checks.test.js'
+import './sim/false-alarms.test.js'
 import './sim/histories.test.js'
 import './sim/insides.test.js'
 import './sim/network.test.js'

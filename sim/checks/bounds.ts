@@ -8,7 +8,14 @@ export const sizes: Check = {
   says: 'no datagram is longer than the mtu, no rumour is sent beyond its budget',
   cost: 'second',
   begin({ world, report }) {
+    // The budget depends on the members that an engine counts. Corrupted packets can invent members, so
+    // that count can exceed the number of nodes.
+    const mostMembers = new Int32Array(world.nodes).fill(world.nodes)
     return {
+      booted: (index) => void (mostMembers[index] = world.nodes),
+      changed(observer) {
+        mostMembers[observer] = Math.max(mostMembers[observer], world.engine(observer).liveCount)
+      },
       sent({ source, target, length }) {
         if (length <= world.protocolOf(source).mtuBytes) return
         report('S11', source, target, `${length} bytes in a datagram`)
@@ -18,7 +25,8 @@ export const sizes: Check = {
         for (const index of world.running()) {
           const { rumours } = world.engine(index).inside
           // Packet loss raises the budget, at most to twice as much.
-          const budget = 2 * core.rumourBudget(world.protocolOf(index).rumourBudget, world.nodes)
+          const formula = world.protocolOf(index).rumourBudget
+          const budget = 2 * core.rumourBudget(formula, mostMembers[index])
           for (let slot = 0; slot < world.nodes && rumours.size > 0; slot++) {
             const sends = rumours.sendsOf(slot as core.MemberIndex)
             if (sends >= budget) report('S11', index, slot, `a rumour was sent ${sends} times`)

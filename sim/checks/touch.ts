@@ -1,5 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld, RunningCheck } from './check.js'
+import { Pairs } from './pairs.js'
 
 /**
  * How long a disturbance may have an effect, in ms: after it, accusations that were raised during it are
@@ -123,15 +124,35 @@ export const touch: Check = {
   nodesMax: 64,
   begin({ world, report }) {
     const known = new Touch(world)
+    /** 1 if the observer's current suspicion of the subject began during a disturbance. */
+    const disturbed = new Pairs(world.nodes, 0)
+    /** Until when the observer had forgotten the subject; Infinity while it still has. */
+    const forgottenUntil = new Pairs(world.nodes, -Infinity)
+    // A member sends no refutation to an accuser whose tombstone has expired. A suspicion that began in a
+    // partition longer than `tombstoneMs` can therefore run out after the partition has healed.
+    const couldNotRefute = (observer: number, subject: number): boolean =>
+      disturbed.get(observer, subject) === 1 &&
+      world.now - forgottenUntil.get(subject, observer) < AFTERMATH_MS
     return {
-      booted: (index) => known.booted(index),
+      booted(index) {
+        known.booted(index)
+        forgottenUntil.clear(index)
+      },
       fault: (name, nodes, begins) => known.fault(name, nodes, begins),
       second: () => known.second(),
       changed(observer, subject, from, to) {
-        if (to !== core.FAULTY || from === core.FAULTY || subject >= world.nodes) return
+        if (subject >= world.nodes || from === to) return
+        if (to === core.ABSENT) forgottenUntil.set(observer, subject, Infinity)
+        else if (forgottenUntil.get(observer, subject) === Infinity) {
+          forgottenUntil.set(observer, subject, world.now)
+        }
+        if (to !== core.FAULTY) {
+          const isDisturbed = to === core.SUSPECT && !known.between(observer, subject)
+          return disturbed.set(observer, subject, Number(isDisturbed))
+        }
         const word = world.engine(observer).table.word(subject as core.MemberIndex)
         if (!world.truth.runsIn(subject, core.incarnationOf(word))) return
-        if (!known.between(observer, subject)) return
+        if (!known.between(observer, subject) || couldNotRefute(observer, subject)) return
         report('S25', observer, subject, 'declared faulty, though nothing was ever between them')
       },
     }

@@ -74,9 +74,13 @@ export const suspicionTime: Check = {
   cost: 'change',
   begin({ world, report }) {
     const verdicts = new Int32Array(world.nodes)
-    // Evidence may end a suspicion early, but only that of a process which has really ended.
-    const isRunning = (subject: number, boot: number): boolean =>
-      world.truth.up[subject] === 1 && world.truth.boot[subject] === boot && !refusing.has(subject)
+    // Evidence may end a suspicion early, but only if the suspected process has exited. A suspicion can
+    // begin just after a restart and still concern the previous process, so incarnations are compared too.
+    const isRunning = (observer: number, subject: core.MemberIndex): boolean => {
+      const incarnation = core.incarnationOf(world.engine(observer).table.word(subject))
+      const isSameProcess = world.truth.boot[subject] === boots.get(observer, subject)
+      return isSameProcess && world.truth.runsIn(subject, incarnation) && !refusing.has(subject)
+    }
     const since = new Pairs(world.nodes, -1)
     const leastMs = new Pairs(world.nodes, 0)
     /** Which life of the subject is suspected: how often it had been started. */
@@ -144,7 +148,7 @@ export const suspicionTime: Check = {
         const isRejected = rejects > 0 || world.now - heldMs <= rejectedMs
         if (from !== core.SUSPECT) report('S6', observer, subject, 'faulty without suspicion')
         else if (isRejected) return
-        else if (heldMs < least && isRunning(subject, boots.get(observer, subject))) {
+        else if (heldMs < least && isRunning(observer, subject)) {
           report('S6', observer, subject, `declared faulty after ${heldMs} of ${least} ms`)
         }
       },

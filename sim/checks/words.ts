@@ -1,6 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
+import { Delays } from './delays.js'
 import { Pairs } from './pairs.js'
 
 // Checks of each change of a word (a member's incarnation and state) in a view.
@@ -97,17 +98,36 @@ export const spoken: Check = {
 
 export const noZombie: Check = {
   name: 'S13',
-  says: 'a member that was forgotten comes back only with a newer record, or because it runs',
+  says: 'a member that was forgotten comes back only if it runs, or by a record that is newer or was delayed beyond tombstoneMs',
   cost: 'change',
   begin({ world, report }) {
     const words = history(world)
     const forgotten = new Pairs(world.nodes, UNKNOWN)
+    /** When each tombstone was created, in virtual time and on the observer's clock. */
+    const buriedAt = new Pairs(world.nodes, 0)
+    const buriedAtLocal = new Pairs(world.nodes, 0)
+    const delays = new Delays(world)
+    /** The incarnations that came back after a delay, which gossip then spreads like any other update. */
+    const delayed = new Set<string>()
+    // A tombstone protects for `tombstoneMs` only, so a fault that holds a record back for longer defeats it.
+    const wasDelayed = (observer: number, subject: number, word: number): boolean => {
+      const ageMs = world.clockOf(observer) - buriedAtLocal.get(observer, subject)
+      if (ageMs < world.protocolOf(observer).tombstoneMs) return false
+      const key = `${subject}/${core.incarnationOf(word)}`
+      if (delays.occurredSince(buriedAt.get(observer, subject))) delayed.add(key)
+      return delayed.has(key)
+    }
+    world.observe(delays)
     return {
       booted(index) {
         words.clear(index, UNKNOWN)
         forgotten.clear(index, UNKNOWN)
       },
-      changed(observer, subject, _from, to) {
+      changed(observer, subject, from, to) {
+        if (from <= core.SUSPECT && to > core.SUSPECT) {
+          buriedAt.set(observer, subject, world.now)
+          buriedAtLocal.set(observer, subject, world.clockOf(observer))
+        }
         if (to === core.ABSENT) {
           forgotten.set(observer, subject, words.get(observer, subject))
           return
@@ -116,7 +136,7 @@ export const noZombie: Check = {
         words.set(observer, subject, word)
         const buried = forgotten.get(observer, subject)
         const runs = subject < world.nodes && world.truth.up[subject] === 1
-        if (word <= buried && !runs)
+        if (word <= buried && !runs && !wasDelayed(observer, subject, word))
           report('S13', observer, subject, `${word} is back after ${buried}`)
         forgotten.set(observer, subject, UNKNOWN)
       },

@@ -52,6 +52,21 @@ export type NetworkFault =
 /** All kinds of faults; `FAULTS` describes each one and its arguments. */
 export type FaultKind = ProcessFault | NetworkFault
 
+/** Faults after which members may have to find each other again. */
+export const PARTING: ReadonlySet<string> = new Set<FaultKind>([
+  'partition',
+  'bridge',
+  'majorities',
+  'isolate',
+  'nat',
+  'swizzle',
+  'cut',
+  'noudp',
+  'notcp',
+  'reject',
+  'address',
+])
+
 /** One fault of a plan. Which of the fields it uses depends on its kind; see `FAULTS`. */
 export interface Fault {
   readonly kind: FaultKind

@@ -1,21 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
-import type { FaultKind } from '../plans/plan.js'
-
-/** Faults after which members may have to find each other again. */
-const PARTING: ReadonlySet<string> = new Set<FaultKind>([
-  'partition',
-  'bridge',
-  'majorities',
-  'isolate',
-  'nat',
-  'swizzle',
-  'cut',
-  'noudp',
-  'notcp',
-  'reject',
-  'address',
-])
+import { PARTING } from '../plans/plan.js'
 
 /** Measures how long members need to see each other alive once the last fault that parted them has ended. */
 export class Healing {

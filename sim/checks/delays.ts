@@ -1,0 +1,32 @@
+import type { Packet } from '../network/packet.js'
+import { PARTING } from '../plans/plan.js'
+import type { Datagram, Observer } from '../world/observer.js'
+import type { CheckedWorld } from './check.js'
+
+/** Tracks when the network could hold a member record back, behind a partition or in a late datagram. */
+export class Delays implements Observer {
+  private readonly world: CheckedWorld
+  private openPartitions = 0
+  /** When the last partition ended or the last delayed datagram arrives, in virtual milliseconds. */
+  private untilMs = -Infinity
+
+  constructor(world: CheckedWorld) {
+    this.world = world
+  }
+
+  fault(name: string, _nodes: readonly number[], begins: boolean): void {
+    if (!PARTING.has(name)) return
+    this.openPartitions += begins ? 1 : -1
+    this.untilMs = Math.max(this.untilMs, this.world.now)
+  }
+
+  touched(_datagram: Datagram, { delayUs, copies }: Packet): void {
+    const arrivalMs = this.world.now + (delayUs + Math.max(0, ...copies)) / 1_000
+    this.untilMs = Math.max(this.untilMs, arrivalMs)
+  }
+
+  /** Whether a record could have been held back at any time since `ms`. */
+  occurredSince(ms: number): boolean {
+    return this.openPartitions > 0 || this.untilMs >= ms
+  }
+}

@@ -1,0 +1,19 @@
+import t from 'tap'
+import { planOf, run, shippedScenarios, type Scenario } from '../../sim/index.js'
+
+// In these runs the engine behaves as designed, in ways that a check can mistake for a violation.
+const RUNS = [
+  ['a partition outlasts the tombstone', 'short-memory', [744, 990, 2291, 2585, 3144]],
+  ['a replayed datagram outlasts the tombstone', 'short-memory', [224, 2635]],
+  ['a suspect has forgotten its accuser', 'short-memory', [507, 2513, 3982]],
+  ['a verdict concerns the process before a restart', 'short-memory', [1586]],
+  ['invented members raise the rumour budget', 'liars', [126]],
+] as const
+
+for (const [situation, name, seeds] of RUNS) {
+  t.test(`no check fails when ${situation}`, async (t) => {
+    const scenario = shippedScenarios().find((one) => one.name === name) as Scenario
+    for (const seed of seeds)
+      t.same(run(planOf(scenario, seed), seed).violations, [], `seed ${seed}`)
+  })
+}
