@@ -1,5 +1,6 @@
 // One process for many files of tests, since starting one costs 1.6 s of CPU. test/tidy.test.ts finds what
 // is missing here.
+import './cluster/blocked-connections.test.js'
 import './cluster/broken.test.js'
 import './cluster/channel.test.js'
 import './cluster/cron.test.js'

@@ -27,6 +27,7 @@ t.test('A relay waits until the slower side has taken what it passes on', async 
     } as never,
     transport: { connect: async () => far, send: () => {} } as never,
     driver: { post: () => {}, serve: () => Promise.resolve() },
+    pingChannel: () => Promise.resolve(false),
   })
   const near = new HandStream()
   const ended = paths.serve(near, { relayOpen: { label: 1, from: bytes('a'), target: bytes('b') } })

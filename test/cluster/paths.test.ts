@@ -220,6 +220,7 @@ t.test(
         send: () => {},
       },
       driver: { post: () => {}, serve: () => Promise.resolve() },
+      pingChannel: () => Promise.resolve(false),
     })
     const relayed = async (label: number, from: string, target: string): Promise<string> => {
       const stream = new HandStream()

@@ -5,7 +5,7 @@ import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from './messenger.js'
-import type { Reached } from './stream-paths.js'
+import type { Links, Reached } from './stream-paths.js'
 
 /** Members that are asked at a time whether they reach us; without any reason to ask, one is. */
 const ASKED = 2
@@ -37,6 +37,12 @@ const TRIED_EVERY_MS = 10_000
 const SOONER_MS = 7_000
 const TRIED_MS = 500
 const LINKS_MAX = 16
+/**
+ * How long a member keeps its slots while no new connection opens and only some members have an open one.
+ * Moving the slots can lose their state, so a short outage is waited out.
+ */
+const BLOCKED_GRACE_MS = 60_000
+const CONNECTED: Links = { opens: true, hasWorking: true, isCalledByAll: true }
 
 interface ReachabilityParts {
   readonly id: string
@@ -79,6 +85,10 @@ export class Reachability {
   isSure = true
   /** Questions that have come to an end. */
   questions = 0
+  /** Whether this member must give up its slots, because requests from other members cannot reach it. */
+  isCutOff = false
+  /** The time since which no new connection has opened in either direction, or Infinity. */
+  private blockedAt = Infinity
   private readonly parts: ReachabilityParts
   private readonly standbys = new Map<string, Stream>()
   private checking = false
@@ -100,11 +110,6 @@ export class Reachability {
   constructor(parts: ReachabilityParts) {
     this.parts = parts
     this.standing = new Once({ runtime: parts.runtime, job: () => this.keepStandbys() })
-  }
-
-  /** Whether no stream opens between us and any other member, from neither side: nobody can ask us. */
-  get isCutOff(): boolean {
-    return this.parts.messenger.paths.cutOffAt < Infinity
   }
 
   /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */
@@ -140,23 +145,26 @@ export class Reachability {
     if (others.length > 0) {
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TRIED_MS)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
-      const rest = isOpened ? [] : others.filter((id) => roster.isLive(id))
-      const links = await Promise.all(rest.map((id) => messenger.paths.isLinked(id)))
-      if (isOpened || links.includes(true)) this.cutOff(false)
-      // Members that have just ended open no streams either, but do not say so.
-      else if (links.includes(false)) this.cutOff(true)
-    } else this.cutOff(false)
-    this.tryAt = runtime.now() + TRIED_EVERY_MS - (this.isCutOff ? SOONER_MS : 0)
+      const rest = others.filter((id) => roster.isLive(id))
+      this.recordLinks(isOpened ? CONNECTED : await messenger.paths.checkLinks(rest))
+    } else this.recordLinks(CONNECTED)
+    this.tryAt = runtime.now() + TRIED_EVERY_MS - (this.blockedAt < Infinity ? SOONER_MS : 0)
   }
 
-  private cutOff(isCutOff: boolean): void {
-    if (isCutOff) {
+  /** Decides whether this member is cut off, and whether slot state can still be transferred. */
+  private recordLinks({ opens, hasWorking, isCalledByAll }: Links): void {
+    if (opens === undefined) return
+    const { paths } = this.parts.messenger
+    const now = this.parts.runtime.now()
+    if (!opens) {
       this.reached = { datagrams: true, streams: false }
       this.isSure = true
       this.isFine = false
-    } else if (this.isCutOff) this.dueAt = 0
-    const { paths } = this.parts.messenger
-    paths.cutOffAt = isCutOff ? Math.min(paths.cutOffAt, this.parts.runtime.now()) : Infinity
+    } else if (this.blockedAt < Infinity) this.dueAt = 0
+    this.blockedAt = opens ? Infinity : Math.min(this.blockedAt, now)
+    paths.cutOffAt = opens || hasWorking ? Infinity : Math.min(paths.cutOffAt, now)
+    const isOverdue = !isCalledByAll && now - this.blockedAt >= BLOCKED_GRACE_MS
+    this.isCutOff = !opens && (this.isCutOff || !hasWorking || isOverdue)
   }
 
   /** Asks `count` of the others. */

@@ -433,6 +433,11 @@ export class Channels {
     return channel.call({ ...outgoing, body, timeoutMs })
   }
 
+  /** Checks whether the open channel to a member works. Returns false if there is none, and opens none. */
+  async isWorking(id: string): Promise<boolean> {
+    return (await this.opened.get(id)?.prove()) ?? false
+  }
+
   /** A member is gone: calls that wait for it fail now. */
   drop(id: string): void {
     const opening = this.channels.get(id)

@@ -45,12 +45,24 @@ interface PathsParts {
   readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
   readonly transport: Pick<Transport, 'connect' | 'send'>
   readonly driver: Pick<Driver, 'post' | 'serve'>
+  /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
+  readonly pingChannel: (id: string) => Promise<boolean>
 }
 
 /** Kinds of traffic that get through to a member at the address that it advertises. */
 export interface Reached {
   readonly datagrams: boolean
   readonly streams: boolean
+}
+
+/** The result of `Paths.checkLinks`. */
+export interface Links {
+  /** Whether a new connection opens in either direction. Undefined if no member has responded at all. */
+  readonly opens: boolean | undefined
+  /** Whether a connection that was already open works, in either direction. */
+  readonly hasWorking: boolean
+  /** Whether every checked member has a working connection for its calls to this member. */
+  readonly isCalledByAll: boolean
 }
 
 /**
@@ -106,7 +118,12 @@ export class Paths {
   /** Streams that have needed another way or found none, and standbys that were opened to us. */
   detours = 0
   private stopped = false
-  /** Since when no stream opens between us and any other member, from neither side; Infinity: some do. */
+  /** Collects the ids of the members whose calls arrive while `checkLinks` runs. */
+  callers: Set<string> | undefined
+  /**
+   * The time since which this member has had no working connection, new or old, with any other member.
+   * Infinity while it has one.
+   */
   cutOffAt: number = Infinity
 
   constructor(parts: PathsParts) {
@@ -169,6 +186,25 @@ export class Paths {
       error === FAILED ? false : undefined,
     )
     return (await direct) ?? reversed
+  }
+
+  /** Checks which kinds of connection work between this member and the given live members. */
+  async checkLinks(ids: readonly string[]): Promise<Links> {
+    const { pingChannel, runtime } = this.parts
+    const callers = (this.callers = new Set())
+    const pings = Promise.all(ids.map(pingChannel))
+    const links = await Promise.all(ids.map((id) => this.isLinked(id)))
+    const opens = links.includes(true)
+    // A member that cannot connect to us pings us over its open channel, which may take a little longer.
+    if (!opens) await pause(runtime, HEAD_START_MS)
+    const hasOutbound = (await pings).includes(true)
+    this.callers = undefined
+    return {
+      // A member that has just exited accepts no connection either, but does not report a failure.
+      opens: opens || (links.includes(false) ? false : undefined),
+      hasWorking: hasOutbound || callers.size > 0,
+      isCalledByAll: ids.every((id) => callers.has(id)),
+    }
   }
 
   /** Opens a stream to a live member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE` */
@@ -323,6 +359,8 @@ export class Paths {
     if (endpoint === undefined || failed) return
     const stream = await transport.connect(endpoint, BACK_MS).catch(() => void this.failures++)
     if (stream === undefined) {
+      // The member cannot test our channel to it, and would otherwise conclude that it is cut off.
+      void this.parts.pingChannel(to)
       return driver.post(to, encodeUserPacket({ reverse: { number, failed: true } }))
     }
     stream.send(encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } }))
