@@ -8,6 +8,7 @@ const HINDERING: ReadonlySet<string> = new Set([
   'suspend',
   'freeze',
   'slow',
+  'cpu',
   'jitter',
   'drift',
   'store',

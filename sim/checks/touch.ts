@@ -9,7 +9,7 @@ import { Pairs } from './pairs.js'
 const AFTERMATH_MS = 3_000
 
 /** Faults of a process that make others doubt it, or make it doubt others. */
-const DOUBTFUL = ['slow', 'jitter', 'drift', 'refuse', 'address']
+const DOUBTFUL = ['slow', 'cpu', 'jitter', 'drift', 'refuse', 'address']
 
 /** Knows, from what really happened, which nodes have been well and in touch with each other. */
 export class Touch implements RunningCheck {

@@ -21,6 +21,7 @@ export type ProcessFault =
   | 'suspend'
   | 'freeze'
   | 'slow'
+  | 'cpu'
   | 'jitter'
   | 'drift'
   | 'step'

@@ -34,6 +34,7 @@ const WORDS: Readonly<Record<FaultKind, string>> = {
   suspend: '{nodes} [is|are] suspended',
   freeze: '{nodes} [is|are] paused with all [its|their] clocks',
   slow: '{nodes} [is|are] slow',
+  cpu: '{nodes} [is|are] short of CPU',
   jitter: '{nodes} [has|have] late timers',
   drift: '{nodes} [has a clock|have clocks] of the wrong speed',
   step: '{nodes} [has its clock|have their clocks] set',

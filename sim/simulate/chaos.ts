@@ -112,6 +112,10 @@ export class Chaos implements FaultyWorld {
     this.world.guest(index).machine.slowUs = Math.round(ms * 1_000)
   }
 
+  limitCpu(index: number, share: number): void {
+    this.world.cpu.limit(index, this.world.guest(index).machine, share)
+  }
+
   jitter(index: number, ms: number): void {
     this.world.guest(index).machine.jitterUs = Math.round(ms * 1_000)
   }

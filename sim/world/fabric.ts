@@ -4,6 +4,7 @@ import { Heap } from '../time/heap.js'
 import type { Scheduler } from '../time/scheduler.js'
 import { Wheel } from '../time/wheel.js'
 import * as core from '../../lib/core/index.js'
+import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
 import { Truth } from './truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
@@ -63,6 +64,8 @@ export abstract class Fabric {
   time = 0
   /** @internal */
   readonly observers: Observers = new Observers()
+  /** @internal */
+  readonly cpu: CpuBudgets = new CpuBudgets(this)
   private readonly scheduler: Scheduler
   private readonly mail = new Mail()
   /** Buffers for the datagram that is being sent, and for the one that is being delivered. */
@@ -172,6 +175,7 @@ export abstract class Fabric {
     isShown: boolean = false,
   ): void {
     const { leaving: letter, mail } = this
+    this.cpu.charge(source, CPU_COST_US.send)
     const place = mail.allocate(length)
     letter.place = place
     letter.source = source

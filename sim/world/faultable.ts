@@ -37,6 +37,8 @@ export interface Faultable {
   /** As `stall`, and all of its clocks stand still. */
   freeze(index: number, ms: number): void
   slow(index: number, ms: number): void
+  /** Limits a process to a share of one core. Infinity removes the limit. */
+  limitCpu(index: number, share: number): void
   jitter(index: number, ms: number): void
   drift(index: number, ppm: number): void
   stepClock(index: number, seconds: number): void

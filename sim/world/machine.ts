@@ -22,6 +22,8 @@ export class Machine {
   frozenUntil = 0
   /** Time that it takes for each input, in microseconds. */
   slowUs = 0
+  /** The time that each input takes under a CPU budget, in microseconds, in addition to `slowUs`. */
+  inputUs = 0
   /** Timers fire up to this many microseconds late. */
   jitterUs = 0
   /** Inputs that were lost because the buffer was full. */
@@ -36,7 +38,7 @@ export class Machine {
 
   /** Whether an input that arrives now must wait, or takes time. */
   takesTime(time: number): boolean {
-    return this.slowUs > 0 || this.isBusy(time)
+    return this.slowUs + this.inputUs > 0 || this.isBusy(time)
   }
 
   /**
@@ -66,9 +68,10 @@ export class Machine {
     return false
   }
 
-  /** Accounts for an input that is being handled: a slow machine is then busy for `slowUs`. */
+  /** Accounts for an input that is being handled: a slow or CPU-limited machine is then busy. */
   spend(time: number): void {
-    if (this.slowUs > 0) this.frozenUntil = time + this.slowUs
+    const us = this.slowUs + this.inputUs
+    if (us > 0) this.frozenUntil = time + us
   }
 
   /** How many microseconds late the timer for `deadline` fires, as on a busy event loop. */

@@ -118,6 +118,11 @@ export abstract class Processes extends Fabric {
     this.machine(index).slowUs = Math.round(ms * 1_000)
   }
 
+  /** Limits the process to a share of one core. Infinity removes the limit. */
+  limitCpu(index: number, share: number): void {
+    this.cpu.limit(index, this.machine(index), share)
+  }
+
   /** From now on the timers of the process fire up to `ms` milliseconds late. */
   jitter(index: number, ms: number): void {
     this.machine(index).jitterUs = Math.round(ms * 1_000)

@@ -1,3 +1,4 @@
+import { CPU_COST_US } from './cpu-budgets.js'
 import { REJECTED, type Fabric } from './fabric.js'
 
 /**
@@ -104,6 +105,7 @@ export class StreamEnd {
     near.peer = far
     far.peer = near
     own.ends.add(near)
+    fabric.cpu.charge(own.index, CPU_COST_US.connection)
     let over = false
     const end = (tell: () => void): void => {
       if (over) return
@@ -127,7 +129,11 @@ export class StreamEnd {
       other.ends.add(far)
       // The host accepts the stream even while the process stands still; but where its answer does not get
       // through, there is none.
-      const left = (): void => far.when(() => other.accept(far))
+      const accept = (): void => {
+        fabric.cpu.charge(other.index, CPU_COST_US.connection)
+        other.accept(far)
+      }
+      const left = (): void => far.when(accept)
       const opened = (): void => end(() => events.opened(near))
       far.carry({ length: 0, retryUs: OPEN_RETRY_US, arrived: opened, left })
     }
@@ -137,6 +143,7 @@ export class StreamEnd {
   send(message: Uint8Array): void {
     const bytes = message.slice()
     const { fabric, host, peer } = this
+    fabric.cpu.charge(host.index, CPU_COST_US.send)
     for (const one of fabric.observers.streamed) one.streamed(host.index, peer.host.index, bytes)
     const arrived = (): void => this.peer.arrive(bytes)
     this.carry({ length: bytes.length, retryUs: DATA_RETRY_US, arrived })

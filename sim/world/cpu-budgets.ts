@@ -1,0 +1,45 @@
+import type { Machine } from './machine.js'
+
+/**
+ * The CPU time of each operation on a whole core, in microseconds. The values are a rough model of a
+ * Node.js process on a crowded host, where caches are cold. A connection is charged at both ends.
+ */
+export const CPU_COST_US = { input: 100, send: 100, connection: 1_000 } as const
+
+interface Timeline {
+  readonly time: number
+  thawAt(time: number, index: number): void
+}
+
+/**
+ * Limits processes to a share of one core. Unlike a fixed delay per input, a budget also charges for
+ * what a process sends, so a process that reacts to overload with more traffic becomes slower still.
+ */
+export class CpuBudgets {
+  private readonly timeline: Timeline
+  private readonly limited = new Map<
+    number,
+    { readonly machine: Machine; readonly share: number }
+  >()
+
+  constructor(timeline: Timeline) {
+    this.timeline = timeline
+  }
+
+  /** Sets the share of a process. Infinity removes the limit. */
+  limit(index: number, machine: Machine, share: number): void {
+    machine.inputUs = Math.round(CPU_COST_US.input / share)
+    if (share === Infinity) this.limited.delete(index)
+    else this.limited.set(index, { machine, share })
+  }
+
+  /** Keeps a limited process busy for as long as its share needs for `us` microseconds of CPU time. */
+  charge(index: number, us: number): void {
+    // This runs for every datagram, and most simulations limit no process.
+    const budget = this.limited.size === 0 ? undefined : this.limited.get(index)
+    if (budget === undefined) return
+    const { machine, share } = budget
+    machine.frozenUntil = Math.max(machine.frozenUntil, this.timeline.time) + Math.round(us / share)
+    this.timeline.thawAt(machine.frozenUntil, index)
+  }
+}
