@@ -15,7 +15,10 @@ interface Outcome {
  * Blocks new connections to and from node-2 while open ones keep working. `channels` lists the
  * connections that are open and idle when the outage starts, as pairs of caller and target.
  */
-function blockNewConnections(channels: readonly number[][], outageMs: number): Promise<Outcome> {
+function blockNewConnections(
+  channels: readonly (readonly number[])[],
+  outageMs: number,
+): Promise<Outcome> {
   return simulate({ nodes: 3, checks: false }, async (world) => {
     const clusters = await world.joinAll()
     const ringOf = (cluster: Cluster) => cluster.ring('carts', { slots: SLOTS })
@@ -63,10 +66,7 @@ t.test('While no new connection opens, a member', async (t) => {
   } as const
   for (const [title, [channels, outageMs]] of Object.entries(cases)) {
     t.test(title, async (t) => {
-      const outcome = await blockNewConnections(
-        channels.map((pair) => [...pair]),
-        outageMs,
-      )
+      const outcome = await blockNewConnections(channels, outageMs)
       t.ok(outcome.fewestSlots > 0)
       t.equal(outcome.slotsWithoutState, 0)
     })
