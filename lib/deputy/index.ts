@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks'
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'

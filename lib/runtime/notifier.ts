@@ -3,6 +3,7 @@ import { GyreError, saidBy } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
 import { debuglog } from 'node:util'
+import { isThenable } from './runtime.js'
 
 /** The part of an event emitter that is needed to call its listeners. */
 export type Emitter = Pick<EventEmitter, 'rawListeners' | 'listenerCount'>
@@ -109,7 +110,7 @@ export class Notifier {
     Object.defineProperty(about, 'toString', { value: () => sentence })
     try {
       const result: unknown = this.logger[level]?.(about, sentence)
-      if (result instanceof Promise) void settling(result, failed)
+      if (isThenable(result)) void settling(result, failed)
     } catch (error) {
       failed(error)
     }
@@ -139,7 +140,7 @@ function deliver(
   for (const listener of emitter.rawListeners(event)) {
     try {
       const result: unknown = Reflect.apply(listener, emitter, args)
-      if (result instanceof Promise) waiting.push(settling(result, fault))
+      if (isThenable(result)) waiting.push(settling(result, fault))
     } catch (error) {
       fault(error)
     }
@@ -147,7 +148,10 @@ function deliver(
   return waiting
 }
 
-async function settling(work: Promise<unknown>, fault: (error: unknown) => void): Promise<void> {
+async function settling(
+  work: PromiseLike<unknown>,
+  fault: (error: unknown) => void,
+): Promise<void> {
   try {
     await work
   } catch (error) {

@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks'
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Socket } from 'node:net'
 import { FrameReader, HEAD_BYTES, framed, headOf } from './frames.js'
 import { Arrivals, type Stream } from './transport.js'

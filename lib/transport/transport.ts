@@ -1,3 +1,4 @@
+import { clearTimeout, setTimeout } from 'node:timers'
 import type { Endpoint } from '../base/endpoint.js'
 import { BlockList, isIP } from 'node:net'
 import { badOption } from '../base/error.js'

@@ -1,3 +1,4 @@
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import { DgramAsPromised, type SocketAsPromised } from 'dgram-as-promised'
 import type { Socket as DgramSocket, RemoteInfo, SocketOptions } from 'node:dgram'
 import { type Server, type Socket, connect, createServer } from 'node:net'
