@@ -7,6 +7,8 @@ const RUN_BEGINS = 'cron-begins'
 const RUN_REQUEST = 'cron-may-i'
 /** Topic by which the owner asks the others whether a run is due by their clocks. */
 const RUN_DUE = 'cron-due'
+/** Topic by which the owner asks the others whether an earlier run of a job blocks the next one. */
+const RUN_BLOCKED = 'cron-blocked'
 const YES: Uint8Array = Uint8Array.of(1)
 const NO: Uint8Array = new Uint8Array(0)
 /** Time that the owner's clock has to come to a run, before others ask to do it. */
@@ -23,49 +25,94 @@ const DUE_MEMORY_MS = 3_600_000
 /** Upper bound on the runs that are remembered. */
 const RUNS_MAX = 10_000
 
+/** A job that has at least one run in progress in this process. */
+interface ActiveJob {
+  /** For the key of each run in progress, the function that releases the job's slot. */
+  readonly runs: Map<string, () => void>
+  /**
+   * node-cron does not pass `noOverlap` to its coordinator. However, it requests a run while an earlier one is
+   * in progress only if the job may overlap, so such a request sets this flag.
+   */
+  mayOverlap: boolean
+}
+
 /** Remembers which runs have begun on any member of a ring, and decides which member does the next one. */
 class JobRuns {
   private readonly ring: ClusterRing
   /** Runs that have begun, by key, with the time at which each can be forgotten; the oldest first. */
   private readonly begun = new Map<string, number>()
-  /** Names of the jobs of which this process is doing a run, with the number of runs. */
-  private readonly underWay = new Map<string, number>()
+  /** Jobs that have a run in progress in this process, by name. */
+  private readonly active = new Map<string, ActiveJob>()
 
   constructor({ ring }: { readonly ring: ClusterRing }) {
     this.ring = ring
     ring.peers.handle(RUN_BEGINS, (key) => (this.note(textOf(key)) ? YES : NO))
     ring.peers.handle(RUN_REQUEST, async (key) => ((await this.allows(textOf(key))) ? YES : NO))
     ring.peers.handle(RUN_DUE, (key) => (isDue(textOf(key)) ? YES : NO))
+    ring.peers.handle(RUN_BLOCKED, (key) => (this.blocks(textOf(key)) ? YES : NO))
   }
 
   /** Resolves with whether the run with this key is for this process, once that is known. */
   async isOurs(key: string): Promise<boolean> {
     const { clock } = this.ring.peers
     const since = clock.now()
+    const job = this.active.get(nameOf(key))
+    if (job !== undefined) job.mayOverlap = true
     while (!this.begun.has(key) && clock.now() < since + OWNER_WAIT_MS) {
-      if (await this.begin(key)) return this.takeUp(key)
-      if (clock.now() > since + CLOCK_SKEW_MS && (await this.mayDo(key))) return this.takeUp(key)
-      const pauseMs = this.ring.owns(nameOf(key)) ? DUE_POLL_MS : POLL_MS
-      await new Promise<void>((resolve) => void clock.after(pauseMs, resolve))
+      if (await this.begin(key, 'here')) return true
+      if (clock.now() > since + CLOCK_SKEW_MS && (await this.mayDo(key))) {
+        void this.track(key)
+        return true
+      }
+      await this.pause(this.ring.owns(nameOf(key)) ? DUE_POLL_MS : POLL_MS)
     }
     return false
   }
 
-  /** Takes note of the end of a run that was ours. */
+  /** Records that a run in this process has finished, and releases its slot. */
   complete(key: string): void {
-    const left = (this.underWay.get(nameOf(key)) ?? 0) - 1
-    if (left > 0) this.underWay.set(nameOf(key), left)
-    else this.underWay.delete(nameOf(key))
+    const job = this.active.get(nameOf(key))
+    if (job === undefined) return
+    job.runs.get(key)?.()
+    job.runs.delete(key)
+    if (job.runs.size === 0) this.active.delete(nameOf(key))
   }
 
-  private takeUp(key: string): true {
-    this.underWay.set(nameOf(key), 1 + (this.underWay.get(nameOf(key)) ?? 0))
-    return true
+  /** Records that a run starts in this process. Resolves when node-cron reports its completion. */
+  private track(key: string): Promise<void> {
+    const job = this.active.get(nameOf(key)) ?? { runs: new Map(), mayOverlap: false }
+    this.active.set(nameOf(key), job)
+    return new Promise((resolve) => void job.runs.set(key, resolve))
+  }
+
+  /** Whether a run in progress in this process must finish before the run with this key may start. */
+  private blocks(key: string): boolean {
+    return this.active.get(nameOf(key))?.mayOverlap === false
+  }
+
+  /**
+   * Whether no other member blocks a run. A blocked run is checked a second time, because the other member's
+   * clock may not have reached it yet. If it is still blocked then, it is skipped for good.
+   */
+  private async isUnblocked(key: string): Promise<boolean> {
+    const isBlocked = async (): Promise<boolean> => {
+      const answers = await this.ring.peers.requestAll(RUN_BLOCKED, Buffer.from(key))
+      return answers.some((answer) => answer.length > 0)
+    }
+    if (!(await isBlocked())) return true
+    await this.pause(CLOCK_SKEW_MS)
+    if (!(await isBlocked())) return true
+    this.note(key)
+    return false
+  }
+
+  private pause(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.ring.peers.clock.after(ms, resolve))
   }
 
   /** Whether another member may do a run of a job that we own. */
   private async allows(key: string): Promise<boolean> {
-    if (!this.underWay.has(nameOf(key))) return this.begin(key)
+    if (!this.active.has(nameOf(key))) return this.begin(key, 'elsewhere')
     // Our own node-cron has come to it, and has not asked: `noOverlap` skips it.
     if (isDue(key, -CLOCK_SKEW_MS)) this.note(key)
     return false
@@ -85,21 +132,31 @@ class JobRuns {
       const answer = await asked.catch(({ code }) => (code === 'NO_HANDLER' ? undefined : NO))
       if (answer !== undefined) return answer.length > 0
     }
-    return this.isFirst(key)
+    return (await this.isUnblocked(key)) && this.isFirst(key)
   }
 
   /**
-   * Begins a run if we own its name, and no member has begun it before. The name does not move before the
-   * others know.
+   * Starts a run if this member owns the job's name and no member has started the run before. Resolves as soon
+   * as that is decided. The slot is held until the other members know of the run or, if the run takes place
+   * `here`, until it completes.
    */
-  private async begin(key: string): Promise<boolean> {
+  private async begin(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
     if (!this.ring.owns(nameOf(key))) return false
     try {
-      return await this.ring.run(nameOf(key), async () => {
-        return (await this.isDueForMost(key)) && this.isFirst(key)
+      return await new Promise<boolean>((decide, fail) => {
+        const holdSlot = async (): Promise<void> => {
+          const starts =
+            (await this.isDueForMost(key)) &&
+            (await this.isUnblocked(key)) &&
+            (await this.isFirst(key))
+          const completed = starts && where === 'here' ? this.track(key) : undefined
+          decide(starts)
+          await completed
+        }
+        this.ring.run(nameOf(key), holdSlot).catch(fail)
       })
     } catch (error) {
-      // It has just moved.
+      // The slot has just moved.
       if (error instanceof GyreError && error.code === 'NOT_OWNER') return false
       throw error
     }
@@ -162,7 +219,7 @@ const known = new WeakMap<ClusterRing, JobRuns>()
 export interface RunsOnRing {
   /** Whether this process is to do the run with this key. */
   shouldRun(key: string): Promise<boolean>
-  /** Called by node-cron at the end of a run. */
+  /** Releases the run's slot. node-cron calls this when a run finishes; any other caller must do so too. */
   onComplete?(key: string): void
 }
 
@@ -170,8 +227,10 @@ export interface RunsOnRing {
  * Has each run of a job done by the owner of the job's name. Give it to node-cron as `runCoordinator`, with
  * `distributed: true` and a name for the job.  Before a run begins, the other members are told of it. So it
  * is done once, also if clocks differ by up to an hour, or if the name moves to another member at that time;
- * and not before most clocks say that it is due. With `noOverlap`, a run is skipped while the owner does the
- * one before it. If the owner dies before a run, the next owner does it, up to 10 seconds late; a run that
+ * and not before most clocks say that it is due. A run holds its slot until it
+ * finishes, so a handoff or `leave()` waits for it for up to `drainMs`. With `noOverlap`, a run is skipped
+ * while the previous run is in progress on any live member.
+ * If the owner dies before a run, the next owner does it, up to 10 seconds late; a run that
  * was under way is not begun again. In a partition, a job can run on both sides in mode `available`, and on
  * one in `majority` and `lease`.
  */

@@ -185,7 +185,33 @@ t.test('no member does what the owner skips, since its last run goes on', async 
     owner.onComplete?.(keys[1])
     t.notOk(await other.shouldRun(keys[2]), 'a skipped run is not made up for')
     t.ok(await other.shouldRun(keys[3]))
+    other.onComplete?.(keys[3])
     owner.onComplete?.('a run that was not ours')
     t.ok(await owner.shouldRun('report'), 'a key without a time is due')
   })
 })
+
+for (const noOverlap of [true, false]) {
+  t.test(
+    `a run holds its slot for drainMs, and then noOverlap (${noOverlap}) decides`,
+    async (t) => {
+      await simulate({ nodes: 2, seed: 3 }, async (world) => {
+        const clusters = await world.joinAll()
+        const all = coordinators(clusters, { drainMs: 5_000 })
+        await Promise.all(all.map(({ ring }) => ring.settled()))
+        const at = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
+        const [old, next] = [all[at], all[1 - at]]
+        t.ok(await old.shouldRun(keyAt(0)))
+        clusters[at].setTraits({ weight: 0 })
+        await world.sleep(4_000)
+        t.notOk(next.ring.owns('node-cron:report:12'), 'the handoff waits for the run')
+        await world.until(() => next.ring.owns('node-cron:report:12'), 20_000)
+        // With noOverlap, node-cron does not call the coordinator of the member that is still running the job.
+        if (!noOverlap) void world.sleep(500).then(() => old.shouldRun(keyAt(1)))
+        t.equal(await next.shouldRun(keyAt(1)), !noOverlap)
+        old.onComplete?.(keyAt(0))
+        t.ok(await next.shouldRun(keyAt(2)))
+      })
+    },
+  )
+}
