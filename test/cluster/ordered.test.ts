@@ -140,6 +140,7 @@ t.test('a broadcast waits for those before it, but not for ever', async (t) => {
     runtime: { after },
     handOn: ({ run, sequence }) => void got.push(`${run}:${sequence}`),
     ask: (origin) => void asked.push(origin),
+    skipped: () => {},
   })
   const take = (sequence: number, before: number, run = 1, length = 1): string[] => {
     const body = new Uint8Array(length)
@@ -197,3 +198,38 @@ t.test('a broadcast waits for those before it, but not for ever', async (t) => {
   inTurn.meet('a')
   t.same([take(40, 39), asked.length], [[], 2])
 })
+
+for (const [before, cutMs] of [
+  [20, 8_000],
+  [0, 8_000],
+  [20, 45_000],
+]) {
+  const title = `after ${before} ordered broadcasts and a partition of ${cutMs} ms, the rest arrive or a fault is emitted`
+  t.test(title, async (t) => {
+    await simulate({ nodes: 3, seed: 2 }, async (world) => {
+      const [sender, , receiver] = await world.joinAll()
+      const got: number[] = []
+      const faults: string[] = []
+      receiver.handle('step', ({ body }) => void got.push(Number(String(body))))
+      receiver.on('fault', ({ code }) => void faults.push(code))
+      await world.sleep(40_000)
+      const sent: number[] = []
+      const send = async (count: number): Promise<void> => {
+        for (let i = 0; i < count; i++) {
+          void sender.broadcast('step', bytes(`${sent.push(sent.length + 1)}`), { ordered: true })
+          await world.sleep(100)
+        }
+      }
+      await send(before)
+      const heal = world.partition([[0, 1], [2]])
+      await send(cutMs / 100)
+      heal()
+      await send(100)
+      await world.sleep(30_000)
+      const isRetained = cutMs < 30_000
+      t.same(got, isRetained ? sent : got.toSorted((a, b) => a - b))
+      t.equal(got.at(-1), sent.at(-1))
+      t.equal(faults.includes('BROADCASTS_LOST'), !isRetained)
+    })
+  })
+}

@@ -1,3 +1,4 @@
+import { GyreError } from '../../base/error.js'
 import * as codec from '../../wire/index.js'
 import {
   type ProtocolOptions,
@@ -83,8 +84,19 @@ export class Spreader {
       void this.parts.messenger.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
     }
     const ask = (origin: string): void => void this.places.ask(origin)
-    this.inTurn = new OrderedDelivery({ runtime, handOn, ask })
-    this.places = new JoinOffsets({ ...parts, broadcasts: this.broadcasts, inTurn: this.inTurn })
+    const skipped = (origin: string): void => {
+      const what = `some ordered broadcasts from "${origin}" did not arrive in time`
+      const effect =
+        'so later ones are delivered without them; reload any state that is built from them'
+      parts.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
+    }
+    this.inTurn = new OrderedDelivery({ runtime, handOn, ask, skipped })
+    this.places = new JoinOffsets({
+      ...parts,
+      broadcasts: this.broadcasts,
+      inTurn: this.inTurn,
+      recover: (origin) => this.recover(origin),
+    })
     const takeIn = (broadcast: codec.Broadcast): void => {
       // The tree reaches all by itself.
       this.takeIn(broadcast, { passOn: false })
@@ -280,13 +292,27 @@ export class Spreader {
     this.wake()
   }
 
-  private async fetchMissed(from: string): Promise<void> {
+  /** Fetches all the broadcasts that their sender still retains for us. Resolves with false if that fails. */
+  private async recover(origin: string): Promise<boolean> {
+    // A starting cluster would give a newcomer the whole history, but ordered delivery starts at its join.
+    if (this.inTurn.isNewcomer(origin) && this.arrival().isEarly) return true
+    const isFetched = await this.fetchMissed(origin)
+    if (this.inTurn.isNewcomer(origin) || !this.inTurn.waits(origin)) return isFetched
+    // The sender withholds its latest broadcasts, which it assumes to be in flight.
+    await pause(this.parts.runtime, UNDER_WAY_MS)
+    return this.fetchMissed(origin)
+  }
+
+  /** Fetches the broadcasts that a member retains and we lack. Resolves with false if a request fails. */
+  private async fetchMissed(from: string): Promise<boolean> {
     let [isMore, repaired] = [true, this.counters.broadcastsRepaired]
+    let isFetched = true
     while (isMore) {
       const digest = this.broadcasts.digest()
-      const missed = await this.parts.messenger
-        .callInternal(from, BROADCASTS, digest)
-        .catch(() => NO_BYTES)
+      const missed = await this.parts.messenger.callInternal(from, BROADCASTS, digest).catch(() => {
+        isFetched = false
+        return NO_BYTES
+      })
       const came = codec.decodeBroadcasts(missed)
       const areFew = came.length <= REPAIRED_GOSSIP_MAX
       for (const broadcast of came) {
@@ -298,6 +324,7 @@ export class Spreader {
       repaired = this.counters.broadcastsRepaired
     }
     this.wake()
+    return isFetched
   }
 
   /** Takes in facts and passes them on, or notes that there are more. Returns whether they were new. */
@@ -347,6 +374,8 @@ interface PlacesParts {
   readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
   readonly broadcasts: Pick<Broadcasts, 'place'>
   readonly inTurn: Pick<OrderedDelivery, 'waits' | 'enter'>
+  /** Fetches the broadcasts that a sender still retains. Resolves with false if that fails. */
+  readonly recover: (origin: string) => Promise<boolean>
 }
 
 /**
@@ -371,14 +400,14 @@ export class JoinOffsets {
     this.places.delete(id)
   }
 
-  /** Asks a member where to go on with its ordered broadcasts. */
+  /** Requests the point at which to resume a member's ordered broadcasts, after recovering all that it can. */
   async ask(origin: string): Promise<void> {
-    const { runtime, messenger, inTurn } = this.parts
+    const { runtime, messenger, inTurn, recover } = this.parts
     for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {
       if (tries > 0) await pause(runtime, AGAIN_MS)
       const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
-      if (place !== undefined) return inTurn.enter({ ...place, origin })
+      if (place !== undefined && (await recover(origin))) return inTurn.enter({ ...place, origin })
     }
   }
 
