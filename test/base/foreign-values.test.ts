@@ -10,8 +10,8 @@ t.test(
     const notifier = new Notifier({ emitter, logger: console })
     const seen: string[] = []
     emitter.on('fault', ({ code }) => seen.push(code))
-    // oxlint-disable-next-line unicorn/no-thenable
     emitter.on('save', () => ({
+      // oxlint-disable-next-line unicorn/no-thenable
       then: (done: (count: number) => void) => done(seen.push('saved')),
     }))
     emitter.on('fail', () => runInNewContext('Promise.reject(new Error("no"))'))
