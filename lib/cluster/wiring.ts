@@ -91,7 +91,13 @@ export function makeParts(
   const given = settings.discovery
   const encounters = new Encounters({ ...base, messenger, spreader })
   const discovery = together([given, known])
-  const joiner = new Joiner({ ...base, encounters, given, discovery })
+  const joiner = new Joiner({
+    ...base,
+    encounters,
+    given,
+    discovery,
+    hasSources: settings.hasSeeds,
+  })
   const reachability = new Reachability({ ...base, messenger, label: labelOf(name) })
 
   // Rings, and what is kept for the next run.

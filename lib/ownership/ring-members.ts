@@ -1,5 +1,6 @@
 import { hash32Text } from '../base/hash.js'
 import type { Ring, RingMember } from '../ring/index.js'
+import { Baseline } from './baseline.js'
 import type { RingView } from './model/host.js'
 
 /** A member as a ring knows it. */
@@ -26,6 +27,9 @@ export interface RingMembersOptions {
   readonly graceMs: number
 }
 
+/** How long the baseline retains a dead member, as a multiple of `graceMs`. */
+const RETAIN_GRACES = 5
+
 /** The members that take part in a ring, and the owner and heir that the placement gives each slot. */
 export class RingMembers implements RingView {
   participants: readonly string[] = []
@@ -38,7 +42,7 @@ export class RingMembers implements RingView {
   hash = ''
   /**
    * Whether we see too few members: at most half of the voters, or, without voters, less than half of
-   * the ring.
+   * the baseline.
    */
   minority = false
   /**
@@ -51,6 +55,7 @@ export class RingMembers implements RingView {
   private changing = false
   private readonly ring: Ring
   private readonly options: RingMembersOptions
+  private readonly baselineMembers: Baseline
   private known = new Map<string, Participant>()
   /** When we first found that a slot's owner does not take part in the ring, by its id. */
   private readonly missingSince = new Map<string, number>()
@@ -60,6 +65,16 @@ export class RingMembers implements RingView {
   constructor({ ring }: { readonly ring: Ring }, options: RingMembersOptions) {
     this.ring = ring
     this.options = options
+    this.baselineMembers = new Baseline({ retainMs: RETAIN_GRACES * options.graceMs })
+  }
+
+  get baseline(): ReadonlySet<string> {
+    return this.baselineMembers.ids
+  }
+
+  /** Drops dead members from the baseline when they are due. Call it regularly. */
+  pruneBaseline(now: number): void {
+    this.baselineMembers.prune(now)
   }
 
   /** Replaces the members, in slices as `Ring.updating`; the answers change with the last slice. */
@@ -82,10 +97,15 @@ export class RingMembers implements RingView {
     this.leaving = members.filter(isLeaving).map(({ id }) => id)
     this.alone = members.filter(({ state }) => isLive(state)).length <= 1
     this.hash = hashOf(eligible)
+    const live = members.filter(({ part, state }) => part === 'in' && isLive(state))
+    this.baselineMembers.update(
+      live.map(({ id }) => id),
+      this.known,
+    )
     this.count()
   }
 
-  /** Takes lists of voters: we must see more than half of each. None: all members of the ring count. */
+  /** Takes lists of voters: we must see more than half of each. If there are none, the baseline counts. */
   elect(voters: readonly (readonly string[])[]): void {
     this.voters = voters
     this.count()
@@ -155,16 +175,13 @@ export class RingMembers implements RingView {
     return this.counts(counts).some(({ live, all }) => (isVote ? 2 * live <= all : 2 * live < all))
   }
 
-  /** The members that count as live, among those that matter: of each list of voters, or of the ring. */
+  /** The members that count as live, among those that matter: of each list of voters, or of the baseline. */
   private counts(
     counts: (state: Participant['state']) => boolean,
   ): { readonly live: number; readonly all: number }[] {
     const { known, voters } = this
     const stateOf = (id: string): Participant['state'] => known.get(id)?.state ?? 'left'
-    const ofRing = [...known.values()].filter(
-      ({ part, state }) => part === 'in' && state !== 'left',
-    )
-    const lists = voters.length > 0 ? voters : [ofRing.map(({ id }) => id)]
+    const lists = voters.length > 0 ? voters : [[...this.baseline]]
     return lists.map((list) => {
       return { live: list.filter((id) => counts(stateOf(id))).length, all: list.length }
     })

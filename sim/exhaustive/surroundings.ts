@@ -61,6 +61,7 @@ export class Surroundings {
       },
       leaving: [],
       alone: false,
+      baseline: new Set(),
       get minority() {
         return present().length < 2
       },

@@ -28,6 +28,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
   }
   const discovery: Discovery = { find: async () => ({ endpoints: list, failures: [] }) }
   const joiner = new Joiner({
+    hasSources: true,
     runtime,
     discovery,
     given: { find: async () => ({ endpoints: given, failures: [] }) },

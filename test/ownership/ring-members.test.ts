@@ -36,7 +36,9 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
   t.notOk(ringMembers.minority)
   const half = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })], ['a', 'b'])
   t.same([half.minority, half.sight], [true, '1 of 2 voters'])
-  t.equal(rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })]).sight, '1 of 2 members')
+  const pair = rollOf([enrolled('a'), enrolled('b')])
+  for (const _ of pair.change([enrolled('a'), enrolled('b', { state: 'faulty' })]));
+  t.equal(pair.sight, '1 of 2 members')
   const silent = ['b', 'c'].map((id) => enrolled(id, { state: 'suspect' }))
   const suspecting = rollOf([enrolled('a'), ...silent])
   t.same([suspecting.minority, suspecting.cutOff], [false, true], 'suspects do not answer')

@@ -16,6 +16,8 @@ interface JoinerParts {
   readonly discovery: Discovery
   /** The seeds of the options: `discovery` has those of the snapshot, too. */
   readonly given: Discovery
+  /** Whether the options name any seed or discovery source. */
+  readonly hasSources: boolean
   readonly runtime: Runtime
   readonly driver: Pick<Driver, 'node' | 'syncWith' | 'transport'>
   readonly roster: Pick<Roster, 'live'>
@@ -29,7 +31,7 @@ interface JoinerParts {
  * discovery for seeds anew; attempts go on for ever, with growing pauses.
  */
 export class Joiner {
-  /** Whether the seeds named any address but ours when they were last asked. */
+  /** Whether other members may exist. An empty answer from discovery means that they are not known yet. */
   expectsOthers = false
   private readonly parts: JoinerParts
   private retryMs = RETRY_MS
@@ -54,7 +56,8 @@ export class Joiner {
     const { endpoints, failures } = await this.parts.discovery.find()
     for (const failure of failures) this.parts.notifier.fault(failure)
     const seeds = endpoints.filter((endpoint) => !this.isSelf(endpoint))
-    this.expectsOthers = seeds.length + failures.length > 0
+    const isUnknown = this.parts.hasSources && endpoints.length === 0
+    this.expectsOthers = isUnknown || seeds.length + failures.length > 0
     // The others may have changed the key since our list of keys was written: then theirs comes later in it.
     const { transport } = this.parts.driver
     const refusals = new Map<Endpoint, Error>()

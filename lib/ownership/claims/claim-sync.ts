@@ -62,6 +62,11 @@ export class ClaimSync {
     for (const to of this.sample(this.parts.options.fanout)) this.digest(to, true)
   }
 
+  /** Requests a member's digest. Members of every release reply to this request. */
+  requestDigest(to: string): void {
+    this.digest(to, true)
+  }
+
   /** Whether there is something to do in each round. */
   get busy(): boolean {
     return !this.informed || this.doubtful || (this.gossip.waiting && this.others.length > 0)

@@ -9,8 +9,6 @@ const ONCE_IN_MS = 5_000
 
 /** Upper bound for claims on their way from members that we have just met. */
 const NEW_MS = 3_000
-/** A member that started less than this ago has little state in memory, and leaves its slots to others. */
-const YOUNG_MS = 60_000
 
 /** Upper bound for claims on their way once we see most of the ring again. */
 const WEAK_MS = 10_000
@@ -36,11 +34,9 @@ export class HealPolicy {
   private readonly defendedAt = new Map<number, number>()
 
   private readonly parts: Pick<SharedParts, 'held'>
-  private readonly begunAt: number
 
-  constructor(parts: Pick<SharedParts, 'held'>, { now }: { readonly now: number }) {
+  constructor(parts: Pick<SharedParts, 'held'>) {
     this.parts = parts
-    this.begunAt = now
   }
 
   /** Notes that we see less than half of the ring, and own these slots. */
@@ -60,12 +56,11 @@ export class HealPolicy {
   }
 
   /**
-   * Our standing with members that we have just met. `young`: we have hardly begun ourselves; `new`: we have
-   * had the ring alone for a while, as they may have; `known`: we have met long ago.
+   * Whether this member has been alone since its start, or has only just met its first peer. Such a member
+   * defends its slots only against members that opened the ring later.
    */
-  standing(now: number): 'young' | 'new' | 'known' {
-    if (now >= this.newUntil) return 'known'
-    return now - this.begunAt < YOUNG_MS ? 'young' : 'new'
+  isNew(now: number): boolean {
+    return now < this.newUntil
   }
 
   /** A slot is no longer ours. */

@@ -14,7 +14,9 @@ export interface RingView {
   readonly leaving: readonly string[]
   /** Whether we know of no other live member, with or without the ring. */
   readonly alone: boolean
-  /** Whether we see less than half of the ring's members. */
+  /** The members against which a minority is judged: see `Baseline`. */
+  readonly baseline: ReadonlySet<string>
+  /** Whether this member sees less than half of the baseline. */
   readonly minority: boolean
   /** As `minority`, but sooner: suspects do not count as seen. */
   readonly cutOff: boolean

@@ -105,7 +105,7 @@ export class OwnershipDriver implements OwnershipHost {
     const graceMs = GRACE_INTERVALS * intervalMs
     this.ringMembers = new RingMembers({ ring }, { suspectOwns, graceMs })
     const firstWaitMs = FIRST_WAIT_INTERVALS * intervalMs
-    const waits = { aloneWaitMs, firstWaitMs }
+    const waits = { aloneWaitMs, firstWaitMs, minorityWaitMs: settings.minorityWaitMs }
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
     this.ownership = new Ownership(
       { host: this, work: parts.work, view: this.ringMembers },
@@ -260,6 +260,7 @@ export class OwnershipDriver implements OwnershipHost {
     const waitMs = Math.max(0, deadline - this.now)
     this.cancelTick = soonOrAfter(this.parts.runtime, waitMs, () => {
       this.tickAt = Infinity
+      this.ringMembers.pruneBaseline(this.now)
       this.input((now) => this.ownership.tick(now))
     })
   }

@@ -1,0 +1,112 @@
+import type { ClaimSync } from '../claims/claim-sync.js'
+import type { SharedParts } from '../model/host.js'
+
+/** How long a reply counts as fresh, in gossip intervals. */
+const FRESH_INTERVALS = 10
+/**
+ * The extra wait after a quorum that was slow to reply, in gossip intervals. A partition has probably just
+ * healed, and the members that still look dead need time to refute that.
+ */
+const HEAL_INTERVALS = 50
+/** How long a permission is retained, in gossip intervals. */
+const PERMIT_INTERVALS = 50
+
+interface QuorumParts extends Pick<SharedParts, 'id' | 'view' | 'options'> {
+  readonly claimSync: Pick<ClaimSync, 'requestDigest'>
+}
+
+/** A takeover of the slots of one dead member. */
+interface Takeover {
+  readonly requestedAt: number
+  allowedAt: number
+  isAllowed: boolean
+}
+
+/**
+ * Implements the option `minorityWaitMs`: a dead member's slots are taken only after half of the baseline
+ * has replied, or after the wait has expired. The member list is not sufficient evidence, because an isolated
+ * member declares its first peer dead while all other peers still look alive.
+ */
+export class TakeoverQuorum {
+  private readonly parts: QuorumParts
+  /** By dead owner, so bounded by the number of slot owners. */
+  private readonly takeovers = new Map<string, Takeover>()
+  /** When each member last replied. Cleared when no takeover is waiting. */
+  private readonly repliedAt = new Map<string, number>()
+
+  constructor(parts: QuorumParts) {
+    this.parts = parts
+  }
+
+  get isWaiting(): boolean {
+    return [...this.takeovers.values()].some(({ isAllowed }) => !isAllowed)
+  }
+
+  /** Returns whether the slots of `owner` may be taken. If not, starts to collect replies. */
+  allows(now: number, owner: string | undefined): boolean {
+    const { id, view, options } = this.parts
+    const { minorityWaitMs = 0 } = options
+    if (minorityWaitMs === 0 || owner === undefined || owner === id) return true
+    if (view.hasLeft(owner)) return true
+    const known = this.takeovers.get(owner)
+    if (known !== undefined) return known.isAllowed
+    const allowedAt = now + minorityWaitMs
+    this.takeovers.set(owner, { requestedAt: now, allowedAt, isAllowed: false })
+    this.repliedAt.clear()
+    this.request(now)
+    return false
+  }
+
+  /** Cancels the takeovers of members that have returned, so that their next failure needs new replies. */
+  membersChanged(): void {
+    for (const id of this.parts.view.participants) this.takeovers.delete(id)
+  }
+
+  /** Records a reply. Returns whether a takeover has become allowed. */
+  replied(now: number, from: string): boolean {
+    if (!this.isWaiting) return false
+    this.repliedAt.set(from, now)
+    return this.decide(now)
+  }
+
+  /** Repeats unanswered requests. Returns whether a takeover has become allowed. */
+  round(now: number): boolean {
+    const expiredAt = now - PERMIT_INTERVALS * this.parts.options.intervalMs
+    for (const [owner, { isAllowed, allowedAt }] of this.takeovers) {
+      if (isAllowed && allowedAt <= expiredAt) this.takeovers.delete(owner)
+    }
+    if (!this.isWaiting) {
+      this.repliedAt.clear()
+      return false
+    }
+    this.request(now)
+    return this.decide(now)
+  }
+
+  private request(now: number): void {
+    const { view, claimSync } = this.parts
+    for (const id of view.participants) if (!this.isFresh(now, id)) claimSync.requestDigest(id)
+  }
+
+  private decide(now: number): boolean {
+    const { baseline } = this.parts.view
+    const { intervalMs } = this.parts.options
+    const hasQuorum =
+      2 * [...baseline].filter((id) => this.isFresh(now, id)).length >= baseline.size
+    let hasChanged = false
+    for (const takeover of this.takeovers.values()) {
+      if (takeover.isAllowed) continue
+      const wasSlow = now - takeover.requestedAt > FRESH_INTERVALS * intervalMs
+      const quorumAt = wasSlow ? now + HEAL_INTERVALS * intervalMs : now
+      if (hasQuorum) takeover.allowedAt = Math.min(takeover.allowedAt, quorumAt)
+      takeover.isAllowed = now >= takeover.allowedAt
+      hasChanged ||= takeover.isAllowed
+    }
+    return hasChanged
+  }
+
+  private isFresh(now: number, id: string): boolean {
+    const ageMs = now - (this.repliedAt.get(id) ?? -Infinity)
+    return id === this.parts.id || ageMs <= FRESH_INTERVALS * this.parts.options.intervalMs
+  }
+}
