@@ -20,6 +20,9 @@ export function fileSeeds(path: string): Discovery {
     async find(): Promise<Found> {
       try {
         const [list, bad] = parse(path, fileText(await readFile(path)))
+        if (list.length + bad.length === 0) {
+          bad.push(new GyreError('SEED_UNRESOLVED', `the seed file ${path} lists no seeds`))
+        }
         const { endpoints, failures } = await resolveAll(list)
         return { endpoints, failures: [...bad, ...failures] }
       } catch (cause) {

@@ -44,7 +44,10 @@ export function kubernetesSeeds(service: string, account: string = ACCOUNT): Dis
           `${path}?labelSelector=kubernetes.io%2Fservice-name%3D${name}`,
           account,
         )
-        return { endpoints: endpointsIn(slices, port), failures: [] }
+        const endpoints = endpointsIn(slices, port)
+        if (endpoints.length > 0) return { endpoints, failures: [] }
+        const problem = slices.length === 0 ? 'does not exist' : 'has no pods with an address yet'
+        throw new Error(`the service "${name}" in namespace "${own}" ${problem}`)
       } catch (cause) {
         const { code, message } = cause as NodeJS.ErrnoException
         const sentence = `seed k8s:${service}: ${code ?? message}`

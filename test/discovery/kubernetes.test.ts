@@ -77,6 +77,12 @@ t.test('The API of Kubernetes', async (t) => {
     ])
     const broken = await kubernetesSeeds('broken/web:7946', account).find()
     t.match(broken.failures, [{ message: /the API answers 500: etcd is down/ }])
+    slices.splice(0, Infinity, { endpoints: null })
+    const starting = await kubernetesSeeds('web:7946', account).find()
+    t.match(starting.failures, [{ message: /"web" in namespace "shop" has no pods/ }])
+    slices.length = 0
+    const misspelt = await kubernetesSeeds('wbe:7946', account).find()
+    t.match(misspelt.failures, [{ code: 'SEED_UNRESOLVED', message: /"wbe" .* does not exist/ }])
     const gone = await kubernetesSeeds('web:7946', pathTo(account, 'none')).find()
     t.match(gone.failures, [{ message: /ENOENT/ }], 'there is no service account')
   })

@@ -180,6 +180,10 @@ export interface TopicSession {
 /** `Hyperswarm` of the package of that name. */
 export interface Hyperswarm {
   readonly keyPair: { readonly publicKey: Uint8Array }
+  /** The peers that were found under the topic, whether they are connected or not. */
+  readonly peers: { readonly size: number }
+  /** `toArray` lists the DHT nodes that have replied. */
+  readonly dht: { toArray(): readonly unknown[] }
   join(topic: Uint8Array, options: { server: boolean; client: boolean }): TopicSession
   on(event: 'connection', listener: (connection: NoiseConnection) => void): unknown
   destroy(): Promise<void>
@@ -191,6 +195,7 @@ interface HyperswarmOptions {
   readonly maxPeers?: number
   readonly seed?: Uint8Array
   readonly dht?: unknown
+  readonly relayThrough?: Uint8Array
 }
 
 type HyperswarmClass = new (options: HyperswarmOptions) => Hyperswarm

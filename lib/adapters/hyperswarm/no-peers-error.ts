@@ -1,0 +1,16 @@
+import { GyreError } from '../../base/error.js'
+import type { Hyperswarm } from './peer-connection.js'
+
+/** Explains why a swarm that has looked up its topic is not connected to any peer. */
+export function noPeersError({ peers, dht }: Pick<Hyperswarm, 'peers' | 'dht'>): GyreError {
+  const error = (cause: string): GyreError =>
+    new GyreError('SEED_UNRESOLVED', `hyperswarm: ${cause}`)
+  if (peers.size > 0) {
+    const advice = 'if this persists, check the NATs between the members or set relayThrough'
+    return error(`peers are announced under the topic, but none is connected; ${advice}`)
+  }
+  if (dht.toArray().length === 0) {
+    return error('the DHT does not respond; check its bootstrap nodes and outbound UDP')
+  }
+  return error('no peers are announced under the topic')
+}

@@ -1,0 +1,22 @@
+import t from 'tap'
+import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
+import { noPeersError } from '../../lib/adapters/hyperswarm/no-peers-error.js'
+import { fileSeeds } from '../../lib/discovery/file.js'
+
+t.test('a seed file without seeds is reported', async (t) => {
+  const { failures } = await fileSeeds(`${t.testdir({ seeds: '# empty\n' })}/seeds`).find()
+  t.match(failures, [{ code: 'SEED_UNRESOLVED', message: /lists no seeds/ }])
+})
+
+t.test('a swarm without connections reports the cause', async (t) => {
+  const cause = (size: number, nodes: string[]): string => {
+    return noPeersError({ peers: { size }, dht: { toArray: () => nodes } }).message
+  }
+  t.match(cause(0, []), /the DHT does not respond/)
+  t.match(cause(0, ['node']), /no peers are announced/)
+  t.match(cause(2, ['node']), /none is connected.*relayThrough/)
+})
+
+t.test('a relay key of the wrong length is rejected', async (t) => {
+  t.throws(() => openSwarm({ topic: 'a', relayThrough: new Uint8Array(3) }), { code: 'BAD_OPTION' })
+})
