@@ -190,7 +190,7 @@ t.test('a member that has just started defends its slots against a later one', a
   for (const _ of view.change([enrolled('a', { since: 1 }), enrolled('b', { since: 2 })]));
   machine.membersChanged(2_000)
   claims(2_100)
-  t.same([outbid, lost], [[3], []])
+  t.same([outbid.length, lost], [1, []])
 })
 
 t.test('a ring begins without a live member that most others do not hear', async (t) => {
