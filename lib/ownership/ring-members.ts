@@ -29,6 +29,8 @@ export interface RingMembersOptions {
 
 /** How long the baseline retains a dead member, as a multiple of `graceMs`. */
 const RETAIN_GRACES = 5
+/** How long the time of an owner's departure is retained, as a multiple of `graceMs`. */
+const NOTED_GRACES = 30
 
 /** The members that take part in a ring, and the owner and heir that the placement gives each slot. */
 export class RingMembers implements RingView {
@@ -72,9 +74,16 @@ export class RingMembers implements RingView {
     return this.baselineMembers.ids
   }
 
-  /** Drops dead members from the baseline when they are due. Call it regularly. */
-  pruneBaseline(now: number): void {
+  /** Drops the records of departed members when they are due. Call it regularly. */
+  prune(now: number): void {
     this.baselineMembers.prune(now)
+    // An owner that still has claims after this time is noted again by `isGone`.
+    const expiredAt = now - NOTED_GRACES * this.options.graceMs
+    for (const [id, since] of this.missingSince) {
+      if (since > expiredAt) break
+      this.missingSince.delete(id)
+      this.goneSince.delete(id)
+    }
   }
 
   /** Replaces the members, in slices as `Ring.updating`; the answers change with the last slice. */

@@ -98,3 +98,12 @@ t.test('a slot whose heir does not take it goes to its next owner after a while'
   t.strictNotSame(heirs(1_050), targets, 'not each heir is the next owner')
   t.same(heirs(1_100), targets)
 })
+
+t.test('the departure of an owner is not retained for ever', async (t) => {
+  const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })])
+  ringMembers.isGone(0, 'b')
+  ringMembers.prune(2_999)
+  t.ok(ringMembers.isOverdue(2_999, 'b'))
+  ringMembers.prune(3_000)
+  t.notOk(ringMembers.isOverdue(3_000, 'b'))
+})

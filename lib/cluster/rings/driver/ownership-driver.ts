@@ -260,7 +260,7 @@ export class OwnershipDriver implements OwnershipHost {
     const waitMs = Math.max(0, deadline - this.now)
     this.cancelTick = soonOrAfter(this.parts.runtime, waitMs, () => {
       this.tickAt = Infinity
-      this.ringMembers.pruneBaseline(this.now)
+      this.ringMembers.prune(this.now)
       this.input((now) => this.ownership.tick(now))
     })
   }
