@@ -13,6 +13,8 @@ import { until } from './until.js'
 
 const require = createRequire(import.meta.url)
 
+const NO_PEERS = { peers: { size: 0 }, dht: { toArray: () => [] } }
+
 interface Testnet {
   readonly bootstrap: readonly unknown[]
   destroy(): Promise<void>
@@ -179,6 +181,7 @@ t.test('A swarm over connections by hand', async (t) => {
     return refreshed === 1 ? Promise.reject(new Error('no network')) : Promise.resolve()
   }
   const fake: Hyperswarm = {
+    ...NO_PEERS,
     keyPair: { publicKey },
     join: () => ({ flushed: () => Promise.resolve(), refresh }),
     on: (_event, listener) => void connections.push(listener),
@@ -251,6 +254,7 @@ t.test('a swarm that is closed while it looks, looks no more', async (t) => {
   let release = (): void => {}
   let refreshed = 0
   const fake: Hyperswarm = {
+    ...NO_PEERS,
     keyPair: { publicKey: new Uint8Array(32) },
     join: () => ({
       flushed: () => Promise.resolve(),
@@ -268,4 +272,23 @@ t.test('a swarm that is closed while it looks, looks no more', async (t) => {
   release()
   await new Promise((resolve) => setImmediate(resolve))
   t.equal(refreshed, 1)
+})
+
+t.test('a swarm that stays alone backs off, and then reports the cause', async (t) => {
+  let lookups = 0
+  const fake: Hyperswarm = {
+    ...NO_PEERS,
+    keyPair: { publicKey: new Uint8Array(32) },
+    join: () => ({ flushed: async () => {}, refresh: async () => void lookups++ }),
+    on: () => {},
+    destroy: async () => {},
+  }
+  const swarm = new Swarm({ swarm: fake }, { topic: new Uint8Array(32), nat: true })
+  t.teardown(() => swarm.close())
+  await until(() => lookups === 1)
+  t.same(await swarm.seeds.find(), { endpoints: [], failures: [] })
+  const start = performance.now()
+  await until(() => lookups === 5, 30_000)
+  t.ok(performance.now() - start > 1_700, 'four waits of 255 ms take at most 1,530 ms')
+  t.match((await swarm.seeds.find()).failures, [{ message: /the DHT does not respond/ }])
 })
