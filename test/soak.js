@@ -18,6 +18,10 @@ const CHECKS = {
   voters: sweep('new-voters', 1_000),
   power: sweep('power-cuts', 1_000),
   'broken-links': sweep('broken-links', 1_000),
+  'aged-membership': [...sweep('swarm', 100), '--prelude', 'long'],
+  'aged-rings': [...sweep('ring-swarm', 50), '--prelude', 'long'],
+  'short-memory': sweep('short-memory', 4_000),
+  liars: sweep('liars', 1_000),
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/services/compare.js'],
 }

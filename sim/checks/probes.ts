@@ -103,7 +103,7 @@ export const rounds: Check = {
         const subject = world.engine(source).inside.probe.target
         probes[source]++
         last.set(source, subject, turns(source))
-        const most = 2 * world.engine(source).table.bound - 1
+        const most = 2 * Math.min(world.engine(source).table.bound, world.nodes) - 1
         for (const other of world.running()) {
           const waits = turns(source) - last.get(source, other)
           if (waits === most + 1 && isProbed(world, source, other)) {

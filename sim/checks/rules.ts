@@ -6,6 +6,8 @@ const OTHERS = {
   S21: 'another scheduler or layout of tables gives the same run (--twins)',
   S23: 'setting a wall clock does not change the views (--twins)',
   S24: 'other ids of the members do not change the views (--twins)',
+  S27: 'two clusters without a common seed never merge; only with a prelude',
+  L15: 'after a prelude the cluster comes to rest, and no member of a ring is in a minority',
   R1: 'the placement depends only on the members that take part, not on earlier ones',
   R2: 'every slot has an owner in the placement',
   R3: 'a member that is held to be gone does not take part',

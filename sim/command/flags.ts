@@ -11,6 +11,7 @@ export interface SimFlags extends OutputFiles {
   readonly wall?: string
   readonly set: readonly string[]
   readonly profile?: string
+  readonly prelude?: string
   readonly plant?: string
   readonly twins: boolean
   readonly json: boolean

@@ -20,6 +20,9 @@ export function outcomeLines(outcome: Outcome, course?: Course): string[] {
   const faults = plan.faults.length === 1 ? '1 fault' : `${plan.faults.length} faults`
   return [
     `${name}: n = ${nodes}, ${profile}, seed ${seed}, ${faults}, ${virtualMs / 1_000} s`,
+    ...(outcome.preludeMs === undefined
+      ? []
+      : [`  The prelude ends at ${outcome.preludeMs / 1_000} s.`]),
     ...(course === undefined ? [] : summaryOf(outcome, course)).map((sentence) => `  ${sentence}`),
     ...Object.keys(figures).map((figure) => {
       return `  ${figure.padEnd(14)} ${measuredSaid(outcome, figure)}`

@@ -59,6 +59,7 @@ export function tell(
 const RUNS_ALONE: readonly (keyof SimFlags)[] = [
   'twins',
   'profile',
+  'prelude',
   'plant',
   'report',
   'result',

@@ -47,6 +47,9 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
   if (overrides.profile !== undefined) {
     throw new SimError('USAGE', `--profile: the options of ${path} say which profile it has`)
   }
+  if (overrides.prelude !== undefined) {
+    throw new SimError('USAGE', `--prelude is for scenarios, and ${path} is a simulation`)
+  }
   const { sizes, loss, protocol } = changesOf(overrides.sets)
   const [option] = Object.keys(protocol)
   if (option !== undefined) {

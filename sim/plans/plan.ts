@@ -1,4 +1,5 @@
 import type { ProfileName, ProtocolOptions } from '../../lib/core/index.js'
+import type { Prelude } from './prelude.js'
 import type { RingPlan } from './ring-plan.js'
 import type { NetworkOptions } from '../network/network.js'
 
@@ -127,6 +128,8 @@ export interface Plan {
   readonly sometimes: readonly string[]
   /** The ring that the nodes share; if left out, they have none. */
   readonly ring?: RingPlan | undefined
+  /** The history before the first fault. The times of the plan count from its end. */
+  readonly prelude?: Prelude | undefined
   /** The file of a user's simulation; the other fields say how it runs. */
   readonly module?: string | undefined
   /** The name of a bug that is planted in the engine, to see whether the checks find it. */

@@ -1,3 +1,4 @@
+import type { Outcome } from '../runs/outcome.js'
 import { others, type Fault, type FaultKind, type Plan } from '../plans/plan.js'
 import { FAULTS } from '../scenarios/faults.js'
 import { given } from '../scenarios/fault-spec.js'
@@ -69,11 +70,14 @@ const WAYS: Readonly<Record<string, string>> = {
 }
 
 /** Puts each fault of the plan beside the time in which it was there. Both lists have them by their begin. */
-export function playedOf(bands: readonly Band[], faults: readonly Fault[]): Played[] {
-  const left = [...faults]
+export function playedOf(
+  bands: readonly Band[],
+  { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,
+): Played[] {
+  const left = [...plan.faults]
   return bands.map((band) => {
     const at = left.findIndex(({ kind, atMs }) => {
-      return kind === band.name && Math.abs(atMs - band.fromMs) < 1
+      return kind === band.name && Math.abs(preludeMs + atMs - band.fromMs) < 1
     })
     return { band, fault: left.splice(at, 1)[0] }
   })

@@ -21,7 +21,7 @@ const LATE_MS = 1_000
  */
 export function summaryOf(outcome: Outcome, course: Course): string[] {
   const { plan, virtualMs } = outcome
-  const played = playedOf(course.bands, plan.faults)
+  const played = playedOf(course.bands, outcome)
   const faults = faultsSaid(played, plan, virtualMs)
   // A user's simulation may have ended processes and links by itself.
   const calm = plan.module === undefined ? [`Nothing fails for ${secondsSaid(virtualMs)}.`] : []

@@ -18,11 +18,11 @@ interface Bar {
 }
 
 /** A row over time for each fault: when it was there. */
-export function faultTracks({ plan, virtualMs }: Outcome, { bands }: Recorder): string {
+export function faultTracks({ plan, preludeMs, virtualMs }: Outcome, { bands }: Recorder): string {
   if (bands.length === 0) return '<p>No faults.</p>'
   // What happens again and again has one row.
   const bars = new Map<string, Bar[]>()
-  for (const one of playedOf(bands, plan.faults)) {
+  for (const one of playedOf(bands, { plan, preludeMs })) {
     const { name: kind, fromMs, untilMs } = one.band
     const end = Math.min(untilMs, virtualMs)
     const name = `${kind} ${whomOf(one)}`

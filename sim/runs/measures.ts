@@ -108,6 +108,16 @@ export class Measures implements RunningCheck {
     this.open.set(node, death)
   }
 
+  /** Leaves the traffic so far, that of a prelude, out of the figures. */
+  skipTraffic(): void {
+    for (const index of this.world.running()) {
+      const { counters } = this.world.engine(index)
+      this.last.bytes += counters.bytesSent
+      this.last.datagrams += counters.datagramsSent
+      this.last.syncs += counters.syncsOpened
+    }
+  }
+
   second(): void {
     this.healing.second()
     const { world, last, all } = this

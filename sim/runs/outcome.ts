@@ -20,6 +20,8 @@ export interface Outcome {
   /** Equal for runs in which the same views changed in the same way at the same times. */
   readonly story: string
   readonly virtualMs: number
+  /** The part of `virtualMs` that the prelude took, if there was one. */
+  readonly preludeMs?: number
   readonly events: number
   /** The measured figures, by name, as `detectionMs` or `falseDeaths`. */
   readonly figures: Readonly<Record<string, number>>

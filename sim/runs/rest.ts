@@ -23,3 +23,15 @@ export function restOf(world: World, owners: Owners | undefined): Record<Rest, b
     owned: owners === undefined || unrest(owners) === undefined,
   }
 }
+
+/** L15: what distinguishes the cluster from a new one at rest, after a prelude. */
+export function preludeUnrest(world: World, owners: Owners | undefined): string[] {
+  const unmet = Object.entries(restOf(world, owners)).filter(([, isMet]) => !isMet)
+  const ring = owners?.all() ?? []
+  // A single member cannot tell the death of its only peer from a partition.
+  const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)
+  return [
+    ...unmet.map(([rest]) => `the condition '${rest}' is not met`),
+    ...outvoted.map(({ id }) => `${id} considers itself in a minority`),
+  ]
+}

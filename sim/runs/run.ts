@@ -18,7 +18,10 @@ import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
 import { Measures, type MeasuredWorld } from './measures.js'
 import { gatesBroken, type Outcome } from './outcome.js'
-import { restOf } from './rest.js'
+import { extrasOf, playPrelude } from './prelude-play.js'
+import type { Prelude } from '../plans/prelude.js'
+import { separation } from '../checks/separation.js'
+import { preludeUnrest, restOf } from './rest.js'
 import { unrest } from '../checks/rings/ring-rest.js'
 
 export interface RunOptions {
@@ -80,6 +83,10 @@ class Run {
   private readonly liveness: Violation[] = []
   private readonly expect: Readonly<Record<string, number>>
   private readonly until: readonly string[]
+  private readonly observers: RunOptions['observers']
+  private isAgeing = false
+  /** When the prelude ended, in virtual milliseconds. */
+  private startMs = 0
 
   constructor(plan: Plan, seed: number, options: RunOptions) {
     const { nodes, profile, protocol, network, start, clusters, hosts, seeds } = plan
@@ -93,7 +100,9 @@ class Run {
       seed,
       profile,
       protocol,
-      network,
+      // The network is lossless during a prelude.
+      network: plan.prelude ? { ...network, loss: 0, lossUntilMs: undefined } : network,
+      extras: plan.prelude && extrasOf(plan.prelude),
       start,
       seeds,
       hosts: hosts > 0 ? hosts : undefined,
@@ -106,21 +115,23 @@ class Run {
     this.checks = new Checks(this.world, lies(plan))
     if (plan.ring) {
       this.owners = new Owners(this.world, plan.ring)
-      this.ringCheck = new RingCheck(this.owners, this.checks.report, isCalm(plan))
+      this.ringCheck = new RingCheck(this.owners, this.checks.report, isCalm(plan), !!plan.prelude)
       this.owners.observe(this.ringCheck)
     }
     this.measures = new Measures(this.world)
     this.sometimes = new Sometimes(this.world)
-    this.world.observe(this.measures)
-    if (nodes <= 256) this.world.observe(this.sometimes)
-    for (const observer of options.observers?.(this.world) ?? []) this.world.observe(observer)
+    this.observers = options.observers
   }
 
   perform(): Outcome {
     const { plan, world } = this
+    if (plan.prelude === undefined) this.measure()
     if (plan.start === 'empty') for (let i = 0; i < plan.clusters; i++) world.boot(i)
-    plan.faults.forEach((fault, salt) => this.faults.arrange(fault, salt))
     try {
+      if (plan.prelude !== undefined) this.age(plan.prelude)
+      plan.faults.forEach((fault, salt) => {
+        this.faults.arrange({ ...fault, atMs: this.startMs + fault.atMs }, salt)
+      })
       this.pass(plan.durationMs)
       if (this.hasFound()) return this.outcome()
       this.heal()
@@ -130,6 +141,37 @@ class Run {
       this.checks.report('S17', -1, -1, `threw ${what}`)
     }
     return this.outcome()
+  }
+
+  private measure(): void {
+    const { world } = this
+    world.observe(this.measures)
+    if (world.nodes <= 256) world.observe(this.sometimes)
+    for (const observer of this.observers?.(world) ?? []) world.observe(observer)
+  }
+
+  /** Plays the prelude with the safety checks on. Figures and reports cover only what follows it. */
+  private age(prelude: Prelude): void {
+    const { plan, world, owners, checks } = this
+    world.observeAll(separation(world, checks.report))
+    this.isAgeing = true
+    try {
+      playPrelude(world, prelude, (ms) => this.pass(ms))
+      const unmet = (): string[] => preludeUnrest(world, owners)
+      this.pass(settleBoundMs(world), () => unmet().length === 0)
+      for (const what of unmet()) {
+        this.liveness.push({ check: 'L15', atMs: world.now, observer: -1, subject: -1, what })
+      }
+    } finally {
+      this.isAgeing = false
+      this.startMs = world.now
+      this.measure()
+    }
+    this.measures.skipTraffic()
+    this.ringCheck?.endPrelude(isCalm(plan))
+    const { loss = 0, lossUntilMs } = plan.network
+    world.network.loss = loss
+    if (lossUntilMs !== undefined) world.at(this.startMs + lossUntilMs, () => world.network.calm())
   }
 
   /** Ends a fault once no view has changed for three times the longest suspicion. */
@@ -160,6 +202,7 @@ class Run {
       this.checks.second()
       this.owners?.second()
       this.ringCheck?.second()
+      if (this.isAgeing) continue
       this.measures.second()
       if (world.nodes <= 256) this.sometimes.second()
     }
@@ -275,6 +318,7 @@ class Run {
       hash: world.trace.hash,
       story: world.story.hash,
       virtualMs: world.now,
+      ...(plan.prelude && { preludeMs: this.startMs }),
       events: world.events,
       figures,
       expect: this.expect,

@@ -31,6 +31,8 @@ export interface ScenarioOptions {
    * protocol's options.
    */
   readonly settleMs?: number
+  /** The history that the cluster goes through first, such as `PRELUDES.long`. */
+  readonly prelude?: Plan['prelude']
   /** Random faults, on top of those that are added one by one. */
   readonly swarm?: Swarm
   /** Upper bounds of figures of the outcome, as `{ falseDeaths: 0 }`. */

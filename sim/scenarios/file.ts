@@ -10,6 +10,7 @@ import type { NetworkOptions } from '../network/network.js'
 import { powerExpected, readDocument, type Value } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
+import { MAX_PRELUDE_COUNT, PRELUDES, type Prelude } from '../plans/prelude.js'
 import { FIGURES } from '../plans/figures.js'
 import { entryOf, KINDS, nodeList, nodesOf } from './entries.js'
 import { EMPTY_PLAN } from '../plans/plan.js'
@@ -45,6 +46,8 @@ export function readScenario(text: string, file: string): Scenario {
     'budget',
     'sometimes',
     'ring',
+    'prelude',
+    'seeds',
   )
   const [least, nodes] = fields.get('nodes')?.wholeRange(2, 100_000) ?? [
     EMPTY_PLAN.nodes,
@@ -55,6 +58,7 @@ export function readScenario(text: string, file: string): Scenario {
   const entries = fields.get('timeline')?.list() ?? []
   const sometimes = fields.get('sometimes')?.list() ?? []
   const profile = fields.get('profile')?.oneOf(profiles) ?? EMPTY_PLAN.profile
+  const prelude = fields.get('prelude')
   const ring = fields.get('ring')
   const voters = ring?.fields(...RING_FIELDS).get('voters')
   return {
@@ -66,7 +70,8 @@ export function readScenario(text: string, file: string): Scenario {
       nodes,
       durationMs,
       clusters: fields.get('clusters')?.whole(1, 16) ?? 1,
-      seeds: true,
+      seeds: fields.get('seeds')?.oneOf(['all', 'none']) !== 'none',
+      ...(prelude && { prelude: preludeOf(prelude) }),
       hosts: fields.get('hosts')?.whole(1, 1_000) ?? 0,
       profile,
       protocol: optionsOf(fields.get('options'), profile),
@@ -83,6 +88,17 @@ export function readScenario(text: string, file: string): Scenario {
     expect: expectOf(fields.get('expect')),
     budget: budgetOf(fields.get('budget')),
   }
+}
+
+/** `short`, `long`, or a mapping of counts that default to 0. */
+function preludeOf(value: Value): Prelude {
+  if (!value.isMapping) return PRELUDES[value.oneOf(['short', 'long'])]
+  const fields = value.fields(...Object.keys(PRELUDES.short))
+  const count = (name: keyof Prelude, most = MAX_PRELUDE_COUNT): number =>
+    fields.get(name)?.whole(0, most) ?? 0
+  const replacements = count('replacements')
+  const reuses = count('reuses', replacements)
+  return { restarts: count('restarts'), replacements, leaves: count('leaves'), reuses }
 }
 
 const RING_FIELDS = [

@@ -35,6 +35,8 @@ export const REJECTED = -2
 
 export interface FabricOptions {
   readonly nodes: number
+  /** The number of processes, if there are extras besides the nodes. */
+  readonly capacity?: number
   readonly seed: number
   readonly network?: NetworkOptions
   readonly scheduler?: 'wheel' | 'heap'
@@ -57,6 +59,8 @@ export abstract class Fabric {
   readonly network: Network
   readonly truth: Truth
   readonly nodes: number
+  /** The number of processes: the nodes, and the extras of a prelude. */
+  readonly capacity: number
   readonly seed: number
   /** Entries of the scheduler that were handled so far. */
   events = 0
@@ -87,13 +91,14 @@ export abstract class Fabric {
 
   constructor(options: FabricOptions) {
     this.nodes = options.nodes
-    this.truth = new Truth(options.nodes, EPOCH_SECONDS)
+    this.capacity = options.capacity ?? options.nodes
+    this.truth = new Truth(this.capacity, EPOCH_SECONDS)
     this.seed = options.seed
     this.leaving = new Letter(options.datagramBytes)
     this.come = new Letter(options.datagramBytes)
     this.scheduler = options.scheduler === 'heap' ? new Heap() : new Wheel()
     const { network = {} } = options
-    this.network = new Network(options.nodes, options.seed, network)
+    this.network = new Network(this.capacity, options.seed, network)
     if (network.lossUntilMs !== undefined) this.at(network.lossUntilMs, () => this.network.calm())
   }
 

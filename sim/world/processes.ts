@@ -25,13 +25,13 @@ export abstract class Processes extends Fabric {
   readonly everyNode: readonly number[] = Array.from({ length: this.nodes }, (_, i) => i)
   /** Shared by all nodes, so that a member has the same slot in every table: slot i is node i. */
   protected readonly directory: core.Directory = new core.Directory(true)
-  protected readonly addresses: Addresses = new Addresses(this.nodes)
+  protected readonly addresses: Addresses = new Addresses(this.capacity)
   /** The machines that a fault has concerned; undefined for all others. */
-  private readonly machines: (Machine | undefined)[] = Array(this.nodes).fill(undefined)
+  private readonly machines: (Machine | undefined)[] = Array(this.capacity).fill(undefined)
   /** When each engine wants to be woken, in local milliseconds. */
-  private readonly deadlines: Float64Array = new Float64Array(this.nodes).fill(Infinity)
+  private readonly deadlines: Float64Array = new Float64Array(this.capacity).fill(Infinity)
   /** When the next scheduler entry of each node is due, in virtual microseconds. */
-  private readonly wakeTimes: Float64Array = new Float64Array(this.nodes).fill(Infinity)
+  private readonly wakeTimes: Float64Array = new Float64Array(this.capacity).fill(Infinity)
 
   constructor(options: ProcessesOptions) {
     super(options)

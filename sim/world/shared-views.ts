@@ -116,7 +116,7 @@ export class SharedViews {
 
   /** An observer's table is no longer used: the remaining observers may agree now. */
   retire(observer: number): void {
-    if (this.inUse[observer] === 0) return
+    if (this.inUse[observer] !== 1) return
     this.inUse[observer] = 0
     this.active--
     for (let slot = 0; slot < this.places.length; slot++) {

@@ -25,6 +25,11 @@ export interface WorldOptions {
    * @default 'together'
    */
   readonly start?: 'together' | 'empty'
+  /**
+   * Extra processes for a prelude, whose indexes follow those of the nodes: first `members` of the cluster of
+   * node 0, then `strangers`, which form a second cluster with the same name and no common seed.
+   */
+  readonly extras?: { readonly members: number; readonly strangers: number }
   /** Checks, measurements, exports. */
   readonly observers?: readonly Observer[]
   /**

@@ -1,6 +1,8 @@
 import type { Watches } from '../../lib/conversations/index.js'
 import * as core from '../../lib/core/index.js'
 import { endpointAt, endpointOn } from './addresses.js'
+import { SECOND_CLUSTER, withoutExtras } from './extras.js'
+import type { Observer } from './observer.js'
 import type { FaultableEngines } from './faultable.js'
 import { Process } from './process.js'
 import { ProcessOutbox } from './process-outbox.js'
@@ -44,17 +46,33 @@ export class World extends Processes implements FaultableEngines {
 
   constructor(options: WorldOptions) {
     const protocol = core.protocolOptions(options.profile, options.protocol)
-    const { seed = 1, clusterOf = () => 'world' } = options
-    super({ ...options, seed, protocol, clusterOf, datagramBytes: protocol.mtuBytes })
+    const { seed = 1, nodes, clusterOf: nameOf = () => 'world' } = options
+    const { members = 0, strangers = 0 } = options.extras ?? {}
+    const capacity = nodes + members + strangers
+    const clusterOf = (index: number): string => {
+      if (index < nodes) return nameOf(index)
+      return index < nodes + members ? nameOf(0) : SECOND_CLUSTER
+    }
+    super({ ...options, seed, capacity, protocol, clusterOf, datagramBytes: protocol.mtuBytes })
     this.options = options
     this.views = new SharedViews(this.nodes, this.directory)
-    for (let i = 0; i < this.nodes; i++) {
+    for (let i = 0; i < capacity; i++) {
       this.directory.enterId(this.id(i))
       this.processes.push(new Process(i, this.firstEndpoint(i)))
     }
     for (const observer of options.observers ?? []) this.observe(observer)
     if (this.nodes <= WATCHING_MAX) this.watchEachOther()
     if (options.start !== 'empty') this.startTogether()
+  }
+
+  /** Shows an observer what the nodes do from now on. Events of extra processes are left out. */
+  override observe(observer: Observer): void {
+    this.observeAll(this.capacity > this.nodes ? withoutExtras(observer, this.nodes) : observer)
+  }
+
+  /** @internal As `observe`, including the events of extra processes. */
+  observeAll(observer: Observer): void {
+    super.observe(observer)
   }
 
   /** Whether all knew each other at the start. */
@@ -115,7 +133,7 @@ export class World extends Processes implements FaultableEngines {
     const host = this.hostOf(index)
     return this.options.hosts === undefined
       ? [index]
-      : this.processes.filter((one) => this.hostOf(one.index) === host).map((one) => one.index)
+      : this.everyNode.filter((other) => this.hostOf(other) === host)
   }
 
   /** Starts a process on the address of another one that is down. */
@@ -229,7 +247,8 @@ export class World extends Processes implements FaultableEngines {
     this.unschedule(index)
     process.engine = new core.SwimNode({
       protocol: this.protocol,
-      cluster: this.clusterOf(index),
+      // The second cluster has the same name as the first one.
+      cluster: this.clusterOf(index < this.nodes ? index : 0),
       id: this.id(index),
       endpoint,
       incarnation,
@@ -249,7 +268,7 @@ export class World extends Processes implements FaultableEngines {
   /** Members keep silent streams open to each other, as in production. */
   private watchEachOther(): void {
     const watches = (index: number): Watches => this.streamsOf(index).conversations.watches
-    this.observe({
+    this.observeAll({
       changed: (observer) => watches(observer).changed(this.clockOf(observer)),
       booted: (index) => watches(index).changed(this.clockOf(index)),
       ticked: (index) => watches(index).tick(this.clockOf(index)),
@@ -277,28 +296,28 @@ export class World extends Processes implements FaultableEngines {
   }
 
   private startTogether(): void {
-    if (this.options.layout === 'dense') this.startDense()
-    else this.startShared()
-    for (const process of this.processes)
-      this.schedule(process.index, process.running.start(0, false))
+    const processes = this.processes.slice(0, this.nodes)
+    if (this.options.layout === 'dense') this.startDense(processes)
+    else this.startShared(processes)
+    for (const process of processes) this.schedule(process.index, process.running.start(0, false))
   }
 
-  private startDense(): void {
-    for (const process of this.processes) this.create(process, EPOCH_SECONDS)
-    const records = this.processes.map((process) => process.running.record)
+  private startDense(processes: readonly Process[]): void {
+    for (const process of processes) this.create(process, EPOCH_SECONDS)
+    const records = processes.map((process) => process.running.record)
     this.beginning = true
-    for (const { index, running } of this.processes) {
+    for (const { index, running } of processes) {
       running.learn(0, records.toSpliced(index, 1))
     }
     this.beginning = false
   }
 
-  private startShared(): void {
+  private startShared(processes: readonly Process[]): void {
     const word = core.wordOf(EPOCH_SECONDS, core.ALIVE)
     const known = this.views.begin(
-      this.processes.map(({ endpoint }) => endpoint),
+      processes.map(({ endpoint }) => endpoint),
       word,
     )
-    for (const process of this.processes) this.create(process, EPOCH_SECONDS, known)
+    for (const process of processes) this.create(process, EPOCH_SECONDS, known)
   }
 }

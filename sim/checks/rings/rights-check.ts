@@ -33,6 +33,8 @@ export interface RingScene {
   readonly sure: boolean
   /** Whether there are only planned changes: then there must be no gap and no overlap. */
   readonly calm: boolean
+  /** Whether a prelude runs first; see `endPrelude`. */
+  readonly isAgeing?: boolean
   /** How long after a change each slot may take to have one owner, in ms. */
   readonly ownedMs: number
   /** Its members that run. */
@@ -84,7 +86,7 @@ export class RightsCheck {
   conflicts = 0
   /** How often a member became the owner of a slot that another one had had. */
   private moves = 0
-  private readonly scene: RingScene
+  private scene: RingScene
   private readonly report: Report
   /**
    * For each slot: the nodes that own it, each with since when; since when it has no owner, or two;
@@ -105,12 +107,12 @@ export class RightsCheck {
   private readonly toldAt: Float64Array
   private readonly gaveWayAt: Float64Array
   /** In small worlds: who has been in touch with whom. */
-  private readonly touch: Touch | undefined
+  private touch: Touch | undefined
   /** Likewise: since when all reach each other. */
-  private readonly reach: Reach | undefined
+  private reach: Reach | undefined
 
   constructor(scene: RingScene, report: Report) {
-    const { slots, world } = scene
+    const { slots } = scene
     this.scene = scene
     this.report = report
     this.holders = Array.from({ length: slots }, () => new Map<number, number>())
@@ -121,6 +123,19 @@ export class RightsCheck {
     this.lastTerm = Array<Term>(slots).fill(NO_TERM)
     this.toldAt = new Float64Array(slots).fill(-Infinity)
     this.gaveWayAt = new Float64Array(slots).fill(Infinity)
+    if (!scene.isAgeing) this.trackPairs()
+  }
+
+  /** Ends a prelude: resets the figures, and starts the checks that need to know who reaches whom. */
+  endPrelude(calm: boolean): void {
+    this.scene = { ...this.scene, calm }
+    for (const name of Object.keys(this.spans) as (keyof Spans)[]) this.spans[name] = 0
+    this.conflicts = this.moves = 0
+    this.trackPairs()
+  }
+
+  private trackPairs(): void {
+    const { world } = this.scene
     if (world.nodes > TOUCH_MAX) return
     this.touch = new Touch(world)
     this.reach = new Reach(world)

@@ -19,7 +19,7 @@ export class RingCheck implements RunningCheck, RingObserver {
   private votersMs = 0
 
   /** `calm`: the plan has only planned changes. */
-  constructor(owners: Owners, report: Report, calm: boolean) {
+  constructor(owners: Owners, report: Report, calm: boolean, isAgeing: boolean = false) {
     const { world, plan } = owners
     this.owners = owners
     this.report = report
@@ -29,7 +29,8 @@ export class RingCheck implements RunningCheck, RingObserver {
       world,
       slots: plan.slots,
       sure,
-      calm,
+      calm: calm && !isAgeing,
+      isAgeing,
       ownedMs: ownedMs(plan.takeAfterMs),
       actors: () => owners.all(),
     }
@@ -62,6 +63,11 @@ export class RingCheck implements RunningCheck, RingObserver {
 
   conflict(_node: RingNode, { slot }: Conflict): void {
     this.rights.contested(slot)
+  }
+
+  /** See `RightsCheck.endPrelude`. */
+  endPrelude(calm: boolean): void {
+    this.rights.endPrelude(calm)
   }
 
   look(): void {

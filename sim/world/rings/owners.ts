@@ -1,6 +1,7 @@
 import { ringSettings, type LeaseStore, type RingSettings } from '../../../lib/cluster/index.js'
 import * as core from '../../../lib/core/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
+import { SECOND_CLUSTER } from '../extras.js'
 import type { World } from '../world.js'
 import { LeaseDouble } from './lease-double.js'
 import { VoterDisk } from './voter-disk.js'
@@ -34,14 +35,14 @@ export class Owners implements RingNodeEvents {
     this.world = world
     this.plan = plan
     const leases = new LeaseDouble(world, plan.slots, plan.takeAfterMs)
-    const disks = Array.from({ length: world.nodes }, () => new VoterDisk())
+    const disks = Array.from({ length: world.capacity }, () => new VoterDisk())
     this.parts = { world, plan, settings: settingsOf(world, plan), leases, disks, events: this }
-    world.observe({
+    world.observeAll({
       changed: (observer) => this.nodes.get(observer)?.refreshSoon(),
       booted: (index) => this.begin(index),
       ended: (index) => this.end(index),
     })
-    for (let i = 0; i < world.nodes; i++) {
+    for (let i = 0; i < world.capacity; i++) {
       const process = world.process(i)
       process.hears = (...heard) => this.nodes.get(i)?.receive(...heard)
       process.disk = disks[i]
@@ -106,6 +107,7 @@ export class Owners implements RingNodeEvents {
   private begin(index: number, boot: number = this.world.process(index).boot): void {
     const { world, plan } = this
     if (!world.up(index) || world.process(index).boot !== boot) return
+    if (world.clusterOf(index) === SECOND_CLUSTER) return
     if (plan.participants?.includes(index) === false) return
     if (world.engine(index).started) this.nodes.set(index, new RingNode(this.parts, index))
     else world.after(JOINING_US, () => this.begin(index, boot))

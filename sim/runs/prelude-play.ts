@@ -1,0 +1,54 @@
+import type { Prelude } from '../plans/prelude.js'
+import type { World } from '../world/world.js'
+import type { WorldOptions } from '../world/world-options.js'
+
+/** Three restarts in a row are a crash loop. */
+const RESTARTS_IN_A_ROW = 3
+/** The length of one step, in probe periods: long enough to join, or to detect a killed process. */
+const STEP_PERIODS = 5
+/** How many reconnect intervals the second cluster keeps each address before the history continues. */
+const REUSE_RECONNECTS = 3
+
+/** The extra processes that a prelude needs. */
+export function extrasOf({ replacements, leaves, reuses }: Prelude): WorldOptions['extras'] {
+  return { members: replacements + leaves, strangers: Math.min(reuses, replacements) }
+}
+
+/**
+ * Ages a cluster. The restarts come first, because a restart erases a node's tombstones. Extra processes then
+ * join and exit one at a time, so that the scenario's nodes remember all of them. `pass` advances time.
+ */
+export function playPrelude(world: World, prelude: Prelude, pass: (ms: number) => void): void {
+  const { restarts, replacements, leaves, reuses } = prelude
+  const { periodMs, reconnectMs } = world.protocol
+  const step = (): void => pass(Math.ceil((STEP_PERIODS * periodMs) / 1_000) * 1_000)
+  const residents = world.running()
+  const seeds = [0, ...world.peersOf(0)]
+  step()
+  for (let i = 0; i < restarts; i++) {
+    const node = residents[Math.floor(i / RESTARTS_IN_A_ROW) % residents.length]
+    world.kill(node)
+    step()
+    world.boot(node, world.peersOf(node).at(0))
+    step()
+  }
+  const members = replacements + leaves
+  const strangers: number[] = []
+  for (let i = 0; i < members; i++) {
+    const extra = world.nodes + i
+    world.boot(extra, seeds[i % seeds.length])
+    step()
+    // This spreads the kills evenly among the graceful leaves.
+    const isKilled = (i * replacements) % members < replacements
+    if (isKilled) world.kill(extra)
+    else world.leave(extra)
+    step()
+    world.crash(extra)
+    if (!isKilled || strangers.length === reuses) continue
+    const stranger = world.nodes + members + strangers.length
+    world.takeOver(stranger, extra, strangers.at(0))
+    strangers.push(stranger)
+    pass(REUSE_RECONNECTS * reconnectMs)
+  }
+  for (const stranger of strangers) world.kill(stranger)
+}

@@ -1,0 +1,31 @@
+import type { Datagram, Observer } from './observer.js'
+
+/** What `World.clusterOf` returns for the processes of the second cluster. */
+export const SECOND_CLUSTER = 'the second cluster'
+
+/**
+ * Hides the events of extra processes, whose indexes start at `nodes`, from an observer. Checks and
+ * measurements keep state for each pair of nodes, which would be too costly for hundreds of extras.
+ */
+export function withoutExtras(observer: Observer, nodes: number): Observer {
+  const filtered: Observer = { fault: observer.fault?.bind(observer) }
+  for (const name of ['booted', 'ended', 'ticking', 'ticked'] as const) {
+    const hook = observer[name]?.bind(observer)
+    filtered[name] = hook && ((index) => void (index < nodes && hook(index)))
+  }
+  const isShown = ({ source, target }: Datagram): boolean => source < nodes && target < nodes
+  for (const name of ['sent', 'lost', 'arriving', 'arrived'] as const) {
+    const hook = observer[name]?.bind(observer)
+    filtered[name] = hook && ((datagram) => void (isShown(datagram) && hook(datagram)))
+  }
+  const changed = observer.changed?.bind(observer)
+  const unheard = observer.unheard?.bind(observer)
+  return {
+    ...filtered,
+    changed: changed && ((index, ...change) => void (index < nodes && changed(index, ...change))),
+    unheard: unheard && ((source, target) => void (source < nodes && unheard(source, target))),
+    // Extras have exited before any fault alters a datagram or any stream is recorded.
+    touched: observer.touched?.bind(observer),
+    streamed: observer.streamed?.bind(observer),
+  }
+}
