@@ -98,7 +98,7 @@ export const spoken: Check = {
 
 export const noZombie: Check = {
   name: 'S13',
-  says: 'a member that was forgotten comes back only if it runs, or by a record that is newer or was delayed beyond tombstoneMs',
+  says: 'a forgotten member comes back only if it runs, or by a newer or long-delayed record',
   cost: 'change',
   begin({ world, report }) {
     const words = history(world)
