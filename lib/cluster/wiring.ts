@@ -63,7 +63,10 @@ export function makeParts(
   // Who we are, and what an earlier run has left.
   const endpoint = advertised(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
-  const notifier = new Notifier({ emitter, logger: settings.logger }, { cluster: name, by: id })
+  const notifier = new Notifier(
+    { emitter, logger: settings.logger, runtime },
+    { cluster: name, by: id },
+  )
   const past = path ? readSnapshot(path, name, notifier) : NOTHING
   identity?.pin(past.pins)
   const traits = { ...settings.traits, speaks: versions.most, relays: true }

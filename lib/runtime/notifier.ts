@@ -3,7 +3,7 @@ import { GyreError, saidBy } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
 import { debuglog } from 'node:util'
-import { isThenable } from './runtime.js'
+import { type InContext, type Runtime, contextOf, isThenable } from './runtime.js'
 
 /** The part of an event emitter that is needed to call its listeners. */
 export type Emitter = Pick<EventEmitter, 'rawListeners' | 'listenerCount'>
@@ -17,17 +17,20 @@ export class Notifier {
   private readonly logger: Logger
   /** Fields of every line of the log. */
   private readonly about: LogFields
+  /** Listeners run in the async context in which the member joined, never in that of a request. */
+  private readonly inContext: InContext
   private readonly queue: (() => void)[] = []
   /** Whether listeners are being told. */
   private telling = false
 
   constructor(
-    parts: { readonly emitter: Emitter; readonly logger: Logger },
+    parts: { readonly emitter: Emitter; readonly logger: Logger; readonly runtime?: Runtime },
     about: LogFields = {},
   ) {
     this.emitter = parts.emitter
     this.logger = parts.logger
     this.about = about
+    this.inContext = contextOf(parts.runtime ?? {})
   }
 
   /** Queues a notification until the engine has finished its current input; `flush` delivers it. */
@@ -61,7 +64,7 @@ export class Notifier {
 
   /** Calls the listeners of another emitter, as `tell` does. */
   tellOf(emitter: Emitter, event: string, ...args: readonly unknown[]): void {
-    deliver(emitter, event, args, (error) => this.fault(error, listenerOf(event)))
+    this.deliver(emitter, event, args, (error) => this.fault(error, listenerOf(event)))
   }
 
   /**
@@ -70,7 +73,7 @@ export class Notifier {
    */
   async askOf(emitter: Emitter, event: string, ...args: readonly unknown[]): Promise<void> {
     const fault = (error: unknown): void => this.fault(error, listenerOf(event))
-    await Promise.all(deliver(emitter, event, args, fault))
+    await Promise.all(this.deliver(emitter, event, args, fault))
   }
 
   /** Logs what operators may want to know. */
@@ -92,11 +95,15 @@ export class Notifier {
       reason instanceof GyreError
         ? reason
         : new GyreError('HANDLER_FAILED', `${thrower} threw: ${saidBy(reason)}`, { cause: reason })
-    if (this.isHeard) deliver(this.emitter, 'fault', [error], () => {})
+    if (this.isHeard) this.deliver(this.emitter, 'fault', [error], () => {})
     else {
       const fields = { event: 'fault', code: error.code }
       this.write('error', fields, `${error.message}${placeOf(error.cause)}`)
     }
+  }
+
+  private deliver(...call: Parameters<typeof callListeners>): Promise<void>[] {
+    return this.inContext(() => callListeners(...call))
   }
 
   /** A logger that throws ends nothing. */
@@ -130,7 +137,7 @@ function placeOf(cause: unknown): string {
     .join('')
 }
 
-function deliver(
+function callListeners(
   emitter: Emitter,
   event: string,
   args: readonly unknown[],

@@ -23,6 +23,7 @@ export interface Trouble {
     | 'STORE_DOWN'
     | 'VIEWS_DIFFER'
     | 'VOTERS_FEW'
+    | 'WORKERS_STUCK'
   /** Whether an operator must act. If not, the work goes on, or the trouble most often ends by itself. */
   readonly urgent: boolean
   /** Names what is wrong. */
@@ -390,6 +391,16 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
           : `a slot of the ring ${name} has no owner`,
       effect: 'no member does their work',
       help: help[mode],
+    })
+  }
+  if (ring.stuckWorkers) {
+    troubles.push({
+      ...PRESENT,
+      code: 'WORKERS_STUCK',
+      ring: name,
+      sentence: `${ring.stuckWorkers} of the workers of the ring ${name} did not stop within drainMs`,
+      effect: 'they may overlap with the workers that replaced them',
+      help: 'restart this member, and pass own.signal or a timeout to everything that workers await',
     })
   }
   if (storeDown) {
