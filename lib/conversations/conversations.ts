@@ -3,6 +3,7 @@ import {
   type Endpoint,
   type Evidence,
   type MemberIndex,
+  NO_SLOT,
   type ProtocolOptions,
   type SwimNode,
   type SyncAnswer,
@@ -19,7 +20,7 @@ import {
 } from './messages.js'
 import { type ConversationParts, WatchAnswerer, Watches } from './crash-watches.js'
 import { GyreError } from '../base/error.js'
-import { utf8Bytes } from '../base/utf8.js'
+import { utf8Bytes, utf8Equals } from '../base/utf8.js'
 
 /** Maximum of stream pings at a time. Further ones are not sent: relays probe the target as well. */
 const PINGS_MAX = 8
@@ -66,8 +67,9 @@ export class Conversations {
     const { table } = this.parts.node
     const to = table.endpoint(member)
     const openMs = 2 * this.protocol.periodMs
-    this.repairing = new SyncOpener(this.parts, { to, joining: false, openMs })
-    this.parts.dialler.dial(to, this.repairing, table.id(member))
+    const id = table.id(member)
+    this.repairing = new SyncOpener(this.parts, { to, joining: false, openMs, remembered: { id } })
+    this.parts.dialler.dial(to, this.repairing, id)
   }
 
   /**
@@ -291,6 +293,9 @@ export class SyncOpener implements Opener {
   private readonly node: SwimNode
   private readonly to: Endpoint
   private readonly joining: boolean
+  /** Whether this member had peers, and the answer came from a cluster with another founder and other members. */
+  hasMetOtherCluster = false
+  private readonly remembered: { readonly id?: string } | undefined
   private pages = 0
 
   constructor(
@@ -300,12 +305,15 @@ export class SyncOpener implements Opener {
       /** Whether we are no member yet, and want to be let in. */
       readonly joining: boolean
       readonly openMs: number
+      /** Set if the address is not a seed, so that another cluster may have reused it. `id` is its last user. */
+      readonly remembered?: { readonly id?: string } | undefined
     },
   ) {
     this.node = node
     this.to = of.to
     this.joining = of.joining
     this.openMs = of.openMs
+    this.remembered = of.remembered
   }
 
   begin(_now: number, line: Line): void {
@@ -318,7 +326,8 @@ export class SyncOpener implements Opener {
     const { node } = this
     const isOver = answer === undefined || this.refusal !== undefined
     // A seed may lead back to ourselves, by another address than we know.
-    if (isOver || node.isOwn(answer.from)) return this.end(line)
+    if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(line)
+    this.hasMetOtherCluster ||= this.isOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
     line.say({ close: node.syncClose(now, answer) })
     const isLast = !answer.more || ++this.pages === PAGES_MAX
@@ -331,6 +340,30 @@ export class SyncOpener implements Opener {
 
   failed(_now: number, _evidence: Evidence | undefined): void {
     this.over = true
+  }
+
+  /** Whether a process of another cluster answers at a remembered address. Nothing has been merged yet. */
+  private isStranger({ from, genesis, records }: SyncAnswer): boolean {
+    const { node, remembered } = this
+    if (remembered === undefined || this.pages > 0) return false
+    if (genesis !== 0 && genesis === node.genesis) return false
+    const { table, self } = node
+    if (remembered.id !== undefined) return !utf8Equals(remembered.id, from.id, 0, from.id.length)
+    // A snapshot has no member ids, but a member of the same cluster remembers our previous process.
+    return node.genesis !== 0 && !records.some(({ id }) => table.find(id, 0, id.length) === self)
+  }
+
+  /** Founders also differ within one cluster, so a third member that both sides know rules out a merger. */
+  private isOtherCluster({ from, genesis, records }: SyncAnswer): boolean {
+    const { node } = this
+    const { table, self } = node
+    if (node.liveCount === 1 || genesis === node.genesis) return false
+    const answerer = table.find(from.id, 0, from.id.length)
+    return !records.some(({ id, endpoint }) => {
+      const member = table.find(id, 0, id.length)
+      const isThird = member !== NO_SLOT && member !== self && member !== answerer
+      return isThird && table.sameEndpoint(member, endpoint, 0, endpoint.length)
+    })
   }
 
   private end(line: Line): void {

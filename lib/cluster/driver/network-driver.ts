@@ -71,6 +71,8 @@ export class Driver implements Outbox {
   readonly journal: Journal = new Journal(JOURNAL_NOTES)
   readonly transport: Transport
   readonly conversations: Conversations
+  /** Seeds whose last sync led to another cluster. The merge detector removes each entry that it reads. */
+  readonly foreignSeeds: Set<Endpoint> = new Set()
   private readonly lines: Lines
   private reception!: Reception
   private readonly runtime: Runtime
@@ -148,19 +150,27 @@ export class Driver implements Outbox {
 
   /**
    * Syncs with the member at an endpoint, as a joiner or as a member. `keyId`: the key that
-   * encrypts the stream; by default the one in use.
+   * encrypts the stream; by default the one in use. `isRemembered` means that the address comes from
+   * the snapshot, so that the sync continues only with a member of this cluster.
    * @returns false if it could not be reached.
    * @throws GyreError `JOIN_REFUSED` or `CLOCK_SKEW`
    */
-  async syncWith(to: Endpoint, joining: boolean, keyId?: string): Promise<boolean> {
+  async syncWith(
+    to: Endpoint,
+    joining: boolean,
+    keyId?: string,
+    isRemembered: boolean = false,
+  ): Promise<boolean> {
     const openMs = 2 * this.protocol.periodMs
-    const opener = new SyncOpener({ node: this.node }, { to, joining, openMs })
+    const remembered = isRemembered ? {} : undefined
+    const opener = new SyncOpener({ node: this.node }, { to, joining, openMs, remembered })
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, sentence } = refused
       throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`)
     }
     if (opener.refusal !== undefined) throw opener.refusal
+    if (opener.done && opener.hasMetOtherCluster) this.foreignSeeds.add(to)
     return opener.done
   }
 

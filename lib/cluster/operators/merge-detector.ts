@@ -29,6 +29,7 @@ interface Origin {
 interface EncountersParts {
   readonly id: string
   readonly node: Pick<SwimNode, 'genesis'>
+  readonly driver: { readonly foreignSeeds: Set<Endpoint> }
   readonly runtime: Runtime
   readonly roster: Roster
   readonly messenger: Messenger
@@ -58,8 +59,9 @@ export class Encounters {
     handlers.add(MERGED, ({ body, from }) => this.report(from, String(body).split(' ')))
   }
 
-  /** A seed has answered, and let us in. */
+  /** Called after a sync with a seed. An ordinary join sends no request, because the seed may be overloaded. */
   note(seed: Endpoint): void {
+    if (!this.parts.driver.foreignSeeds.delete(seed)) return
     this.seeds.add(seed)
     this.looking.after(SETTLE_MS)
   }
