@@ -1,6 +1,7 @@
 import { utf8Bytes } from '../base/utf8.js'
 import {
   isLive,
+  LEFT,
   NO_SLOT,
   watchedBy,
   type ProtocolOptions,
@@ -115,6 +116,7 @@ export class Watches {
 
   /** Opens the streams that are due. Call it after each tick of the engine. */
   tick(now: number): void {
+    if (this.parts.node.state === LEFT) return this.stop()
     if (now < this.chooseAt && now < this.retryAt) return
     if (now >= this.chooseAt) this.choose()
     this.retryAt = now + this.protocol.periodMs

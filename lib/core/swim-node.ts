@@ -60,6 +60,7 @@ export class SwimNode {
   private readonly healer: Healer
   private readonly journal: Journal | undefined
   private running = false
+  private hasLeft = false
   private readonly isSigned: boolean
   private readonly agenda = newAgenda()
   private readonly rounds: Rounds
@@ -291,6 +292,8 @@ export class SwimNode {
 
   /** Announces our leave. Keep ticking until `rumourCount` is 0, or as long as you can; then `stop`. */
   leave(now: number): number {
+    this.hasLeft = true
+    this.detector.excuse()
     this.membership.own.leave(now)
     return this.schedule(now)
   }
@@ -371,6 +374,11 @@ export class SwimNode {
     const { agenda } = this
     if (agenda[DUE.superseded] <= now) this.running = false
     if (!this.running) return (agenda[DUE.expectedTick] = Infinity)
+    if (this.hasLeft) {
+      // Nobody gossips to a member that has left, so its view is stale and it must not probe or judge.
+      agenda[DUE.nextProbe] = agenda[DUE.reconnect] = Infinity
+      agenda[DUE.lastCall] = agenda[DUE.verdicts] = Infinity
+    }
     return (agenda[DUE.expectedTick] = nextDue(agenda, now))
   }
 

@@ -52,6 +52,7 @@ export class Play {
       this.busy.add(unixNow(), wait.take())
       this.draw()
     }, DRAW_MS)
+    let acts: Parameters<Play['outcome']>
     try {
       await this.start()
       const kill = await this.kill()
@@ -59,12 +60,14 @@ export class Play {
       const join = await this.join()
       this.draw()
       if (this.options.observe) await this.linger()
-      return this.outcome(kill, leave, join)
+      acts = [kill, leave, join]
     } finally {
       clearInterval(drawing)
       wait.close()
       await this.end()
     }
+    // Members report until they exit, so the outcome is computed after the shutdown.
+    return this.outcome(...acts)
   }
 
   private async linger(): Promise<void> {

@@ -169,7 +169,7 @@ export class Membership {
   ): void {
     const suspected = this.table.word(member) === W.wordOf(incarnation, W.SUSPECT)
     const accuser = accuserOf(this.table.hash(this.self), evidence)
-    if (suspected) this.confirm(now, member, accuser, HEARD)
+    if (suspected && this.own.state !== W.LEFT) this.confirm(now, member, accuser, HEARD)
   }
 
   /** A suspicion has ended without being refuted: declares the member faulty. */
