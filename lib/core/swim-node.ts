@@ -99,6 +99,11 @@ export class SwimNode {
     return this.membership.liveCount
   }
 
+  /** Number of departed members that are remembered only by a compact record, outside `table`. */
+  get archivedCount(): number {
+    return this.membership.tombstones.archived
+  }
+
   /** Whether inputs have an effect: from `start` until `stop`, or until another process takes our id. */
   get started(): boolean {
     return this.running

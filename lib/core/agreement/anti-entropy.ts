@@ -3,11 +3,18 @@ import { type UpdateView, emptyUpdate, validUpdate } from '../packets/packet-rea
 import { ID_BYTES_MAX, type MemberIndex } from '../view/member-ids.js'
 import { META_BYTES_MAX } from '../view/member-table.js'
 import { ENDPOINT_BYTES_MAX } from '../../base/endpoint.js'
-import { utf8Bytes } from '../../base/utf8.js'
+import { utf8Bytes, utf8Read } from '../../base/utf8.js'
 import { BUCKETS, bucketHashes, bucketOf } from '../view/view-hash.js'
 import type { WireVersions } from '../packets/wire-constants.js'
 import { PROOF_BYTES } from '../membership/signed-records.js'
-import { type Word, incarnationOf, stateOf } from '../view/incarnation-word.js'
+import {
+  FAULTY,
+  type Word,
+  incarnationOf,
+  isLive,
+  stateOf,
+  wordOf,
+} from '../view/incarnation-word.js'
 
 /** A message takes records, or whole buckets of them, until they exceed this length on the wire. */
 const PAGE_BYTES = 1_048_576
@@ -76,6 +83,7 @@ export class Sync {
     counters.syncsAnswered++
     const differing = differingBuckets(bucketHashes(table), offer.buckets)
     const { records, more } = this.page(differing)
+    records.push(...this.archivedVerdicts([offer.from]))
     return { refusal: '', reason: '', ...ours, differing, records, more }
   }
 
@@ -93,7 +101,7 @@ export class Sync {
     const missing = this.membersIn(answer.differing).filter(
       (member) => member !== self && known.get(member) !== table.word(member),
     )
-    const records: MemberRecord[] = []
+    const records = this.archivedVerdicts(answer.records)
     let bytes = 0
     for (const member of missing) {
       if (bytes > PAGE_BYTES) break
@@ -126,6 +134,21 @@ export class Sync {
     const update = viewOf(record)
     if (update === undefined) this.parts.counters.refusedBounds++
     else this.parts.membership.merge(now, update, scratch, source)
+  }
+
+  /**
+   * Returns a verdict for each live record that an archived tombstone outranks, so that a member that is still
+   * running can refute it. The state is always `faulty`, because `left` would need a signature.
+   */
+  private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
+    const { tombstones } = this.parts.membership
+    if (tombstones.archived === 0) return []
+    return records.flatMap((record) => {
+      const word = tombstones.overruling(utf8Read(record.id, 0, record.id.length), record.word)
+      if (word === undefined || !isLive(record.word)) return []
+      const verdict = wordOf(incarnationOf(word), FAULTY) >>> 0
+      return [{ ...record, word: verdict, endpoint: NO_BYTES, meta: NO_BYTES, proof: NO_BYTES }]
+    })
   }
 
   private isBelieved(record: MemberRecord): boolean {

@@ -4,7 +4,6 @@ import { DUE } from '../seam/agenda.js'
 import type { MembershipParts } from '../membership/membership.js'
 import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 import type { ViewHash } from '../view/view-hash.js'
-import { FAULTY, stateOf } from '../view/incarnation-word.js'
 
 const NEVER = -1
 /** Pairs of views that are remembered: a cluster that has more parts than this hardly ever agrees. */
@@ -119,26 +118,37 @@ const CUT_OFF_PART = 0.25
 /** Tries to reach faulty members again from time to time, by a sync, so that partitions heal. */
 export class Healer {
   private readonly parts: MembershipParts
+  private isTurnOfReplaced = false
 
   constructor(parts: MembershipParts) {
     this.parts = parts
   }
 
   /**
-   * Tries one random tombstone, with a probability of tombstones / live members: so the cluster as a
-   * whole tries each faulty member about once per interval, whatever its size. The smaller side of a
-   * partition has more tombstones than live members. It always tries, and four times as often: it is
-   * the side that is cut off, and some of the members that it misses may really be dead.
+   * Tries one missing member per interval, and one replaced member halfway through the interval, so that old
+   * failures do not delay healing. The smaller side of a partition misses more members than it has, and tries
+   * four times as often.
    */
   tryOne(now: number): void {
-    const { agenda, membership, options, outbox, rng, table } = this.parts
-    const { tombstones, liveCount } = membership
-    const { reconnectMs } = options
-    const cutOff = tombstones.size > liveCount
-    agenda[DUE.reconnect] = now + (cutOff ? Math.ceil(CUT_OFF_PART * reconnectMs) : reconnectMs)
-    if (rng.fraction() * liveCount >= tombstones.size) return
-    const member = tombstones.at(rng.below(tombstones.size))
-    // Members that have left are drawn too, but not contacted. So the odds of the others stay right.
-    if (stateOf(table.word(member)) === FAULTY) outbox.sync(member)
+    const { agenda, membership, options } = this.parts
+    const { faulty, missing } = membership.tombstones
+    const intervalMs = options.reconnectMs * (missing > membership.liveCount ? CUT_OFF_PART : 1)
+    const replaced = faulty.length - missing
+    const wasTurnOfReplaced = this.isTurnOfReplaced
+    this.isTurnOfReplaced = !wasTurnOfReplaced && replaced > 0
+    const isSplit = wasTurnOfReplaced || this.isTurnOfReplaced
+    agenda[DUE.reconnect] = now + Math.ceil(isSplit ? intervalMs / 2 : intervalMs)
+    if (wasTurnOfReplaced) this.tryAmong(replaced, replaced)
+    else this.tryAmong(faulty.length, missing)
+  }
+
+  /**
+   * Syncs with one of the `count` faulty members before the position `end`, preferring recent failures. The
+   * probability is `count` / live members, so that the cluster's total rate does not depend on its size.
+   */
+  private tryAmong(end: number, count: number): void {
+    const { membership, outbox, rng } = this.parts
+    if (rng.fraction() * membership.liveCount >= count) return
+    outbox.sync(membership.tombstones.faulty[end - Math.floor((count + 1) ** rng.fraction())])
   }
 }

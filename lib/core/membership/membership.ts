@@ -23,7 +23,12 @@ import { type Directory, type MemberIndex, NO_SLOT } from '../view/member-ids.js
 import type { MemberTable } from '../view/member-table.js'
 import { ViewHash } from '../view/view-hash.js'
 import { WallClock } from '../view/incarnation-word.js'
-import { type Agenda, DUE, type Outbox } from '../seam/agenda.js'
+import type { Outbox } from '../seam/agenda.js'
+import { Tombstones } from './tombstones.js'
+import { utf8Read } from '../../base/utf8.js'
+
+/** Allowance for clock skew and detection time when a restart is distinguished from a refutation. */
+const RESTART_SLACK_SECONDS = 5
 
 /** A claim from gossip, or from our own probe: it is gossiped on. */
 export const HEARD = 0
@@ -90,9 +95,9 @@ export class Membership {
 
   constructor(parts: NodeParts, record: OwnBeginning) {
     const { options } = parts
-    const { probeTimeoutMs: roundTripMs, challenge: calls, reconnectMs } = options
+    const { probeTimeoutMs: roundTripMs, challenge: calls } = options
     this.suspicions = new Suspicions(parts, { roundTripMs, calls })
-    this.tombstones = new Tombstones(parts, { reconnectMs })
+    this.tombstones = new Tombstones(parts)
     this.options = options
     this.directory = parts.directory
     this.table = parts.table
@@ -210,6 +215,7 @@ export class Membership {
   /** Forgets members that have been faulty or left for `tombstoneMs`. */
   forget(now: number): void {
     for (const member of this.tombstones.diedBy(now - this.options.tombstoneMs)) this.drop(member)
+    this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
   /** See `SwimNode.warm`. */
@@ -219,7 +225,11 @@ export class Membership {
 
   private introduce(now: number, update: UpdateView, bytes: Uint8Array, source: Source): void {
     if (update.endpointLength === 0 || !W.isLive(update.word)) return
-    if (this.table.full && this.tombstones.size > 0) this.dropOldest()
+    if (this.tombstones.archived > 0) {
+      const id = utf8Read(bytes, update.idOffset, update.idLength)
+      if (!this.tombstones.admit(id, update.word)) return
+    }
+    if (this.table.full && this.tombstones.size > 0) this.drop(this.tombstones.oldest)
     if (this.table.full) {
       this.counters.refusedFull++
       return
@@ -240,6 +250,7 @@ export class Membership {
     this.table.setWord(member, word)
     this.view.add(this.table.hash(member), this.table.hashHigh(member), word)
     this.living.size++
+    this.tombstones.noteArrival()
     this.outbox.changed(member, W.ABSENT, W.ALIVE)
   }
 
@@ -272,7 +283,8 @@ export class Membership {
     const isSure = source === SYNCED
     if (doubted || (isSure && W.stateOf(word) === W.FAULTY)) this.notices.accuse(member, isSure)
     this.outbox.changed(member, W.stateOf(old), W.stateOf(word))
-    if (this.tombstones.size > this.options.tombstonesMax) this.dropOldest()
+    const evicted = this.tombstones.evict()
+    if (evicted !== NO_SLOT) this.drop(evicted)
   }
 
   /** Updates the count of live members, and the tombstones, after a change of state. */
@@ -280,14 +292,25 @@ export class Membership {
     const [wasLive, live] = [W.isLive(old), W.isLive(word)]
     if (wasLive && !live) {
       this.living.size--
-      this.tombstones.add(member, now)
+      this.tombstones.add(member, now, this.liveCount + 1)
     } else if (!wasLive && live) {
       this.living.size++
+      const isRefutation =
+        W.stateOf(old) === W.FAULTY && !this.isNewProcess(word, this.tombstones.timeOf(member))
       this.tombstones.delete(member)
-      // A member that has left and is back was restarted as planned.
-      const isFlap = this.options.flapDamping && W.stateOf(old) === W.FAULTY
-      if (isFlap) (this.flaps ??= new Flaps()).note(now, member)
-    }
+      if (!isRefutation) this.flaps?.forget(member)
+      else if (this.options.flapDamping) (this.flaps ??= new Flaps()).note(now, member)
+    } else if (!live) this.tombstones.reclassify(member)
+    else if (this.flaps !== undefined && this.isNewProcess(word, now)) this.flaps.forget(member)
+  }
+
+  /**
+   * Whether a record belongs to a process that started at about `since` or later. A process starts with the
+   * wall clock as its incarnation, and a refutation adds only one, so an older process lags behind the clock.
+   */
+  private isNewProcess(word: W.Word, since: number): boolean {
+    const seconds = this.clock.ceiling(since) - W.SKEW_SECONDS_MAX
+    return W.incarnationOf(word) >= seconds - RESTART_SLACK_SECONDS
   }
 
   /** Computed again only when the number of live members has changed. */
@@ -342,10 +365,6 @@ export class Membership {
     this.tombstones.delete(member)
     this.flaps?.forget(member)
     this.proofs?.forget(member)
-  }
-
-  private dropOldest(): void {
-    this.drop(this.tombstones.at(0))
   }
 }
 
@@ -424,49 +443,5 @@ class SuspectNotices {
     if (!options.challenge || table.degraded(member)) return false
     const live = this.living.size + 1
     return live <= tellers || rng.below(live) < tellers
-  }
-}
-
-/**
- * The faulty and left members that are still remembered, each with the time of its end, the oldest
- * first. While there are any, `Healer` is scheduled to try one of them again.
- */
-class Tombstones {
-  size = 0
-  /** Created with the first tombstone. */
-  private since: Map<MemberIndex, number> | undefined
-  private readonly agenda: Agenda
-  private readonly reconnectMs: number
-
-  constructor(
-    { agenda }: { readonly agenda: Agenda },
-    { reconnectMs }: { readonly reconnectMs: number },
-  ) {
-    this.agenda = agenda
-    this.reconnectMs = reconnectMs
-  }
-
-  /** The member at a position below `size`; 0 is the oldest. */
-  at(place: number): MemberIndex {
-    const members = (this.since as Map<MemberIndex, number>).keys()
-    for (let i = 0; i < place; i++) members.next()
-    return members.next().value as MemberIndex
-  }
-
-  add(member: MemberIndex, now: number): void {
-    this.since ??= new Map()
-    this.since.set(member, now)
-    this.size = this.since.size
-    if (this.agenda[DUE.reconnect] === Infinity) this.agenda[DUE.reconnect] = now + this.reconnectMs
-  }
-
-  delete(member: MemberIndex): void {
-    if (this.since?.delete(member) && --this.size === 0) this.agenda[DUE.reconnect] = Infinity
-  }
-
-  /** The members that became faulty or left at `time` or before. */
-  diedBy(time: number): MemberIndex[] {
-    if (this.since === undefined) return []
-    return [...this.since].filter(([, since]) => since <= time).map(([member]) => member)
   }
 }
