@@ -26,6 +26,11 @@ const OTHERS = {
   R17: 'a member knows whether it sees too few voters, in mode majority',
   R18: 'where every two members reach each other, directly or over a third, each slot soon has one owner',
   R19: 'where they do, a request finds the owner of its slot; only in simulate()',
+  R20: 'the state of a slot arrives exactly once, or STATE_LOST names the slot; only with slotChecks',
+  R21: 'planned changes lose no state if the hooks succeed in time; only with slotChecks',
+  R22: 'an owned slot runs its worker, or a fault names the ring and the slot; only with slotChecks',
+  R23: 'a settled cluster retains no transferred state, queued run or connection; only with slotChecks',
+  R24: 'a state transfer hook is not called again for a slot while it runs; only with slotChecks',
 }
 
 /** Says for each check, by its name, what must hold: for errors, reports and `gyre sim list`. */

@@ -2,6 +2,7 @@ import { RULES } from '../checks/index.js'
 import { EXPERIMENTS } from '../experiments/index.js'
 import { PLANTS } from '../plants/index.js'
 import { shippedScenarios } from '../scenarios/shipped.js'
+import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import type { SimFlags } from './flags.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit.js'
@@ -23,6 +24,9 @@ export function listVerb(_name: string | undefined, flags: SimFlags, terminal: T
   }
   terminal.out('scenarios: faults, then a healthy core that must come to rest')
   for (const one of scenarios) show(one, terminal)
+  terminal.out('')
+  terminal.out('simulations: real clusters with a service on top')
+  for (const [name, { says }] of USER_CODE_SWEEPS) terminal.out(`  ${name.padEnd(26)} ${says}`)
   terminal.out('')
   terminal.out('experiments: measured against published or modelled figures')
   for (const one of EXPERIMENTS) show(one, terminal)

@@ -4,6 +4,7 @@ import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
 import { workOff } from '../runs/pool.js'
 import type { SweepReport, Swept, Work } from '../runs/sweep.js'
+import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { isExperiment } from './find.js'
 import { SEED_MAX, type SimFlags } from './flags.js'
 import { exitOfSweep, judge, reportLines } from './sweep-report.js'
@@ -30,7 +31,9 @@ export async function sweepVerb(
   const ours = seeds.filter((_, i) => i % shards === shard - 1)
   const jobs = wholeNumber('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
   // A mistake in the options is told before any thread starts.
-  const apart = target.planFor(first).module !== undefined
+  const { module } = target.planFor(first)
+  // The shipped simulations keep nothing in module variables, so their runs can share a thread.
+  const apart = module !== undefined && !USER_CODE_SWEEPS.has(module)
   const swept: Swept[] = []
   // The CPU time of the whole process: a worker thread cannot measure its own alone.
   const before = process.cpuUsage()

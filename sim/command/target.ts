@@ -4,6 +4,7 @@ import type { Plan } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'
 import { modulePlan, simulationOf } from '../runs/module-run.js'
 import type { Budget } from '../scenarios/scenario.js'
+import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { changedPlan, find, isExperiment, type Overrides } from './find.js'
 import { changesOf, checkPlant } from './sets.js'
 
@@ -27,7 +28,8 @@ export async function targetOf(
   name: string | undefined,
   overrides: Overrides,
 ): Promise<Target | Experiment> {
-  if (name !== undefined && /\.[cm]?[jt]s$/.test(name)) return moduleTarget(name, overrides)
+  if (name !== undefined && (USER_CODE_SWEEPS.has(name) || /\.[cm]?[jt]s$/.test(name)))
+    return moduleTarget(name, overrides)
   const scenario = find(name)
   if (isExperiment(scenario)) return scenario
   const { expect, budget, says, source, expected, plan } = scenario
@@ -56,13 +58,13 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
     throw new SimError('USAGE', `--set protocol.${option}: the code of ${path} joins its clusters`)
   }
   checkPlant(overrides.plant)
-  const { main, options } = await simulationOf(path)
+  const { options, ...simulation } = await simulationOf(path)
   const { nodes = options.nodes, durationMs = options.durationMs } = sizes
   const network = { ...options.network, ...(loss !== undefined && { loss }) }
-  const changed = { main, options: { ...options, nodes, durationMs, network } }
+  const changed = { ...simulation, options: { ...options, nodes, durationMs, network } }
   return {
     name: basename(path),
-    says: `the simulation of ${path}`,
+    says: USER_CODE_SWEEPS.get(path)?.says ?? `the simulation of ${path}`,
     planFor: (seed) => ({ ...modulePlan(path, changed, seed), plant: overrides.plant }),
     expect: {},
     budget: {},

@@ -51,8 +51,11 @@ export type NetworkFault =
   | 'store'
   | 'packet'
 
+/** The kinds of faults that act on a user's program in `simulate`. */
+export type ProgramFault = 'misbehave' | 'weight'
+
 /** All kinds of faults; `FAULTS` describes each one and its arguments. */
-export type FaultKind = ProcessFault | NetworkFault
+export type FaultKind = ProcessFault | NetworkFault | ProgramFault
 
 /** Faults after which members may have to find each other again. */
 export const PARTING: ReadonlySet<string> = new Set<FaultKind>([

@@ -39,6 +39,8 @@ const WORDS: Readonly<Record<FaultKind, string>> = {
   jitter: '{nodes} [has|have] late timers',
   drift: '{nodes} [has a clock|have clocks] of the wrong speed',
   step: '{nodes} [has its clock|have their clocks] set',
+  misbehave: 'callbacks misbehave on {nodes}',
+  weight: '{nodes} [has|have] weight {weight}',
   partition: '{sides}',
   bridge: 'two halves reach each other only over {nodes}',
   majorities: 'each node reaches only the majority nearest to it',

@@ -6,6 +6,7 @@ import { planted } from '../plants/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { SimulatedWorld } from '../simulate/simulate.js'
 import type { Simulation } from '../simulate/simulation.js'
+import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { usersFaults } from '../simulate/users-faults.js'
 import { virtualGlobals } from '../simulate/virtual-globals.js'
 import { Measures } from './measures.js'
@@ -17,26 +18,28 @@ export const TEST = 'test'
 
 /** Loads a user's simulation. @throws SimError `USAGE` */
 export async function simulationOf(path: string): Promise<Simulation> {
+  const shipped = USER_CODE_SWEEPS.get(path)
+  if (shipped !== undefined) return shipped
   const load = async (): Promise<{ default?: Partial<Simulation> }> => {
     return import(pathToFileURL(resolve(path)).href)
   }
   const loaded = await load().catch((error: Error) => {
     throw new SimError('USAGE', `cannot load ${path}: ${error.message}`)
   })
-  const { options, main } = loaded.default ?? {}
+  const { options, main, faultsFor } = loaded.default ?? {}
   if (options === undefined || typeof main !== 'function') {
     throw new SimError(
       'USAGE',
       `${path}: expected 'export default simulation(options, main)', with simulation from gyre/sim`,
     )
   }
-  return { options, main }
+  return { options, main, faultsFor }
 }
 
 /** The plan of a user's simulation for one seed. */
-export function modulePlan(path: string, { options }: Simulation, seed: number): Plan {
+export function modulePlan(path: string, { options, faultsFor }: Simulation, seed: number): Plan {
   const { nodes, profile = EMPTY_PLAN.profile, network = {}, durationMs = 60_000 } = options
-  const faults = usersFaults(options, seed)
+  const faults = faultsFor?.(seed) ?? usersFaults(options, seed)
   const name = basename(path)
   return { ...EMPTY_PLAN, name, nodes, profile, network, durationMs, faults, module: path }
 }

@@ -9,6 +9,7 @@ import {
   type Violation,
 } from '../checks/index.js'
 import { FaultPlay } from '../scenarios/fault-play.js'
+import { checkEngineFault } from '../scenarios/program-faults.js'
 import { Owners } from '../world/rings/owners.js'
 import { RingCheck } from '../checks/rings/ring-check.js'
 import type { Plan } from '../plans/plan.js'
@@ -60,6 +61,7 @@ function isCalm({ faults, start, network }: Plan): boolean {
  * nodes must come to rest. Safety is checked throughout, liveness at the end.
  */
 export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome {
+  for (const { kind } of plan.faults) checkEngineFault(kind)
   const unplant = plan.plant === undefined ? undefined : planted(plan.plant)
   try {
     return new Run(plan, seed, options).perform()

@@ -1,5 +1,7 @@
 import type { Network } from '../network/network.js'
 import type { FaultyWorld } from '../scenarios/fault-play.js'
+import type { Given } from '../scenarios/fault-spec.js'
+import type { FaultablePrograms } from '../scenarios/program-faults.js'
 import type { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
 import type { GuestWorld } from './guest-world.js'
@@ -8,7 +10,7 @@ import type { GuestWorld } from './guest-world.js'
 const RESTART_MS = 5_000
 
 /** What the faults of a plan do to the processes of a user's simulation. */
-export class Chaos implements FaultyWorld {
+export class Chaos implements FaultyWorld, FaultablePrograms {
   private readonly world: GuestWorld
 
   constructor(world: GuestWorld) {
@@ -126,6 +128,24 @@ export class Chaos implements FaultyWorld {
 
   stepClock(index: number, seconds: number): void {
     this.world.stepClock(index, seconds)
+  }
+
+  misbehave(index: number, fault: Given): () => void {
+    return this.world.misbehaviours[index].begin(fault)
+  }
+
+  weight(index: number, fault: Given): () => void {
+    const guest = this.world.guest(index)
+    const { cluster } = guest
+    if (cluster === undefined) return () => {}
+    const usual = cluster.self.weight
+    const setWeight = (weight: number): void => {
+      guest.when(() => {
+        if (cluster.phase !== 'leaving' && !cluster.closed) cluster.setTraits({ weight })
+      })
+    }
+    setWeight(fault.number('weight'))
+    return () => setWeight(usual)
   }
 
   /** A process that was ended, or has left, is started again after a while. */

@@ -1,4 +1,9 @@
-import { joinIn, type Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
+import {
+  joinIn,
+  type Cluster,
+  type ClusterOptions,
+  type ClusterRing,
+} from '../../lib/cluster/index.js'
 import { SwimNode, type ProfileName, type SwimNodeOptions } from '../../lib/core/index.js'
 import type { Checks } from '../checks/index.js'
 import type { NetworkOptions } from '../network/network.js'
@@ -10,6 +15,10 @@ import { EngineWorld } from './engine-world.js'
 import { Guest } from './guest.js'
 import { Shelf, Store } from './store.js'
 import { runIn } from './surrounding.js'
+import { injectIntoCluster, injectIntoRing } from './faulty-callbacks.js'
+import { intercept } from './interception.js'
+import { Misbehaviour } from './misbehaviour.js'
+import type { SlotChecks } from './slot-checks.js'
 import { WatchedEngine } from './watched-engine.js'
 import { WatchedRings } from './watched-participation.js'
 
@@ -17,6 +26,9 @@ const nothing = (): void => {}
 const QUIET = { info: nothing, warn: nothing, error: nothing }
 /** The longest datagram, in bytes. */
 const DATAGRAM_BYTES = 65_507
+
+/** The default of the cluster option `leaveMs`. */
+const LEAVE_MS = 25_000
 
 /** Options that are about the real network. */
 const REAL: ReadonlySet<string> = new Set(['advertise', 'networks', 'transport', 'thread'])
@@ -28,6 +40,9 @@ export type Disk = Map<string, unknown>
 export abstract class GuestWorld extends EngineWorld {
   /** @internal */
   readonly storeTrouble: StoreTrouble = new StoreTrouble()
+  /** @internal One for each node if the plan contains the fault `misbehave`, and otherwise empty. */
+  readonly misbehaviours: Misbehaviour[] = []
+  protected slotChecks: SlotChecks | undefined
   protected readonly rings: WatchedRings
   protected checks: Checks | undefined
   protected readonly guests: Guest[] = []
@@ -73,14 +88,16 @@ export abstract class GuestWorld extends EngineWorld {
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
       return isKnown ? new WatchedEngine(engine, this, index) : new SwimNode(engine)
     }
+    const driverOf = this.rings.partOf(index)
     const surroundings = {
       runtime: guest,
       bind: async () => guest,
       engineOf,
-      ownershipDriverOf: this.rings.partOf(index),
+      ownershipDriverOf: this.slotChecks?.driverOf(guest, driverOf) ?? driverOf,
     }
     guest.cluster = await runIn(guest, () => joinIn(surroundings, given))
     if (this.checks !== undefined) this.rings.watch(index, guest.cluster)
+    this.wrapCallbacks(guest, guest.cluster, options.leaveMs ?? LEAVE_MS)
     return guest.cluster
   }
 
@@ -116,6 +133,7 @@ export abstract class GuestWorld extends EngineWorld {
   /** Stops a process for `ms` virtual milliseconds: it gets no processor time. */
   stall(index: number, ms: number): void {
     this.check(index)
+    this.slotChecks?.disturb()
     const { machine } = this.guests[index]
     machine.frozenUntil = Math.max(machine.frozenUntil, this.time + Math.round(ms * 1_000))
     this.truth.stalledUntil[index] = machine.frozenUntil
@@ -177,6 +195,13 @@ export abstract class GuestWorld extends EngineWorld {
     return this.disks[index]
   }
 
+  /** Makes the callbacks of all clusters subject to the fault `misbehave`. */
+  protected allowMisbehaviour(): void {
+    for (const { index } of this.guests) {
+      this.misbehaviours.push(new Misbehaviour(() => this.guests[index]))
+    }
+  }
+
   /** Runs the program of a process in its present life. */
   protected abstract begin(index: number): void
 
@@ -210,9 +235,26 @@ export abstract class GuestWorld extends EngineWorld {
     return this.join(index, Object.fromEntries(own))
   }
 
+  /** The checks wrap the faults, so that the checks see each callback as gyre does. */
+  private wrapCallbacks(guest: Guest, cluster: Cluster, leaveMs: number): void {
+    const misbehaviour: Misbehaviour | undefined = this.misbehaviours[guest.index]
+    this.slotChecks?.watchCluster(guest, cluster, leaveMs)
+    if (misbehaviour !== undefined) injectIntoCluster(cluster, misbehaviour)
+    const wrapped = new WeakSet<ClusterRing>()
+    intercept(cluster, 'ring', (open, ...args) => {
+      const ring: ClusterRing = open(...args)
+      if (wrapped.has(ring)) return ring
+      wrapped.add(ring)
+      this.slotChecks?.watchRing(guest, ring)
+      if (misbehaviour !== undefined) injectIntoRing(ring, misbehaviour)
+      return ring
+    })
+  }
+
   private end(index: number, hostIsGone: boolean): void {
     this.check(index)
     this.guests[index].end(hostIsGone)
+    this.slotChecks?.exited(this.guests[index])
     // Code that still holds the old one changes nothing that the next life finds.
     this.disks[index] = new Map(this.disks[index])
     this.ended(index)

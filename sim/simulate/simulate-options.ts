@@ -47,6 +47,13 @@ export interface SimulateOptions {
    * @default true
    */
   readonly checks?: boolean | undefined
+  /**
+   * Whether the checks R20 to R24 follow the state and the workers of every slot, and whether
+   * `world.checkLeaks` is available. These checks add a `fault` listener to each cluster.
+   *
+   * @default false
+   */
+  readonly slotChecks?: boolean | undefined
 }
 
 /** The default of `durationMs`. */
@@ -63,6 +70,7 @@ export const SIMULATE_NAMES: NamesOf<SimulateOptions> = {
   durationMs: true,
   limitMs: true,
   checks: true,
+  slotChecks: true,
 }
 
 /** Random faults of a simulation unless its options say otherwise. */

@@ -1,3 +1,4 @@
+import type { Fault } from '../plans/plan.js'
 import type { SimulateOptions } from './simulate-options.js'
 import type { SimulatedWorld } from './simulate.js'
 
@@ -5,6 +6,8 @@ import type { SimulatedWorld } from './simulate.js'
 export interface Simulation {
   readonly options: SimulateOptions
   readonly main: (world: SimulatedWorld) => Promise<unknown>
+  /** Returns the faults of a seed, which replace `faults` and `swarm` of the options. */
+  readonly faultsFor?: ((seed: number) => readonly Fault[]) | undefined
 }
 
 /**

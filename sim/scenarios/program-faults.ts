@@ -1,0 +1,69 @@
+import { nodesOf, type ProgramFault } from '../plans/plan.js'
+import { SimError } from '../plans/sim-error.js'
+import type { Faultable } from '../world/faultable.js'
+import { count, given, ms, rate, type FaultSpec, type Given } from './fault-spec.js'
+
+/** The ways in which a callback can misbehave. `mixed` picks one of the others for each call. */
+export const MISBEHAVIOURS: readonly string[] = [
+  'mixed',
+  'slow',
+  'throw',
+  'reject',
+  'thenable',
+  'hang',
+  'late',
+  'twice',
+]
+
+/** The groups of callbacks that the fault `misbehave` can select. */
+export const CALLBACKS: readonly string[] = [
+  'all',
+  'acquire',
+  'release',
+  'invalidate',
+  'finalize',
+  'listeners',
+  'handlers',
+  'workers',
+  'runs',
+]
+
+/** A world that runs real clusters and users' code. Each method returns a function that ends the fault. */
+export interface FaultablePrograms extends Faultable {
+  misbehave(index: number, fault: Given): () => void
+  weight(index: number, fault: Given): () => void
+}
+
+function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes']): FaultSpec {
+  return {
+    says: `${says}; only in \`simulate\``,
+    takes,
+    about: 'nodes',
+    lasts: true,
+    begin(world, fault) {
+      const programs = world as FaultablePrograms
+      const ends = nodesOf(fault).map((node) => programs[kind](node, given(takes, fault)))
+      return () => ends.forEach((end) => end())
+    },
+  }
+}
+
+/** The faults that act on the program of a process. */
+export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
+  misbehave: onPrograms('misbehave', 'the callbacks that the program passes to gyre misbehave', {
+    how: { ...ms('in which way', 0), unit: MISBEHAVIOURS },
+    callbacks: { ...ms('which callbacks', 0), unit: CALLBACKS },
+    ms: ms('the delay of a slow call or a late registration', 200),
+    rate: { ...rate, says: 'part of the calls', usual: 1 },
+  }),
+  weight: onPrograms('weight', 'the member has another weight; weight 0 drains it', {
+    weight: count('the temporary weight', 0, 100, 0),
+  }),
+}
+
+/** @throws SimError `USAGE` if the fault needs a program, which a scenario does not have. */
+export function checkEngineFault(kind: string): void {
+  if (!Object.hasOwn(PROGRAM_FAULTS, kind)) return
+  const reason = 'a scenario runs no user code. Use it in the faults of simulate()'
+  throw new SimError('USAGE', `The fault '${kind}' cannot be applied, because ${reason}`)
+}

@@ -1,0 +1,214 @@
+import type { GyreError } from '../../lib/base/error.js'
+import type {
+  Cluster,
+  ClusterRing,
+  OwnershipDriver,
+  OwnershipDriverOf,
+} from '../../lib/cluster/index.js'
+import type { SlotWork } from '../../lib/ownership/index.js'
+import type { Report } from '../checks/rings/rights-check.js'
+import type { EngineWorld } from './engine-world.js'
+import type { Guest } from './guest.js'
+import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
+import { intercept } from './interception.js'
+import { findRetainedState } from './retained-state.js'
+import { RingLedger, WatchedRing } from './watched-ring.js'
+
+/** The time for messages and retries that the checks allow on top of `drainMs`. */
+const SLACK_MS = 1_000
+
+interface RingMember {
+  readonly watched: WatchedRing
+  readonly driver: OwnershipDriver
+  ring?: ClusterRing
+}
+
+/** Checks that slots keep their state and run their workers, and that nothing leaks: R20 to R24. */
+export class SlotChecks {
+  private readonly world: EngineWorld
+  private readonly report: Report
+  private readonly ledgers = new Map<string, RingLedger>()
+  /** The open rings of running processes. */
+  private readonly members = new Set<RingMember>()
+  /** The voters of each ring that have left it at some time. */
+  private readonly votersGone = new Map<RingLedger, Set<string>>()
+  /** Whether all changes so far were planned, and met the conditions of a lossless handoff. */
+  private isPlanned = true
+
+  constructor(world: EngineWorld, report: Report) {
+    this.world = world
+    this.report = report
+  }
+
+  /** Records an event after which a state may be lost, as long as the loss is reported. */
+  disturb(): void {
+    this.isPlanned = false
+  }
+
+  /** Wraps the factory of a process's ownership drivers, in order to see which slots it owns. */
+  driverOf(guest: Guest, create: OwnershipDriverOf): OwnershipDriverOf {
+    return (surroundings, options) => {
+      const { name, settings } = options
+      const key = `${this.world.clusterOf(guest.index)} ${options.wireName}`
+      const ledger = this.ledgers.get(key) ?? new RingLedger(name, settings.drainMs)
+      this.ledgers.set(key, ledger)
+      const watched = new WatchedRing(guest, ledger, this.report)
+      const { work } = surroundings
+      const watching: Partial<SlotWork> = {
+        acquired: (slots, term, from, reason) => {
+          watched.acquired(slots, reason)
+          work.acquired(slots, term, from, reason)
+        },
+        released: (held, ...rest) => {
+          watched.released(held.map(({ slot }) => slot))
+          work.released(held, ...rest)
+        },
+      }
+      const both = Object.assign(Object.create(work) as SlotWork, watching)
+      const driver = create({ ...surroundings, work: both }, options)
+      const member = { watched, driver }
+      this.members.add(member)
+      intercept(driver, 'close', (close, silent) => {
+        this.remove(member)
+        close(silent)
+      })
+      return driver
+    }
+  }
+
+  /** Observes the faults of a cluster, and its graceful shutdown. */
+  watchCluster(guest: Guest, cluster: Cluster, leaveMs: number): void {
+    const rings = new Map<string, WatchedRing>()
+    const onFault = (fault: GyreError): void => {
+      const { ring = '', slots = [] } = fault as { ring?: string; slots?: readonly number[] }
+      for (const { watched } of this.membersOf(guest)) rings.set(watched.ledger.name, watched)
+      rings.get(ring)?.named(fault.code, slots)
+    }
+    TRUSTED_LISTENERS.add(onFault)
+    cluster.on('fault', onFault)
+    intercept(cluster, 'leave', (leave) => {
+      for (const { watched } of this.membersOf(guest)) {
+        rings.set(watched.ledger.name, watched)
+        watched.isLeaving = true
+      }
+      guest.after(leaveMs - 1, () => {
+        if (this.membersOf(guest).length > 0) this.disturb()
+      })
+      return leave()
+    })
+  }
+
+  /** Observes the callbacks of a ring that a process has just opened. */
+  watchRing(guest: Guest, ring: ClusterRing): void {
+    for (const member of this.membersOf(guest)) {
+      if (member.watched.ledger.name !== ring.name) continue
+      member.ring = ring
+      member.watched.watch(ring)
+    }
+  }
+
+  /** Records that a process has exited. */
+  exited(guest: Guest): void {
+    for (const member of this.membersOf(guest)) this.remove(member)
+  }
+
+  /** Runs the conservation check and the progress check. */
+  look(): void {
+    const stalledMs = Math.max(...this.world.truth.stalledUntil) / 1_000
+    for (const ledger of this.ledgers.values()) {
+      const members = [...this.members].filter(({ watched }) => watched.ledger === ledger)
+      if (!this.canTakeState(ledger, members)) this.disturb()
+      const quietSinceMs = this.world.now - graceMs(ledger)
+      const isQuiet = Math.max(ledger.hookMs, stalledMs) <= quietSinceMs
+      for (const { watched, driver } of members) {
+        const { ownership } = driver
+        const isOpen = (slot: number): boolean => {
+          const held = ownership.heldSlots.get(slot)
+          if (held === undefined || ownership.destination(slot) !== undefined) return false
+          return ownership.check(watched.guest.now(), slot, held.term) && !watched.isLeaving
+        }
+        watched.checkProgress(isOpen, isQuiet ? quietSinceMs : -1)
+      }
+      if (isQuiet) this.checkConservation(ledger, quietSinceMs)
+    }
+  }
+
+  /** How long the cluster must be idle before every check has reached its verdict. */
+  get verdictMs(): number {
+    return Math.max(0, ...[...this.ledgers.values()].map(graceMs)) + SLACK_MS
+  }
+
+  /** Whether no hook has run for long enough that every check has reached its verdict. */
+  get isQuiet(): boolean {
+    return [...this.ledgers.values()].every(
+      ({ hookMs }) => this.world.now - hookMs >= this.verdictMs,
+    )
+  }
+
+  /** Describes the first thing that a settled cluster should have released, if there is one. */
+  findLeak(guests: readonly Guest[]): { index: number; what: string } | undefined {
+    const members = [...this.members]
+    const isWorking = members.some(({ watched }) => watched.runningWork > 0)
+    for (const { watched, ring } of members) {
+      const { guest, ledger, pendingCalls } = watched
+      const path = ring && findRetainedState(ring, ledger.packed)
+      const stranded = [...ledger.slots].find(([, slot]) => slot.isInTransit)
+      const what = [
+        path && `a transferred state is retained in ${path}`,
+        stranded && `the state of slot ${stranded[0]} is still packed`,
+        pendingCalls > 0 && !isWorking && `${pendingCalls} runs or requests are still queued`,
+      ].find(Boolean)
+      if (what) return { index: guest.index, what: `ring '${ledger.name}': ${what}` }
+    }
+    for (const { index, alive, cluster, ends } of guests) {
+      // A pair of members needs a channel and a watch in each direction, and briefly a sync.
+      const allowed = cluster?.closed === false ? 4 * (cluster.members.length - 1) + 2 : 0
+      if (alive && ends.size > allowed) {
+        return { index, what: `${ends.size} connections are open, expected at most ${allowed}` }
+      }
+    }
+    return undefined
+  }
+
+  private checkConservation(ledger: RingLedger, quietSinceMs: number): void {
+    for (const [slot, record] of ledger.slots) {
+      for (const { index, isReported, isAvoidable, what } of record.losses(quietSinceMs)) {
+        const message = `slot ${slot} of ring '${ledger.name}': ${what}`
+        if (this.isPlanned && isAvoidable) this.report('R21', index, -1, message)
+        else if (!isReported) this.report('R20', index, -1, `${message}, and was not reported`)
+      }
+    }
+  }
+
+  /** Whether a successor exists, every member has a carrier, and a quorum of voters has always run. */
+  private canTakeState(ledger: RingLedger, members: readonly RingMember[]): boolean {
+    if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
+    const gone = this.votersGone.get(ledger) ?? new Set()
+    this.votersGone.set(ledger, gone)
+    let hasSuccessor = false
+    for (const { watched, ring } of members) {
+      const { guest, isLeaving, withoutCarrierMs } = watched
+      const { id, weight } = (guest.cluster as Cluster).self
+      if (isLeaving && ring?.voters.includes(id)) gone.add(id)
+      if (gone.size > 0 && 2 * gone.size >= (ring as ClusterRing).voters.length) return false
+      if (this.world.now - withoutCarrierMs > ledger.drainMs / 2) return false
+      hasSuccessor ||= !isLeaving && weight > 0
+    }
+    return hasSuccessor
+  }
+
+  private remove(member: RingMember): void {
+    if (!member.watched.isLeaving || !member.watched.guest.alive) this.disturb()
+    member.watched.closed()
+    this.members.delete(member)
+  }
+
+  private membersOf(guest: Guest): RingMember[] {
+    return [...this.members].filter(({ watched }) => watched.guest === guest)
+  }
+}
+
+/** The time in which a slot must open: a wait for the previous hook, a transfer, and an `acquire`. */
+function graceMs({ drainMs }: RingLedger): number {
+  return 3 * drainMs + SLACK_MS
+}

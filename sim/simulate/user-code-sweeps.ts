@@ -1,0 +1,86 @@
+import type { ClusterRingOptions } from '../../lib/cluster/index.js'
+import type { SimulatedWorld } from './simulate.js'
+import type { SimulatedNode } from './simulated-node.js'
+import type { Simulation } from './simulation.js'
+import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-code-faults.js'
+
+const SLOTS = 16
+const KEYS = 24
+/** Shorter than the time after which the simulator's supervisor restarts a member that leaves. */
+const LEAVE_MS = 4_500
+const LEASES = { stopAfterMs: 2_000, takeAfterMs: 3_000 }
+
+/** A simulation that ships with the package. */
+export interface ShippedSimulation extends Simulation {
+  readonly says: string
+}
+
+/** The sweeps with misbehaving user code, by name. */
+export const USER_CODE_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map(
+  (['available', 'majority', 'lease'] as const).map((mode) => [
+    `user-code-${mode}`,
+    {
+      says: `callbacks misbehave while members join, leave and crash, in mode ${mode}`,
+      options: {
+        nodes: NODES,
+        durationMs: DURATION_MS,
+        slotChecks: true,
+        program: (node: SimulatedNode) => serve(node, mode),
+      },
+      faultsFor: (seed: number) => sweepFaults(mode, seed),
+      main,
+    },
+  ]),
+)
+
+async function main(world: SimulatedWorld): Promise<void> {
+  await world.healed()
+  const nodes = Array.from({ length: world.nodes }, (_, index) => world.node(index))
+  const isWhole = (): boolean => {
+    return nodes.every(({ up, cluster }) => {
+      return up && cluster?.closed === false && cluster.members.length === nodes.length
+    })
+  }
+  await world.until(isWhole, 60_000)
+  for (const node of nodes) node.disk.set('idle', true)
+  await world.checkLeaks()
+}
+
+function ringOptions(node: SimulatedNode, mode: Mode): ClusterRingOptions {
+  const common = { slots: SLOTS, drainMs: DRAIN_MS, mode }
+  if (mode === 'available') return common
+  if (mode === 'lease') return { ...common, ...LEASES, leases: node.store.leases }
+  return { ...common, ...LEASES, voters: ['node-0', 'node-1', 'node-2'] }
+}
+
+/** A service that counts requests per slot in memory, and uses every kind of callback. */
+async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
+  const cluster = await node.join({ leaveMs: LEAVE_MS })
+  const ring = cluster.ring('counters', ringOptions(node, mode))
+  const counts = new Map<number, number>()
+  const add = (slot: number): void => void counts.set(slot, (counts.get(slot) ?? 0) + 1)
+  ring.carry({
+    release: ({ slot }) => {
+      const count = counts.get(slot)
+      counts.delete(slot)
+      // The random suffix makes each packed state unique, so that the checks can tell them apart.
+      return count === undefined ? undefined : Buffer.from(`${count} ${crypto.randomUUID()}`)
+    },
+    acquire: ({ slot }, state) => void counts.set(slot, Number.parseInt(String(state ?? 0), 10)),
+    invalidate: () => {},
+  })
+  ring.each(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)))
+  ring.handler('add', ({ own }) => add(own.slot))
+  for (const event of ['prepare', 'acquire', 'release', 'change'] as const) ring.on(event, ignore)
+  while (!cluster.closed && !node.disk.has('idle')) {
+    const key = `key-${Math.floor(Math.random() * KEYS)}`
+    const call = ring.owns(key)
+      ? ring.run(key, ({ slot }) => add(slot), { exclusive: true })
+      : ring.forward('add', key, new Uint8Array(), { timeoutMs: 2_000 })
+    // Requests are expected to fail while callbacks throw and members crash.
+    call.catch(ignore)
+    await node.sleep(800 * Math.random())
+  }
+}
+
+function ignore(): void {}
