@@ -33,14 +33,6 @@ export type ForwardReply =
    */
   | { readonly refused: string }
 
-/** A part of what a slot carries to its next owner: `SlotState` of proto/gyre.proto. */
-export interface SlotState {
-  readonly slot: number
-  readonly length: number
-  readonly offset: number
-  readonly part: Uint8Array
-}
-
 export function encodeForwarded({ key, body, hedged, runs = [] }: Forwarded): Uint8Array {
   const keyBytes = typeof key === 'string' && !hedged && runs.length === 0 ? utf8Length(key) : -1
   if (keyBytes >= 0) {
@@ -95,24 +87,6 @@ export function decodeForwardReply(bytes: Uint8Array): ForwardReply | undefined 
   const wire = decoded(bytes, gyre.ForwardReply.decode, false)
   if (wire?.outcome === 'handled') return { handled: wire.handled as Uint8Array }
   return wire?.outcome === 'refused' ? { refused: wire.refused as string } : undefined
-}
-
-export function encodeSlotState(state: SlotState): Uint8Array {
-  return gyre.SlotState.encode(state).finish()
-}
-
-/** Undefined for an invalid part. */
-export function decodeSlotState(bytes: Uint8Array): SlotState | undefined {
-  return decoded(bytes, gyre.SlotState.decode, false) as SlotState | undefined
-}
-
-export function encodeSlotStateReply(kept: boolean): Uint8Array {
-  return gyre.SlotStateReply.encode({ kept }).finish()
-}
-
-/** Whether the part was kept; undefined for an invalid reply. */
-export function decodeSlotStateReply(bytes: Uint8Array): boolean | undefined {
-  return decoded(bytes, gyre.SlotStateReply.decode, false)?.kept as boolean | undefined
 }
 
 export function encodeStream(message: StreamMessage): Uint8Array {

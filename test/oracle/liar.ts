@@ -15,7 +15,7 @@ type Fields = Record<string, Value>
 /** What fields hold that are messages themselves, encoded. */
 const INSIDE: Record<string, readonly string[]> = {
   'Packet.message': ['UserPacket'],
-  'Call.body': ['Forwarded', 'FactsPage', 'SlotState'],
+  'Call.body': ['Forwarded', 'FactsPage', 'SlotState', 'StateNotice'],
   'Reply.body': ['ForwardReply', 'Broadcasts', 'FactsPage'],
 }
 /** Fields by which a message is for its receiver, or not: with a wrong one, nothing else of it counts. */

@@ -30,9 +30,9 @@ t.test('parts of a state that do not fit are refused, and change nothing', async
   states.carry({ release: () => {}, acquire: (_own, state) => void got.push(String(state)) })
   const part = (text: string, offset: number, length: number, from = 'a'): boolean | undefined => {
     const state = { slot: 1, length, offset, part: Buffer.from(text) }
-    return decodeSlotStateReply(take(encodeSlotState(state), from))
+    return decodeSlotStateReply(take(encodeSlotState(state), from))?.kept
   }
-  t.equal(decodeSlotStateReply(take(Buffer.of(255), 'a')), false)
+  t.equal(decodeSlotStateReply(take(Buffer.of(255), 'a'))?.kept, false)
   t.equal(counters.messagesMalformed, 1)
   t.equal(part('x', 0, 2 ** 26 + 1), false, 'longer than any may be')
   t.equal(part('lo', 3, 5), false, 'a part without its begin')

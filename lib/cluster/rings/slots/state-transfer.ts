@@ -257,7 +257,7 @@ export class SlotStates {
         body,
         Math.min(PART_MS, left() + 1),
       )
-      isKept = decodeSlotStateReply(reply) === true
+      isKept = decodeSlotStateReply(reply)?.kept === true
       offset += part.length
     } while (isKept && offset < state.length)
     return isKept
@@ -268,7 +268,7 @@ export class SlotStates {
     const state = decodeSlotState(bytes)
     const kept = state !== undefined && this.keep(state, from)
     if (state === undefined) this.parts.messenger.counters.messagesMalformed++
-    return encodeSlotStateReply(kept)
+    return encodeSlotStateReply({ kept })
   }
 
   private keep({ slot, length, offset, part }: SlotState, from: string): boolean {
