@@ -69,13 +69,14 @@ export class HealPolicy {
   }
 
   /**
-   * Whether to answer another member's claim, under `term`, on a slot that we own. If so, not again for a
-   * while.
+   * Returns whether to outbid another member's claim on a slot that this member owns. If both members defend
+   * the slot, the one that opened the ring first (`isOlder`) wins, because only that one may defend it again
+   * immediately.
    */
-  defends(now: number, slot: number, term: Term): boolean {
+  defends(now: number, slot: number, term: Term, isOlder: boolean): boolean {
     if (now >= this.weakUntil) this.weak.clear()
     if (this.weak.has(slot) || term <= (this.parts.held.get(slot) as HeldSlot).term) return false
-    if (now - (this.defendedAt.get(slot) ?? -Infinity) < ONCE_IN_MS) return false
+    if (!isOlder && now - (this.defendedAt.get(slot) ?? -Infinity) < ONCE_IN_MS) return false
     this.defendedAt.set(slot, now)
     return true
   }

@@ -98,3 +98,24 @@ t.test('a member with empty discovery waits, and later yields to an earlier owne
     t.equal(owned(earlier).length + owned(later).length, 16)
   })
 })
+
+t.test('newcomers that have met each other first also yield to an earlier owner', async (t) => {
+  await simulate({ nodes: 3, seed: 1, checks: false }, async (world) => {
+    const first = await world.join(0, { seeds: [] })
+    const earlier = world.node(0).run(() => first.ring('carts', { slots: 16 }))
+    const reasons = new Set<string>()
+    earlier.on('release', ({ reason }) => void reasons.add(reason))
+    await world.sleep(2_000)
+    const endpoints = [world.node(1).endpoint]
+    const find = async () => ({ endpoints, failures: [] })
+    for (const i of [1, 2]) {
+      const cluster = await world.join(i, { seeds: [{ find }] })
+      world.node(i).run(() => cluster.ring('carts', { slots: 16 }))
+    }
+    await world.sleep(20_000)
+    endpoints.push(world.node(0).endpoint)
+    await world.sleep(60_000)
+    t.equal(first.members.length, 3)
+    t.same([...reasons], ['moved'])
+  })
+})
