@@ -85,12 +85,12 @@ export class Shutdown {
   }
 
   /** Another process has taken our id: gives up all slots at once, and closes everything. */
-  supersede(by: Endpoint): void {
+  supersede(by: Endpoint, reason?: string): void {
     const { id, rings, roster, notifier } = this.parts
     this.successor = by
     this.parts.snapshot?.giveUp()
     this.leaving ??= Promise.resolve().then(() => this.closing)
-    const why = `${by} has taken the id ${id}`
+    const why = reason ?? `${by} has taken the id ${id}`
     rings.close(true, why)
     roster.supersede(by)
     notifier.tell('superseded', by)

@@ -66,6 +66,35 @@ t.test('members behind NAT and in the open find each other over a topic', async 
   t.equal(hidden.stats.socketErrors, 0)
 })
 
+t.test('of two members with the same seed, the earlier one stops', async (t) => {
+  const open = await testnet(t)
+  const faults: string[] = []
+  const join = async (id: string, seed?: Uint8Array): Promise<Cluster> => {
+    const { transport, seeds } = open({ seed })
+    const cluster = await joinCluster({
+      id,
+      transport,
+      seeds: [seeds],
+      protocol: { mtuBytes: 1_000 },
+    })
+    t.teardown(() => cluster.close())
+    cluster.on('fault', ({ code, message }) => {
+      if (code === 'SUPERSEDED') faults.push(`${id}: ${message}`)
+    })
+    return cluster
+  }
+  const seed = new Uint8Array(32).fill(3)
+  const observer = await join('observer')
+  await join('earlier', seed)
+  await until(() => observer.members.length === 2, 30_000)
+  await join('later', seed)
+  await until(() => faults.length > 0, 60_000)
+  t.match(faults, [/^earlier: .*same hyperswarm seed/])
+  const ids = (): string => observer.members.map(({ id }) => id).join()
+  await until(() => ids() === 'later,observer', 60_000)
+  t.equal(faults.length, 1)
+})
+
 t.test('without the package, and with bad options, it says so', async (t) => {
   t.throws(() => newHyperswarm({}, 'no-such-package'), { code: 'PEER_MISSING' })
   for (const topic of ['', new Uint8Array(5), 7 as never]) {
@@ -182,7 +211,7 @@ t.test('A swarm over connections by hand', async (t) => {
   }
   const fake: Hyperswarm = {
     ...NO_PEERS,
-    keyPair: { publicKey },
+    keyPair: { publicKey, secretKey: publicKey },
     join: () => ({ flushed: () => Promise.resolve(), refresh }),
     on: (_event, listener) => void connections.push(listener),
     destroy: () => Promise.resolve(),
@@ -255,7 +284,7 @@ t.test('a swarm that is closed while it looks, looks no more', async (t) => {
   let refreshed = 0
   const fake: Hyperswarm = {
     ...NO_PEERS,
-    keyPair: { publicKey: new Uint8Array(32) },
+    keyPair: { publicKey: new Uint8Array(32), secretKey: new Uint8Array(64) },
     join: () => ({
       flushed: () => Promise.resolve(),
       refresh: () => {
@@ -278,7 +307,7 @@ t.test('a swarm that stays alone backs off, and then reports the cause', async (
   let lookups = 0
   const fake: Hyperswarm = {
     ...NO_PEERS,
-    keyPair: { publicKey: new Uint8Array(32) },
+    keyPair: { publicKey: new Uint8Array(32), secretKey: new Uint8Array(64) },
     join: () => ({ flushed: async () => {}, refresh: async () => void lookups++ }),
     on: () => {},
     destroy: async () => {},

@@ -3,11 +3,14 @@ import { Arrivals, FrameReader, type Stream, frame } from '../../transport/index
 import { createRequire } from 'node:module'
 import { GyreError } from '../../base/error.js'
 
-/** Kinds of frames on a connection; all but HELLO are followed by the number of a stream. */
+/** Kinds of frames on a connection; OPEN, DATA and END are followed by the number of a stream. */
 const HELLO = 0
 const OPEN = 1
 const DATA = 2
 const END = 3
+/** The sender's instance record, and a record that it passes on: see `DuplicateKeys`. */
+const INSTANCE = 4
+const OTHER_INSTANCE = 5
 const HEAD_BYTES = 5
 /** Streams that each side may open over one connection. Only their sum is checked: 128. */
 const STREAMS_MAX = 64
@@ -19,6 +22,10 @@ export interface PeerEvents {
   datagram(peer: Peer, bytes: Uint8Array): void
   stream(stream: Stream): void
   closed(peer: Peer): void
+  /** The peer has sent its own instance record. */
+  instance?(peer: Peer, record: Buffer): void
+  /** The peer has passed on a record that it received under this member's key. */
+  otherInstance?(record: Buffer): void
 }
 
 interface PeerParts {
@@ -52,6 +59,14 @@ export class Peer {
 
   hello(endpoint: Endpoint): void {
     this.connection.write(frame(Buffer.concat([Buffer.of(HELLO), Buffer.from(endpoint)])))
+  }
+
+  sendInstance(record: Uint8Array): void {
+    this.write(INSTANCE, 0, record)
+  }
+
+  sendOtherInstance(record: Uint8Array): void {
+    this.write(OTHER_INSTANCE, 0, record)
   }
 
   datagram(bytes: Uint8Array): void {
@@ -106,6 +121,8 @@ export class Peer {
       this.streams.get(id)?.end()
       this.streams.delete(id)
     } else if (kind === OPEN) this.accept(id)
+    else if (kind === INSTANCE) this.events.instance?.(this, message.subarray(HEAD_BYTES))
+    else if (kind === OTHER_INSTANCE) this.events.otherInstance?.(message.subarray(HEAD_BYTES))
   }
 
   private accept(id: number): void {
@@ -179,7 +196,7 @@ export interface TopicSession {
 
 /** `Hyperswarm` of the package of that name. */
 export interface Hyperswarm {
-  readonly keyPair: { readonly publicKey: Uint8Array }
+  readonly keyPair: { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array }
   /** The peers that were found under the topic, whether they are connected or not. */
   readonly peers: { readonly size: number }
   /** `toArray` lists the DHT nodes that have replied. */

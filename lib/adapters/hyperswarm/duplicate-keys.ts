@@ -1,0 +1,56 @@
+import { createHmac, timingSafeEqual } from 'node:crypto'
+
+const TIME_BYTES = 6
+const RECORD_BYTES = TIME_BYTES + 32
+/** The most peers whose records are retained. The least recently connected peer is dropped first. */
+const MAX_PEERS = 4_096
+
+/**
+ * Detects two processes with the same key pair. Such processes cannot connect to each other, and they replace
+ * each other's connections to every other member.
+ *
+ * Each process sends its peers an instance record: its start time, authenticated with its secret key. A peer
+ * replies with the previous record that it received under that key. A process that receives the record of a
+ * later process is superseded. Only a holder of the secret key can create a record, so a peer cannot stop a
+ * member by forging one.
+ */
+export class DuplicateKeys {
+  readonly ownRecord: Buffer
+  private readonly secretKey: Uint8Array
+  private readonly startedAt: number
+  private readonly records = new Map<string, Buffer>()
+
+  /** `now` is in milliseconds since 1970. */
+  constructor({ secretKey, now }: { readonly secretKey: Uint8Array; readonly now: number }) {
+    this.secretKey = secretKey
+    this.startedAt = now
+    this.ownRecord = this.recordOf(now)
+  }
+
+  /** Stores a peer's record, and returns the record that it replaces. Ignores a malformed record. */
+  swap(address: string, record: Buffer): Buffer | undefined {
+    if (record.length !== RECORD_BYTES) return undefined
+    const previous = this.records.get(address)
+    this.records.delete(address)
+    this.records.set(address, Buffer.from(record))
+    const [oldest] = this.records.keys()
+    if (this.records.size > MAX_PEERS) this.records.delete(oldest)
+    return previous
+  }
+
+  /** Returns whether a record proves that a process with this key started while this process was running. */
+  isSuccessor(record: Buffer, now: number): boolean {
+    if (record.length !== RECORD_BYTES) return false
+    const startedAt = record.readUIntBE(0, TIME_BYTES)
+    // A start in the future belongs to an earlier process, from before the clock was set back.
+    if (startedAt <= this.startedAt || startedAt > now) return false
+    return timingSafeEqual(record, this.recordOf(startedAt))
+  }
+
+  private recordOf(startedAt: number): Buffer {
+    const time = Buffer.alloc(TIME_BYTES)
+    time.writeUIntBE(startedAt, 0, TIME_BYTES)
+    const mac = createHmac('sha256', this.secretKey).update('gyre instance').update(time).digest()
+    return Buffer.concat([time, mac])
+  }
+}
