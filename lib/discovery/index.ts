@@ -1,3 +1,4 @@
+import { isIP } from 'node:net'
 import { type Discovery, together } from './discovery.js'
 import { hosts, parseHost, srvSeeds } from './dns.js'
 import { fileSeeds } from './file.js'
@@ -21,6 +22,12 @@ export function seedsOf(seeds: readonly Seed[]): Discovery {
   const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed) : seed))
   const names = seeds.map((seed, i) => (typeof seed === 'string' ? seed : `seeds[${i}]`))
   return together(sources, names)
+}
+
+/** Whether a seed is looked up in DNS or Kubernetes, which can return the address of a process that is gone. */
+export function canBeStale(seed: Seed): boolean {
+  if (typeof seed !== 'string' || /^(file|mdns|localhost):/.test(seed)) return false
+  return /^(srv|k8s):/.test(seed) || isIP(parseHost(seed).host) === 0
 }
 
 function sourceOf(text: string): Discovery {

@@ -70,6 +70,21 @@ t.test('only seeds that were given can refuse us', async (t) => {
   })
 })
 
+t.test('a rejection by a seed that can be stale is reported and retried', async (t) => {
+  let isStale = true
+  const { joiner, timers, reported, turn } = joinerWith(async () => {
+    if (isStale) throw new GyreError('JOIN_REFUSED', 'another cluster')
+    return false
+  })
+  await t.rejects(joiner.joinFirst(0), { code: 'JOIN_REFUSED' })
+  const joined = joiner.joinFirst(30_000)
+  while (timers.length === 0) await Promise.resolve()
+  isStale = false
+  await turn()
+  t.equal(await joined, false)
+  t.same(reported, ['JOIN_REFUSED'])
+})
+
 t.test('all seeds but ourselves are tried, and one good answer is enough', async (t) => {
   const { joiner, tried } = joinerWith(async (endpoint) => {
     if (endpoint === seeds[1]) throw new GyreError('JOIN_REFUSED', 'no')

@@ -2,6 +2,13 @@ import t from 'tap'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
 import { noPeersError } from '../../lib/adapters/hyperswarm/no-peers-error.js'
 import { fileSeeds } from '../../lib/discovery/file.js'
+import { canBeStale } from '../../lib/discovery/index.js'
+
+t.test('only seeds from DNS and Kubernetes can be stale', async (t) => {
+  const lookedUp = ['api:7946', 'srv:_gyre._udp.api', 'k8s:api:7946']
+  const others = ['10.0.0.1:7946', '[::1]:7946', 'localhost:7946', 'file:seeds', 'mdns:api']
+  t.same([...lookedUp, ...others, fileSeeds('seeds')].filter(canBeStale), lookedUp)
+})
 
 t.test('a seed file without seeds is reported', async (t) => {
   const { failures } = await fileSeeds(`${t.testdir({ seeds: '# empty\n' })}/seeds`).find()

@@ -32,7 +32,7 @@ import {
 } from '../../seal/index.js'
 import { Deputy } from '../../deputy/index.js'
 import { Networks, type Transport } from '../../transport/index.js'
-import { type Discovery, type Seed, seedsOf } from '../../discovery/index.js'
+import { type Discovery, type Seed, canBeStale, seedsOf } from '../../discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'
 
 /** Options of `joinCluster`. All are optional: without any, a cluster of one starts on loopback. */
@@ -244,6 +244,8 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly advertise: Endpoint | undefined
   readonly discovery: Discovery
   readonly hasSeeds: boolean
+  /** Whether a seed may resolve to the address of a process that is gone. */
+  readonly seedsCanBeStale: boolean
   readonly cluster: string
   readonly protocol: ProtocolOptions
   readonly traits: Traits
@@ -317,6 +319,7 @@ export function settingsOf(options: ClusterOptions): Settings {
     advertise: options.advertise === undefined ? undefined : parseEndpoint(options.advertise),
     discovery: seedsOf(seeds),
     hasSeeds: seeds.length > 0,
+    seedsCanBeStale: seeds.some(canBeStale),
     snapshot: options.snapshot,
     cluster,
     // The seal must fit into a datagram too.

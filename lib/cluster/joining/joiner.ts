@@ -47,6 +47,26 @@ export class Joiner {
   }
 
   /**
+   * Makes the first attempt to join, and repeats it for `retryForMs` while it is rejected: a stale address may
+   * belong to another cluster. The member must not start alone meanwhile, because with a wrong key it would
+   * take every slot beside the real cluster.
+   * @throws GyreError the last rejection
+   */
+  async joinFirst(retryForMs: number): Promise<boolean> {
+    const { runtime, notifier } = this.parts
+    const endsAt = runtime.now() + retryForMs
+    for (let waitMs = RETRY_MS; ; waitMs = Math.min(RETRY_MS_MAX, 2 * waitMs)) {
+      try {
+        return await this.attempt()
+      } catch (rejection) {
+        if (this.stopped || runtime.now() + waitMs > endsAt) throw rejection
+        notifier.fault(rejection)
+      }
+      await new Promise<void>((resolve) => (this.cancelRetry = runtime.after(waitMs, resolve)))
+    }
+  }
+
+  /**
    * Tries all seeds, until one lets us in. Returns whether one has.
    * @throws GyreError the first refusal, if seeds answered and none let us in.
    */
