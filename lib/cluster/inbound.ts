@@ -100,6 +100,7 @@ export class Inbound implements DriverListener {
     this.parts.inquiry.follow(member.id)
     if (!isLiveMember(member)) messenger.disconnect(member.id, member.state === 'left')
     else if (before && before.endpoint !== member.endpoint) messenger.disconnect(member.id, false)
+    else if (before && before.incarnation < member.incarnation) messenger.redial(member.id)
     snapshot?.touch()
     if (isNews) notifier.later(() => notifier.tell('member', member, was))
   }

@@ -1,4 +1,5 @@
-import { Channel, Channels, serveCalls } from '../../lib/cluster/messages/rpc-channel.js'
+import { Channels } from '../../lib/cluster/messages/channel-pool.js'
+import { Channel, serveCalls } from '../../lib/cluster/messages/rpc-channel.js'
 import { labelOf } from '../../lib/core/index.js'
 import { systemRuntime, type Abortable } from '../../lib/runtime/index.js'
 import type { Call } from '../../lib/conversations/index.js'

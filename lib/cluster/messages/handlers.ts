@@ -1,15 +1,12 @@
 import * as M from './message.js'
-import { badOption, saidBy } from '../../base/error.js'
+import { badOption } from '../../base/error.js'
 import type { Call, Reply } from '../../conversations/index.js'
 import { type Abortable, LazySignal, type Notifier, type Tracing } from '../../runtime/index.js'
 import { KIND, KINDS } from './rpc-channel.js'
 import { RelayedError, answered, checkTopic } from './message.js'
+import { failedReply, thrownReply } from './remote-error.js'
 import { randomBytes } from 'node:crypto'
 import type { Roster } from '../members/roster.js'
-
-const NO_BYTES = new Uint8Array(0)
-/** Characters of an error that its caller on another member gets. */
-const REASON_LENGTH_MAX = 4_096
 
 /** Answers an internal call. */
 export type InternalHandler = (body: Uint8Array, from: string) => Uint8Array | Promise<Uint8Array>
@@ -40,7 +37,12 @@ export class Handlers {
     checkTopic(topic)
     if (this.handlers.has(topic)) throw badOption(`the topic ${topic} has a handler already`)
     this.handlers.set(topic, handler)
-    return () => void this.handlers.delete(topic)
+    // Comparing handlers would not be enough, because the same function may be registered again.
+    let isRegistered = true
+    return () => {
+      if (isRegistered) this.handlers.delete(topic)
+      isRegistered = false
+    }
   }
 
   /**
@@ -77,7 +79,7 @@ export class Handlers {
     const { kind, topic, body } = call
     if (kind === KIND.internal) return this.answerInternal(topic, body, from)
     const handler = this.handlers.get(topic)
-    if (handler === undefined) return failed('NO_HANDLER', `no handler for ${topic}`)
+    if (handler === undefined) return failedReply('NO_HANDLER', `no handler for ${topic}`)
     this.parts.counters.messagesReceived++
     try {
       const message = new M.Received(
@@ -101,7 +103,7 @@ export class Handlers {
     from: string,
   ): Promise<Omit<Reply, 'id'>> {
     const handler = this.internal.get(topic)
-    if (handler === undefined) return failed('NO_HANDLER', `no internal handler for ${topic}`)
+    if (handler === undefined) return failedReply('NO_HANDLER', `no internal handler for ${topic}`)
     try {
       return replied(await handler(body, from))
     } catch (error) {
@@ -109,11 +111,14 @@ export class Handlers {
     }
   }
 
-  /** Reports an error of a handler, and tells the caller of it. */
+  /** Builds the reply for a handler's error. A `RelayedError` needs no report, or has had one. */
   private failure(topic: string, error: unknown): Omit<Reply, 'id'> {
-    if (error instanceof RelayedError) return failed(error.code, error.message)
+    if (error instanceof RelayedError) {
+      const { code, message, cause } = error
+      return code === 'HANDLER_FAILED' ? thrownReply(cause) : failedReply(code, message)
+    }
     this.parts.notifier.fault(error, `the handler of ${topic}`)
-    return failed('HANDLER_FAILED', saidBy(error))
+    return thrownReply(error)
   }
 
   /** Our member ends: aborts the signals of messages that are being handled. */
@@ -124,10 +129,6 @@ export class Handlers {
 
 function replied(body: Uint8Array): Omit<Reply, 'id'> {
   return { failure: '', reason: '', body }
-}
-
-function failed(failure: string, reason: string): Omit<Reply, 'id'> {
-  return { failure, reason: reason.slice(0, REASON_LENGTH_MAX), body: NO_BYTES }
 }
 
 const TOPIC = 'token'

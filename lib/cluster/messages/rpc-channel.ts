@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { ShortLivedMap } from '../../base/integer-map.js'
-import { GyreError, type GyreErrorCode, assert } from '../../base/error.js'
+import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../transport/index.js'
-import type { Call, ChannelOpened, Reply } from '../../conversations/index.js'
+import type { Call, Reply } from '../../conversations/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import {
   type Abortable,
@@ -14,7 +14,7 @@ import {
   type TracedCall,
 } from '../../runtime/index.js'
 import { ENVELOPE_BYTES_MAX, ENVELOPE_TOPIC, aborted } from './message.js'
-import type { Paths } from './stream-paths.js'
+import { errorOfReply } from './remote-error.js'
 
 /**
  * The values of `Call.kind`. `internal` calls are between parts of gyre on two members, not for
@@ -42,13 +42,8 @@ const UNPROVEN_MS = 5_000
 const ALIVE = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
-const SILENCE: ChannelOpened = { refusal: 'silence' }
-
-/** Codes that a reply may carry. */
-const FAILURES: readonly string[] = ['NO_HANDLER', 'HANDLER_FAILED', 'BUSY', 'MESSAGE_TOO_LARGE']
-
 /** A call that waits for its reply. */
-interface PendingCall extends Due, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal'> {
+interface PendingCall extends Due, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
   /** Of its body. */
   readonly length: number
   readonly resolve: (reply: Uint8Array) => void
@@ -74,11 +69,18 @@ export interface Outgoing {
   readonly signal: AbortSignal | undefined
   /** The context for the handler's trace; empty: none. */
   readonly trace?: string
+  /**
+   * Whether the caller can safely send the call again. Such a call fails with `CALL_LOST` as soon as its
+   * connection is unresponsive and another connection to the member works.
+   */
+  readonly mayResend?: boolean | undefined
 }
 
 interface ChannelParts {
   readonly stream: Stream
   readonly runtime: Runtime
+  /** Called once a second while calls with `mayResend` wait on an unresponsive connection. */
+  readonly stranded?: (channel: Channel) => void
 }
 
 /** Our calls to one member, over one stream: many at a time, answered in any order. */
@@ -96,6 +98,7 @@ export class Channel {
   private readonly stream: Stream
   private readonly runtime: Runtime
   private readonly peer: string
+  private readonly stranded: ChannelParts['stranded']
   private readonly waiting = new ShortLivedMap<PendingCall>()
   private readonly deadlines: Deadlines<PendingCall>
   /** How many of them have been sent, and the bytes of their bodies. */
@@ -110,8 +113,9 @@ export class Channel {
   private calls = 0
   private closed = false
 
-  constructor({ stream, runtime }: ChannelParts, { peer }: { readonly peer: string }) {
+  constructor({ stream, runtime, stranded }: ChannelParts, { peer }: { readonly peer: string }) {
     this.peer = peer
+    this.stranded = stranded
     this.stream = stream
     this.runtime = runtime
     this.usedAt = runtime.now()
@@ -140,7 +144,7 @@ export class Channel {
    */
   call(outgoing: Outgoing): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const { topic, body, timeoutMs, signal } = outgoing
+      const { topic, body, timeoutMs, signal, mayResend } = outgoing
       if (this.closed) throw this.ungiven()
       const mayWait = topic.startsWith(ENVELOPE_TOPIC)
       const isSent = !this.isFull(outgoing) && !(mayWait && this.first !== undefined)
@@ -149,7 +153,18 @@ export class Channel {
       const abort = signal && ((): void => this.cancel(id, aborted(topic, signal)))
       const endsAt = this.runtime.now() + timeoutMs
       const { length } = body
-      const call = { topic, timeoutMs, signal, length, endsAt, resolve, reject, abort, isSent }
+      const call = {
+        topic,
+        timeoutMs,
+        signal,
+        length,
+        endsAt,
+        resolve,
+        reject,
+        abort,
+        isSent,
+        mayResend,
+      }
       this.waiting.add(id, call)
       this.deadlines.watch(endsAt)
       this.listening.after(QUIET_MS)
@@ -256,12 +271,25 @@ export class Channel {
     if (this.waiting.size === 0) return
     const now = this.runtime.now()
     const isQuiet = this.heardAt <= now - QUIET_MS
-    if (isQuiet && this.askedAt > this.heardAt) this.isSilent = true
-    else if (isQuiet) {
+    if (isQuiet && this.askedAt > this.heardAt) {
+      this.isSilent = true
+      if (this.resendable().length > 0) this.stranded?.(this)
+    } else if (isQuiet) {
       this.askedAt = now
       void this.prove()
     }
-    if (!this.isSilent) this.listening.after(QUIET_MS)
+    this.listening.after(QUIET_MS)
+  }
+
+  /** Fails the calls that may be resent, unless the connection has recovered. Another connection works. */
+  releaseStranded(): void {
+    if (!this.isSilent) return
+    const error = new GyreError('CALL_LOST', `the connection to ${this.peer} is unresponsive`)
+    for (const id of this.resendable()) this.cancel(id, error)
+  }
+
+  private resendable(): number[] {
+    return this.waiting.numbers().filter((id) => (this.waiting.get(id) as PendingCall).mayResend)
   }
 
   /** The caller waits no longer. */
@@ -294,13 +322,12 @@ export class Channel {
     if (this.waiting.size === 0) this.close()
   }
 
-  private answer({ id, failure, reason, body }: Reply): void {
+  private answer(reply: Reply): void {
     this.heardAt = this.runtime.now()
     this.isSilent = false
-    const waiting = this.end(id, this.heardAt)
-    if (failure === '') return waiting?.resolve(body)
-    const code = (FAILURES.includes(failure) ? failure : 'HANDLER_FAILED') as GyreErrorCode
-    waiting?.reject(new GyreError(code, `${this.peer}: ${reason}`))
+    const waiting = this.end(reply.id, this.heardAt)
+    if (reply.failure === '') waiting?.resolve(reply.body)
+    else waiting?.reject(errorOfReply(reply, `${this.peer}: `))
   }
 }
 
@@ -372,190 +399,4 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
   }
   deadlines.stop()
   for (const id of running.numbers()) cancel(id)
-}
-
-/** Time-out for opening a channel. */
-const OPEN_MS = 5_000
-/** A channel that has not been used for this long is closed. */
-const IDLE_MS = 60_000
-/** With more channels than this, each new one closes the one that has not been used for longest. */
-const CHANNELS_MAX = 768
-
-interface ChannelsParts {
-  readonly id: string
-  readonly label: number
-  readonly runtime: Runtime
-  readonly paths: Pick<Paths, 'connect'>
-}
-
-/** A channel that is open, or being opened. */
-interface Opening {
-  readonly channel: Promise<Channel>
-  /** Ends it; who waits for it to open gets `UNREACHABLE`. */
-  readonly drop: () => void
-}
-
-/** Our channels to other members. Each is opened for the first call to its member. */
-export class Channels {
-  private readonly parts: ChannelsParts
-  private readonly channels = new Map<string, Opening>()
-  /** Channels that are open: nothing need wait for them. */
-  private readonly opened = new Map<string, Channel>()
-  private readonly closingIdle: Once
-  private stopped = false
-
-  constructor(parts: ChannelsParts) {
-    this.parts = parts
-    this.closingIdle = new Once({ runtime: parts.runtime, job: () => this.closeIdle() })
-  }
-
-  /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */
-  call(id: string, outgoing: Outgoing): Promise<Uint8Array> {
-    const opened = this.opened.get(id)
-    if (opened?.isSilent) {
-      this.retire(id)
-      opened.retire()
-    } else if (opened?.isUnproven) {
-      this.retire(id)
-      this.begin(id, this.proven(id, opened))
-    }
-    return this.opened.get(id)?.call(outgoing) ?? this.callFirst(id, outgoing)
-  }
-
-  /** Waits for the channel, and has less time for the answer then. */
-  private async callFirst(id: string, outgoing: Outgoing): Promise<Uint8Array> {
-    const { runtime } = this.parts
-    const from = runtime.now()
-    // The caller may use its bytes again meanwhile.
-    const body = Buffer.from(outgoing.body)
-    const channel = await this.open(id, outgoing)
-    const timeoutMs = Math.max(1, outgoing.timeoutMs - (runtime.now() - from))
-    return channel.call({ ...outgoing, body, timeoutMs })
-  }
-
-  /** Checks whether the open channel to a member works. Returns false if there is none, and opens none. */
-  async isWorking(id: string): Promise<boolean> {
-    return (await this.opened.get(id)?.prove()) ?? false
-  }
-
-  /** A member is gone: calls that wait for it fail now. */
-  drop(id: string): void {
-    const opening = this.channels.get(id)
-    this.retire(id)
-    opening?.drop()
-  }
-
-  /** A member has left: it answers the calls under way, but opens no channel any more. */
-  leave(id: string): void {
-    const opened = this.opened.get(id)
-    if (opened === undefined) return this.drop(id)
-    opened.giveBack()
-    this.retire(id)
-  }
-
-  /** No more calls over this channel; those under way are answered, or end with their stream. */
-  private retire(id: string): void {
-    this.channels.delete(id)
-    this.opened.delete(id)
-  }
-
-  stop(): void {
-    this.stopped = true
-    this.closingIdle.stop()
-    for (const id of this.channels.keys()) this.drop(id)
-  }
-
-  /** Opens the channel to a member, or waits for it to open, at most for the time-out of the call. */
-  private open(id: string, { topic, timeoutMs, signal }: Outgoing): Promise<Channel> {
-    const { channel: opening } = this.channels.get(id) ?? this.begin(id)
-    return new Promise((resolve, reject) => {
-      const stop = (): void => {
-        stopTimer()
-        signal?.removeEventListener('abort', abort)
-      }
-      const fail = (error: unknown): void => {
-        stop()
-        reject(error)
-      }
-      const abort = (): void => {
-        fail(aborted(topic, signal))
-      }
-      const stopTimer = this.parts.runtime.after(timeoutMs, () => {
-        fail(new GyreError('UNREACHABLE', `no channel to ${id} could be opened in ${timeoutMs} ms`))
-      })
-      signal?.addEventListener('abort', abort)
-      opening.finally(stop).then(resolve, reject)
-    })
-  }
-
-  /** Resolves with the channel if its link still carries, else with a new one. */
-  private async proven(id: string, channel: Channel): Promise<Channel> {
-    if (await channel.prove()) return channel
-    channel.retire()
-    return this.connect(id)
-  }
-
-  private begin(id: string, connecting = this.connect(id)): Opening {
-    if (this.opened.size >= CHANNELS_MAX) this.makeRoom()
-    let gone!: () => void
-    const dropped = new Promise<never>((_, reject) => {
-      gone = () => reject(new GyreError('UNREACHABLE', `${id} is no live member any more`))
-    })
-    const channel = Promise.race([connecting, dropped])
-    const drop = (): void => {
-      gone()
-      connecting.then(
-        (open) => open.close(),
-        () => {},
-      )
-    }
-    const opening = { channel, drop }
-    this.channels.set(id, opening)
-    const ended = channel
-      .then((open) => {
-        if (this.channels.get(id) === opening) this.opened.set(id, open)
-        return open.run()
-      })
-      .catch(() => {})
-    void ended.then(() => this.forget(id, opening))
-    if (!this.stopped) this.closingIdle.after(IDLE_MS / 2)
-    return opening
-  }
-
-  private async connect(id: string): Promise<Channel> {
-    const { label, paths, runtime } = this.parts
-    if (this.stopped) throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
-    const [from, target] = [Buffer.from(this.parts.id), Buffer.from(id)]
-    const stream = await paths.connect(id, async (opened) => {
-      opened.send(encodeStream({ channelOpen: { label: label >>> 0, from, target } }))
-      const bytes = await opened.receive(OPEN_MS)
-      const message = bytes && decodeStream(bytes)
-      const isOpened = message && 'channelOpened' in message
-      const { refusal, byTarget } = isOpened ? message.channelOpened : SILENCE
-      const why = `opens no channel: ${refusal}`
-      if (byTarget) throw new GyreError('UNREACHABLE', why)
-      if (refusal !== '') throw new Error(why)
-    })
-    return new Channel({ stream, runtime }, { peer: id })
-  }
-
-  /** Removes a channel that has ended, or was never opened, unless another one has taken its place. */
-  private forget(id: string, opening: Opening): void {
-    if (this.channels.get(id) === opening) this.retire(id)
-  }
-
-  private makeRoom(): void {
-    const idle = [...this.opened].filter(([, channel]) => channel.idle)
-    const [oldest] = idle.toSorted(([, one], [, other]) => one.usedAt - other.usedAt)
-    if (oldest !== undefined) this.drop(oldest[0])
-  }
-
-  private async closeIdle(): Promise<void> {
-    const now = this.parts.runtime.now()
-    for (const [id, opening] of this.channels) {
-      const channel = await opening.channel.catch(() => undefined)
-      if (channel?.idle && now - channel.usedAt >= IDLE_MS) this.drop(id)
-    }
-    if (this.channels.size > 0 && !this.stopped) this.closingIdle.after(IDLE_MS / 2)
-  }
 }

@@ -1,0 +1,246 @@
+import { GyreError } from '../../base/error.js'
+import type { ChannelOpened } from '../../conversations/index.js'
+import { Once, type Runtime } from '../../runtime/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
+import { aborted } from './message.js'
+import { Channel, type Outgoing } from './rpc-channel.js'
+import type { Paths } from './stream-paths.js'
+
+const SILENCE: ChannelOpened = { refusal: 'silence' }
+
+/** Time-out for opening a channel. */
+const OPEN_MS = 5_000
+/** A channel that has not been used for this long is closed. */
+const IDLE_MS = 60_000
+/** With more channels than this, each new one closes the one that has not been used for longest. */
+const CHANNELS_MAX = 768
+
+interface ChannelsParts {
+  readonly id: string
+  readonly label: number
+  readonly runtime: Runtime
+  readonly paths: Pick<Paths, 'connect'>
+}
+
+/** A channel that is open, or being opened. */
+interface Opening {
+  readonly channel: Promise<Channel>
+  /** Ends it; who waits for it to open gets `UNREACHABLE`. */
+  readonly drop: () => void
+  /** Adds a connection attempt. The first attempt to succeed or fail decides the outcome. */
+  readonly race: (attempt: Promise<Channel>) => void
+}
+
+function newOpening(id: string): Opening {
+  let succeed!: (open: Channel) => void
+  let fail!: (error: unknown) => void
+  const channel = new Promise<Channel>((resolve, reject) => {
+    succeed = resolve
+    fail = reject
+  })
+  let isDecided = false
+  let winner: Channel | undefined
+  const win = (open: Channel): void => {
+    if (isDecided) return open.close()
+    isDecided = true
+    winner = open
+    succeed(open)
+  }
+  const lose = (error: unknown): void => {
+    isDecided = true
+    fail(error)
+  }
+  const drop = (): void => {
+    lose(new GyreError('UNREACHABLE', `${id} is no live member any more`))
+    winner?.close()
+  }
+  return { channel, drop, race: (attempt) => void attempt.then(win, lose) }
+}
+
+/** Our channels to other members. Each is opened for the first call to its member. */
+export class Channels {
+  private readonly parts: ChannelsParts
+  private readonly channels = new Map<string, Opening>()
+  /** Channels that are open: nothing need wait for them. */
+  private readonly opened = new Map<string, Channel>()
+  /** The member of every open channel, including replaced channels that still have calls in flight. */
+  private readonly peers = new Map<Channel, string>()
+  private readonly closingIdle: Once
+  private stopped = false
+
+  constructor(parts: ChannelsParts) {
+    this.parts = parts
+    this.closingIdle = new Once({ runtime: parts.runtime, job: () => this.closeIdle() })
+  }
+
+  /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */
+  call(id: string, outgoing: Outgoing): Promise<Uint8Array> {
+    const opened = this.opened.get(id)
+    if (opened?.isSilent) {
+      this.retire(id)
+      opened.retire()
+    } else if (opened?.isUnproven) {
+      this.retire(id)
+      this.begin(id, this.proven(id, opened))
+    }
+    return this.opened.get(id)?.call(outgoing) ?? this.callFirst(id, outgoing)
+  }
+
+  /** Waits for the channel, and has less time for the answer then. */
+  private async callFirst(id: string, outgoing: Outgoing): Promise<Uint8Array> {
+    const { runtime } = this.parts
+    const from = runtime.now()
+    // The caller may use its bytes again meanwhile.
+    const body = Buffer.from(outgoing.body)
+    const channel = await this.open(id, outgoing)
+    const timeoutMs = Math.max(1, outgoing.timeoutMs - (runtime.now() - from))
+    return channel.call({ ...outgoing, body, timeoutMs })
+  }
+
+  /** Checks whether the open channel to a member works. Returns false if there is none, and opens none. */
+  async isWorking(id: string): Promise<boolean> {
+    return (await this.opened.get(id)?.prove()) ?? false
+  }
+
+  /** Fails every call to a member that is gone, including the calls on replaced channels. */
+  drop(id: string): void {
+    this.closeCurrent(id)
+    for (const [channel, peer] of this.peers) if (peer === id) channel.close()
+  }
+
+  /**
+   * Dials again if a channel to the member is still being opened. The pending attempt may have been refused
+   * while the process was restarting, and would then wait for its fallback paths to time out.
+   */
+  redial(id: string): void {
+    if (!this.opened.has(id)) this.channels.get(id)?.race(this.connect(id))
+  }
+
+  private closeCurrent(id: string): void {
+    const opening = this.channels.get(id)
+    this.retire(id)
+    opening?.drop()
+  }
+
+  /** Looks for another path to a member, and then releases the calls that wait on an unresponsive channel. */
+  private reroute(id: string, stranded: Channel): void {
+    const current = this.opened.get(id)
+    if (current?.isSilent) {
+      this.retire(id)
+      current.retire()
+    }
+    const { channel } = this.channels.get(id) ?? this.begin(id)
+    channel.then(
+      () => stranded.releaseStranded(),
+      // The stranded channel calls this method again in a second.
+      () => {},
+    )
+  }
+
+  /** A member has left: it answers the calls under way, but opens no channel any more. */
+  leave(id: string): void {
+    const opened = this.opened.get(id)
+    if (opened === undefined) return this.closeCurrent(id)
+    opened.giveBack()
+    this.retire(id)
+  }
+
+  /** No more calls over this channel; those under way are answered, or end with their stream. */
+  private retire(id: string): void {
+    this.channels.delete(id)
+    this.opened.delete(id)
+  }
+
+  stop(): void {
+    this.stopped = true
+    this.closingIdle.stop()
+    for (const id of this.channels.keys()) this.closeCurrent(id)
+    for (const channel of this.peers.keys()) channel.close()
+  }
+
+  /** Opens the channel to a member, or waits for it to open, at most for the time-out of the call. */
+  private open(id: string, { topic, timeoutMs, signal }: Outgoing): Promise<Channel> {
+    const { channel: opening } = this.channels.get(id) ?? this.begin(id)
+    return new Promise((resolve, reject) => {
+      const stop = (): void => {
+        stopTimer()
+        signal?.removeEventListener('abort', abort)
+      }
+      const fail = (error: unknown): void => {
+        stop()
+        reject(error)
+      }
+      const abort = (): void => {
+        fail(aborted(topic, signal))
+      }
+      const stopTimer = this.parts.runtime.after(timeoutMs, () => {
+        fail(new GyreError('UNREACHABLE', `no channel to ${id} could be opened in ${timeoutMs} ms`))
+      })
+      signal?.addEventListener('abort', abort)
+      opening.finally(stop).then(resolve, reject)
+    })
+  }
+
+  /** Resolves with the channel if its link still carries, else with a new one. */
+  private async proven(id: string, channel: Channel): Promise<Channel> {
+    if (await channel.prove()) return channel
+    channel.retire()
+    return this.connect(id)
+  }
+
+  private begin(id: string, connecting = this.connect(id)): Opening {
+    if (this.opened.size >= CHANNELS_MAX) this.makeRoom()
+    const opening = newOpening(id)
+    opening.race(connecting)
+    this.channels.set(id, opening)
+    const ended = opening.channel
+      .then(async (open) => {
+        if (this.channels.get(id) === opening) this.opened.set(id, open)
+        this.peers.set(open, id)
+        await open.run()
+        return this.peers.delete(open)
+      })
+      .catch(() => {})
+    void ended.then(() => this.forget(id, opening))
+    if (!this.stopped) this.closingIdle.after(IDLE_MS / 2)
+    return opening
+  }
+
+  private async connect(id: string): Promise<Channel> {
+    const { label, paths, runtime } = this.parts
+    if (this.stopped) throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
+    const [from, target] = [Buffer.from(this.parts.id), Buffer.from(id)]
+    const stream = await paths.connect(id, async (opened) => {
+      opened.send(encodeStream({ channelOpen: { label: label >>> 0, from, target } }))
+      const bytes = await opened.receive(OPEN_MS)
+      const message = bytes && decodeStream(bytes)
+      const isOpened = message && 'channelOpened' in message
+      const { refusal, byTarget } = isOpened ? message.channelOpened : SILENCE
+      const why = `opens no channel: ${refusal}`
+      if (byTarget) throw new GyreError('UNREACHABLE', why)
+      if (refusal !== '') throw new Error(why)
+    })
+    const stranded = (channel: Channel): void => this.reroute(id, channel)
+    return new Channel({ stream, runtime, stranded }, { peer: id })
+  }
+
+  /** Removes a channel that has ended, or was never opened, unless another one has taken its place. */
+  private forget(id: string, opening: Opening): void {
+    if (this.channels.get(id) === opening) this.retire(id)
+  }
+
+  private makeRoom(): void {
+    const idle = [...this.opened].filter(([, channel]) => channel.idle)
+    const [oldest] = idle.toSorted(([, one], [, other]) => one.usedAt - other.usedAt)
+    if (oldest !== undefined) this.closeCurrent(oldest[0])
+  }
+
+  private async closeIdle(): Promise<void> {
+    const now = this.parts.runtime.now()
+    for (const [id, opening] of this.channels) {
+      const channel = await opening.channel.catch(() => undefined)
+      if (channel?.idle && now - channel.usedAt >= IDLE_MS) this.closeCurrent(id)
+    }
+    if (this.channels.size > 0 && !this.stopped) this.closingIdle.after(IDLE_MS / 2)
+  }
+}

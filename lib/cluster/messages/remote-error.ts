@@ -1,0 +1,69 @@
+import { GyreError, type GyreErrorCode, saidBy } from '../../base/error.js'
+import type { Reply } from '../../conversations/index.js'
+
+/** Maximum length of each string in a failed reply. */
+const MAX_TEXT_LENGTH = 4_096
+const NO_BYTES = new Uint8Array(0)
+
+/** The codes that a reply may carry. Any other code is read as `HANDLER_FAILED`. */
+const REPLY_CODES: readonly string[] = ['NO_HANDLER', 'BUSY', 'MESSAGE_TOO_LARGE', 'DEADLINE']
+
+type Failure = Omit<Reply, 'id'>
+
+/** The properties of a thrown value that travel to the caller. */
+interface Cause {
+  readonly name: string
+  readonly message: string
+  readonly code: string | number | undefined
+}
+
+/** Builds the reply to a call that has failed for a reason other than a handler's error. */
+export function failedReply(code: string, reason: string): Failure {
+  return { failure: code, reason: reason.slice(0, MAX_TEXT_LENGTH), body: NO_BYTES }
+}
+
+/** Builds the reply to a call whose handler has thrown. The body describes the error in JSON. */
+export function thrownReply(thrown: unknown): Failure {
+  const body = Buffer.from(JSON.stringify(causeOf(thrown)))
+  return { ...failedReply('HANDLER_FAILED', saidBy(thrown)), body }
+}
+
+/** Builds the error that a caller receives for a failed reply. */
+export function errorOfReply({ failure, reason, body }: Failure, prefix: string): GyreError {
+  const message = `${prefix}${reason}`
+  if (REPLY_CODES.includes(failure)) return new GyreError(failure as GyreErrorCode, message)
+  const { name, code, message: original } = causeOf(parsed(body) ?? reason)
+  const cause = Object.assign(new Error(original), { name }, code === undefined ? {} : { code })
+  return new GyreError('HANDLER_FAILED', message, { cause })
+}
+
+/** Returns undefined if the body is not JSON. Members of earlier releases send an empty body. */
+function parsed(body: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(body).toString())
+  } catch {
+    return undefined
+  }
+}
+
+function causeOf(thrown: unknown): Cause {
+  const code = propertyOf(thrown, 'code')
+  return {
+    name: textOf(propertyOf(thrown, 'name')) ?? 'Error',
+    message: textOf(propertyOf(thrown, 'message')) ?? saidBy(thrown).slice(0, MAX_TEXT_LENGTH),
+    code: typeof code === 'number' ? code : textOf(code),
+  }
+}
+
+/** Reads a property of a thrown value, which may be null or have getters that throw. */
+export function propertyOf(thrown: unknown, name: string): unknown {
+  try {
+    return (thrown as Record<string, unknown>)[name]
+  } catch {
+    return undefined
+  }
+}
+
+function textOf(value: unknown): string | undefined {
+  return typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : undefined
+}
