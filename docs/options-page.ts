@@ -4,7 +4,7 @@ import type { ChoiceRow, NumberRow } from '../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../lib/cluster/messages/message.js'
 import { RING_ROWS } from '../lib/cluster/rings/options/ring-settings.js'
-import { ROUTE_ROWS } from '../lib/cluster/rings/routing/router.js'
+import { ROUTE_ROWS } from '../lib/cluster/rings/routing/served-route.js'
 import { EXPERIMENTS } from '../lib/core/options/experiment-options.js'
 import { OPERATION, type OPTIONS, type OptionRow } from '../lib/core/options/protocol-options.js'
 import { PROFILES, type ProfileName } from '../lib/core/index.js'
@@ -59,7 +59,7 @@ export const GROUPS: readonly Group[] = [
   {
     title: 'Routes',
     says: 'Options of `ring.handler`.',
-    file: 'lib/cluster/rings/routing/router.ts',
+    file: 'lib/cluster/rings/routing/served-route.ts',
     rows: ROUTE_ROWS,
   },
   {

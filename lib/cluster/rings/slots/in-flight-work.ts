@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { ShortLivedMap } from '../../../base/integer-map.js'
-import { atMost, type Runtime } from '../../../runtime/index.js'
+import { type Abortable, atMost, type Runtime } from '../../../runtime/index.js'
 import { RUNS_MAX } from '../../../wire/index.js'
 
 /** Ids of the runs that the current call is nested in, on any member, outermost first. */
@@ -19,7 +19,8 @@ export function calledFrom<T>(runs: readonly string[], work: () => T): T {
 
 /** Runs that are under way on this member, by number. */
 export class RunBook {
-  private readonly active = new ShortLivedMap<true>()
+  /** The caller of each run, or true if the run has no deadline and cannot be cancelled. */
+  private readonly active = new ShortLivedMap<Abortable | true>()
   /** Prefix of the names of our runs. */
   private readonly mark: string
   private count = 0
@@ -29,8 +30,8 @@ export class RunBook {
     this.mark = `${(random >>> 0).toString(36)}.`
   }
 
-  begin(): number {
-    this.active.add(++this.count, true)
+  begin(caller?: Abortable): number {
+    this.active.add(++this.count, caller ?? true)
     return this.count
   }
 
@@ -45,10 +46,19 @@ export class RunBook {
 
   /** Whether the current call is nested in a run of this member. */
   get isWithin(): boolean {
+    return runsNow().some((name) => this.find(name) !== undefined)
+  }
+
+  /** Returns the callers of this member's unfinished runs that enclose the current call, outermost first. */
+  callers(): Abortable[] {
+    return runsNow()
+      .map((name) => this.find(name))
+      .filter((caller) => typeof caller === 'object')
+  }
+
+  private find(name: string): Abortable | true | undefined {
     const { active, mark } = this
-    const isActive = (name: string): boolean =>
-      active.get(parseInt(name.slice(mark.length), 36)) === true
-    return runsNow().some((name) => name.startsWith(mark) && isActive(name))
+    return name.startsWith(mark) ? active.get(parseInt(name.slice(mark.length), 36)) : undefined
   }
 }
 
@@ -93,11 +103,16 @@ export class SlotRuns {
   /**
    * Runs the work at once. `isLeaf`: it begins no other runs, so nothing has to be noted for them; with Node
    * 20 and 22 such notes make every promise of the process dearer. `ending` is stopped when the work has
-   * ended.
+   * ended. Nested exclusive runs stop waiting when `caller` gives up.
    */
-  async run<T>(work: () => T | Promise<T>, isLeaf = false, ending?: { stop(): void }): Promise<T> {
+  async run<T>(
+    work: () => T | Promise<T>,
+    isLeaf = false,
+    ending?: { stop(): void },
+    caller?: Abortable,
+  ): Promise<T> {
     const { book } = this.parts
-    const run = book.begin()
+    const run = book.begin(caller)
     this.active.add(run, true)
     try {
       if (isLeaf) return await work()

@@ -108,6 +108,7 @@ export class RingGeneration implements SlotWork {
   async prepare(from: string, move: number, slots: readonly number[]): Promise<void> {
     const { emitter, notifier, runtime } = this.parts
     this.states.announced(slots)
+    this.ownSlots.runner.expect(slots)
     const listeners = notifier.askOf(emitter, 'prepare', { slots, from })
     await atMost(runtime, this.settings.drainMs, listeners)
     this.ownershipDriver.prepared(from, move)
@@ -117,6 +118,7 @@ export class RingGeneration implements SlotWork {
     this.parts.ringTally.count('acquired', slots.length, reason)
     const isGained = this.ownSlots.of(slots).length === 0
     this.ownSlots.acquire(slots, term, from, reason)
+    this.ownSlots.runner.acquired(slots)
     if (isGained) this.tellChange({ gained: slots })
   }
 
@@ -132,6 +134,7 @@ export class RingGeneration implements SlotWork {
     this.parts.ringTally.count('released', gone.length, reason)
     if (reason === 'superseded') this.states.lost(gone.length, reason)
     this.ownSlots.release(gone, reason, to)
+    this.ownSlots.runner.released()
     this.tellChange({ lost: gone.map(({ slot }) => slot) })
   }
 

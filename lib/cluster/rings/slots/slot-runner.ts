@@ -3,8 +3,11 @@ import { type NamesOf, checkNames } from '../../../base/option-validation.js'
 import type { Ownership } from '../../../ownership/index.js'
 import { type Abortable, LazySignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
+import type { KeyLocks, LockRequest } from './key-locks.js'
+import type { SlotRuns } from './in-flight-work.js'
 import type { Own, OwnSlot } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
+import { SlotQueues } from './slot-queues.js'
 
 /** Limits on `ClusterRing.run`, `runSlot` and `settled`. */
 export interface RunOptions {
@@ -17,14 +20,25 @@ export interface RunOptions {
    */
   readonly timeoutMs?: number | undefined
   /**
-   * Runs one at a time: the work begins once all earlier work for the same key that asked for this has ended.
-   * The wait counts for `timeoutMs`.
+   * Starts the work only after all earlier exclusive work for the same key has finished. The wait counts
+   * towards `timeoutMs`. Inside a request or another run, the wait also ends when that caller gives up, and
+   * the work then never runs. The lock is not reentrant, so a nested run waits for the enclosing run.
    * @default false: work for one key overlaps
    */
   readonly exclusive?: boolean | undefined
 }
 
-export const RUN_NAMES: NamesOf<RunOptions> = { signal: true, timeoutMs: true, exclusive: true }
+const RUN_NAMES: NamesOf<RunOptions> = { signal: true, timeoutMs: true, exclusive: true }
+
+/** Maximum number of runs waiting for one slot to open, beyond which requests are rejected as busy. */
+const MAX_WAITING_PER_SLOT = 4_096
+/** How long requests wait for a slot whose handoff to this member has been announced. */
+const MAX_ARRIVAL_WAIT_MS = 1_000
+
+type Work<T> = (own: Own) => T | Promise<T>
+
+/** A `leaf` starts no other runs. A `request` was forwarded, and its caller retries it if it is rejected. */
+type Kind = 'run' | 'leaf' | 'request'
 
 interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'> {
   readonly ownership: Ownership
@@ -32,15 +46,23 @@ interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'>
   readonly ours: ReadonlyMap<number, OwnSlot>
 }
 
-/** Runs users' work for the slots that this member owns. */
+/**
+ * Runs users' work for the slots that this member owns. Exclusive work first waits for its key's lock. All
+ * work then waits until its slot is open. Work leaves either queue when its caller gives up.
+ */
 export class SlotRunner {
   private readonly parts: SlotRunnerParts
   private readonly name: string
-  /** Ends of the last runs, by lane. */
-  private readonly lanes = new Map<string, Promise<void>>()
+  private readonly queues = new SlotQueues()
+  /** The slots whose queues are flushed at their next change. */
+  private readonly watched = new Set<SlotRuns>()
+  /** Slots that are being handed off to this member, each with the timer of the requests that wait for it. */
+  private readonly expected = new Map<number, (() => void) | undefined>()
+  /** The ring's locks, once an exclusive run has used them. */
+  private locks: KeyLocks | undefined
   /** Limits of the runs that callers wait for. */
   private readonly limits = new Set<RunLimit>()
-  /** Reason why nothing is ours any more, if another process has taken our id. */
+  /** Why this member owns nothing, if another process has taken its id. */
   private closed: string | undefined
 
   constructor(parts: SlotRunnerParts, { name }: { readonly name: string }) {
@@ -48,41 +70,48 @@ export class SlotRunner {
     this.name = name
   }
 
-  /** Runs work for a slot. Runs with the same `lane` begin one after the other. */
-  run<T>(
-    slot: number,
-    work: (own: Own) => T | Promise<T>,
-    options: RunOptions,
-    lane?: string,
-  ): Promise<T> {
+  /** Runs work for a slot, while holding `lock` if one is given. */
+  run<T>(slot: number, work: Work<T>, options: RunOptions, lock?: LockRequest): Promise<T> {
     checkNames(RUN_NAMES, options)
     const { signal, timeoutMs } = options
     if (timeoutMs === undefined) checkSignal(signal)
     else checkWait(timeoutMs, signal)
-    if (timeoutMs === undefined && signal === undefined) {
-      return this.inTurn(lane, () => this.begin(slot, work, undefined))
-    }
-    const limit = new RunLimit(this.parts, { what: `slot ${slot}`, timeoutMs, signal })
-    const begin = async (): Promise<T> => {
-      limit.signal.throwIfAborted()
-      const begun = (own: Own): T | Promise<T> => {
-        limit.hasBegun = true
-        return work(own)
-      }
-      return this.begin(slot, begun, limit)
-    }
-    this.limits.add(limit)
-    return limit.wait(this.inTurn(lane, begin)).finally(() => this.limits.delete(limit))
+    return timeoutMs === undefined && signal === undefined
+      ? this.submit(slot, work, undefined, 'run', lock)
+      : this.limited(slot, work, options, 'run', lock)
   }
 
-  /** Runs work that another member has requested, and may cancel. */
-  serve<T>(slot: number, work: (own: Own) => Promise<T>, asked: Abortable): Promise<T> {
-    return this.begin(slot, work, asked)
+  /** Runs the handler of a request from this member. */
+  serveLocal<T>(slot: number, work: Work<T>, limits: RunOptions, lock?: LockRequest): Promise<T> {
+    return this.limited(slot, work, limits, 'request', lock)
   }
 
-  /** Runs work that begins no other runs. */
+  /** Runs the handler of a request from another member, which may cancel it. */
+  serve<T>(slot: number, work: Work<T>, caller: Abortable, lock?: LockRequest): Promise<T> {
+    return this.submit(slot, work, caller, 'request', lock)
+  }
+
+  /** Runs work that starts no other runs. */
   runLeaf<T>(slot: number, work: (own: Own) => Promise<T>): Promise<T> {
-    return this.begin(slot, work, undefined, true)
+    return this.begin(slot, work, undefined, 'leaf')
+  }
+
+  /**
+   * Notes that slots are being handed off to this member. Their requests can arrive before the handoff does.
+   * They wait briefly, because rejecting one request and accepting the next would reorder them.
+   */
+  expect(slots: readonly number[]): void {
+    for (const slot of slots) this.expected.set(slot, this.expected.get(slot))
+  }
+
+  /** Passes the requests that arrived early on to slots that this member has acquired. */
+  acquired(slots: readonly number[]): void {
+    for (const slot of slots) this.stopExpecting(slot)
+  }
+
+  /** Rejects the runs that wait for a lock in a slot that this member has given up. */
+  released(): void {
+    this.locks?.evict((slot) => (this.accepts(slot) ? undefined : this.notOwner(slot)))
   }
 
   /** Fails the runs that are waiting. See `OwnSlots.close`. */
@@ -91,51 +120,134 @@ export class SlotRunner {
     const error = hasNext
       ? new GyreError('NOT_OWNER', `the options of the ring ${this.name} have changed`)
       : new GyreError('CLOSED', `the ring ${this.name} is closed`)
-    // Work that has begun ends by itself: if it were tried again, it would be done twice.
+    // Work that has started is left to finish, because a retry would run it twice.
     for (const one of this.limits) if (!hasNext || !one.hasBegun) one.end(error)
+    for (const slot of this.expected.keys()) this.stopExpecting(slot)
+    this.released()
   }
 
-  /** Begins work at once, or, with a lane, once all earlier work in it has ended. */
-  private inTurn<T>(lane: string | undefined, begin: () => Promise<T>): Promise<T> {
-    if (lane === undefined) return begin()
-    const before = this.lanes.get(lane)
-    const result = before === undefined ? begin() : before.then(begin)
-    const ended = (): void => {
-      if (this.lanes.get(lane) === over) this.lanes.delete(lane)
+  private limited<T>(
+    slot: number,
+    work: Work<T>,
+    { timeoutMs, signal }: RunOptions,
+    kind: Kind,
+    lock: LockRequest | undefined,
+  ): Promise<T> {
+    const limit = new RunLimit(this.parts, { ring: this.name, slot, lock, kind, timeoutMs, signal })
+    const begun = (own: Own): T | Promise<T> => {
+      limit.hasBegun = true
+      return work(own)
     }
-    const over = result.then(ended, ended)
-    this.lanes.set(lane, over)
-    return result
+    this.limits.add(limit)
+    const outcome = signal?.aborted ? limit.over : this.submit(slot, begun, limit, kind, lock)
+    return limit.wait(outcome).finally(() => this.limits.delete(limit))
+  }
+
+  private submit<T>(
+    slot: number,
+    work: Work<T>,
+    caller: Abortable | undefined,
+    kind: Kind,
+    lock: LockRequest | undefined,
+  ): Promise<T> {
+    if (lock === undefined) return this.begin(slot, work, caller, kind)
+    // A run that outlasted the handoff may still hold the lock. The caller must not wait for that run.
+    if (!this.accepts(slot)) return Promise.reject(this.notOwner(slot))
+    this.locks = lock.locks
+    return lock.locks.hold(lock, caller, async (identify) => {
+      // The caller may have given up between the grant of the lock and this turn of the microtask queue.
+      if (caller?.signal.aborted) throw aborted(`slot ${slot}`, caller.signal)
+      const identified = (own: Own): T | Promise<T> => {
+        identify()
+        return work(own)
+      }
+      return this.begin(slot, identified, caller, kind)
+    })
+  }
+
+  private accepts(slot: number): boolean {
+    return this.parts.ours.has(slot) || this.expected.has(slot)
+  }
+
+  /** Runs the work as soon as the slot is open, after any work that has been waiting for the slot. */
+  private begin<T>(
+    slot: number,
+    work: Work<T>,
+    caller: Abortable | undefined,
+    kind: Kind,
+  ): Promise<T> {
+    const waiting = this.queues.lengthOf(slot)
+    if (waiting > 0 && !this.mustWait(slot, kind)) this.queues.flush(slot)
+    const outcome = this.attempt(slot, work, caller, kind)
+    if (outcome !== undefined) return outcome
+    if (kind === 'request' && waiting >= MAX_WAITING_PER_SLOT) {
+      const why = `${waiting} requests are waiting for its handoff`
+      return Promise.reject(new GyreError('BUSY', `slot ${slot} is busy: ${why}`))
+    }
+    return this.enqueue(slot, work, caller, kind)
+  }
+
+  // This is a separate method so that `begin` allocates no closure context.
+  private enqueue<T>(
+    slot: number,
+    work: Work<T>,
+    caller: Abortable | undefined,
+    kind: Kind,
+  ): Promise<T> {
+    return this.queues.add(slot, () => this.attempt(slot, work, caller, kind), caller)
+  }
+
+  private mustWait(slot: number, kind: Kind): boolean {
+    const own = this.parts.ours.get(slot)
+    return own === undefined ? kind === 'request' && this.expected.has(slot) : !own.runs.isOpen
   }
 
   /**
-   * Runs the work if the slot is ours. The work counts as a run until its promise settles, also if the
-   * caller's time-out or signal has ended the call before. `given`: aborted when that happens.
+   * Runs or rejects the work, or returns undefined if it must wait. The work counts as a run until its
+   * promise settles, even if its caller gives up earlier.
    */
-  private begin<T>(
+  private attempt<T>(
     slot: number,
-    work: (own: Own) => T | Promise<T>,
-    given: Abortable | undefined,
-    isLeaf = false,
-  ): Promise<T> {
+    work: Work<T>,
+    caller: Abortable | undefined,
+    kind: Kind,
+  ): Promise<T> | undefined {
+    if (this.mustWait(slot, kind)) return void this.watch(slot)
     const own = this.parts.ours.get(slot)
-    if (own?.runs.isOpen === false) return this.beginLater(own, work, given, isLeaf)
     if (own?.check() !== true) return Promise.reject(this.notOwner(slot))
     const { present } = own
-    const until = given && present.until(given)
-    return own.runs.run(() => work(until ?? present), isLeaf, until)
+    const until = caller && present.until(caller)
+    return own.runs.run(() => work(until ?? present), kind === 'leaf', until, caller)
   }
 
-  /** Begins work once new runs of the slot may begin, or the slot is no longer ours. */
-  private async beginLater<T>(
-    { runs, slot }: OwnSlot,
-    work: (own: Own) => T | Promise<T>,
-    given: Abortable | undefined,
-    isLeaf: boolean,
-  ): Promise<T> {
-    await runs.change()
-    given?.signal.throwIfAborted()
-    return this.begin(slot, work, given, isLeaf)
+  /** Arranges for a slot's queue to be flushed when the slot may have opened. */
+  private watch(slot: number): void {
+    const runs = this.parts.ours.get(slot)?.runs
+    if (runs === undefined) return this.limitArrivalWait(slot)
+    if (this.watched.has(runs)) return
+    this.watched.add(runs)
+    void runs.change().then(() => {
+      this.watched.delete(runs)
+      return this.queues.flush(slot)
+    })
+  }
+
+  private limitArrivalWait(slot: number): void {
+    if (this.expected.get(slot) !== undefined) return
+    const cancel = this.parts.runtime.after(MAX_ARRIVAL_WAIT_MS, () => {
+      this.stopExpecting(slot)
+      this.released()
+    })
+    this.expected.set(slot, cancel)
+  }
+
+  private stopExpecting(slot: number): void {
+    const cancel = this.expected.get(slot)
+    this.expected.delete(slot)
+    if (cancel === undefined) return
+    cancel()
+    // Handlers must not run inside the ownership state machine, which is the caller here.
+    queueMicrotask(() => this.queues.flush(slot))
   }
 
   private notOwner(slot: number): GyreError {
@@ -155,8 +267,10 @@ export class SlotRunner {
 }
 
 interface LimitOptions extends Pick<RunOptions, 'timeoutMs' | 'signal'> {
-  /** Name of the work in errors. */
-  readonly what: string
+  readonly ring: string
+  readonly slot: number
+  readonly lock: LockRequest | undefined
+  readonly kind: Kind
 }
 
 /**
@@ -167,21 +281,25 @@ class RunLimit implements Abortable {
   /** Whether the work has begun. */
   hasBegun = false
   private readonly control = new LazySignal()
-  private readonly over: Promise<never>
+  /** Rejects when the wait ends. */
+  readonly over: Promise<never>
   private giveUp!: (error: GyreError) => void
   private readonly stopTimer: () => void
   private readonly options: LimitOptions
 
   constructor(parts: Pick<RingParts, 'runtime' | 'notifier'>, options: LimitOptions) {
     const { runtime, notifier } = parts
-    const { what, timeoutMs = Infinity, signal } = options
+    const { ring, slot, kind, timeoutMs = Infinity, signal } = options
     this.options = options
     this.over = new Promise((_, reject) => (this.giveUp = reject))
     // If `wait` is not called, this must not become an unhandled rejection.
     this.over.catch(() => {})
     const late = (): void => {
-      const error = new GyreError('DEADLINE', `${what}: not done within ${timeoutMs} ms`)
-      notifier.fault(error)
+      const what = `${this.subject}: ${this.hasBegun ? 'not done' : 'not started'}`
+      const about = { ring, slots: [slot] }
+      const error = new GyreError('DEADLINE', `${what} within ${timeoutMs} ms`, about)
+      // A request that expires in a queue is not a fault of the owner, wherever its caller is.
+      if (this.hasBegun || kind !== 'request') notifier.fault(error)
       this.end(error)
     }
     this.stopTimer = timeoutMs < Infinity ? soonOrAfter(runtime, timeoutMs, late) : () => {}
@@ -191,6 +309,11 @@ class RunLimit implements Abortable {
 
   get signal(): AbortSignal {
     return this.control.signal
+  }
+
+  private get subject(): string {
+    const { ring, slot, lock } = this.options
+    return lock?.locks.describe(lock) ?? `slot ${slot} of ring "${ring}"`
   }
 
   /** Waits for the work, within the limit. */
@@ -204,12 +327,13 @@ class RunLimit implements Abortable {
   }
 
   private readonly stop = (): void => {
-    this.end(aborted(this.options.what, this.options.signal))
+    this.end(aborted(this.subject, this.options.signal))
   }
 
   /** Ends the wait with this error. */
   end(error: GyreError): void {
-    this.control.abort(error)
+    // This comes first, because the abort makes queued work fail with a less specific error.
     this.giveUp(error)
+    this.control.abort(error)
   }
 }

@@ -1,0 +1,184 @@
+import { GyreError, saidBy } from '../../../base/error.js'
+import { type OptionRows, optionsOf } from '../../../base/option-validation.js'
+import type { RingKey } from '../../../ring/index.js'
+import { type Abortable, type Notifier, WithSignal } from '../../../runtime/index.js'
+import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
+import { propertyOf } from '../../messages/remote-error.js'
+import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
+import type { Own } from '../slots/own-slot-handle.js'
+
+/** Request as the handler of a route gets it, without the slot. */
+interface RouteCall {
+  readonly key: RingKey
+  readonly body: Uint8Array
+  /** The id of the member that asks. */
+  readonly from: string
+}
+
+interface ServedRouteParts {
+  readonly handler: RouteHandler<HedgedRequest>
+  readonly locks: KeyLocks
+  readonly notifier: Notifier
+}
+
+/** A route that this member handles. At most `inFlightMax` calls of its handler run at a time. */
+export class ServedRoute {
+  readonly options: Required<RouteOptions>
+  /** How many requests for one key an idle owner accepts without rejecting any as busy. */
+  readonly window: number
+  private readonly parts: ServedRouteParts
+  private inFlight = 0
+
+  /** @throws GyreError `BAD_OPTION` */
+  constructor(parts: ServedRouteParts, options: RouteOptions) {
+    this.parts = parts
+    this.options = optionsOf(ROUTE_ROWS, options)
+    const { hedge, idempotent, exclusive, queueMax, inFlightMax } = this.options
+    if (hedge && !idempotent) throw badOption('hedge: expected idempotent too')
+    if (hedge && exclusive) {
+      throw badOption('hedge: cannot be combined with exclusive, because a replica holds no lock')
+    }
+    this.window = exclusive ? (queueMax as number) + 1 : (inFlightMax as number)
+  }
+
+  /** Returns the lock that a request must hold, or undefined if the route is not exclusive. */
+  lockFor(slot: number, key: RingKey): LockRequest | undefined {
+    const { exclusive, queueMax } = this.options
+    return exclusive ? { locks: this.parts.locks, slot, key, queueMax } : undefined
+  }
+
+  /** Returns the work that handles a request as the owner of its slot. */
+  workFor(call: RouteCall): (own: Own) => Promise<Uint8Array> {
+    return (own) => this.handle(new Routed({ own, asked: own }, call))
+  }
+
+  /** Handles a request in place of an owner that is suspect. */
+  asReplica(call: RouteCall & Abortable): Promise<Uint8Array> {
+    return this.handle({ ...call, own: undefined })
+  }
+
+  /**
+   * Calls the handler. The call counts towards `inFlightMax` until it finishes, even if the caller gives up.
+   * @throws GyreError `BUSY`, `HANDLER_FAILED`, `MESSAGE_TOO_LARGE`
+   */
+  private async handle(request: HedgedRequest): Promise<Uint8Array> {
+    const { inFlightMax, reportErrors } = this.options
+    if (this.inFlight >= inFlightMax) {
+      throw new GyreError('BUSY', `${inFlightMax} requests are in flight (inFlightMax)`)
+    }
+    this.inFlight++
+    try {
+      return answered('the request', await copied(this.parts.handler(request)))
+    } catch (cause) {
+      if (cause instanceof RelayedError) throw cause
+      const error = new GyreError('HANDLER_FAILED', saidBy(cause), { cause })
+      if (reportErrors && !isCancellation(cause, request)) this.parts.notifier.fault(error)
+      throw error
+    } finally {
+      this.inFlight--
+    }
+  }
+}
+
+/** Whether a handler has thrown only because the signal of its request was aborted. */
+function isCancellation(thrown: unknown, { signal }: Abortable): boolean {
+  return signal.aborted && [thrown, propertyOf(thrown, 'cause')].includes(signal.reason)
+}
+
+/** A request as the handler of its route gets it. */
+export interface RoutedRequest {
+  readonly key: RingKey
+  readonly body: Uint8Array
+  /** The id of the member on which `forward` was called. */
+  readonly from: string
+  /** The key's slot, which this member owns. */
+  readonly own: Own
+  /** Aborted when the caller no longer waits, or the slot is no longer this member's. */
+  readonly signal: AbortSignal
+}
+
+/** A request of a route with the option `hedge`. */
+export interface HedgedRequest extends Omit<RoutedRequest, 'own'> {
+  /**
+   * The key's slot, which this member owns. Undefined: this member is only a replica, and was asked
+   * because the owner is suspect.
+   */
+  readonly own: Own | undefined
+}
+
+/** Handles the requests of a route. The caller of `forward` gets what it returns. */
+export type RouteHandler<Q = RoutedRequest> = (
+  request: Q,
+) => Uint8Array | void | Promise<Uint8Array | void>
+
+/** Options of `ClusterRing.handler`. */
+export interface RouteOptions {
+  /**
+   * Whether a request can safely be handled twice. An idempotent request is retried when its connection
+   * breaks, when the owner is declared dead, or when the connection is unresponsive and another path works.
+   * @default false
+   */
+  readonly idempotent?: boolean | undefined
+  /**
+   * With `idempotent`: once the owner is suspect, a replica is asked too, and the first answer
+   * counts. The replica handles the request without owning the slot.
+   * @default false
+   */
+  readonly hedge?: boolean | undefined
+  /**
+   * Maximum number of concurrent calls of the handler on one member. Callers of further requests retry, and
+   * receive `BUSY` if their time runs out. Range 1…1,000,000.
+   * @default 1,024
+   */
+  readonly inFlightMax?: number | undefined
+  /**
+   * Handles one request for a key at a time, in arrival order. The lock is shared with other exclusive routes
+   * and exclusive runs of the ring. A request whose caller gives up leaves the queue and is never handled.
+   * @default false
+   */
+  readonly exclusive?: boolean | undefined
+  /**
+   * With `exclusive`, the maximum number of requests that wait for one key at its owner. Callers of further
+   * requests retry, and receive `BUSY` if their time runs out. Range 1…1,000,000.
+   * @default 128
+   */
+  readonly queueMax?: number | undefined
+  /**
+   * Whether the owner emits a `fault` when the handler throws. Set it to false if errors are ordinary results
+   * of the route, such as a rejected payment. The caller receives `HANDLER_FAILED` in either case.
+   * @default true
+   */
+  readonly reportErrors?: boolean | undefined
+}
+
+/** Options with which only the owner of a key gets its requests. */
+export type OwnersOnly = RouteOptions & { readonly hedge?: false | undefined }
+
+/** The table of a route's options. */
+export const ROUTE_ROWS: OptionRows<keyof RouteOptions> = {
+  idempotent: { choices: [false, true], default: false },
+  hedge: { choices: [false, true], default: false },
+  inFlightMax: { range: [1, 1_000_000], whole: true, default: 1_024 },
+  exclusive: { choices: [false, true], default: false },
+  queueMax: { range: [1, 1_000_000], whole: true, default: 128 },
+  reportErrors: { choices: [false, true], default: true },
+}
+
+/** A `RoutedRequest` whose body is bytes or a value. `asked`: aborted when the answer is no longer needed. */
+export class Routed<B> extends WithSignal implements Omit<RoutedRequest, 'body'> {
+  readonly key: RingKey
+  readonly body: B
+  readonly from: string
+  readonly own: Own
+
+  constructor(
+    { own, asked }: { readonly own: Own; readonly asked: Abortable },
+    { key, body, from }: Omit<RouteCall, 'body'> & { readonly body: B },
+  ) {
+    super(asked)
+    this.key = key
+    this.body = body
+    this.from = from
+    this.own = own
+  }
+}

@@ -1,0 +1,191 @@
+import { GyreError } from '../../../base/error.js'
+import type { RingKey } from '../../../ring/index.js'
+import type { Abortable } from '../../../runtime/index.js'
+import { runsNow } from './in-flight-work.js'
+import type { RingParts } from './ring-events.js'
+
+/** Maximum number of characters of a key that an error message shows. */
+const MAX_SHOWN_KEY_LENGTH = 64
+
+/** Identifies the lock that an exclusive run needs. */
+export interface LockRequest {
+  readonly locks: KeyLocks
+  readonly slot: number
+  /** Undefined for the lock of `runSlot`. */
+  readonly key: RingKey | undefined
+  /** Maximum queue length for a forwarded request. Undefined for `run` and `runSlot`. */
+  readonly queueMax?: number
+}
+
+interface Waiter {
+  readonly request: LockRequest
+  readonly grant: () => void
+  readonly fail: (error: unknown) => void
+}
+
+interface Lock {
+  /** Waiting runs, oldest first. */
+  readonly queue: Set<Waiter>
+  /** Name of the run that holds the lock, once that run has started. */
+  holder: string | undefined
+  /** Cancels the report about the current holder. Undefined until a run waits for that holder. */
+  cancelReport: (() => void) | undefined
+}
+
+interface KeyLocksParts extends Pick<RingParts, 'runtime' | 'notifier' | 'book'> {
+  readonly drainMs: () => number
+}
+
+/**
+ * First-come, first-served locks for the exclusive runs of one ring. The locks outlive a change of the
+ * ring's options, because a run can do so too. A lock exists only while it is held.
+ */
+export class KeyLocks {
+  private readonly parts: KeyLocksParts
+  private readonly ring: string
+  private readonly locks = new Map<string, Lock>()
+
+  constructor(parts: KeyLocksParts, { ring }: { readonly ring: string }) {
+    this.parts = parts
+    this.ring = ring
+  }
+
+  /**
+   * Calls `start` once the lock is free, and holds the lock until its promise settles. The work must call
+   * `identify` from inside its run, so that nested runs can be recognised.
+   * @throws GyreError `BUSY`, `ABORTED`, `DEADLINE`, or the error passed to `evict`
+   */
+  async hold<T>(
+    request: LockRequest,
+    caller: Abortable | undefined,
+    start: (identify: () => void) => Promise<T>,
+  ): Promise<T> {
+    const id = idOf(request)
+    const held = this.locks.get(id)
+    const lock = held ?? { queue: new Set(), holder: undefined, cancelReport: undefined }
+    // The lock is recorded before any user code runs, because that code may request the same lock.
+    if (held === undefined) this.locks.set(id, lock)
+    else await this.wait(lock, request, caller)
+    try {
+      return await start(() => void (lock.holder = runsNow().at(-1)))
+    } finally {
+      this.release(id, lock)
+    }
+  }
+
+  /** Fails the waiting runs of every slot for which `errorFor` returns an error. */
+  evict(errorFor: (slot: number) => GyreError | undefined): void {
+    for (const lock of this.locks.values()) {
+      for (const waiter of lock.queue) {
+        const error = errorFor(waiter.request.slot)
+        if (error !== undefined) waiter.fail(error)
+      }
+      if (lock.queue.size === 0) stopReport(lock)
+    }
+  }
+
+  /** Names a lock in error messages. */
+  describe({ slot, key }: LockRequest): string {
+    const text = typeof key === 'object' ? Buffer.from(key).toString() : String(key)
+    const what = key === undefined ? `slot ${slot}` : `key "${text.slice(0, MAX_SHOWN_KEY_LENGTH)}"`
+    return `${what} of ring "${this.ring}"`
+  }
+
+  private wait(lock: Lock, request: LockRequest, caller: Abortable | undefined): Promise<void> {
+    const { queueMax } = request
+    if (queueMax !== undefined && lock.queue.size >= queueMax) {
+      const why = `${queueMax} requests are already waiting (queueMax)`
+      throw this.error('BUSY', request, `is busy: ${why}`)
+    }
+    const isNested = runsNow().includes(lock.holder as string)
+    // A run inherits the deadline of the request or run that started it. A request has its own deadline.
+    // Either inherits every enclosing deadline if it waits for the run that it is nested in, because that
+    // may be a deadlock.
+    const enclosing = this.parts.book.callers()
+    const inherited = isNested ? enclosing : queueMax === undefined ? enclosing.slice(-1) : []
+    const signals = [...(caller ? [caller] : []), ...inherited].map(({ signal }) => signal)
+    return new Promise((resolve, reject) => {
+      const leave = (): void => {
+        lock.queue.delete(waiter)
+        for (const signal of signals) signal.removeEventListener('abort', giveUp)
+      }
+      const fail = (error: unknown): void => {
+        leave()
+        reject(error)
+      }
+      const grant = (): void => {
+        leave()
+        resolve()
+      }
+      const giveUp = (): void => {
+        const { reason } = signals.find(({ aborted }) => aborted) as AbortSignal
+        fail(isNested ? this.deadlocked(request) : this.abandoned(request, reason))
+      }
+      const waiter = { request, grant, fail }
+      if (signals.some(({ aborted }) => aborted)) return giveUp()
+      for (const signal of signals) signal.addEventListener('abort', giveUp)
+      lock.queue.add(waiter)
+      this.scheduleReport(lock, request)
+    })
+  }
+
+  private release(id: string, lock: Lock): void {
+    stopReport(lock)
+    lock.holder = undefined
+    const [next] = lock.queue
+    if (next === undefined) return void this.locks.delete(id)
+    next.grant()
+    if (lock.queue.size > 0) this.scheduleReport(lock, next.request)
+  }
+
+  /** Reports a holder that blocks other runs for `drainMs`. Each holder is reported at most once. */
+  private scheduleReport(lock: Lock, request: LockRequest): void {
+    const { runtime, notifier } = this.parts
+    const drainMs = this.parts.drainMs()
+    lock.cancelReport ??= runtime.after(drainMs, () => {
+      // A holder that has not started is waiting for a handoff, which has its own limits and reports.
+      if (lock.holder === undefined) return this.restartReport(lock, request)
+      const what = `has been blocked by one exclusive run for drainMs (${drainMs} ms)`
+      const hint = 'check whether that run hangs, or awaits a nested exclusive run of the same key'
+      notifier.fault(this.error('DEADLINE', request, `${what}; ${hint}`))
+    })
+  }
+
+  private restartReport(lock: Lock, request: LockRequest): void {
+    stopReport(lock)
+    this.scheduleReport(lock, request)
+  }
+
+  private deadlocked(request: LockRequest): GyreError {
+    const what = 'was still locked by the enclosing exclusive run when the caller stopped waiting'
+    const hint =
+      'the nested run did not start. Exclusive runs are not reentrant, so do not await it'
+    return this.error('DEADLINE', request, `${what}, and ${hint}`)
+  }
+
+  private abandoned(request: LockRequest, cause: unknown): GyreError {
+    const what = 'was still locked when the caller stopped waiting, and the run did not start'
+    return this.error('ABORTED', request, what, { cause })
+  }
+
+  private error(
+    code: 'BUSY' | 'DEADLINE' | 'ABORTED',
+    request: LockRequest,
+    predicate: string,
+    options: ErrorOptions = {},
+  ): GyreError {
+    const about = { ...options, ring: this.ring, slots: [request.slot] }
+    return new GyreError(code, `${this.describe(request)} ${predicate}`, about)
+  }
+}
+
+function stopReport(lock: Lock): void {
+  lock.cancelReport?.()
+  lock.cancelReport = undefined
+}
+
+/** A string and its UTF-8 bytes are the same key. */
+function idOf({ slot, key }: LockRequest): string {
+  if (key === undefined) return `slot ${slot}`
+  return typeof key === 'number' ? `number ${key}` : `key ${Buffer.from(key).toString('latin1')}`
+}
