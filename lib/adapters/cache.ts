@@ -1,3 +1,4 @@
+import { GyreError } from '../base/error.js'
 import { type OptionRows, checkNames, optionsOf } from '../base/option-validation.js'
 import {
   type ClusterRing,
@@ -16,6 +17,12 @@ export interface CacheOptions<T> {
    * at a time. What it throws goes to all who wait for it, and is not kept.
    */
   readonly load: (key: string) => Promise<T>
+  /**
+   * Time after which the owner stops waiting for `load`, in milliseconds. It then emits a `fault`, and the next
+   * `get` calls `load` again. A value that arrives late is still cached. Range 1…3,600,000.
+   * @default 30,000
+   */
+  readonly loadTimeoutMs?: number | undefined
   /**
    * Time for which the owner keeps a value, in milliseconds. Range 1…86,400,000.
    * @default 60,000
@@ -41,7 +48,10 @@ export interface CacheOptions<T> {
   readonly codec?: Codec<T> | undefined
 }
 
-const ROWS: OptionRows<'ttlMs' | 'copyMs' | 'max'> = {
+type Limit = 'loadTimeoutMs' | 'ttlMs' | 'copyMs' | 'max'
+
+const ROWS: OptionRows<Limit> = {
+  loadTimeoutMs: { range: [1, 3_600_000], whole: true, default: 30_000 },
   ttlMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   copyMs: { range: [0, 60_000], whole: true, default: 1_000 },
   max: { range: [1, 10_000_000], whole: true, default: 10_000 },
@@ -77,16 +87,41 @@ interface Held<T> {
  * @throws GyreError `BAD_OPTION`
  */
 export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): RingCache<T> {
-  checkNames({ load: true, ttlMs: true, copyMs: true, max: true, name: true, codec: true }, options)
+  checkNames(
+    {
+      load: true,
+      loadTimeoutMs: true,
+      ttlMs: true,
+      copyMs: true,
+      max: true,
+      name: true,
+      codec: true,
+    },
+    options,
+  )
   const { load, name = 'cache', codec = json<T>() } = options
-  const { ttlMs, copyMs, max } = optionsOf(ROWS, {
+  const { loadTimeoutMs, ttlMs, copyMs, max } = optionsOf(ROWS, {
+    loadTimeoutMs: options.loadTimeoutMs,
     ttlMs: options.ttlMs,
     copyMs: options.copyMs,
     max: options.max,
-  }) as Record<'ttlMs' | 'copyMs' | 'max', number>
+  }) as Record<Limit, number>
   const [get, drop] = [`${name}-get`, `${name}-drop`]
   // The ring's clock, so that simulations control when values expire.
-  const own = new LoadingCache<Held<T>>(ring.peers, { max, ttlMs })
+  const timeout: LoadTimeout = {
+    ms: loadTimeoutMs,
+    report(key) {
+      const what = `loading "${key}" for the cache "${name}" of the ring ${ring.name}`
+      const message = `${what} took longer than ${loadTimeoutMs} ms (loadTimeoutMs); the next get retries it`
+      const error = new GyreError('DEADLINE', message, {
+        ring: ring.name,
+        slots: [ring.slotOf(key)],
+      })
+      ring.peers.fault(error)
+      return error
+    },
+  }
+  const own = new LoadingCache<Held<T>>(ring.peers, { max, ttlMs, timeout })
   // As bytes: each caller gets a value of its own, and may change it.
   const copies = new LoadingCache<Uint8Array>(ring.peers, { max, ttlMs: copyMs })
   const answer: RouteHandler = async ({ key }) => {
@@ -125,8 +160,23 @@ interface Kept<T> {
   readonly untilMs: number
 }
 
+interface LoadTimeout {
+  readonly ms: number
+  /** Reports that a load has timed out. Returns the error with which its waiting callers are rejected. */
+  report(key: string): GyreError
+}
+
+interface LoadingOptions {
+  readonly max: number
+  readonly ttlMs: number
+  /** May be omitted if loads have a timeout of their own. */
+  readonly timeout?: LoadTimeout
+}
+
+/** The attempts to load one key. */
 interface Load<T> {
-  readonly value: Promise<T>
+  /** The result of the latest attempt. It is undefined if that attempt has timed out. */
+  value: Promise<T> | undefined
   /** The key was deleted meanwhile: who waits for the value loads it again. */
   isOutdated: boolean
 }
@@ -136,12 +186,14 @@ interface Load<T> {
  * All who ask for a key at the same time wait for one load. What it throws is not kept.
  */
 class LoadingCache<T extends object> {
-  private readonly clock: Pick<RingClock, 'now'>
+  private readonly clock: RingClock
+  private readonly timeout: LoadTimeout | undefined
   private readonly ttlMs: number
   private readonly kept: LRU<Kept<T>>
   private readonly loads = new Map<string, Load<T>>()
 
-  constructor({ clock }: Pick<RingPeers, 'clock'>, { max, ttlMs }: { max: number; ttlMs: number }) {
+  constructor({ clock }: Pick<RingPeers, 'clock'>, { max, ttlMs, timeout }: LoadingOptions) {
+    this.timeout = timeout
     this.clock = clock
     this.ttlMs = ttlMs
     // The package's own time to live follows the wall clock, which jumps.
@@ -163,8 +215,9 @@ class LoadingCache<T extends object> {
     for (;;) {
       const value = this.peek(key)
       if (value !== undefined) return value
-      const underWay = this.loads.get(key) ?? this.begin(key, load)
-      const loaded = await underWay.value
+      const underWay = this.loads.get(key) ?? { value: undefined, isOutdated: false }
+      this.loads.set(key, underWay)
+      const loaded = await (underWay.value ??= this.attempt(key, underWay, load))
       if (!underWay.isOutdated) return loaded
     }
   }
@@ -176,20 +229,28 @@ class LoadingCache<T extends object> {
     this.loads.delete(key)
   }
 
-  private begin(key: string, load: () => Promise<T>): Load<T> {
-    const run = async (): Promise<T> => {
-      try {
-        const value = await load()
-        if (!underWay.isOutdated) {
-          this.kept.set(key, { value, untilMs: this.clock.now() + this.ttlMs })
+  /** Calls `load` once. Whichever attempt settles first decides, even if it has timed out. */
+  private attempt(key: string, underWay: Load<T>, load: () => Promise<T>): Promise<T> {
+    const { clock, timeout } = this
+    return new Promise((resolve, reject) => {
+      const cancelTimer =
+        timeout &&
+        clock.after(timeout.ms, () => {
+          underWay.value = undefined
+          reject(timeout.report(key))
+        })
+      const isCurrent = (): boolean => this.loads.get(key) === underWay
+      const run = async (): Promise<T> => {
+        try {
+          const value = await load()
+          if (isCurrent()) this.kept.set(key, { value, untilMs: clock.now() + this.ttlMs })
+          return value
+        } finally {
+          cancelTimer?.()
+          if (isCurrent()) this.loads.delete(key)
         }
-        return value
-      } finally {
-        if (!underWay.isOutdated) this.loads.delete(key)
       }
-    }
-    const underWay: Load<T> = { value: run(), isOutdated: false }
-    this.loads.set(key, underWay)
-    return underWay
+      run().then(resolve, reject)
+    })
   }
 }

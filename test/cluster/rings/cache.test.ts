@@ -166,3 +166,29 @@ t.test('after a partition, what the other side has changed is loaded again', asy
     for (const key of keys) t.equal(await caches[1].get(key), `${key} 2`)
   })
 })
+
+t.test('a load that hangs is reported, and does not block its key', async (t) => {
+  await withRings(1, {}, async (world, [cluster], [ring]) => {
+    const faults: string[] = []
+    cluster.on('fault', ({ message }) => void faults.push(message))
+    const loads: ((value: string) => void)[] = []
+    const load = (): Promise<string> => new Promise((resolve) => void loads.push(resolve))
+    const cache = cacheOnRing(ring, { load, loadTimeoutMs: 10_000, copyMs: 0 })
+    await t.rejects(cache.get('a'), { code: 'DEADLINE' })
+    await world.sleep(10_000)
+    t.match(faults.join(), /loading "a" .* longer than 10000 ms/)
+    const retried = cache.get('a')
+    await world.until(() => loads.length === 2, 1_000)
+    loads[1]('new')
+    t.equal(await retried, 'new')
+    loads[0]('old')
+    await world.sleep(10)
+    t.equal(await cache.get('a'), 'new', 'the overtaken load is ignored')
+
+    await t.rejects(cache.get('b'))
+    await world.sleep(10_000)
+    loads[2]('late')
+    await world.sleep(10)
+    t.equal(await cache.get('b'), 'late', 'a slow load is still cached')
+  })
+})
