@@ -1,4 +1,4 @@
-import type { EventEmitter } from 'node:events'
+import { EventEmitter } from 'node:events'
 import { GyreError, saidBy } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
@@ -7,6 +7,9 @@ import { type InContext, type Runtime, contextOf, isThenable } from './runtime.j
 
 /** The part of an event emitter that is needed to call its listeners. */
 export type Emitter = Pick<EventEmitter, 'rawListeners' | 'listenerCount'>
+
+/** A listener, or the wrapper that `once` creates for one. */
+type Listener = ReturnType<Emitter['rawListeners']>[number] & { readonly listener?: object }
 
 /**
  * Calls event listeners. If one throws, or returns a promise that rejects, the other listeners and the
@@ -17,8 +20,11 @@ export class Notifier {
   private readonly logger: Logger
   /** Fields of every line of the log. */
   private readonly about: LogFields
-  /** Listeners run in the async context in which the member joined, never in that of a request. */
-  private readonly inContext: InContext
+  private readonly runtime: Pick<Runtime, 'captureContext'>
+  /** The async context in which the member joined. The logger runs in it, never in that of a request. */
+  private readonly inJoinContext: InContext
+  /** For each emitter, the async context in which each of its listeners was last added. */
+  private readonly contexts = new WeakMap<Emitter, WeakMap<object, InContext>>()
   private readonly queue: (() => void)[] = []
   /** Whether listeners are being told. */
   private telling = false
@@ -30,7 +36,18 @@ export class Notifier {
     this.emitter = parts.emitter
     this.logger = parts.logger
     this.about = about
-    this.inContext = contextOf(parts.runtime ?? {})
+    this.runtime = parts.runtime ?? {}
+    this.inJoinContext = contextOf(this.runtime)
+    this.trackContexts(parts.emitter)
+  }
+
+  /** Makes the listeners that are added to an emitter from now on run in the async context that adds them. */
+  trackContexts(emitter: Emitter): void {
+    const contexts = new WeakMap<object, InContext>()
+    this.contexts.set(emitter, contexts)
+    EventEmitter.prototype.on.call(emitter, 'newListener', (_event: string, listener: object) => {
+      contexts.set(listener, contextOf(this.runtime))
+    })
   }
 
   /** Queues a notification until the engine has finished its current input; `flush` delivers it. */
@@ -102,8 +119,27 @@ export class Notifier {
     }
   }
 
-  private deliver(...call: Parameters<typeof callListeners>): Promise<void>[] {
-    return this.inContext(() => callListeners(...call))
+  /** Calls the listeners of an event. Returns a promise, which never rejects, for each that is still running. */
+  private deliver(
+    emitter: Emitter,
+    event: string,
+    args: readonly unknown[],
+    fault: (error: unknown) => void,
+  ): Promise<void>[] {
+    const waiting: Promise<void>[] = []
+    const contexts = this.contexts.get(emitter)
+    for (const raw of emitter.rawListeners(event) as Listener[]) {
+      const inContext = contexts?.get(raw.listener ?? raw) ?? this.inJoinContext
+      try {
+        inContext(() => {
+          const result: unknown = Reflect.apply(raw, emitter, args)
+          if (isThenable(result)) waiting.push(settling(result, fault))
+        })
+      } catch (error) {
+        fault(error)
+      }
+    }
+    return waiting
   }
 
   /** A logger that throws ends nothing. */
@@ -116,7 +152,7 @@ export class Notifier {
     // In plain JavaScript some loggers take the text first: they would write "[object Object]" for years.
     Object.defineProperty(about, 'toString', { value: () => sentence })
     try {
-      const result: unknown = this.logger[level]?.(about, sentence)
+      const result: unknown = this.inJoinContext(() => this.logger[level]?.(about, sentence))
       if (isThenable(result)) void settling(result, failed)
     } catch (error) {
       failed(error)
@@ -135,24 +171,6 @@ function placeOf(cause: unknown): string {
     .filter((line) => /^ +at /.test(line))
     .map((line) => `\n${printable(line)}`)
     .join('')
-}
-
-function callListeners(
-  emitter: Emitter,
-  event: string,
-  args: readonly unknown[],
-  fault: (error: unknown) => void,
-): Promise<void>[] {
-  const waiting: Promise<void>[] = []
-  for (const listener of emitter.rawListeners(event)) {
-    try {
-      const result: unknown = Reflect.apply(listener, emitter, args)
-      if (isThenable(result)) waiting.push(settling(result, fault))
-    } catch (error) {
-      fault(error)
-    }
-  }
-  return waiting
 }
 
 async function settling(

@@ -225,6 +225,7 @@ export class Rings {
     const votersChanged = (): void => this.announce()
     const parts = { ...this.parts, failed, votersChanged, leave }
     const ring = new ClusterRing(parts, { name, ...config })
+    this.parts.notifier.trackContexts(ring)
     const { mode, ...rest } = settings
     const options = { mode, ...settings.ring, ...rest }
     const later = before === undefined ? undefined : next

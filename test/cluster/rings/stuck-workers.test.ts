@@ -58,7 +58,8 @@ t.test('workers and listeners do not inherit the async context of their trigger'
   const ring = cluster.ring('jobs', { slots: 1 })
   await ring.settled()
   const seen: string[] = []
-  ring.on('invalidate', () => void seen.push(`listener ${tenant.getStore()}`))
+  const listener = (): void => void seen.push(`listener ${tenant.getStore()}`)
+  tenant.run('listeners', () => ring.once('invalidate', listener))
   await new Promise<void>((resolve) => {
     const worker = (): void => {
       if (seen.push(`worker ${tenant.getStore()}`) === 3) resolve()
@@ -67,5 +68,5 @@ t.test('workers and listeners do not inherit the async context of their trigger'
     const token = `${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`
     tenant.run('request', () => ring.observe(token, 0))
   })
-  t.same(seen, ['worker jobs', 'listener startup', 'worker jobs'])
+  t.same(seen, ['worker jobs', 'listener listeners', 'worker jobs'])
 })
