@@ -121,3 +121,24 @@ t.test('a page that is open to the network says who can read it', async (t) => {
     /the page at 0\.0\.0\.0:\d+ is open .* metrics and events\. To end this, serve it/,
   ])
 })
+
+t.test('an asynchronous readiness condition is awaited, but not for ever', async (t) => {
+  const answers = [Promise.resolve(true), Promise.resolve(false), new Promise<boolean>(() => {})]
+  const observer = observe(await join(t, { id: 'a' }), { ready: () => answers.shift() ?? false })
+  t.teardown(() => observer.close())
+  const url = new URL('readyz', await observer.listen())
+  for (const status of [200, 503, 503]) t.equal((await fetch(url)).status, status)
+})
+
+t.test('health names stuck workers without failing', async (t) => {
+  const one = await join(t, { id: 'a' })
+  one.on('fault', () => {})
+  const ring = one.ring('jobs', { slots: 1, drainMs: 100 })
+  await ring.settled()
+  const remove = ring.each(() => new Promise(() => {}))
+  remove()
+  ring.observe(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
+  await once(one, 'fault')
+  const { get } = await observed(t, one)
+  t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers of the ring jobs/ })
+})

@@ -1,3 +1,4 @@
+import { clearInterval, setInterval } from 'node:timers'
 import type { ServerResponse } from 'node:http'
 import type { Cluster, Member, RingStatus } from '../../index.js'
 

@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks'
+import { setTimeout } from 'node:timers'
 import { readFileSync } from 'node:fs'
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import { type AddressInfo, isIP, type Socket } from 'node:net'
@@ -23,10 +25,10 @@ export interface ObserveOptions {
   readonly hosts?: readonly string[] | undefined
   /**
    * Condition of your own for `/readyz`, besides that the member is active. A member that is alone, or has
-   * slots on their way, is ready.
+   * slots on their way, is ready. A promise is awaited for up to 1 s.
    * @default nothing
    */
-  readonly ready?: (() => boolean) | undefined
+  readonly ready?: (() => boolean | PromiseLike<boolean>) | undefined
   /**
    * A file with a token of 16 characters or more, which not all users can read. Who sends it as
    * `Authorization: Bearer …` can act on this member, and read the values of its state: docs/operations.md.
@@ -162,7 +164,7 @@ export class Observer {
     // Proxies may name the host in front of the path: RFC 9112, section 3.2.2.
     const url = new URL(request.url as string, 'http://here')
     const health = this.views.health(url.pathname)
-    if (health !== undefined) return send(response, ...health)
+    if (health !== undefined) return send(response, ...(await health))
     if (!this.isKnownHost(headers.host)) {
       return send(response, 421, 'expected an IP address, localhost, or a host of the option hosts')
     }

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks'
 import { Registry, type Metric } from 'prom-client'
 import type {
   Cluster,

@@ -41,7 +41,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     const roles = query.has('role') ? { roles: query.getAll('role').filter(Boolean) } : {}
     const places = ['zone', 'host'].filter((name) => query.has(name))
     const given = places.map((name) => [name, query.get(name) || undefined])
-    setTraits({ ...meta, ...roles, ...Object.fromEntries(given) })
+    return setTraits({ ...meta, ...roles, ...Object.fromEntries(given) })
   },
   send: (cluster, { of, query, body }) => {
     return cluster.send(of, topicOf(query), body, { reliable: true })

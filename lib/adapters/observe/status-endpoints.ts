@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks'
+import { clearTimeout, setTimeout } from 'node:timers'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
@@ -6,18 +8,25 @@ import type { EventStream } from './events.js'
 /** An answer: its status, and its content as data, or as text. */
 export type PageAnswer = readonly [status: number, content: unknown]
 
+/** Timeout of the service's own readiness condition. */
+const READY_TIMEOUT_MS = 1_000
+/** Probes are not rate-limited, so they read the member's whole status at most this often. */
+const HEALTH_CACHE_MS = 5_000
+
 interface ViewsParts {
   readonly cluster: Cluster
   readonly events: Pick<EventStream, 'recent'>
   /** Whether the service wants requests. */
-  readonly ready: () => boolean
+  readonly ready: () => boolean | PromiseLike<boolean>
 }
 
 /** Reads the pages that a member shows of its cluster, by path. */
 export class Views {
   private readonly cluster: Cluster
   private readonly events: ViewsParts['events']
-  private readonly ready: () => boolean
+  private readonly ready: ViewsParts['ready']
+  /** The text of a successful `/healthz`, and the time until which it is reused. */
+  private healthy = { text: 'ok', until: 0 }
   /** Questions to all members that are under way: further readers share their answers. */
   private asking: Promise<object[]> | undefined
   private agreeing: Promise<Agreement> | undefined
@@ -34,7 +43,7 @@ export class Views {
    * fails for what a restart of this process mends, and for nothing else: else one broken network, or one
    * dead member, would restart all.
    */
-  health(path: string): PageAnswer | undefined {
+  health(path: string): PageAnswer | Promise<PageAnswer> | undefined {
     const { id, phase, faults, self } = this.cluster
     if (path === '/healthz') {
       // Restarted, it would take its id back and end the other process, which would do the same in turn.
@@ -42,11 +51,34 @@ export class Views {
         return [200, `${self.endpoint} has taken the id ${id}: no restart mends that`]
       if (phase === 'closed') return [503, 'the member has ended']
       const lost = faults.find(({ code, member }) => code === 'ADDRESS_LOST' && member === id)
-      return lost ? [503, lost.sentence] : [200, 'ok']
+      return lost ? [503, lost.sentence] : [200, this.healthyText()]
     }
     if (path !== '/readyz') return undefined
     if (phase !== 'active') return [503, `the member is ${phase}`]
-    return this.ready() ? [200, 'ok'] : [503, 'the service is not ready']
+    return this.readiness()
+  }
+
+  /** Stuck workers are named but do not fail the probe, or a database outage would restart every member. */
+  private healthyText(): string {
+    if (performance.now() >= this.healthy.until) {
+      const stuck = this.cluster.status().troubles.filter(({ code }) => code === 'WORKERS_STUCK')
+      const text = ['ok', ...stuck.map(({ sentence }) => sentence)].join('; ')
+      this.healthy = { text, until: performance.now() + HEALTH_CACHE_MS }
+    }
+    return this.healthy.text
+  }
+
+  private async readiness(): Promise<PageAnswer> {
+    let timer: NodeJS.Timeout | undefined
+    const late = new Promise<false>((resolve) => {
+      timer = setTimeout(resolve, READY_TIMEOUT_MS, false)
+    })
+    try {
+      const isReady = await Promise.race([this.ready(), late])
+      return isReady ? [200, 'ok'] : [503, 'the service is not ready']
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   /** Asks each member for its status; where there is none, the error says why. */
