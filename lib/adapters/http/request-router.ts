@@ -1,3 +1,4 @@
+import { clearTimeout, setInterval, setTimeout } from 'node:timers'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, saidBy } from '../../base/error.js'
 import type { Member, Own, RingKey } from '../../index.js'

@@ -1,3 +1,4 @@
+import { clearTimeout, setTimeout } from 'node:timers'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { STATUS_CODES, type Server } from 'node:http'
 import type { Duplex } from 'node:stream'
