@@ -150,8 +150,19 @@ export class Shutdown {
     while (messenger.answering > 0 && runtime.now() < endsAt && !this.over) await pause(runtime, 5)
     const { transport } = driver
     if (!this.over && transport.closeStreams) {
-      await atMost(runtime, SEND_MS, transport.closeStreams())
+      await this.awaitTransport('closeStreams', SEND_MS)
     }
+  }
+
+  /** Calls a method of the transport, which may be a user's. The shutdown continues if it fails or hangs. */
+  private async awaitTransport(method: 'close' | 'closeStreams', timeoutMs: number): Promise<void> {
+    const { driver, notifier, runtime } = this.parts
+    const call = async (): Promise<void> => driver.transport[method]?.()
+    await atMost(
+      runtime,
+      timeoutMs,
+      call().catch((error: unknown) => notifier.fault(error, 'the transport')),
+    )
   }
 
   private closeAll(): Promise<void> {
@@ -161,7 +172,7 @@ export class Shutdown {
 
   private async closeEach(): Promise<void> {
     const { joiner, messenger, spreader, inquiry, rings, driver, snapshot } = this.parts
-    const { notifier, operatorLog, reachability, runtime } = this.parts
+    const { notifier, operatorLog, reachability } = this.parts
     joiner.stop()
     reachability.stop()
     messenger.stop()
@@ -170,8 +181,7 @@ export class Shutdown {
     rings.close(true)
     driver.stop()
     await snapshot?.stop()
-    const closed = driver.transport.close().catch((error: unknown) => notifier.fault(error))
-    await atMost(runtime, CLOSE_MS, closed)
+    await this.awaitTransport('close', CLOSE_MS)
     operatorLog.flush()
     notifier.log('info', { event: 'closed' }, 'this member has ended')
     notifier.tell('closed')

@@ -1,5 +1,7 @@
+import { performance } from 'node:perf_hooks'
+import { clearTimeout, setTimeout } from 'node:timers'
 import type { Endpoint } from '../base/endpoint.js'
-import { GyreError } from '../base/error.js'
+import { GyreError, saidBy } from '../base/error.js'
 
 /**
  * Finds addresses of members to join over. Asked at every attempt to join, and at intervals afterwards,
@@ -56,12 +58,12 @@ export function together(sources: readonly Discovery[], names: readonly string[]
       }
     },
     watch(changed): () => void {
-      const ends = sources.map((source) => source.watch?.(changed))
-      return () => ends.forEach((end) => end?.())
+      const ends = asked.map((one) => one.watch(changed))
+      return () => ends.forEach((end) => end())
     },
     announce(self): () => void {
       const ends = asked.map((one) => one.announce(self))
-      return () => ends.forEach((end) => end?.())
+      return () => ends.forEach((end) => end())
     },
   }
 }
@@ -93,6 +95,8 @@ class DiscoverySource {
   private readonly source: Discovery
   private readonly name: string
   private asking: Promise<void> | undefined
+  /** Start of the lookup that is in flight, by `performance.now()`. */
+  private askedAt = 0
   private found: Found = NOTHING
   /** Failures since the last `take`. */
   private failures: readonly GyreError[] = []
@@ -120,22 +124,44 @@ class DiscoverySource {
     const { failures } = this
     this.failures = []
     const { endpoints } = this.found
-    if (!this.waits || endpoints.length > 0) return { endpoints, failures }
+    // Earlier endpoints bridge a slow lookup, but must not hide one that hangs.
+    const isBridged = endpoints.length > 0 && performance.now() - this.askedAt < ANSWER_MS
+    if (!this.waits || isBridged) return { endpoints, failures }
     const silent = new GyreError('SEEDS_UNREADABLE', `${this.name} has not answered yet`)
     return { endpoints, failures: [...failures, silent] }
   }
 
-  announce(self: Endpoint): (() => void) | undefined {
+  announce(self: Endpoint): () => void {
+    return this.subscribe(() => this.source.announce?.(self))
+  }
+
+  watch(changed: () => void): () => void {
+    return this.subscribe(() => this.source.watch?.(changed))
+  }
+
+  /**
+   * Starts something that returns a function to stop it, or a promise of that function. Errors of either
+   * become failures of the source, so that they cannot interrupt a join or a shutdown.
+   */
+  private subscribe(start: () => Stop | PromiseLike<Stop>): () => void {
+    const record = (cause: unknown): undefined =>
+      void (this.failures = [...this.failures, failed(cause)])
+    let started: Stop | Promise<Stop>
     try {
-      return this.source.announce?.(self)
+      const result = start()
+      started = typeof result === 'function' ? result : Promise.resolve(result).catch(record)
     } catch (cause) {
-      this.failures = [failed(cause)]
-      return undefined
+      record(cause)
     }
+    const stop = async (): Promise<unknown> => {
+      return (typeof started === 'function' ? started : await started)?.()
+    }
+    return () => void stop().catch(record)
   }
 
   /** A user's source may reject: the others are used all the same. */
   private async hear(): Promise<void> {
+    this.askedAt = performance.now()
     try {
       this.found = await this.source.find()
       this.failures = [...this.failures, ...this.found.failures]
@@ -147,8 +173,10 @@ class DiscoverySource {
   }
 }
 
+type Stop = (() => unknown) | undefined
+
 function failed(cause: unknown): GyreError {
-  return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${cause}`, { cause })
+  return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${saidBy(cause)}`, { cause })
 }
 
 const NOTHING: Found = { endpoints: [], failures: [] }

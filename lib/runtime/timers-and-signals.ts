@@ -13,8 +13,11 @@ export function pause(runtime: Runtime, ms: number): Promise<void> {
 export async function atMost(runtime: Runtime, ms: number, work: Promise<unknown>): Promise<void> {
   let cancel!: () => void
   const late = new Promise<void>((resolve) => void (cancel = runtime.after(ms, resolve)))
-  await Promise.race([work, late])
-  cancel()
+  try {
+    await Promise.race([work, late])
+  } finally {
+    cancel()
+  }
 }
 
 /**
