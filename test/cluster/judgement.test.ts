@@ -116,6 +116,11 @@ const CASES: readonly (readonly [
     ['SLOTS_UNOWNED', true, /check the store of leases/],
     ['STORE_DOWN', true, /^the store of leases of the ring jobs does not answer/],
   ],
+  [
+    { rings: [ringOf({ minority: true, unowned: 9 })] },
+    ['SLOTS_UNOWNED', true, /minorityWaitMs .* gyre forget/],
+    ['MINORITY', true, /gyre forget/],
+  ],
   [{ rings: [ringOf({ minority: true })] }, ['MINORITY', true, /their work is done twice/]],
   [
     { rings: [ringOf({ minority: true, mode: 'lease' })] },

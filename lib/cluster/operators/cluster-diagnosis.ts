@@ -372,10 +372,11 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       missing.length > 0
         ? voterHelp
         : 'wait some seconds: voters that have just started grant nothing yet'
+    const takeover = minority
+      ? 'takeovers wait for minorityWaitMs in a minority; if the missing members are dead, run gyre forget'
+      : 'wait some seconds: others take them over'
     const help = {
-      available: comesBack
-        ? 'wait some seconds: others take them over'
-        : 'start a member that takes part in the ring',
+      available: comesBack ? takeover : 'start a member that takes part in the ring',
       majority: starts,
       lease: 'check the store of leases',
     }
@@ -383,7 +384,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ...PRESENT,
       code: 'SLOTS_UNOWNED',
       ring: name,
-      urgent: !comesBack,
+      urgent: !comesBack || minority,
       alert: 'GyreSlotsUnowned',
       sentence:
         unowned > 1
@@ -433,7 +434,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
         mode === 'available'
           ? 'if the others live, they own the same slots, and their work is done twice'
           : 'if the others live, they have its slots',
-      help: 'check the network to the missing members, or start them again',
+      help: 'check the network to the missing members; if they are dead, restart them or run gyre forget',
       members: all.filter(isLost).map(({ id }) => id),
     })
   }
