@@ -8,16 +8,21 @@ interface BaselineMember {
  * The members against which a minority is judged: the live members of a ring, and the dead members that
  * may be on the other side of a partition.
  *
- * A dead member is dropped only while more than half of the baseline is alive, so the smaller side of a
- * partition remains a minority. Failures are detected one at a time, and an isolated member must not shrink
- * its baseline step by step. A dead member is therefore retained for `retainMs`, and while any member is
- * suspect.
+ * A dead member is dropped only while this member sees more than half of the baseline, so the smaller side
+ * of a partition remains a minority. The member list alone does not prove that, because failures are detected
+ * one at a time and an isolated member would shrink its baseline step by step. Either of these is proof:
+ *
+ * - More than half of the baseline has sent a message since the death. In a small ring, the gossip about the
+ *   takeover provides these messages, so the baseline keeps up with a crash loop.
+ * - `retainMs` has passed, more than half of the baseline is alive, and no member is suspect.
  */
 export class Baseline {
   /** Bounded by the member list, because an id that is missing from the list is dropped. */
   readonly ids: Set<string> = new Set()
-  /** When each dead member can be dropped. Undefined until `prune` has seen the member. */
-  private readonly dropAt = new Map<string, number | undefined>()
+  /** When each dead member's death was noticed, oldest first. Infinity until `prune` has seen it. */
+  private readonly diedAt = new Map<string, number>()
+  /** When each live member of the baseline last sent a message. Recorded only while a member is dead. */
+  private readonly heardAt = new Map<string, number>()
   private isHealthy = false
   private readonly retainMs: number
 
@@ -32,22 +37,32 @@ export class Baseline {
     for (const id of this.ids) {
       const member = members.get(id)
       const state = member?.part === 'in' ? member.state : 'left'
-      if (state === 'faulty') this.dropAt.set(id, this.dropAt.get(id))
-      else this.dropAt.delete(id)
+      if (state === 'faulty') this.diedAt.set(id, this.diedAt.get(id) ?? Infinity)
+      else this.diedAt.delete(id)
       if (state === 'left') this.ids.delete(id)
       if (state === 'alive') alive++
+      else this.heardAt.delete(id)
     }
     this.isHealthy = alive === live.length && 2 * alive > this.ids.size
   }
 
-  /** Drops the dead members that are due. This never changes whether this member is in a minority. */
-  prune(now: number): void {
-    for (const [id, dropAt] of this.dropAt) {
-      if (dropAt === undefined) this.dropAt.set(id, now + this.retainMs)
-      else if (this.isHealthy && now >= dropAt) {
-        this.dropAt.delete(id)
-        this.ids.delete(id)
-      }
+  /** Records a message from another member. */
+  heard(now: number, id: string): void {
+    if (this.diedAt.size > 0 && this.ids.has(id) && !this.diedAt.has(id)) this.heardAt.set(id, now)
+  }
+
+  /** Drops the dead members that are due, and returns whether there were any. */
+  prune(now: number, self: string): boolean {
+    const { size } = this.ids
+    this.heard(now, self)
+    for (const [id, diedAt] of this.diedAt) if (diedAt === Infinity) this.diedAt.set(id, now)
+    for (const [id, diedAt] of this.diedAt) {
+      const witnesses = [...this.heardAt.values()].filter((heardAt) => heardAt > diedAt).length
+      const isOverdue = this.isHealthy && now >= diedAt + this.retainMs
+      if (!isOverdue && 2 * witnesses <= this.ids.size) break
+      this.diedAt.delete(id)
+      this.ids.delete(id)
     }
+    return this.ids.size < size
   }
 }

@@ -74,9 +74,14 @@ export class RingMembers implements RingView {
     return this.baselineMembers.ids
   }
 
+  /** Records a message from another member, as evidence for the baseline. */
+  heard(now: number, id: string): void {
+    this.baselineMembers.heard(now, id)
+  }
+
   /** Drops the records of departed members when they are due. Call it regularly. */
-  prune(now: number): void {
-    this.baselineMembers.prune(now)
+  prune(now: number, self: string): void {
+    if (this.baselineMembers.prune(now, self)) this.count()
     // An owner that still has claims after this time is noted again by `isGone`.
     const expiredAt = now - NOTED_GRACES * this.options.graceMs
     for (const [id, since] of this.missingSince) {

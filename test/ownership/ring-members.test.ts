@@ -102,8 +102,24 @@ t.test('a slot whose heir does not take it goes to its next owner after a while'
 t.test('the departure of an owner is not retained for ever', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })])
   ringMembers.isGone(0, 'b')
-  ringMembers.prune(2_999)
+  ringMembers.prune(2_999, 'a')
   t.ok(ringMembers.isOverdue(2_999, 'b'))
-  ringMembers.prune(3_000)
+  ringMembers.prune(3_000, 'a')
   t.notOk(ringMembers.isOverdue(3_000, 'b'))
 })
+
+t.test(
+  'without messages, the baseline drops a dead member late and only when healthy',
+  async (t) => {
+    const alive = ['a', 'b', 'c'].map((id) => enrolled(id))
+    const dead = enrolled('e', { state: 'faulty' })
+    const ringMembers = rollOf([...alive, enrolled('d'), enrolled('e')])
+    for (const _ of ringMembers.change([...alive, enrolled('d'), dead]));
+    const sizeAt = (now: number): number => (ringMembers.prune(now, 'a'), ringMembers.baseline.size)
+    t.same([sizeAt(0), sizeAt(499)], [5, 5])
+    for (const _ of ringMembers.change([...alive, enrolled('d', { state: 'suspect' }), dead]));
+    t.equal(sizeAt(500), 5, 'a suspect member may be the next sign of a partition')
+    for (const _ of ringMembers.change([...alive, enrolled('d'), dead]));
+    t.equal(sizeAt(501), 4)
+  },
+)

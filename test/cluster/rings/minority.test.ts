@@ -119,3 +119,21 @@ t.test('newcomers that have met each other first also yield to an earlier owner'
     t.same([...reasons], ['moved'])
   })
 })
+
+t.test('a fast crash loop under new ids does not make a healthy ring a minority', async (t) => {
+  await simulate({ nodes: 11, seed: 1, checks: false }, async (world) => {
+    const start = async (i: number): Promise<ClusterRing> => {
+      const cluster = await world.join(i, { seeds: [world.node(0).endpoint] })
+      return world.node(i).run(() => cluster.ring('carts', { slots: 16 }))
+    }
+    const rings = [await start(0), await start(1), await start(2)]
+    await world.sleep(6_000)
+    for (let i = 3; i < 11; i++) {
+      await start(i)
+      await world.sleep(1_500)
+      world.crash(i)
+    }
+    await world.sleep(20_000)
+    t.notOk(rings.some(({ status }) => status.minority))
+  })
+})

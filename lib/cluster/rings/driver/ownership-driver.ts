@@ -138,6 +138,7 @@ export class OwnershipDriver implements OwnershipHost {
   /** Takes a message from another member of the ring. `isDetoured`: it has come over a stream. */
   receive(from: string, message: RingMessage, isDetoured: boolean = false): void {
     this.detours.heard(this.now, from, message, isDetoured)
+    this.ringMembers.heard(this.now, from)
     this.input((now) => this.ownership.receive(now, from, message))
   }
 
@@ -235,6 +236,7 @@ export class OwnershipDriver implements OwnershipHost {
 
   /** Has ownership follow the placement, which has caught up with the members. */
   private followed(moves: readonly Move[]): void {
+    this.ringMembers.prune(this.now, this.parts.id)
     if (moves.length > 0) this.parts.placed(moves)
     this.input((now) => this.ownership.membersChanged(now))
   }
@@ -260,7 +262,7 @@ export class OwnershipDriver implements OwnershipHost {
     const waitMs = Math.max(0, deadline - this.now)
     this.cancelTick = soonOrAfter(this.parts.runtime, waitMs, () => {
       this.tickAt = Infinity
-      this.ringMembers.prune(this.now)
+      this.ringMembers.prune(this.now, this.parts.id)
       this.input((now) => this.ownership.tick(now))
     })
   }
