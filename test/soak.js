@@ -22,6 +22,7 @@ const CHECKS = {
   'aged-rings': [...sweep('ring-swarm', 50), '--prelude', 'long'],
   'short-memory': sweep('short-memory', 4_000),
   liars: sweep('liars', 1_000),
+  'mass-start': ['bench/mass-start.js'],
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/services/compare.js'],
 }
