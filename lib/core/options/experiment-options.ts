@@ -100,7 +100,7 @@ export const EXPERIMENTS = {
   /**
    * Local health from which on a member whose ticks or event loop are late marks its own record as
    * `degraded`. It removes the mark once its health is back to 1, or once it has not been late for 20
-   * periods. Range 0…8; 0: never.
+   * periods. A mark that returns within 240 periods is kept for at least 240 periods. Range 0…8; 0: never.
    * @default 4
    * @category For experiments
    */
