@@ -1,6 +1,7 @@
 import type { Cluster } from '../../lib/cluster/index.js'
 import { simulate } from '../../sim/index.js'
 import { blockTcp } from '../../sim/network/rules.js'
+import { partsOf } from '../base/parts.js'
 import t from 'tap'
 
 const SLOTS = 64
@@ -51,6 +52,22 @@ function blockNewConnections(
     return { fewestSlots, slotsWithoutState }
   })
 }
+
+t.test('A member keeps its slots if connections fail because the other host is gone', async (t) => {
+  await simulate({ nodes: 2, checks: false, profile: 'memberlist-lan' }, async (world) => {
+    const [survivor] = await world.joinAll()
+    survivor.ring('carts', { slots: SLOTS })
+    await world.sleep(19_500 - world.now)
+    world.crash(1)
+    let wasCutOff = false
+    for (let i = 0; i < 75; i++) {
+      await world.sleep(200)
+      wasCutOff ||= partsOf(survivor).reachability.isCutOff
+    }
+    t.notOk(wasCutOff)
+    t.equal(survivor.ring('carts').owned.length, SLOTS)
+  })
+})
 
 t.test('While no new connection opens, a member', async (t) => {
   const cases = {

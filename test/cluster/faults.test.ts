@@ -186,6 +186,7 @@ t.test('members of two versions of IP are told so', async (t) => {
       own.includes('.') ? 2 : 1,
     )
     const paths = {
+      budget: { take: () => () => {} },
       hasStandby: () => false,
       isDoubtful: () => false,
       examine: async () => ({ datagrams: false, streams: true }),

@@ -226,7 +226,7 @@ t.test(
       const stream = new HandStream()
       const open = { label, from: bytes(from), target: bytes(target) }
       void paths.serve(stream, { relayOpen: open })
-      await turns()
+      await new Promise(setImmediate)
       const answer = decodeStream(stream.sent[0]) as { relayOpened: { refusal: string } }
       return answer.relayOpened.refusal
     }

@@ -121,6 +121,11 @@ export class Reachability {
     const { refutations } = driver.node.counters
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
     if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
+    // An overloaded member is suspected often, and each suspicion is a reason for another check.
+    if (!messenger.paths.budget.take('check', this.parts.id)) {
+      this.dueAt = now + CONFIRM_MS
+      return
+    }
     this.refuted = refutations
     void this.check(isCalm ? 1 : ASKED)
   }
@@ -141,7 +146,7 @@ export class Reachability {
     this.tryAt = Infinity
     this.failures = messenger.paths.failures
     const isNeeded = this.isCutOff || roster.get(self)?.rings.length !== 0
-    const others = isNeeded ? roster.sample(LINKS_MAX) : []
+    const others = isNeeded ? this.sampleFastFirst().slice(0, LINKS_MAX) : []
     if (others.length > 0) {
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TRIED_MS)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
@@ -167,12 +172,22 @@ export class Reachability {
     this.isCutOff = !opens && (this.isCutOff || !hasWorking || isOverdue)
   }
 
+  /** Returns the other live members in random order, with the slow ones last. */
+  private sampleFastFirst(): string[] {
+    const { budget } = this.parts.messenger.paths
+    const others = this.parts.roster.sample(Infinity)
+    return [
+      ...others.filter((id) => !budget.isSlow(id)),
+      ...others.filter((id) => budget.isSlow(id)),
+    ]
+  }
+
   /** Asks `count` of the others. */
   private async check(count: number): Promise<void> {
     const { runtime, roster } = this.parts
     const before = this.reached
     this.checking = true
-    const asked = roster.sample(Infinity).filter((id) => roster.get(id)?.relays)
+    const asked = this.sampleFastFirst().filter((id) => roster.get(id)?.relays)
     let all = await Promise.all(asked.slice(0, count).map((id) => this.ask(id)))
     const isGood = typeof all[0] === 'object' && all[0].datagrams && all[0].streams
     if (count < ASKED && !isGood) return this.check(ASKED)
@@ -225,7 +240,7 @@ export class Reachability {
     const { label, roster, runtime, transport, messenger } = this.parts
     const endpoint = roster.endpointOf(id)
     // It may have gone since it was chosen.
-    if (endpoint === undefined) return undefined
+    if (endpoint === undefined || !messenger.paths.budget.take('check', id)) return undefined
     const stream = await transport.connect(endpoint, TRIES_MS).catch(() => undefined)
     if (stream === undefined) return 'closed'
     const reached = { datagrams: false, streams: false }
@@ -279,7 +294,7 @@ export class Reachability {
       const bytes = await stream.receive(Infinity)
       const message = bytes && decodeStream(bytes)
       if (message === undefined || !('reverse' in message)) return stream.close()
-      void this.parts.messenger.paths.answerReverse(id, message.reverse)
+      void this.parts.messenger.paths.answerReverse(id, message.reverse, true)
     }
   }
 }

@@ -8,12 +8,14 @@ import type {
   Standby,
 } from '../../conversations/index.js'
 import { type Endpoint, endpointOf } from '../../core/index.js'
-import { type Runtime, atMost, pause } from '../../runtime/index.js'
+import { type Runtime, pause } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
+import { type Attempt, WAIT, racePaths } from './path-race.js'
+import { TrafficBudget } from './traffic-budget.js'
 
 /** Time-out for a stream to open, whichever way it goes, and for one hop of it. */
 const OPEN_MS = 5_000
@@ -25,6 +27,12 @@ const HEAD_START_MS = 300
 /** Once two relays have not got through, more are asked at this interval: perhaps only one of many can. */
 const RELAY_EVERY_MS = 50
 const RELAYS_MAX = { alive: 64, suspect: 8, faulty: 0, left: 0 } as const
+/** The most relays that are tried if the member refuses connections, or if either side is slow. */
+const FEW_RELAYS = 2
+/** A member that takes longer to respond on a new connection is treated as slow. */
+const LATE_GREETING_MS = 1_000
+/** The interval at which a connection attempt checks whether the budget allows it to start. */
+const BUDGET_POLL_MS = 250
 /** The way that has worked is tried first for this long. */
 const KEPT_MS = 30_000
 /** Streams that we relay for one member at one time, and the most bytes a millisecond for each. */
@@ -57,7 +65,7 @@ export interface Reached {
 
 /** The result of `Paths.checkLinks`. */
 export interface Links {
-  /** Whether a new connection opens in either direction. Undefined if no member has responded at all. */
+  /** Whether a new connection opens in either direction. Undefined if the check is inconclusive. */
   readonly opens: boolean | undefined
   /** Whether a connection that was already open works, in either direction. */
   readonly hasWorking: boolean
@@ -86,9 +94,6 @@ function closed(stream: Stream): boolean {
 /** A member could not open the stream that we had asked for. */
 const FAILED = new Error('the member cannot open a stream to us')
 
-/** Way to open a stream, and how long it is tried alone. */
-type Way = readonly [open: () => Promise<Stream>, headStartMs: number]
-
 /**
  * Opens streams to members, by the first way that works:
  *
@@ -99,6 +104,7 @@ type Way = readonly [open: () => Promise<Stream>, headStartMs: number]
  * The class does the other side's part, too: opens the reversed streams that others ask for, and relays.
  */
 export class Paths {
+  readonly budget: TrafficBudget
   private readonly parts: PathsParts
   /** The relay over which a member was reached last; undefined: by a reversed stream. */
   private readonly kept = new Map<
@@ -128,6 +134,7 @@ export class Paths {
 
   constructor(parts: PathsParts) {
     this.parts = parts
+    this.budget = new TrafficBudget(parts)
   }
 
   /** The member over which another one was reached last; undefined: directly, or by a reversed stream. */
@@ -193,7 +200,10 @@ export class Paths {
     const { pingChannel, runtime } = this.parts
     const callers = (this.callers = new Set())
     const pings = Promise.all(ids.map(pingChannel))
-    const links = await Promise.all(ids.map((id) => this.isLinked(id)))
+    const allowed = ids.filter((id) => this.budget.take('check', id))
+    const links = await Promise.all(allowed.map((id) => this.isLinked(id)))
+    // A member that was skipped might have accepted a connection.
+    const isBlocked = allowed.length === ids.length && links.includes(false)
     const opens = links.includes(true)
     // A member that cannot connect to us pings us over its open channel, which may take a little longer.
     if (!opens) await pause(runtime, HEAD_START_MS)
@@ -201,39 +211,45 @@ export class Paths {
     this.callers = undefined
     return {
       // A member that has just exited accepts no connection either, but does not report a failure.
-      opens: opens || (links.includes(false) ? false : undefined),
+      opens: opens || (isBlocked ? false : undefined),
       hasWorking: hasOutbound || callers.size > 0,
       isCalledByAll: ids.every((id) => callers.has(id)),
     }
   }
 
-  /** Opens a stream to a live member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE` */
+  /** Opens a connection to a live member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE` */
   async connect(id: string, greet: Greet): Promise<Stream> {
-    const endpoint = this.parts.roster.endpointOf(id)
-    if (endpoint === undefined) throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
-    const greeted = async (opening: Promise<Stream>): Promise<Stream> => {
-      const stream = await opening
-      try {
-        await greet(stream)
-        return stream
-      } catch (error) {
-        stream.close()
-        throw error
+    const { roster, runtime } = this.parts
+    for (;;) {
+      const endpoint = roster.endpointOf(id)
+      if (endpoint === undefined || this.stopped) {
+        throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
       }
+      const dialing = this.budget.spend('connect', id, () =>
+        racePaths(runtime, this.attemptsTo(id, greet)),
+      )
+      if (dialing !== undefined) {
+        return dialing.catch((cause: unknown) => {
+          this.doubt(id)
+          const why = cause instanceof GyreError ? cause.message : 'cannot be reached'
+          throw new GyreError('UNREACHABLE', `${id} at ${endpoint} ${why}`, { cause })
+        })
+      }
+      await pause(runtime, BUDGET_POLL_MS)
     }
-    return firstOf(this.parts.runtime, this.waysTo(id, greeted)).catch((cause: unknown) => {
-      this.doubt(id)
-      const why = cause instanceof GyreError ? cause.message : 'cannot be reached'
-      throw new GyreError('UNREACHABLE', `${id} at ${endpoint} ${why}`, { cause })
-    })
   }
 
-  private *waysTo(
-    id: string,
-    greeted: (opening: Promise<Stream>) => Promise<Stream>,
-  ): Generator<Way> {
+  /** Starts one attempt at each step: the path that worked last, the direct path, and then fallbacks. */
+  private *attemptsTo(id: string, greet: Greet): Generator<Attempt | typeof WAIT> {
     const { roster, runtime } = this.parts
-    const over = async (relay: string | undefined): Promise<Stream> => {
+    let greetings = 0
+    let isRefused = false
+    const greeted = async (opening: Promise<Stream>): Promise<Stream> => {
+      const stream = await opening
+      greetings++
+      return this.greet(id, stream, greet).finally(() => greetings--)
+    }
+    const via = async (relay: string | undefined): Promise<Stream> => {
       const stream = await greeted(relay === undefined ? this.reversed(id) : this.over(relay, id))
       const now = runtime.now()
       for (const [other, { until }] of this.kept) if (until < now) this.kept.delete(other)
@@ -241,39 +257,71 @@ export class Paths {
       this.doubt(id)
       return stream
     }
+    // An open connection shows that the path works and the member is slow. Another path only adds load.
+    function* awaitGreetings(): Generator<typeof WAIT> {
+      for (;;) {
+        if (greetings === 0) return
+        yield WAIT
+      }
+    }
+
     const last = this.kept.get(id)
-    if (last && runtime.now() < last.until) yield [() => over(last.relay), HEAD_START_MS]
-    let relaysMax = Infinity
-    const direct = (): Promise<Stream> => {
-      return this.direct(id, OPEN_MS).catch((error: unknown) => {
-        // Most often the process has just ended.
-        if (error instanceof StreamRefused) relaysMax = 2
-        this.failures++
+    if (last && runtime.now() < last.until) yield [via(last.relay), HEAD_START_MS]
+    const direct = this.direct(id, OPEN_MS).catch((error: unknown) => {
+      isRefused = error instanceof StreamRefused
+      if (isRefused) this.budget.recordResponse(id, false)
+      this.failures++
+      throw error
+    })
+    yield [greeted(direct), HEAD_START_MS]
+
+    yield* awaitGreetings()
+    const reversed =
+      roster.get(id)?.relays && this.budget.spend('reverse', id, () => via(undefined))
+    if (reversed) yield [reversed, 0]
+
+    const relays = roster.sample(Infinity).filter((one) => one !== id && roster.get(one)?.relays)
+    for (let tried = 0; relays.length > 0; tried++) {
+      yield* awaitGreetings()
+      if (this.stopped || tried >= this.maxRelays(id, isRefused)) return
+      const relayed = this.budget.spend('relay', id, () => via(this.pickRelay(relays)))
+      if (relayed === undefined) return
+      yield [relayed, tried === 0 ? HEAD_START_MS : RELAY_EVERY_MS]
+    }
+  }
+
+  /** Greets a member on a new connection, and records whether it was slow to respond. */
+  private async greet(id: string, stream: Stream, greet: Greet): Promise<Stream> {
+    const { runtime } = this.parts
+    const startedAt = runtime.now()
+    await greet(stream)
+      .finally(() => this.budget.recordResponse(id, runtime.now() - startedAt > LATE_GREETING_MS))
+      .catch((error: unknown) => {
+        stream.close()
         throw error
       })
-    }
-    yield [() => greeted(direct()), HEAD_START_MS]
-    if (roster.get(id)?.relays) yield [() => over(undefined), 0]
-    const relays = roster.sample(Infinity).filter((one) => one !== id && roster.get(one)?.relays)
-    const isWanted = (): boolean => !this.stopped && roster.isLive(id) && relays.length > 0
-    // A suspect has most often ended.
-    const most = (): number => Math.min(relaysMax, RELAYS_MAX[(roster.get(id) as Member).state])
-    for (let i = 0; isWanted() && i < most(); i++) {
-      const relay = this.pickRelay(relays)
-      yield [() => over(relay), i === 0 ? HEAD_START_MS : RELAY_EVERY_MS]
-    }
+    return stream
+  }
+
+  /** A member that is suspect or refuses connections has usually exited, so few relays are tried. */
+  private maxRelays(id: string, isRefused: boolean): number {
+    const { roster } = this.parts
+    if (!roster.isLive(id)) return 0
+    if (isRefused || this.budget.isRestricted(id)) return FEW_RELAYS
+    return RELAYS_MAX[(roster.get(id) as Member).state]
   }
 
   /** Takes the most promising relay out of a list: what other calls have learned meanwhile counts, too. */
   private pickRelay(relays: string[]): string {
     const helpful = new Set([...this.kept.values()].map(({ relay }) => relay))
     const found = relays.findIndex((one) => helpful.has(one))
-    const near = found < 0 ? relays.findIndex((one) => !this.isDoubtful(one)) : found
+    const isHealthy = (one: string): boolean => !this.isDoubtful(one) && !this.budget.isSlow(one)
+    const near = found < 0 ? relays.findIndex(isHealthy) : found
     return relays.splice(Math.max(0, near), 1)[0]
   }
 
   /** Opens a stream to the member's own address, or has a member open one that no other can connect to. */
-  private direct(id: string, timeoutMs: number): Promise<Stream> {
+  private async direct(id: string, timeoutMs: number): Promise<Stream> {
     const { roster, transport } = this.parts
     return this.fromStandby(id) ?? transport.connect(roster.endpointOf(id) as Endpoint, timeoutMs)
   }
@@ -349,15 +397,26 @@ export class Paths {
     return false
   }
 
-  /** A member cannot connect to us: opens a stream to it, and serves what it says there. */
-  async answerReverse(to: string, { number, failed }: Reverse): Promise<void> {
+  /**
+   * Opens a connection to a member that cannot connect to us, and serves it. Requests over a standby
+   * connection are exempt from the budget, because they are the only path to us and carry probes.
+   */
+  async answerReverse(
+    to: string,
+    { number, failed }: Reverse,
+    isStandby: boolean = false,
+  ): Promise<void> {
     const { driver, roster, transport } = this.parts
     // It tries whether we are reached, as we have asked it to; or it has failed to reach us.
     const expected = this.awaited.get(number)
     if (expected?.from === to) return expected.take(undefined)
     const endpoint = roster.endpointOf(to)
     if (endpoint === undefined || failed) return
-    const stream = await transport.connect(endpoint, BACK_MS).catch(() => void this.failures++)
+    const dial = (): Promise<Stream> => transport.connect(endpoint, BACK_MS)
+    const dialing = isStandby ? dial() : this.budget.spend('serve', to, dial)
+    // Reporting a failure here would make the member conclude that connections are blocked.
+    if (dialing === undefined) return
+    const stream = await dialing.catch(() => void this.failures++)
     if (stream === undefined) {
       // The member cannot test our channel to it, and would otherwise conclude that it is cut off.
       void this.parts.pingChannel(to)
@@ -410,6 +469,7 @@ export class Paths {
     const isOutside = id === '' && peerIp !== undefined && port
     const endpoint = isOutside ? endpointOf(peerIp, port) : roster.endpointOf(id)
     if (endpoint === undefined || (label | 0) !== this.parts.label) return
+    if (!this.budget.take('serve', id)) return
     const reversed = encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } })
     const dial = async (): Promise<boolean> => {
       const back = await transport.connect(endpoint, DIAL_MS)
@@ -431,7 +491,7 @@ export class Paths {
 
   /** Connects a member's stream to another member, and passes on what either side sends, until one ends. */
   private async relay(stream: Stream, { label, from, target }: RelayOpen): Promise<void> {
-    const { id, roster } = this.parts
+    const { id, roster, runtime } = this.parts
     const [asker, to] = [Buffer.from(from).toString(), Buffer.from(target).toString()]
     const count = this.relaying.get(asker) ?? 0
     const isOurs = (label | 0) === this.parts.label && roster.isLive(asker)
@@ -441,7 +501,11 @@ export class Paths {
     const canReach = isAllowed && to !== id && to !== asker && roster.isLive(to)
     this.relaying.set(asker, count + 1)
     try {
-      const far = canReach && (await this.hop(to).catch(() => undefined))
+      const far =
+        canReach &&
+        (await this.budget
+          .spend('serve', to, () => racePaths(runtime, this.hopsTo(to)))
+          ?.catch(() => undefined))
       const said = refusal || (far ? '' : `${to} cannot be reached`)
       stream.send(encodeStream({ relayOpened: { refusal: said } }))
       if (far) await Promise.all([this.pass(stream, far), this.pass(far, stream)])
@@ -453,10 +517,9 @@ export class Paths {
   }
 
   /** The second hop of a relayed stream never goes over a further relay. */
-  private hop(to: string): Promise<Stream> {
-    const ways: Way[] = [[() => this.direct(to, HOP_MS), HEAD_START_MS]]
-    if (this.parts.roster.get(to)?.relays) ways.push([() => this.reversed(to), 0])
-    return firstOf(this.parts.runtime, ways)
+  private *hopsTo(to: string): Generator<Attempt> {
+    yield [this.direct(to, HOP_MS), HEAD_START_MS]
+    if (this.parts.roster.get(to)?.relays) yield [this.reversed(to), 0]
   }
 
   private async pass(from: Stream, to: Stream): Promise<void> {
@@ -471,43 +534,5 @@ export class Paths {
     }
     to.close()
     from.close()
-  }
-}
-
-/**
- * Opens a stream by the first way that works: each way begins once the one before has failed, or has had its
- * head start. Rejects with the error of the first if all fail, and at once if the member itself refuses.
- */
-async function firstOf(runtime: Runtime, all: Iterable<Way>): Promise<Stream> {
-  const ways = all[Symbol.iterator]()
-  const trying = new Set<Promise<void>>()
-  const errors: unknown[] = []
-  let first: Stream | undefined
-  let isOver = false
-  const attempt = async (open: Way[0]): Promise<void> => {
-    try {
-      const stream = await open()
-      if (isOver) stream.close()
-      else first = stream
-      isOver = true
-    } catch (error) {
-      errors.push(error)
-    }
-  }
-  for (;;) {
-    const { value, done } = ways.next()
-    const refusal = errors.find((error) => error instanceof GyreError)
-    if (refusal !== undefined || (done && trying.size === 0)) {
-      isOver = true
-      throw refusal ?? errors[0]
-    }
-    if (done) await Promise.race(trying)
-    else {
-      const [open, headStartMs] = value as Way
-      const one = attempt(open).finally(() => trying.delete(one))
-      trying.add(one)
-      await atMost(runtime, headStartMs, Promise.race(trying))
-    }
-    if (first !== undefined) return first
   }
 }

@@ -310,12 +310,13 @@ export class NetworkFaults {
       if (last === undefined || last.times === 1 || now >= last.at + EXAMINED_MS) return true
       return !last.datagrams && messenger.detoured(id) === 0
     })
-    if (due.length === 0) return
+    const allowed = due.slice(0, AT_ONCE).filter(({ id }) => paths.budget.take('check', id))
+    if (allowed.length === 0) return
     this.examining = true
     // If we are the reason, the others know.
     reachability.doubt()
     await Promise.all(
-      due.slice(0, AT_ONCE).map(async ({ id }) => {
+      allowed.map(async ({ id }) => {
         const ways = await paths.examine(id)
         const datagrams = ways.datagrams || messenger.detoured(id) === 0
         if (datagrams && ways.streams) this.examined.delete(id)

@@ -1,0 +1,112 @@
+import type { Runtime } from '../../runtime/index.js'
+import type { Roster } from '../members/roster.js'
+
+/**
+ * The time in which a member's budget regains one attempt, for each kind of traffic. The kinds have
+ * separate budgets, so that retries of one kind cannot starve another.
+ */
+const COST_MS = {
+  /** A connection for calls, including each retry and each replacement of a silent channel. */
+  connect: 250,
+  /** A request that the member connect to us. */
+  reverse: 250,
+  /** A connection to the member via a relay. */
+  relay: 250,
+  /** A connection to the member that we open on request: a relay hop, a reversal or a dial-back. */
+  serve: 250,
+  /** A reachability check. */
+  check: 1_000,
+} as const
+/** A full budget holds this much time, which allows a burst of 64 connections or 16 checks. */
+const CAPACITY_MS = 16_000
+/** Fallbacks also draw on one budget for all members: a burst of 512, and then 32 per second. */
+const TOTAL_COST_MS = CAPACITY_MS / 512
+const TOTAL = 'total'
+/** An attempt costs this many times more while either side is slow. */
+const SLOW_FACTOR = 16
+/** How long a member is treated as slow after it has responded late. */
+const SLOW_MS = 30_000
+
+export type TrafficKind = keyof typeof COST_MS
+
+interface TrafficBudgetParts {
+  readonly id: string
+  readonly runtime: Pick<Runtime, 'now'>
+  readonly roster: Pick<Roster, 'get'>
+}
+
+/**
+ * Limits the traffic that failures cause, with a token bucket for each member and kind of traffic.
+ * To its callers, a slow member looks like a broken link. Without a limit, their fallbacks and retries
+ * keep that member overloaded after the original cause has gone.
+ *
+ * The tables hold only members that were contacted within the last minute of activity.
+ */
+export class TrafficBudget {
+  private readonly parts: TrafficBudgetParts
+  /** The time at which each bucket is full again. A bucket without an entry is full. */
+  private readonly fullAt = new Map<string, number>()
+  private readonly slowUntil = new Map<string, number>()
+  private pruneAt = 0
+
+  constructor(parts: TrafficBudgetParts) {
+    this.parts = parts
+  }
+
+  /** Whether a member reports that it is slow, or has recently responded late. */
+  isSlow(id: string): boolean {
+    const { roster, runtime } = this.parts
+    return (
+      roster.get(id)?.degraded === true || runtime.now() < (this.slowUntil.get(id) ?? -Infinity)
+    )
+  }
+
+  /** Whether traffic with a member is restricted, because that member or this one is slow. */
+  isRestricted(id: string): boolean {
+    return this.isSlow(id) || this.isSlow(this.parts.id)
+  }
+
+  /** Records whether a member's latest response was late. */
+  recordResponse(id: string, isLate: boolean): void {
+    if (isLate) this.slowUntil.set(id, this.parts.runtime.now() + SLOW_MS)
+    else this.slowUntil.delete(id)
+  }
+
+  /** Pays for one attempt and returns a function that refunds it, or undefined if the budget is spent. */
+  take(kind: TrafficKind, id: string): (() => void) | undefined {
+    const now = this.parts.runtime.now()
+    if (now >= this.pruneAt) this.prune(now)
+    const costs = new Map([
+      [`${kind} ${id}`, COST_MS[kind] * (this.isRestricted(id) ? SLOW_FACTOR : 1)],
+    ])
+    // First connections are not extra traffic: a query opens one to every member.
+    if (kind !== 'connect')
+      costs.set(TOTAL, TOTAL_COST_MS * (this.isSlow(this.parts.id) ? SLOW_FACTOR : 1))
+    const fullAt = (key: string): number => Math.max(now, this.fullAt.get(key) ?? now)
+    for (const [key, ms] of costs) if (fullAt(key) + ms > now + CAPACITY_MS) return undefined
+    for (const [key, ms] of costs) this.fullAt.set(key, fullAt(key) + ms)
+    return () => {
+      for (const [key, ms] of costs) this.fullAt.set(key, fullAt(key) - ms)
+    }
+  }
+
+  /**
+   * Runs an attempt if the budget allows it, and returns undefined otherwise. A success is refunded
+   * unless either side is slow, so healthy members can use working fallback paths without a limit.
+   */
+  spend<T>(kind: TrafficKind, id: string, attempt: () => Promise<T>): Promise<T> | undefined {
+    const refund = this.take(kind, id)
+    if (refund === undefined) return undefined
+    return attempt().then((result) => {
+      if (!this.isRestricted(id)) refund()
+      return result
+    })
+  }
+
+  private prune(now: number): void {
+    for (const table of [this.fullAt, this.slowUntil]) {
+      for (const [key, until] of table) if (until <= now) table.delete(key)
+    }
+    this.pruneAt = now + SLOW_MS
+  }
+}

@@ -1,0 +1,267 @@
+import { GyreError } from '../../lib/base/error.js'
+import { TrafficBudget } from '../../lib/cluster/messages/traffic-budget.js'
+import { simulate } from '../../sim/index.js'
+import { blockTcp } from '../../sim/network/rules.js'
+import type { Fault } from '../../sim/plans/plan.js'
+import { World } from '../../sim/world/world.js'
+import { partsOf } from '../base/parts.js'
+import { HandStream } from './hand-stream.js'
+import t from 'tap'
+
+function cpu(nodes: number[], share: number, atMs: number, forMs: number): Fault {
+  return { kind: 'cpu', nodes, atMs, forMs, with: { share } }
+}
+
+t.test('An overloaded cluster recovers within ten seconds after the cause has gone', async (t) => {
+  const nodes = 32
+  const callers = Array.from({ length: nodes - 1 }, (_, i) => i + 1)
+  // Every member has a twentieth of a core, except that node-0 has almost none for three seconds.
+  const faults = [
+    cpu(callers, 0.05, 8_000, 50_000),
+    cpu([0], 0.003, 10_000, 3_000),
+    cpu([0], 0.05, 13_001, 45_000),
+  ]
+  await simulate({ nodes, faults, checks: false }, async (world) => {
+    const [target, ...others] = await world.joinAll()
+    target.handle('echo', ({ body }) => body)
+    await world.sleep(10_000 - world.now)
+    for (const one of others) partsOf(one).messenger.disconnect(target.id, false)
+    const answered: number[] = []
+    for (let second = 0; second < 16; second++) {
+      const requests = others.map((one) =>
+        one.request(target.id, 'echo', Buffer.of(), { timeoutMs: 990 }),
+      )
+      const [results] = await Promise.all([Promise.allSettled(requests), world.sleep(1_000)])
+      answered.push(results.filter(({ status }) => status === 'fulfilled').length)
+    }
+    t.ok(answered[2] < others.length / 2, 'the member was overloaded')
+    t.same(answered.slice(-3), [31, 31, 31], answered.join())
+    t.ok(others.every(({ members }) => members.length === nodes))
+  })
+})
+
+t.test(
+  'A member that accepts a connection but responds late gets no fallback traffic',
+  async (t) => {
+    await simulate({ nodes: 8, checks: false }, async (world) => {
+      const clusters = await world.joinAll()
+      clusters[7].handle('echo', ({ body }) => body)
+      await world.sleep(10_000)
+      const { messenger } = partsOf(clusters[6])
+      messenger.disconnect('node-7', false)
+      world.stall(7, 1_500)
+      await clusters[6].request('node-7', 'echo', Buffer.of())
+      await world.sleep(1_000)
+      t.equal(messenger.paths.detours, 0)
+      t.ok(messenger.paths.budget.isSlow('node-7'))
+    })
+  },
+)
+
+t.test('With an exhausted budget', async (t) => {
+  await simulate({ nodes: 3, checks: false }, async (world) => {
+    const [a, b] = await world.joinAll()
+    b.handle('echo', ({ body }) => body)
+    await world.sleep(10_000)
+    const { messenger, reachability } = partsOf(a)
+    const { paths } = messenger
+    const exhaust = (kind: Parameters<TrafficBudget['take']>[0], id: string): void => {
+      while (paths.budget.take(kind, id));
+    }
+    paths.budget.recordResponse(b.id, true)
+
+    exhaust('serve', b.id)
+    const before = a.stats.datagramsSent
+    await paths.answerReverse(b.id, { number: 1 })
+    const dialBack = {
+      label: (paths as never as { parts: { label: number } }).parts.label,
+      from: Buffer.from(b.id),
+      number: 1,
+    }
+    await paths.serve(new HandStream(), { dialBack })
+    t.equal(a.stats.datagramsSent, before, 'a member does not dial back')
+
+    exhaust('check', b.id)
+    t.equal((await paths.checkLinks([b.id])).opens, undefined, 'a check is inconclusive')
+
+    paths.budget.recordResponse(a.id, true)
+    exhaust('check', a.id)
+    const { questions } = reachability
+    reachability.clockWasSet()
+    reachability.doubt()
+    await world.sleep(3_000)
+    t.equal(reachability.questions, questions, 'a slow member postpones its own check')
+
+    messenger.disconnect(b.id, false)
+    exhaust('connect', b.id)
+    const startedAt = world.now
+    await a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 10_000 })
+    t.ok(world.now - startedAt >= 250, 'a connection waits, and then opens')
+
+    world.partition([[0], [1]])
+    messenger.disconnect(b.id, false)
+    paths.budget.recordResponse(a.id, false)
+    paths.budget.recordResponse(b.id, true)
+    await world.sleep(4_000)
+    messenger.disconnect(b.id, false)
+    exhaust('relay', b.id)
+    await t.rejects(
+      a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 2_000 }),
+      { code: 'UNREACHABLE' },
+      'no relay is tried',
+    )
+  })
+})
+
+t.test('A slow member that cannot be reached is tried via two relays only', async (t) => {
+  await simulate({ nodes: 8, checks: false }, async (world) => {
+    const [caller, target, ...relays] = await world.joinAll()
+    await world.sleep(10_000)
+    world.rule(blockTcp({ from: [1], ways: 'both' }, 'lost'))
+    const { messenger } = partsOf(caller)
+    let relayed = 0
+    for (const relay of relays) {
+      const { paths } = partsOf(relay).messenger
+      const serve = paths.serve.bind(paths)
+      paths.serve = (stream, first) => {
+        if ('relayOpen' in first && String(Buffer.from(first.relayOpen.from)) === caller.id)
+          relayed++
+        return serve(stream, first)
+      }
+    }
+    messenger.disconnect(target.id, false)
+    messenger.paths.budget.recordResponse(target.id, true)
+    await t.rejects(caller.request(target.id, 'echo', Buffer.of(), { timeoutMs: 4_000 }))
+    t.equal(relayed, 2)
+  })
+})
+
+t.test('The relay that worked last is used again without drawing on the budget', async (t) => {
+  await simulate({ nodes: 3, checks: false }, async (world) => {
+    const [caller, target] = await world.joinAll()
+    target.handle('echo', ({ body }) => body)
+    await world.sleep(10_000)
+    world.partition([[0], [1]])
+    const { messenger } = partsOf(caller)
+    const reconnect = async (): Promise<number> => {
+      const startedAt = world.now
+      messenger.disconnect(target.id, false)
+      await caller.request(target.id, 'echo', Buffer.of())
+      return world.now - startedAt
+    }
+    t.ok((await reconnect()) >= 300)
+    while (messenger.paths.budget.take('relay', target.id));
+    t.ok((await reconnect()) < 50)
+  })
+})
+
+t.test('Fallbacks stop when the member is declared faulty', async (t) => {
+  await simulate({ nodes: 3, checks: false }, async (world) => {
+    const [caller, target] = await world.joinAll()
+    await world.sleep(10_000)
+    const { paths } = partsOf(caller).messenger
+    // The greeting fails only after the member has been declared faulty.
+    const connecting = paths.connect(target.id, async () => {
+      world.kill(1)
+      await world.sleep(4_000)
+      throw new Error('no response')
+    })
+    await t.rejects(connecting, { code: 'UNREACHABLE' })
+    await t.rejects(
+      paths.connect(target.id, async () => {}),
+      { code: 'UNKNOWN_MEMBER' },
+    )
+  })
+})
+
+t.test('No fallback is tried if the member itself rejects the connection', async (t) => {
+  await simulate({ nodes: 3, checks: false }, async (world) => {
+    const [caller, target] = await world.joinAll()
+    await world.sleep(10_000)
+    let greetings = 0
+    const connecting = partsOf(caller).messenger.paths.connect(target.id, async () => {
+      greetings++
+      throw new GyreError('UNREACHABLE', 'rejects the caller')
+    })
+    await t.rejects(connecting, { message: /rejects the caller/ })
+    await world.sleep(5_000)
+    t.equal(greetings, 1)
+  })
+})
+
+t.test('A member that is slow again and again rarely changes its degraded mark', async (t) => {
+  const world = new World({ nodes: 4 })
+  world.run(2_000)
+  const { table, self } = world.engine(1)
+  let changes = 0
+  let wasDegraded = false
+  for (let step = 0; step < 2_400; step++) {
+    // Every thirty seconds, the member gets almost no CPU time for four seconds.
+    if (step % 300 < 40 && step % 5 === 0) world.stall(1, 450)
+    world.run(100)
+    changes += Number(table.degraded(self) !== wasDegraded)
+    wasDegraded = table.degraded(self)
+  }
+  t.ok(changes > 0 && changes <= 7, `${changes} changes`)
+  world.run(150_000)
+  t.notOk(table.degraded(self), 'the mark is removed after the member has recovered')
+})
+
+t.test(
+  'A CPU budget charges an engine for what it sends, until the limit is removed',
+  async (t) => {
+    const world = new World({ nodes: 4 })
+    world.run(2_000)
+    world.limitCpu(1, 0.0005)
+    world.run(5_000)
+    t.ok(world.engine(1).health > 0, 'the engine notices that it is slow')
+    const { machine } = world.process(1)
+    const busyUntil = Math.max(world.time, machine?.frozenUntil ?? 0)
+    world.post(1, 0, Uint8Array.of(0), 1)
+    t.equal(machine?.frozenUntil, busyUntil + 200_000)
+    world.limitCpu(1, Infinity)
+    world.run(120_000)
+    t.same([world.engine(1).health, world.engine(0).liveCount], [0, 4])
+  },
+)
+
+t.test('A traffic budget', async (t) => {
+  let now = 0
+  const degraded = new Set(['slow'])
+  const roster = { get: (id: string) => ({ degraded: degraded.has(id) }) as never }
+  const budget = new TrafficBudget({ id: 'self', runtime: { now: () => now }, roster })
+  const burst = (idOf: (attempt: number) => string): number => {
+    let count = 0
+    while (budget.take('relay', idOf(count))) count++
+    return count
+  }
+  t.equal(
+    burst(() => 'healthy'),
+    64,
+  )
+  t.equal(
+    burst(() => 'slow'),
+    4,
+    'gives a slow member less',
+  )
+  now += 4_000
+  t.same([burst(() => 'healthy'), burst(() => 'slow')], [16, 1], 'refills over time')
+  now += 60_000
+  for (let i = 0; i < 100; i++) await budget.spend('relay', 'healthy', async () => {})
+  t.equal(
+    burst(() => 'healthy'),
+    64,
+    'refunds successes',
+  )
+  await budget.spend('relay', 'slow', async () => {})
+  t.equal(
+    burst(() => 'slow'),
+    3,
+    'except those with a slow member',
+  )
+  now += 60_000
+  t.equal(burst(String), 512, 'limits the total for all members')
+  now += 60_000
+  degraded.add('self')
+  t.equal(burst(String), 32, 'lowers the total while this member is slow')
+})
