@@ -55,9 +55,9 @@ export class SlotChecks {
       const watched = new WatchedRing(guest, ledger, this.report)
       const { work } = surroundings
       const watching: Partial<SlotWork> = {
-        acquired: (slots, term, from, reason) => {
+        acquired: (slots, term, from, reason, ownedBefore) => {
           watched.acquired(slots, reason)
-          work.acquired(slots, term, from, reason)
+          work.acquired(slots, term, from, reason, ownedBefore)
         },
         released: (held, ...rest) => {
           watched.released(held.map(({ slot }) => slot))

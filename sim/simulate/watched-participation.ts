@@ -91,9 +91,9 @@ export class WatchedRings {
   /** Has the checks hear of what a member owns, before its own work does. */
   private watched(work: SlotWork, { check, disputed }: Ring, actor: () => Actor): SlotWork {
     const watching: Partial<SlotWork> = {
-      acquired: (...change) => {
-        check.acquired(actor(), ...change)
-        work.acquired(...change)
+      acquired: (slots, term, from, reason, ownedBefore) => {
+        check.acquired(actor(), slots, term, from, reason)
+        work.acquired(slots, term, from, reason, ownedBefore)
       },
       released: (...change) => {
         check.released(actor(), ...change)

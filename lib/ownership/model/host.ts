@@ -49,8 +49,14 @@ export interface SlotWork {
    * go. Until then they are ours.
    */
   drain(move: number, slots: readonly number[], to: string): void
-  /** Notes slots that are ours from now on. */
-  acquired(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void
+  /** Reports slots that this member now owns. `ownedBefore` lists the slots that are known to have had an owner. */
+  acquired(
+    slots: readonly number[],
+    term: Term,
+    from: string | undefined,
+    reason: Reason,
+    ownedBefore?: readonly number[],
+  ): void
   /** Notes slots that stay ours under a higher term, which voters wanted: no other member has had them. */
   raised(slots: readonly number[], term: Term): void
   /**

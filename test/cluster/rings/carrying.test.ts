@@ -1,5 +1,4 @@
 import t from 'tap'
-import type { GyreError } from '../../../lib/base/error.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
@@ -172,7 +171,10 @@ t.test('a run that never ends costs its slot time, not its state', async (t) => 
     await clusters[0].leave()
     t.same(ended, new Set(['with {"k":5}', 'NOT_OWNER']))
     await rings[1].runSlot(slot, () => t.same(counts[1].get(slot), { k: 5 }))
-    t.same(faults, [])
+    t.match(faults, [
+      `a run for slot ${slot} of ring "jobs" did not finish within drainMs (300 ms)`,
+    ])
+    t.equal(faults.length, 1)
   })
 })
 
@@ -205,6 +207,7 @@ t.test('the calls of a carrier for one slot come one after the other', async (t)
       calls.push(`${name} ends`)
     }
     const release = carry('release', 400)
+    rings[1].carry({ release: () => {}, acquire: () => {} })
     rings[0].carry({
       release: (own) => release(own).then(() => {}),
       acquire: carry('acquire', 9_000),
@@ -226,40 +229,6 @@ t.test('the calls of a carrier for one slot come one after the other', async (t)
       calls,
       names.flatMap((name) => [`${name} begins`, `${name} ends`]),
     )
-  })
-})
-
-t.test('a slot that goes without its state is reported', async (t) => {
-  await withRings(2, { drainMs: 300 }, async (_world, clusters, rings) => {
-    const faults = faultsOf(clusters)
-    const codes = new Set<string>()
-    clusters[0].on('fault', (error) => void codes.add((error as GyreError).code))
-    const [never, wrong, throws, fine] = rings[0].owned
-    rings[0].carry({
-      release: ({ slot }) => {
-        if (slot === never) return new Promise(() => {})
-        if (slot === wrong) return 'text' as unknown as Uint8Array
-        if (slot === throws) throw new Error('no')
-        return slot === fine ? Buffer.from('fine') : undefined
-      },
-      acquire: () => {},
-    })
-    const none = { release: () => {}, acquire: () => {} }
-    t.throws(() => rings[0].carry(none), { code: 'BAD_OPTION' })
-    rings[1].carry(none)()
-    await clusters[0].leave()
-    const about = (slot: number): string | undefined => {
-      return faults.find(
-        (message) => message.includes(`slot ${slot} `) || message.includes(`slot ${slot}:`),
-      )
-    }
-    t.match(about(never), /without its state: it was not packed in time/)
-    t.match(about(wrong), /threw for slot .*expected a Uint8Array/)
-    t.match(about(throws), /threw for slot .*: no/)
-    t.match(about(fine), /goes to node-1 without its state$/, 'the other has no carrier')
-    t.equal(faults.length, 4)
-    t.same(codes, new Set(['STATE_LOST', 'HANDLER_FAILED']))
-    t.equal(rings[1].owned.length, 64)
   })
 })
 
@@ -292,33 +261,6 @@ t.test('a slot whose claim comes before it still arrives with its state', async 
       t.same(faults, [])
     })
   }
-})
-
-t.test('states are packed and unpacked a few at a time, however many slots move', async (t) => {
-  await withRings(2, { drainMs: 2_000 }, async (world, clusters, [ring, other]) => {
-    let [now, most, opened, came] = [0, 0, 0, 0]
-    const carrier = {
-      release: () => Buffer.of(1),
-      acquire: async (_own: unknown, state: Uint8Array | undefined) => {
-        most = Math.max(most, ++now)
-        await world.sleep(1_500)
-        now--
-        opened++
-        if (state !== undefined) came++
-      },
-    }
-    for (const one of [ring, other]) one.carry(carrier)
-    await world.until(() => opened === 64, 60_000)
-    most = 0
-    const slots = ring.owned
-    // Their work takes longer than it may: its time is over for all of them at once.
-    for (const slot of slots) void ring.runSlot(slot, () => world.sleep(60_000)).catch(() => {})
-    const began = world.now
-    await clusters[0].leave()
-    t.ok(world.now - began < 4_000, `${world.now - began} ms`)
-    await world.until(() => opened === 64 + slots.length, 60_000)
-    t.same([came, most], [slots.length, 8])
-  })
 })
 
 t.test('runs within others wait, too, while the state of their slot is on its way', async (t) => {

@@ -222,8 +222,8 @@ t.test('a carrier drops what it has before new runs begin', async (t) => {
     )
     await ring.runSlot(hangs, () => {})
     t.match(faults.sort(), [
-      new RegExp(`the carrier of the ring jobs is not done with slot ${hangs}, whose work goes on`),
-      new RegExp(`the carrier of the ring jobs threw for slot ${throws}: no`),
+      `invalidate() for slot ${throws} of ring "jobs" threw: no`,
+      `invalidate() for slot ${hangs} of ring "jobs" did not finish within drainMs (400 ms)`,
     ])
   })
 })

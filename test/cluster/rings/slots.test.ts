@@ -58,27 +58,33 @@ t.test('a loop that throws is told, and its slot stays', async (t) => {
   })
 })
 
-t.test('a slot that comes back waits for the end of its last loop', async (t) => {
-  await withRings(2, { drainMs: 100 }, async (world, [a], [ring]) => {
-    let [running, most, loops] = [0, 0, 0]
-    ring.each(async ({ slot }) => {
-      if (slot !== 5) return
-      loops++
-      most = Math.max(most, ++running)
-      await world.sleep(10_000)
-      running--
+t.test(
+  'a slot that comes back starts its worker after drainMs, and reports the old one',
+  async (t) => {
+    await withRings(2, { drainMs: 100 }, async (world, [a], [ring]) => {
+      let [running, most, loops] = [0, 0, 0]
+      const reported: number[] = []
+      a.on('fault', ({ slots = [] }) => void reported.push(...slots))
+      ring.each(async ({ slot }) => {
+        if (slot !== 5) return
+        loops++
+        most = Math.max(most, ++running)
+        await world.sleep(10_000)
+        running--
+      })
+      for (let i = 0; i < 3; i++) {
+        a.setTraits({ weight: 0.001 })
+        await world.sleep(1_500)
+        a.setTraits({ weight: 1_000 })
+        await world.sleep(1_500)
+      }
+      await world.sleep(20_000)
+      t.equal(most, loops)
+      t.ok(loops > 1, `${loops} loops`)
+      t.same(new Set(reported), new Set([5]))
     })
-    for (let i = 0; i < 3; i++) {
-      a.setTraits({ weight: 0.001 })
-      await world.sleep(1_500)
-      a.setTraits({ weight: 1_000 })
-      await world.sleep(1_500)
-    }
-    await world.sleep(20_000)
-    t.equal(most, 1)
-    t.ok(loops > 1, `${loops} loops`)
-  })
-})
+  },
+)
 
 t.test('a listener that fails while slots move is told, and stops nothing', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {

@@ -74,6 +74,10 @@ t.test(
     await withRings(3, options, async (world, clusters, rings) => {
       const faults: string[] = []
       clusters[0].on('fault', ({ message }) => void faults.push(message))
+      const lost: number[] = []
+      clusters[0].on('fault', ({ message, slots = [] }) => {
+        if (/is lost: .*superseded/.test(message)) lost.push(...slots)
+      })
       const acquired: (Uint8Array | undefined)[] = []
       const acquire = (_own: Own, state: Uint8Array | undefined): void => void acquired.push(state)
       rings[0].carry({ release: () => Buffer.from('state'), acquire })
@@ -98,12 +102,9 @@ t.test(
       await world.until(() => rings[1].owned.length + rings[2].owned.length === 64, 60_000)
       heal()
       await world.until(() => rings[0].owned.length > 0, 60_000)
-      const lost = faults.flatMap((fault) => {
-        return /given up (\d+) slots without their state: superseded/.exec(fault)?.[1] ?? []
-      })
-      t.equal(
-        lost.reduce((sum, count) => sum + Number(count), 0),
-        owned.length,
+      t.same(
+        lost.toSorted((a, b) => a - b),
+        owned,
       )
     })
   },

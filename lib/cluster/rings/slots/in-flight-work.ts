@@ -126,7 +126,7 @@ export class SlotRuns {
   }
 
   /** Holds up all runs until the slot is ready for them. `ready` must not reject. */
-  async open(ready: Promise<void>): Promise<void> {
+  async open(ready: Promise<unknown>): Promise<void> {
     this.opening++
     await ready
     this.opening--
@@ -143,21 +143,42 @@ export class SlotRuns {
    * are under way, and wait only for the last short ones.
    */
   async park(endsAt: number): Promise<void> {
-    await this.wait(endsAt, () => this.opening === 0)
     for (let waitMs = PARK_MS; ; waitMs *= 2) {
-      const until = Math.min(endsAt, this.parts.runtime.now() + waitMs)
-      this.parked = true
-      await this.wait(until, () => this.active.size === 0)
+      await this.quiesce(Math.min(endsAt, this.parts.runtime.now() + waitMs))
       if (this.active.size === 0 || this.over || this.parts.runtime.now() >= endsAt) return
       this.unpark()
       await this.outlast(endsAt)
     }
   }
 
-  /** Resolves once the runs that are under way now have ended, or at `endsAt`. New ones begin meanwhile. */
-  async outlast(endsAt: number): Promise<void> {
+  /** Blocks new runs, and resolves once no run is in progress, or at `endsAt`. */
+  async quiesce(endsAt: number): Promise<void> {
+    this.parked = true
+    await this.wait(endsAt, () => this.active.size === 0)
+  }
+
+  /** Resolves once no hook is preparing the slot. Each of these hooks has its own time limit. */
+  async opened(): Promise<void> {
+    while (this.opening > 0 && !this.over) await this.change()
+  }
+
+  /**
+   * Waits until the runs that are in progress now have finished, while new runs keep starting. Resolves with
+   * false if one of them is still running at `endsAt`.
+   */
+  async outlast(endsAt: number): Promise<boolean> {
     const earlier = this.active.numbers()
-    await this.wait(endsAt, () => !earlier.some((run) => this.active.get(run)))
+    const haveFinished = (): boolean => !earlier.some((run) => this.active.get(run))
+    await this.wait(endsAt, haveFinished)
+    return haveFinished()
+  }
+
+  /** Resolves once the runs of a slot that is gone have finished, or after `limitMs`. */
+  async finished(limitMs: number): Promise<void> {
+    const finish = async (): Promise<void> => {
+      while (this.any) await this.change()
+    }
+    await atMost(this.parts.runtime, limitMs, finish())
   }
 
   /** Holds up all new runs: the state of the slot is being packed. */

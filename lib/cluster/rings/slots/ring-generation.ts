@@ -18,10 +18,13 @@ import {
 } from '../driver/ownership-driver.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { OwnerLookup, type RingTally } from './ring-status.js'
-import { SlotStates } from './state-transfer.js'
+import { SlotDrainer } from './slot-drainer.js'
+import { SlotFaults } from './slot-faults.js'
+import { SlotFinalizers } from './slot-finalizers.js'
+import { StateExchange } from './state-exchange.js'
+import { StateTransfer } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
-import { type RingChange, type RingParts, shareOf, termsAsText } from './ring-events.js'
-import type { OwnSlot } from './own-slot-handle.js'
+import { type RingChange, type RingParts, termsAsText } from './ring-events.js'
 
 /** The parts of a ring that last over all of its generations. */
 export interface GenerationParts
@@ -36,12 +39,14 @@ interface GenerationOptions extends OwnershipDriverOptions {
   readonly latestTermMs: number
 }
 
-/** Polling interval of `leave`: have all slots gone? */
+/** The interval at which `leave` checks whether all slots have moved. */
 const POLL_MS = 10
-/** Upper bound on the time for the messages of a hand-off, beside that for listeners and runs. */
+/** The time allowed for the messages of a handoff, in addition to the time for listeners and runs. */
 const MESSAGES_MS = 2_000
-/** Upper bound on the wait for the last short runs of a slot whose turn has come; then others go first. */
-const SHORT_RUNS_MS = 100
+/** The time in which the other members learn that this member is leaving, and stop flipping slots to it. */
+const LAST_FLIP_MS = 1_000
+/** The share of `leaveMs` after which states are sent without waiting for the receiver's capacity. */
+const HURRY_AFTER = 0.6
 
 /**
  * A ring for as long as its options stay as they are: its slots, who owns them, and the work for those that
@@ -59,7 +64,13 @@ export class RingGeneration implements SlotWork {
   readonly ownerLookup: OwnerLookup
   readonly leases: LeaseClient | undefined
   private readonly parts: GenerationParts
-  private readonly states: SlotStates
+  readonly finalizers: SlotFinalizers
+  readonly exchange: StateExchange
+  private readonly states: StateTransfer
+  private readonly drainer: SlotDrainer
+  /** The slots that other members have announced and that have not arrived yet, each with its sender. */
+  private readonly announced = new Map<number, string>()
+  private isClosed = false
 
   constructor(parts: GenerationParts, options: GenerationOptions) {
     const { name, wireName, settings, latestTermMs } = options
@@ -100,22 +111,47 @@ export class RingGeneration implements SlotWork {
     this.ownership = ownership
 
     // The work for those that are ours, and look-ups of all.
-    this.states = new SlotStates(parts, options)
-    this.ownSlots = new OwnSlots({ ...parts, ownership, states: this.states }, { name })
+    const { drainMs } = settings
+    const faults = new SlotFaults(parts, name)
+    const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === parts.id
+    const exchange = new StateExchange({ runtime, messenger, roster, faults, isClaimed }, options)
+    const states = new StateTransfer({ runtime, faults, exchange }, options)
+    const finalizers = new SlotFinalizers({ runtime, faults }, drainMs)
+    const ownSlots = new OwnSlots({ ...parts, ownership, states, finalizers }, { name, drainMs })
+    const { sender } = exchange
+    this.drainer = new SlotDrainer(
+      { ...parts, faults, ownSlots, states, sender, finalizers },
+      drainMs,
+    )
+    this.exchange = exchange
+    this.states = states
+    this.finalizers = finalizers
+    this.ownSlots = ownSlots
     this.ownerLookup = new OwnerLookup({ ...parts, ring, ringMembers, ownership, follower })
   }
 
   async prepare(from: string, move: number, slots: readonly number[]): Promise<void> {
-    const { emitter, notifier, runtime } = this.parts
-    this.states.announced(slots)
     this.ownSlots.runner.expect(slots)
-    const listeners = notifier.askOf(emitter, 'prepare', { slots, from })
-    await atMost(runtime, this.settings.drainMs, listeners)
+    for (const slot of slots) {
+      this.exchange.receiver.drop(slot)
+      this.announced.set(slot, from)
+    }
+    await this.drainer.callListeners('prepare', { slots, from })
     this.ownershipDriver.prepared(from, move)
   }
 
-  acquired(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
+  acquired(
+    slots: readonly number[],
+    term: Term,
+    from: string | undefined,
+    reason: Reason,
+    ownedBefore: readonly number[] = [],
+  ): void {
     this.parts.ringTally.count('acquired', slots.length, reason)
+    for (const slot of slots) this.announced.delete(slot)
+    if (reason !== 'moved' && reason !== 'kept') {
+      this.states.takeOver(ownedBefore, from === this.parts.id)
+    }
     const isGained = this.ownSlots.of(slots).length === 0
     this.ownSlots.acquire(slots, term, from, reason)
     this.ownSlots.runner.acquired(slots)
@@ -132,15 +168,13 @@ export class RingGeneration implements SlotWork {
 
   released(gone: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
     this.parts.ringTally.count('released', gone.length, reason)
-    if (reason === 'superseded') this.states.lost(gone.length, reason)
     this.ownSlots.release(gone, reason, to)
     this.ownSlots.runner.released()
     this.tellChange({ lost: gone.map(({ slot }) => slot) })
   }
 
   lost(slots: readonly number[], reason: Reason): void {
-    for (const slot of slots) this.states.gone(slot)
-    this.states.lost(slots.length, reason)
+    this.ownSlots.lose(slots, reason)
   }
 
   refused(): void {
@@ -153,117 +187,93 @@ export class RingGeneration implements SlotWork {
   }
 
   /**
-   * Ends the work for slots that we hand off, within `drainMs`, each by itself, so that none waits for the
-   * work of another. A slot can go as soon as nothing runs for it; from then on new runs wait. Slots that
-   * become free together go together.
+   * Drains each slot of a handoff independently, so that no slot waits for the work of another. Slots that
+   * become ready in the same turn of the event loop move together.
    */
   drain(move: number, slots: readonly number[], to: string): void {
-    let free: number[] = []
-    const add = (slot: number): void => {
-      free.push(slot)
-      if (free.length > 1) return
+    let drained: number[] = []
+    const finish = (slot: number, isReady: boolean): void => {
+      // The handoff may be wanted again by the time it flips, but the slot's state has not been sent.
+      if (!isReady) this.ownership.restartHandoffs([slot])
+      drained.push(slot)
+      if (drained.length > 1) return
       this.parts.runtime.soon(() => {
-        const together = free
-        free = []
+        const together = drained
+        drained = []
         this.ownershipDriver.drained(move, together)
       })
     }
-    for (const [own, ended] of this.finish(this.ownSlots.of(slots), 'moved', to)) {
-      void ended.then(() => add(own.slot))
+    const owns = this.ownSlots.of(slots)
+    for (const [index, ready] of this.drainer.handOff(owns, to).entries()) {
+      void ready.then((isReady) => finish(owns[index].slot, isReady))
     }
   }
 
   /**
-   * Waits until all slots are handed off, after we have announced that we leave the ring. Waits also for
-   * slots with state whose lease has ended: it may be renewed. Where no member is left to take them, ends the
-   * work for them. Gives up at `endsAt`, or when no slot has gone for longer than one may take. Returns the
-   * number of slots left that others could have had.
+   * Waits until all slots have been handed off, after this member has announced that it is leaving the ring.
+   * That includes the handoffs to this member that it has accepted, and the receipts for its states. Slots
+   * without a successor are shut down. Gives up at `endsAt`. Returns the number of slots that remain although
+   * another member could have taken them.
    */
   async leave(hasHeirs: () => boolean, endsAt: number): Promise<number> {
-    const { ownSlots } = this
+    const { ownSlots, drainer } = this
     const { runtime } = this.parts
-    // The next owner prepares, we drain, and then send the state.
-    const mostMs = 3 * this.settings.drainMs + MESSAGES_MS
-    let [left, wentAt] = [ownSlots.size, runtime.now()]
-    const isBusy = (): boolean => ownSlots.isBusy || (this.states.any && this.ownership.hasLapsed)
-    while (isBusy() && runtime.now() < Math.min(endsAt, wentAt + mostMs)) {
-      if (!hasHeirs()) {
-        const ends = this.finish(ownSlots.of(ownSlots.slots), 'leave', undefined).values()
-        await atMost(runtime, Math.max(0, endsAt - runtime.now()), Promise.all(ends))
-        return 0
+    const startedAt = runtime.now()
+    this.exchange.receiver.isLeaving = true
+    this.exchange.sender.hurriesAt = startedAt + HURRY_AFTER * (endsAt - startedAt)
+    const stallMs = 3 * this.settings.drainMs + MESSAGES_MS
+    let [left, movedAt] = [ownSlots.size, startedAt]
+    while (runtime.now() < endsAt && !this.isClosed) {
+      const isAwaited = this.isAwaited(runtime.now() - startedAt)
+      if (hasHeirs()) {
+        const isBusy = isAwaited || ownSlots.isBusy
+        // An expired lease may still be renewed, after which the slot can be handed off with its state.
+        if (!isBusy && !(drainer.hasHooks && this.ownership.hasLapsed)) break
+        // A state that is on its way gets all of the time. Other waits end when no slot has moved for long.
+        if (!(isBusy && drainer.hasHooks) && runtime.now() >= movedAt + stallMs) break
+      } else {
+        const owns = ownSlots.of(ownSlots.slots)
+        if (!drainer.hasHooks) {
+          await atMost(runtime, endsAt - runtime.now(), drainer.shutDown(owns))
+          return 0
+        }
+        // A slot in a handoff is shut down once the handoff has been called off and its state is restored.
+        void drainer.shutDown(owns.filter(({ isTold }) => !isTold))
+        if (!isAwaited && owns.every((own) => drainer.isShutDown(own))) return 0
       }
       await pause(runtime, POLL_MS)
-      if (ownSlots.size < left) [left, wentAt] = [ownSlots.size, runtime.now()]
+      if (ownSlots.size < left) [left, movedAt] = [ownSlots.size, runtime.now()]
     }
-    return ownSlots.size
+    return hasHeirs() ? ownSlots.size : 0
+  }
+
+  /**
+   * Gives up all slots immediately. With `isSilent`, the other members are not told. `why` and `hasNext` are
+   * passed to `OwnSlots.close`.
+   */
+  close(isSilent: boolean, why: string | undefined, hasNext: boolean): void {
+    this.isClosed = true
+    if (isSilent) this.states.silence()
+    this.ownershipDriver.close(isSilent)
+    this.ownSlots.close(why, hasNext)
+    this.exchange.close(isSilent)
+  }
+
+  /** Whether a leaving member must stay for a transfer, a finalize hook, or a flip that may be in flight. */
+  private isAwaited(leavingMs: number): boolean {
+    const { receiver, sender } = this.exchange
+    if (receiver.isBusy || sender.unconfirmedCount > 0 || this.finalizers.isBusy) return true
+    if (leavingMs >= LAST_FLIP_MS) return false
+    const { claims } = this.ownership
+    return [...this.announced].some(([slot, from]) => {
+      return [from, this.parts.id].includes(claims.holder(slot) as string)
+    })
   }
 
   private tellChange(change: Partial<RingChange>): void {
     const members = this.ring.size
     const whole = { gained: [], lost: [], moves: [], members, ...change }
     this.parts.notifier.tellOf(this.parts.emitter, 'change', whole)
-  }
-
-  private finish(
-    owns: readonly OwnSlot[],
-    reason: Reason,
-    to: string | undefined,
-  ): Map<OwnSlot, Promise<void>> {
-    const { runtime, notifier } = this.parts
-    const { loops } = this.ownSlots
-    const endsAt = runtime.now() + this.settings.drainMs
-    // Loops end first. Meanwhile new runs still begin, or requests would have to wait for the loops.
-    for (const own of owns) {
-      own.isTold = true
-      own.leave(reason)
-      if (loops.has(own)) own.abort(reason)
-    }
-    const told =
-      this.parts.emitter.listenerCount('release') > 0 && owns.length > 0
-        ? notifier.askOf(this.parts.emitter, 'release', shareOf(owns, reason, undefined, to))
-        : undefined
-    const finishOne = async (own: OwnSlot): Promise<void> => {
-      if (told !== undefined || loops.has(own)) {
-        const ended = Promise.all([told, loops.ended(own)])
-        await atMost(runtime, Math.max(0, endsAt - runtime.now()), ended)
-      }
-      if (to === undefined || !this.states.any) await own.runs.park(endsAt)
-      else await this.carry(own, to, endsAt)
-    }
-    return new Map(owns.map((own) => [own, finishOne(own)]))
-  }
-
-  /**
-   * Ends the runs of a slot until `endsAt`, and sends its state to the next owner within `drainMs` after its
-   * turn has come.
-   */
-  private async carry(own: OwnSlot, to: string, endsAt: number): Promise<void> {
-    const { runtime } = this.parts
-    const goes = (): boolean => !own.isGone && this.ownSlots.goesTo(own.slot, to)
-    const done = await this.turn(own, endsAt, goes)
-    try {
-      await own.runs.park(Math.max(endsAt, runtime.now() + SHORT_RUNS_MS))
-      if (!goes()) return
-      // Their changes would not be in the state.
-      if (own.runs.any) own.abort('moved')
-      own.runs.pack()
-      await this.states.send(own, to, runtime.now() + this.settings.drainMs, goes)
-    } finally {
-      done()
-    }
-  }
-
-  /** Waits for a slot's turn to be sent. While long runs are under way, others go first. */
-  private async turn(own: OwnSlot, endsAt: number, goes: () => boolean): Promise<() => void> {
-    const { runtime } = this.parts
-    for (;;) {
-      await own.runs.outlast(endsAt)
-      const done = await this.states.turns.take()
-      await own.runs.park(Math.min(endsAt, runtime.now() + SHORT_RUNS_MS))
-      if (!own.runs.any || runtime.now() >= endsAt || !goes()) return done
-      own.runs.unpark()
-      done()
-    }
   }
 }
 

@@ -26,8 +26,8 @@ interface Registration {
 interface LoopsOptions {
   /** The ring's name, for errors. */
   readonly name: string
-  /** Time that a worker has to stop after its signal was aborted. The default is that of a ring. */
-  readonly drainMs?: number
+  /** Time that a worker has to stop after its signal was aborted. */
+  readonly drainMs: number
 }
 
 /**
@@ -42,11 +42,11 @@ export class Loops {
   /** Slots of the overdue workers that the next fault will report. */
   private readonly unreported = new Set<number>()
   private readonly parts: Pick<RingParts, 'runtime' | 'notifier'>
-  private readonly options: Required<LoopsOptions>
+  private readonly options: LoopsOptions
 
   constructor(parts: Pick<RingParts, 'runtime' | 'notifier'>, options: LoopsOptions) {
     this.parts = parts
-    this.options = { drainMs: 10_000, ...options }
+    this.options = options
   }
 
   /** Number of workers that are still running more than `drainMs` after their signal was aborted. */

@@ -1,311 +1,282 @@
-import { GyreError, saidBy } from '../../../base/error.js'
 import type { Reason } from '../../../ownership/index.js'
-import { atMost, pause } from '../../../runtime/index.js'
-import {
-  type SlotState,
-  decodeSlotState,
-  decodeSlotStateReply,
-  encodeSlotState,
-  encodeSlotStateReply,
-} from '../../../wire/index.js'
-import { badOption, checkBody } from '../../messages/message.js'
+import type { Runtime } from '../../../runtime/index.js'
+import { badOption } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import type { Own, OwnSlot } from './own-slot-handle.js'
-import type { RingParts } from './ring-events.js'
+import { type Carrier, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
+import type { OwnSlot } from './own-slot-handle.js'
+import type { SlotFaults } from './slot-faults.js'
+import type { StateExchange } from './state-exchange.js'
+import type { ReceivedState } from './state-receiver.js'
+import type { OutgoingTransfer } from './state-sender.js'
 
-/** The longest state of one slot, in bytes. */
-export const SLOT_STATE_BYTES_MAX: number = 64 * 1_024 * 1_024
-
-/** Packs what this member keeps in memory for a slot, and unpacks it at the slot's next owner. */
-export interface Carrier {
-  /**
-   * Packs the state of a slot that is about to move, once nothing runs for it any more: at most 64 MiB.
-   * Nothing returned: there is none. If the move is called off, `acquire` gets the state back.
-   */
-  release(own: Own): Uint8Array | void | Promise<Uint8Array | void>
-  /**
-   * Unpacks the state of a slot that is this member's now; its runs and loops begin once this has ended.
-   * `state` is undefined if there is none: the slot had no owner, or its owner died.
-   */
-  acquire(own: Own, state: Uint8Array | undefined): unknown
-  /**
-   * Drops what this member keeps in memory for a slot, or reads it again: a store has it, too, and another
-   * owner may have changed it there, as in a partition. The slot stays; its runs and loops begin once this
-   * has ended. Leave it out if memory is the only copy: that then stays as it is.
-   */
-  invalidate?(own: Own): unknown
+/**
+ * The state of a slot on this member. The record lasts from the acquisition until the slot is gone for good,
+ * so it spans a handoff that is called off and a lease that expires and is renewed.
+ */
+interface Custody {
+  /** The carrier that holds the state, or undefined while the state is packed or not yet unpacked. */
+  holder?: RegisteredCarrier | undefined
+  /** The result of `release`, until the slot moves or the state is restored. */
+  packed?: { readonly state: Uint8Array | undefined } | undefined
+  /** The transfer that has delivered the packed state to the next owner. */
+  delivered?: OutgoingTransfer | undefined
+  /** The reason why the state could not be packed or delivered. */
+  failure?: { readonly why: string; readonly cause: unknown } | undefined
+  /** Whether `invalidate` is due once the state has been restored. */
+  isOutdated?: boolean
+  /** Whether the finalize hooks have succeeded at a shutdown, so that nothing is lost. */
+  isSaved?: boolean
 }
 
-/** State that has come, or is coming, for a slot that is not ours yet. */
-interface IncomingState {
-  readonly from: string
-  /** Bytes of the whole state. */
-  readonly length: number
-  readonly come: Uint8Array[]
-  /** Bytes that have come. */
-  got: number
+interface StateTransferParts {
+  readonly runtime: Runtime
+  readonly faults: SlotFaults
+  readonly exchange: StateExchange
 }
 
-/** Upper bound on the bytes of a state in one call. */
-const PART_BYTES = 1_024 * 1_024
-/** How long one call with a part may take. */
-const PART_MS = 5_000
-/** How long slots wait for their states once no stream opens to anybody: soon after, others take them. */
-const CUT_OFF_MS = 1_000
-/** Upper bound on the bytes of states that wait for their slots. */
-const INCOMING_BYTES_MAX = 4 * SLOT_STATE_BYTES_MAX
-/** Upper bound on the states that are sent at one time, and unpacked; other slots go on with their work. */
-const IN_FLIGHT_MAX = 8
-/** Pause before a state that was refused is sent again. */
-const PAUSE_MS = 50
+const GIVEN_UP: Partial<Record<Reason, string>> = {
+  moved: 'the handoff took place without a carrier on this member',
+  superseded: 'another member has taken over (superseded)',
+  leave: 'this member has left the ring without a handoff; use ring.finalize() to save the state',
+}
 
-type SlotStatesParts = Pick<RingParts, 'runtime' | 'notifier' | 'messenger'>
-
-/** Carries the states of slots from owner to owner: see `Carrier`. */
-export class SlotStates {
-  private readonly parts: SlotStatesParts
+/**
+ * Tracks where the state of each owned slot is, and calls the carrier in the right order. The invariant is
+ * that a state reaches exactly one `acquire` of the next owner, or that `STATE_LOST` names its slot.
+ */
+export class StateTransfer {
+  private readonly parts: StateTransferParts
   private readonly options: OwnershipDriverOptions
-  private readonly topic: string
-  private carrier: Carrier | undefined
-  private readonly coming = new Map<number, IncomingState>()
-  /** Last call of the carrier for each slot, while it is under way. */
-  private readonly calls = new Map<number, Promise<void>>()
-  /** Slots that are being packed, for this acquisition of ours. */
-  private readonly packing = new Map<number, OwnSlot>()
-  /** States that `release` has packed for slots that have not gone yet. */
-  private readonly packed = new Map<number, Uint8Array>()
-  /** Slots that are being packed, and that `invalidate` is called for once the carrier has them back. */
-  private readonly outdated = new Set<number>()
-  /** Turns of states that are to be sent. */
-  readonly turns: Semaphore = new Semaphore(IN_FLIGHT_MAX)
-  /** Turns of states that have come: a slow carrier has its time for each. */
-  private readonly openings = new Semaphore(IN_FLIGHT_MAX)
+  private readonly calls: CarrierCalls
+  private carrier: RegisteredCarrier | undefined
+  private readonly custody = new Map<number, Custody>()
+  /** The last unfinished step for each slot. The steps of one slot run in order, and each is bounded. */
+  private readonly steps = new Map<number, Promise<unknown>>()
+  /** Slots that were taken over before a carrier was registered. Their loss is reported when one is. */
+  private readonly takenOver = new Set<number>()
+  private isSilent = false
 
-  constructor(parts: SlotStatesParts, options: OwnershipDriverOptions) {
+  constructor(parts: StateTransferParts, options: OwnershipDriverOptions) {
+    const { unpacking } = parts.exchange.receiver
     this.parts = parts
     this.options = options
-    this.topic = `state:${options.wireName}`
+    this.calls = new CarrierCalls({ ...parts, unpacking }, options.settings.drainMs)
   }
 
-  /** Whether slots carry state: there is a carrier. */
-  get any(): boolean {
+  get hasCarrier(): boolean {
     return this.carrier !== undefined
   }
 
-  /** @throws GyreError `BAD_OPTION` if there is a carrier already */
+  /** Registers a carrier, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
   carry(carrier: Carrier): () => void {
-    if (this.carrier !== undefined)
-      throw badOption(`the ring ${this.options.name} has a carrier already`)
-    this.carrier = carrier
-    const { messenger } = this.parts
-    const stop = messenger.handlers.addInternal(this.topic, (bytes, from) => this.take(bytes, from))
+    const { exchange } = this.parts
+    if (this.carrier !== undefined) {
+      throw badOption(`ring "${this.options.name}" already has a carrier; remove that one first`)
+    }
+    const registered = this.calls.register(carrier)
+    this.carrier = registered
+    exchange.acceptStates()
     return () => {
-      stop()
+      if (this.carrier !== registered) return
       this.carrier = undefined
-      this.coming.clear()
+      exchange.refuseStates()
     }
   }
 
-  /** Reports slots that have gone without a hand-off, and so without what they carry. */
-  lost(count: number, reason: Reason): void {
-    if (!this.any) return
-    const sentence = `the ring ${this.options.name} has given up ${count} slots without their state`
-    this.parts.notifier.fault(new GyreError('STATE_LOST', `${sentence}: ${reason}`))
+  /** Whether a carrier holds the state of a slot, or has held it. */
+  isHeld(slot: number): boolean {
+    return this.custody.has(slot)
   }
 
-  /** Drops states of slots that are announced to us: they belong to a hand-off that was called off. */
-  announced(slots: readonly number[]): void {
-    for (const slot of slots) this.coming.delete(slot)
+  /** Resolves when the steps that have been started for a slot have finished. */
+  settled(slot: number): Promise<unknown> | undefined {
+    return this.steps.get(slot)
   }
 
   /**
-   * Sends the state of a slot to its next owner. Ends at `endsAt` at the latest, with or without success, and
-   * as soon as `goes` says that the hand-off was called off.
+   * Opens slots that this member has acquired, each after `after`. `from` is their last owner. Returns one
+   * promise per slot, or undefined if the ring has no carrier.
    */
-  async send(own: OwnSlot, to: string, endsAt: number, goes: () => boolean): Promise<void> {
-    const { messenger, runtime, notifier } = this.parts
-    const left = (): number => {
-      const cutOffAt = messenger.paths.cutOffAt + CUT_OFF_MS
-      return Math.max(0, Math.min(endsAt, cutOffAt) - runtime.now())
+  acquire(
+    owns: readonly OwnSlot[],
+    from: string | undefined,
+    reason: Reason,
+    after: (slot: number) => Promise<unknown> | undefined,
+  ): Promise<void>[] | undefined {
+    const { receiver } = this.parts.exchange
+    if (reason === 'kept') {
+      const isTracked = this.hasCarrier || owns.some(({ slot }) => this.custody.has(slot))
+      return isTracked ? owns.map((own) => this.adopt(own, after(own.slot))) : undefined
     }
-    let isPacked = false
-    const packing = this.pack(own).finally(() => (isPacked = true))
-    await atMost(runtime, left(), packing)
-    let cause: unknown
-    while (left() > 0 && goes()) {
-      const state = this.packed.get(own.slot)
-      if (state === undefined) return
-      try {
-        if (await this.sendParts(own.slot, state, to, left)) return
-      } catch (error) {
-        cause = error
-        if ((error as GyreError).code === 'NO_HANDLER') break
+    const slots = owns.map(({ slot }) => slot)
+    if (!this.hasCarrier) {
+      const arrived = slots.filter((slot) => receiver.senderOf(slot) !== undefined)
+      for (const slot of slots) receiver.drop(slot)
+      this.parts.faults.stateLost(arrived, 'the carrier was removed before the state was unpacked')
+      return undefined
+    }
+    const received = reason === 'moved' ? receiver.collect(from as string, slots) : undefined
+    return owns.map((own, index) => {
+      const custody: Custody = {}
+      this.custody.set(own.slot, custody)
+      const arrival = received?.[index] ?? this.collectUnannounced(own.slot)
+      const earlier = after(own.slot)
+      return this.inOrder(own.slot, async () => {
+        const { status, state, free } = (await arrival) ?? {}
+        if (status === 'incomplete') {
+          this.parts.faults.stateLost([own.slot], `it has not arrived from "${from}"`)
+        }
+        await earlier
+        await this.unpack(own, custody, state)
+        free?.()
+      })
+    })
+  }
+
+  /**
+   * Notes that slots which had an owner before are about to be acquired without a handoff. `isClaimed` is
+   * true if the previous claim already named this member: then the slot was flipped to this member, or
+   * belonged to its previous process.
+   */
+  takeOver(slots: readonly number[], isClaimed: boolean): void {
+    const { receiver } = this.parts.exchange
+    const lost = slots.filter((slot) => !isClaimed || receiver.senderOf(slot) === undefined)
+    // The sender may have called its handoff off and gone on working, so these bytes cannot be trusted.
+    for (const slot of lost) receiver.drop(slot)
+    for (const slot of lost) this.takenOver.add(slot)
+  }
+
+  /** Reports the slots that `takeOver` has noted, if the ring has a carrier. */
+  reportTakeovers(): void {
+    if (!this.hasCarrier) return
+    const slots = [...this.takenOver]
+    this.takenOver.clear()
+    this.parts.faults.stateLost(slots, 'the previous owner has gone without a handoff')
+  }
+
+  /**
+   * Makes the current carrier the holder of a slot's state, after `after`. This restores a state that was
+   * packed for a handoff, and passes a state from a replaced carrier to its successor.
+   */
+  adopt(own: OwnSlot, after: Promise<unknown> | undefined): Promise<void> {
+    const custody = this.custody.get(own.slot) ?? {}
+    if (this.hasCarrier) this.custody.set(own.slot, custody)
+    return this.inOrder(own.slot, async () => {
+      await after
+      custody.isSaved = false
+      if (custody.delivered !== undefined) this.parts.exchange.sender.cancel(custody.delivered)
+      custody.delivered = undefined
+      if (!this.hasCarrier || custody.holder === this.carrier) return
+      await this.pack(own, custody)
+      const { packed, failure } = custody
+      if (packed === undefined && failure !== undefined && this.isCurrent(own.slot, custody)) {
+        this.parts.faults.stateLost([own.slot], failure.why, failure.cause)
       }
-      await pause(runtime, PAUSE_MS)
-    }
-    if (!goes()) return
-    const why = isPacked ? '' : ': it was not packed in time'
-    const message = `slot ${own.slot} of the ring ${this.options.name} goes to ${to} without its state${why}`
-    notifier.fault(new GyreError('STATE_LOST', message, { cause }))
+      await this.unpack(own, custody, packed?.state)
+      if (custody.isOutdated) await this.callInvalidate(own, custody)
+    })
   }
 
-  /**
-   * Has the carrier unpack the state that came with a slot that is ours now. `from`: its last owner, where
-   * that has handed it off.
-   */
-  unpack(own: OwnSlot, from: string | undefined): Promise<void> {
-    const coming = this.coming.get(own.slot)
-    this.coming.delete(own.slot)
-    const isWhole = coming !== undefined && coming.from === from && coming.got === coming.length
-    return this.open(own, isWhole ? Buffer.concat(coming.come) : undefined)
+  /** Packs the state of a parked slot, and sends it to the next owner. `release` reports a failure. */
+  send(own: OwnSlot, transfer: OutgoingTransfer): Promise<void> {
+    const custody = this.custody.get(own.slot) as Custody
+    return this.inOrder(own.slot, async () => {
+      await this.pack(own, custody)
+      if (custody.packed === undefined) return
+      transfer.state = custody.packed.state
+      if (await this.parts.exchange.sender.send(transfer)) custody.delivered = transfer
+      else {
+        const why = `it could not be sent to "${transfer.to}", which is unreachable or has no carrier`
+        custody.failure = { why, cause: transfer.cause }
+      }
+    })
   }
 
-  /** Returns its packed state to the carrier: the hand-off of the slot was called off. */
-  async restore(own: OwnSlot): Promise<void> {
-    await this.calls.get(own.slot)
-    const state = this.packed.get(own.slot)
-    this.packed.delete(own.slot)
-    if (this.packing.delete(own.slot)) await this.open(own, state)
-    if (this.outdated.delete(own.slot)) await this.invalidate(own)
-  }
-
-  /** Has the carrier drop what it has of a slot: another owner may have changed that in a store. */
+  /** Lets the carrier drop its cached data, because another owner may have changed the data in a store. */
   async invalidate(own: OwnSlot): Promise<void> {
-    if (this.carrier?.invalidate === undefined) return
-    if (this.packing.has(own.slot)) this.outdated.add(own.slot)
-    else await this.inTurn(own, (carrier) => carrier.invalidate?.(own))
+    const custody = this.custody.get(own.slot)
+    if (custody === undefined || this.carrier?.carrier.invalidate === undefined) return
+    await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
   }
 
-  /** Forgets the packed state of a slot that is no longer ours. */
-  gone(slot: number): void {
-    this.packing.delete(slot)
-    this.packed.delete(slot)
-    this.outdated.delete(slot)
+  /** Notes that the finalize hooks have saved a slot that has no successor. */
+  markSaved(slot: number): void {
+    const custody = this.custody.get(slot)
+    if (custody !== undefined) custody.isSaved = true
   }
 
-  private pack(own: OwnSlot): Promise<void> {
-    this.packing.set(own.slot, own)
-    return this.call(own, async (carrier) => {
-      // If it writes to a store after another owner has been outbid, that is refused.
-      const state = (await carrier.release(own.present)) ?? undefined
-      if (state === undefined) return
-      checkBody('release', state, SLOT_STATE_BYTES_MAX)
-      if (this.packing.get(own.slot) === own) this.packed.set(own.slot, state)
-    })
+  /** Ends the custody of slots that are gone for good, and reports the states that did not go with them. */
+  release(slots: readonly number[], reason: Reason): void {
+    const { exchange, faults } = this.parts
+    const losses = new Map<string, { slots: number[]; cause: unknown }>()
+    for (const slot of slots) {
+      const custody = this.custody.get(slot)
+      this.custody.delete(slot)
+      this.takenOver.delete(slot)
+      if (custody === undefined || custody.isSaved || this.isSilent) continue
+      if (custody.delivered !== undefined && reason === 'moved') {
+        exchange.sender.retain(custody.delivered)
+        continue
+      }
+      if (custody.delivered !== undefined) exchange.sender.cancel(custody.delivered)
+      const why = custody.failure?.why ?? (GIVEN_UP[reason] as string)
+      const loss = losses.get(why) ?? { slots: [], cause: custody.failure?.cause }
+      losses.set(why, loss)
+      loss.slots.push(slot)
+    }
+    for (const [why, loss] of losses) faults.stateLost(loss.slots, why, loss.cause)
   }
 
-  private open(own: OwnSlot, state: Uint8Array | undefined): Promise<void> {
-    return this.inTurn(own, (carrier) => carrier.acquire(own, state))
+  /** Stops reporting losses. After an abrupt close, the members that take over report them. */
+  silence(): void {
+    this.isSilent = true
   }
 
-  /** Calls the carrier for a slot whose runs wait for that, for `drainMs` at most. */
-  private async inTurn(own: OwnSlot, call: (carrier: Carrier) => unknown): Promise<void> {
-    const { runtime, notifier } = this.parts
-    const { name, settings } = this.options
-    const done = await this.openings.take()
-    let isOver = false
-    const called = this.call(own, call).then(() => void (isOver = true))
-    await atMost(runtime, settings.drainMs, called)
-    done()
-    if (isOver) return
-    const message = `the carrier of the ring ${name} is not done with slot ${own.slot}, whose work goes on`
-    notifier.fault(new GyreError('HANDLER_FAILED', message))
+  /** Takes a state whose flip message was lost. `takeOver` has dropped all other states. */
+  private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
+    const { receiver } = this.parts.exchange
+    const sender = receiver.senderOf(slot)
+    return sender === undefined ? undefined : receiver.collect(sender, [slot])[0]
   }
 
-  /** Calls the carrier once its last call for this slot has ended, or has taken `drainMs`. */
-  private call(own: OwnSlot, call: (carrier: Carrier) => unknown): Promise<void> {
-    const { slot } = own
-    const before = this.calls.get(slot)
-    const guarded = (): Promise<void> => this.guard(own, call)
-    const work = before === undefined ? guarded() : before.then(guarded)
-    const ended = atMost(this.parts.runtime, this.options.settings.drainMs, work)
-    this.calls.set(slot, ended)
-    void ended.finally(() => {
-      if (this.calls.get(slot) === ended) this.calls.delete(slot)
-    })
-    return work
+  private async pack(own: OwnSlot, custody: Custody): Promise<void> {
+    const { holder } = custody
+    if (holder === undefined || !this.isCurrent(own.slot, custody)) return
+    custody.holder = undefined
+    const result = await this.calls.release(holder, own)
+    if (result.status === 'done') custody.packed = { state: result.value }
+    else custody.failure = { why: `release() ${result.problem}`, cause: result.cause }
   }
 
-  /** Calls the carrier, and reports what it throws. */
-  private async guard(own: OwnSlot, call: (carrier: Carrier) => unknown): Promise<void> {
+  private async unpack(own: OwnSlot, custody: Custody, state?: Uint8Array): Promise<void> {
     const { carrier } = this
-    try {
-      if (carrier !== undefined) await call(carrier)
-    } catch (cause) {
-      const { name } = this.options
-      const message = `the carrier of the ring ${name} threw for slot ${own.slot}: ${saidBy(cause)}`
-      this.parts.notifier.fault(new GyreError('HANDLER_FAILED', message, { cause }))
-    }
+    custody.failure = undefined
+    // If the carrier has just been removed, the bytes wait for the next one.
+    custody.packed = carrier === undefined ? { state } : undefined
+    if (carrier === undefined) return
+    const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
+    const result = await this.calls.open(carrier, 'acquire', own, state, isNeeded)
+    custody.holder = carrier
+    if (result.status === 'done' || state === undefined || !isNeeded()) return
+    this.parts.faults.stateLost([own.slot], `acquire() ${result.problem}`, result.cause)
   }
 
-  /** Sends a state part by part. Returns whether the receiver has kept it. */
-  private async sendParts(
-    slot: number,
-    state: Uint8Array,
-    to: string,
-    left: () => number,
-  ): Promise<boolean> {
-    const { messenger } = this.parts
-    let offset = 0
-    let isKept = true
-    do {
-      const part = state.subarray(offset, offset + PART_BYTES)
-      const body = encodeSlotState({ slot, length: state.length, offset, part })
-      const reply = await messenger.callInternal(
-        to,
-        this.topic,
-        body,
-        Math.min(PART_MS, left() + 1),
-      )
-      isKept = decodeSlotStateReply(reply)?.kept === true
-      offset += part.length
-    } while (isKept && offset < state.length)
-    return isKept
+  private async callInvalidate(own: OwnSlot, custody: Custody): Promise<void> {
+    const { holder } = custody
+    custody.isOutdated = holder === undefined
+    if (holder === undefined) return
+    const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
+    await this.calls.open(holder, 'invalidate', own, undefined, isNeeded)
   }
 
-  /** Takes a part of a state. Returns the reply. */
-  private take(bytes: Uint8Array, from: string): Uint8Array {
-    const state = decodeSlotState(bytes)
-    const kept = state !== undefined && this.keep(state, from)
-    if (state === undefined) this.parts.messenger.counters.messagesMalformed++
-    return encodeSlotStateReply({ kept })
+  private isCurrent(slot: number, custody: Custody): boolean {
+    return this.custody.get(slot) === custody
   }
 
-  private keep({ slot, length, offset, part }: SlotState, from: string): boolean {
-    if (offset === 0) {
-      this.coming.delete(slot)
-      const waiting = [...this.coming.values()].reduce((sum, one) => sum + one.length, 0)
-      if (length > SLOT_STATE_BYTES_MAX || waiting + length > INCOMING_BYTES_MAX) return false
-      this.coming.set(slot, { from, length, come: [], got: 0 })
-    }
-    const coming = this.coming.get(slot)
-    const fits = coming?.from === from && coming.got === offset && coming.length === length
-    if (!fits || offset + part.length > length) return false
-    coming.come.push(part)
-    coming.got += part.length
-    return true
-  }
-}
-
-/** Limits how many tasks run at one time; the others wait for their turn, in order. */
-class Semaphore {
-  private readonly most: number
-  private taken = 0
-  private readonly queue: (() => void)[] = []
-
-  constructor(most: number) {
-    this.most = most
-  }
-
-  /** Waits for a turn. Call the returned function when the task is done. */
-  async take(): Promise<() => void> {
-    if (this.taken < this.most) this.taken++
-    else await new Promise<void>((resolve) => void this.queue.push(resolve))
-    return () => {
-      const next = this.queue.shift()
-      // The turn goes over to the next one.
-      if (next === undefined) this.taken--
-      else next()
-    }
+  private async inOrder(slot: number, step: () => Promise<void>): Promise<void> {
+    const done = Promise.resolve(this.steps.get(slot)).then(step)
+    this.steps.set(slot, done)
+    await done
+    if (this.steps.get(slot) === done) this.steps.delete(slot)
   }
 }

@@ -1,0 +1,131 @@
+import { type InContext, type Runtime, contextOf, pause } from '../../../runtime/index.js'
+import { badOption, checkBody } from '../../messages/message.js'
+import { HookCalls, type HookResult } from './hook-calls.js'
+import type { Own, OwnSlot } from './own-slot-handle.js'
+import type { Semaphore } from './semaphore.js'
+import type { SlotFaults } from './slot-faults.js'
+import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
+
+/**
+ * The hooks that move the in-memory state of a slot to its next owner. Each call has `drainMs` to finish, and
+ * the calls for one slot never overlap.
+ */
+export interface Carrier {
+  /**
+   * Packs the state of a slot that is about to move, after the slot's last run. Return at most 64 MiB, or
+   * nothing if the slot has no state. If the handoff is called off, `acquire` receives the state again. If
+   * the hook throws, the slot moves without its state, which is reported as `STATE_LOST`.
+   */
+  release(own: Own): Uint8Array | void | Promise<Uint8Array | void>
+  /**
+   * Unpacks the state of a slot that this member has acquired. The slot's runs and workers start afterwards.
+   * `state` is undefined if the slot had no owner or its owner died. If the hook throws, it is retried with
+   * backoff and the same bytes until `drainMs` has passed.
+   */
+  acquire(own: Own, state: Uint8Array | undefined): unknown
+  /**
+   * Drops or reloads the cached data of a slot, because another owner may have changed the data in a store,
+   * for example during a partition. The slot stays here, and its runs and workers wait for the hook. It is
+   * retried like `acquire`. Omit it if memory holds the only copy.
+   */
+  invalidate?(own: Own): unknown
+  /**
+   * Retries a `release` that throws, with backoff, until `drainMs` has passed. Enable this only if a failed
+   * call leaves the state unchanged.
+   * @default false
+   */
+  readonly retryRelease?: boolean | undefined
+}
+
+/** One call of `ClusterRing.carry`. */
+export interface RegisteredCarrier {
+  readonly carrier: Carrier
+  readonly inContext: InContext
+}
+
+/** The first delay before a hook is retried. It doubles up to the maximum. */
+const FIRST_RETRY_MS = 50
+const MAX_RETRY_MS = 1_000
+
+interface CarrierCallsParts {
+  readonly runtime: Runtime
+  readonly faults: SlotFaults
+  /** Limits the concurrent calls of `acquire` and `invalidate`. */
+  readonly unpacking: Semaphore
+}
+
+/** Calls the hooks of a carrier with a time limit and retries, and reports their failures. */
+export class CarrierCalls {
+  private readonly parts: CarrierCallsParts
+  private readonly drainMs: number
+  private readonly calls: HookCalls
+
+  constructor(parts: CarrierCallsParts, drainMs: number) {
+    this.parts = parts
+    this.drainMs = drainMs
+    this.calls = new HookCalls(parts, drainMs)
+  }
+
+  /** @throws GyreError `BAD_OPTION` if a hook is missing */
+  register(carrier: Carrier): RegisteredCarrier {
+    if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
+      throw badOption('carry: expected an object with the functions release and acquire')
+    }
+    return { carrier, inContext: contextOf(this.parts.runtime) }
+  }
+
+  release(of: RegisteredCarrier, own: OwnSlot): Promise<HookResult<Uint8Array | undefined>> {
+    const pack = async (): Promise<Uint8Array | undefined> => {
+      // The hook keeps its term, so a store rejects its writes if another owner is outbid meanwhile.
+      const state = (await of.inContext(() => of.carrier.release(own.present))) ?? undefined
+      if (state === undefined) return undefined
+      checkBody('release', state, SLOT_STATE_BYTES_MAX)
+      // The bytes are kept until the receipt, while the hook may reuse its buffer for the next slot.
+      return Buffer.from(state)
+    }
+    const mayRetry = (): boolean => of.carrier.retryRelease === true && !own.isGone
+    return this.retry('release', own.slot, () => this.calls.call(own.slot, pack), mayRetry)
+  }
+
+  /** Calls a hook for which the slot's runs wait. `isNeeded` returns false once the slot is lost. */
+  open(
+    of: RegisteredCarrier,
+    name: 'acquire' | 'invalidate',
+    own: OwnSlot,
+    state: Uint8Array | undefined,
+    isNeeded: () => boolean,
+  ): Promise<HookResult<unknown>> {
+    const { carrier, inContext } = of
+    const hook = (): unknown => {
+      if (!isNeeded()) return undefined
+      return name === 'acquire' ? carrier.acquire(own, state) : carrier.invalidate?.(own)
+    }
+    // A permit is held for one attempt only, so that failing slots do not hold up the others.
+    const attempt = (): Promise<HookResult<unknown>> => {
+      return this.parts.unpacking.run(() => this.calls.call(own.slot, () => inContext(hook)))
+    }
+    return this.retry(name, own.slot, attempt, isNeeded)
+  }
+
+  /** Reports the first failure, and a timeout. `drainMs` counts from the first failure. */
+  private async retry<T>(
+    name: string,
+    slot: number,
+    attempt: () => Promise<HookResult<T>>,
+    mayRetry: () => boolean,
+  ): Promise<HookResult<T>> {
+    const { runtime, faults } = this.parts
+    let endsAt: number | undefined
+    for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(MAX_RETRY_MS, 2 * delayMs)) {
+      const result = await attempt()
+      if (result.status === 'done') return result
+      if (endsAt === undefined || result.status === 'overdue') {
+        faults.userCodeFailed(`the carrier's ${name}()`, [slot], result.problem, result.cause)
+      }
+      endsAt ??= runtime.now() + this.drainMs
+      const leftMs = endsAt - runtime.now()
+      if (result.status === 'overdue' || leftMs <= 0 || !mayRetry()) return result
+      await pause(runtime, Math.min(delayMs, leftMs))
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import { saidBy } from '../../../base/error.js'
+import { type Runtime, atMost } from '../../../runtime/index.js'
+
+/** The outcome of one call of a user's hook. `problem` completes a sentence that starts with the hook. */
+export type HookResult<T> =
+  | { readonly status: 'done'; readonly value: T }
+  | { readonly status: 'threw' | 'overdue'; readonly problem: string; readonly cause?: unknown }
+
+/**
+ * Calls a user's hooks with a time limit, and never concurrently for one slot. A call that exceeds the limit
+ * keeps running, so later calls for its slot wait for it, and are skipped if it does not finish in time.
+ */
+export class HookCalls {
+  private readonly runtime: Runtime
+  private readonly drainMs: number
+  private readonly running = new Map<number, Promise<void>>()
+
+  constructor({ runtime }: { readonly runtime: Runtime }, drainMs: number) {
+    this.runtime = runtime
+    this.drainMs = drainMs
+  }
+
+  /** Never rejects. The caller must wait for the result before it makes another call for the slot. */
+  async call<T>(slot: number, hook: () => T): Promise<HookResult<Awaited<T>>> {
+    const { runtime, drainMs, running } = this
+    const earlier = running.get(slot)
+    if (earlier !== undefined) await atMost(runtime, drainMs, earlier)
+    if (running.has(slot)) {
+      return { status: 'overdue', problem: 'was skipped, because an earlier call is still running' }
+    }
+    const problem = `did not finish within drainMs (${drainMs} ms)`
+    let result: HookResult<Awaited<T>> = { status: 'overdue', problem }
+    const invoke = async (): Promise<void> => {
+      try {
+        result = { status: 'done', value: await hook() }
+      } catch (cause) {
+        result = { status: 'threw', problem: `threw: ${saidBy(cause)}`, cause }
+      }
+    }
+    const call = invoke().then(() => void running.delete(slot))
+    running.set(slot, call)
+    await atMost(runtime, drainMs, call)
+    return result
+  }
+}

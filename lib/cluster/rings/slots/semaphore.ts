@@ -1,0 +1,30 @@
+/** Limits how many tasks run concurrently. Further tasks wait in the order of their arrival. */
+export class Semaphore {
+  private free: number
+  private readonly queue: (() => void)[] = []
+
+  constructor(permits: number) {
+    this.free = permits
+  }
+
+  /** Waits for a permit. Call the returned function exactly once to give the permit back. */
+  async take(): Promise<() => void> {
+    if (this.free > 0) this.free--
+    else await new Promise<void>((resolve) => void this.queue.push(resolve))
+    return () => {
+      const next = this.queue.shift()
+      if (next === undefined) this.free++
+      else next()
+    }
+  }
+
+  /** Runs a task while holding a permit. */
+  async run<T>(task: () => Promise<T> | T): Promise<T> {
+    const giveBack = await this.take()
+    try {
+      return await task()
+    } finally {
+      giveBack()
+    }
+  }
+}

@@ -1,0 +1,90 @@
+import { type InContext, type Runtime, contextOf } from '../../../runtime/index.js'
+import { badOption } from '../../messages/message.js'
+import { HookCalls } from './hook-calls.js'
+import type { Own, OwnSlot } from './own-slot-handle.js'
+import type { SlotFaults } from './slot-faults.js'
+
+/** Tells a `Finalizer` why this member gives up a slot. */
+export interface Finalization {
+  /**
+   * - `moved`: the slot is being handed off. This member owns it until the hook has finished.
+   * - `shutdown`: this member is leaving, and no member can take the slot. It owns the slot until the hook
+   *   has finished.
+   * - `lost`: another member may already own the slot. Free its resources, but do not save anything.
+   */
+  readonly reason: 'moved' | 'lost' | 'shutdown'
+  /** The id of the next owner if `reason` is `moved`. */
+  readonly to: string | undefined
+}
+
+/** A hook of `ClusterRing.finalize`, which saves and frees what this member holds for a slot. */
+export type Finalizer = (own: Own, finalization: Finalization) => unknown
+
+interface Registration {
+  readonly hook: Finalizer
+  readonly inContext: InContext
+  readonly calls: HookCalls
+}
+
+/** Runs the finalize hooks once for each slot that this member gives up. */
+export class SlotFinalizers {
+  private readonly parts: { readonly runtime: Runtime; readonly faults: SlotFaults }
+  private readonly drainMs: number
+  private readonly registrations = new Set<Registration>()
+  private readonly pending = new Map<number, Promise<boolean>>()
+  private readonly finalized = new WeakSet<OwnSlot>()
+
+  constructor(parts: { readonly runtime: Runtime; readonly faults: SlotFaults }, drainMs: number) {
+    this.parts = parts
+    this.drainMs = drainMs
+  }
+
+  get hasHooks(): boolean {
+    return this.registrations.size > 0
+  }
+
+  get isBusy(): boolean {
+    return this.pending.size > 0
+  }
+
+  /** Registers a hook, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
+  add(hook: Finalizer): () => void {
+    if (typeof hook !== 'function')
+      throw badOption(`finalize: expected a function, got ${typeof hook}`)
+    const calls = new HookCalls(this.parts, this.drainMs)
+    const registration = { hook, calls, inContext: contextOf(this.parts.runtime) }
+    this.registrations.add(registration)
+    return () => void this.registrations.delete(registration)
+  }
+
+  /** The unfinished finalization of a slot. A new acquisition waits for it, or it would free the new state. */
+  pendingFor(slot: number): Promise<unknown> | undefined {
+    return this.pending.get(slot)
+  }
+
+  /**
+   * Runs the hooks after `workEnded`, unless they have already run for this acquisition. Resolves with true
+   * if there were hooks and all of them succeeded. Never rejects.
+   */
+  async run(own: OwnSlot, why: Finalization, workEnded?: () => Promise<unknown>): Promise<boolean> {
+    if (!this.hasHooks || this.finalized.has(own)) return false
+    this.finalized.add(own)
+    const earlier = Promise.all([this.pending.get(own.slot), workEnded?.()])
+    const succeeded = earlier.then(() => this.callAll(own, why))
+    this.pending.set(own.slot, succeeded)
+    await succeeded
+    if (this.pending.get(own.slot) === succeeded) this.pending.delete(own.slot)
+    return succeeded
+  }
+
+  private async callAll(own: OwnSlot, why: Finalization): Promise<boolean> {
+    const results = [...this.registrations].map(async ({ hook, inContext, calls }) => {
+      const result = await calls.call(own.slot, () => inContext(() => hook(own.present, why)))
+      if (result.status === 'done') return true
+      const { problem, cause } = result
+      this.parts.faults.userCodeFailed('the finalize hook', [own.slot], problem, cause)
+      return false
+    })
+    return results.length > 0 && (await Promise.all(results)).every(Boolean)
+  }
+}

@@ -1,0 +1,91 @@
+import {
+  NOTICE,
+  type StateReply,
+  decodeSlotState,
+  decodeStateNotice,
+  encodeSlotStateReply,
+} from '../../../wire/index.js'
+import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
+import type { RingParts } from './ring-events.js'
+import type { SlotFaults } from './slot-faults.js'
+import { StateProtocol } from './state-protocol.js'
+import { StateReceiver } from './state-receiver.js'
+import { StateSender } from './state-sender.js'
+
+interface StateExchangeParts extends Pick<RingParts, 'runtime' | 'messenger' | 'roster'> {
+  readonly faults: SlotFaults
+  /** Whether the ring's claims name this member as the owner of a slot. */
+  readonly isClaimed: (slot: number) => boolean
+}
+
+/** Validates the incoming calls of `StateProtocol`, and passes them to the sender or the receiver. */
+export class StateExchange {
+  readonly sender: StateSender
+  readonly receiver: StateReceiver
+  private readonly parts: StateExchangeParts
+  private readonly protocol: StateProtocol
+  private readonly slots: number
+  private readonly removeNoticeHandler: () => void
+  /** Undefined while states are refused, because the ring has no carrier. */
+  private removePartHandler: (() => void) | undefined
+
+  constructor(parts: StateExchangeParts, { wireName, settings }: OwnershipDriverOptions) {
+    const protocol = new StateProtocol(parts, wireName)
+    this.parts = parts
+    this.protocol = protocol
+    this.slots = settings.ring.slots
+    this.sender = new StateSender({ ...parts, protocol }, settings)
+    this.receiver = new StateReceiver({ ...parts, protocol }, settings.drainMs)
+    this.removeNoticeHandler = parts.messenger.handlers.addInternal(
+      protocol.noticeTopic,
+      async (bytes, from) => encodeSlotStateReply(await this.handleNotice(bytes, from)),
+    )
+  }
+
+  acceptStates(): void {
+    const { handlers } = this.parts.messenger
+    this.removePartHandler = handlers.addInternal(this.protocol.partTopic, (bytes, from) => {
+      return encodeSlotStateReply(this.handlePart(bytes, from))
+    })
+  }
+
+  refuseStates(): void {
+    this.removePartHandler?.()
+    this.removePartHandler = undefined
+  }
+
+  close(isSilent: boolean): void {
+    this.removeNoticeHandler()
+    this.refuseStates()
+    this.protocol.close()
+    this.sender.close(isSilent)
+    this.receiver.close()
+  }
+
+  private handlePart(bytes: Uint8Array, from: string): StateReply {
+    const part = decodeSlotState(bytes)
+    if (part === undefined || part.slot >= this.slots) return this.malformed()
+    return { kept: this.receiver.keep(from, part) }
+  }
+
+  private async handleNotice(bytes: Uint8Array, from: string): Promise<StateReply> {
+    const notice = decodeStateNotice(bytes)
+    if (notice === undefined) return this.malformed()
+    const { kind, slots } = notice
+    if (slots.length === 0 || slots.some((slot) => slot >= this.slots)) return this.malformed()
+    if (kind === NOTICE.reserve || kind === NOTICE.force) {
+      if (this.removePartHandler === undefined) return { kept: false, noCarrier: true }
+      return { kept: await this.receiver.reserve(from, notice) }
+    }
+    if (kind === NOTICE.cancel) this.receiver.cancel(from, notice)
+    else if (kind === NOTICE.receipt) this.sender.confirm(from, slots)
+    else if (kind === NOTICE.resend) await this.sender.resend(from, slots)
+    else return this.malformed()
+    return { kept: true }
+  }
+
+  private malformed(): StateReply {
+    this.parts.messenger.counters.messagesMalformed++
+    return { kept: false }
+  }
+}

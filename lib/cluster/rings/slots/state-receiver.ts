@@ -1,0 +1,219 @@
+import { Once, atMost } from '../../../runtime/index.js'
+import { NOTICE, type SlotState, type StateNotice } from '../../../wire/index.js'
+import type { RingParts } from './ring-events.js'
+import { Semaphore } from './semaphore.js'
+import {
+  SLOT_STATE_BYTES_MAX,
+  STATE_CALL_MS,
+  STATE_EXPIRY_POLL_MS,
+  type StateProtocol,
+} from './state-protocol.js'
+
+/** The slots that a ring unpacks concurrently. Equally many may be reserved. */
+const MAX_UNPACKING = 32
+/** The total size of the states that wait for their slots. */
+const MAX_INCOMING_BYTES = 4 * SLOT_STATE_BYTES_MAX
+/** The time for which a reservation waits for capacity before the sender has to ask again. */
+const RESERVE_WAIT_MS = 1_000
+
+/** A reservation, or a state that has arrived in part or in full, for a slot that has not moved yet. */
+interface IncomingTransfer {
+  readonly from: string
+  /** The number of the transfer, or 0 if the sender expects no receipt. */
+  readonly number: number
+  heardAt: number
+  /** Resolves, when the reservation is granted, with the function that frees its capacity. */
+  reservation?: Promise<() => void>
+  isGranted?: boolean
+  state?: { length: number; isNone: boolean; parts: Uint8Array[]; received: number }
+}
+
+/** The result of a transfer, for a slot that this member now owns. */
+export interface ReceivedState {
+  /** `unknown` means that no transfer has reached this member. */
+  readonly status: 'complete' | 'incomplete' | 'unknown'
+  readonly state: Uint8Array | undefined
+  /** Frees the reserved capacity. Call it once the state is unpacked. */
+  readonly free: () => void
+}
+
+interface StateReceiverParts extends Pick<RingParts, 'runtime' | 'roster'> {
+  readonly protocol: StateProtocol
+  /** Whether the ring's claims name this member as the owner of a slot. */
+  readonly isClaimed: (slot: number) => boolean
+}
+
+/** The new owner's side of `StateProtocol`. It holds each state until the slot arrives. */
+export class StateReceiver {
+  /** Limits the concurrent calls of the hooks that open a slot. */
+  readonly unpacking: Semaphore = new Semaphore(MAX_UNPACKING)
+  /** A member that is leaving completes the transfers that it has accepted, and refuses others. */
+  isLeaving = false
+  private readonly parts: StateReceiverParts
+  private readonly drainMs: number
+  private readonly capacity = new Semaphore(MAX_UNPACKING)
+  private readonly incoming = new Map<number, IncomingTransfer>()
+  private readonly expiry: Once
+  private incomingBytes = 0
+  private receiptsInFlight = 0
+
+  constructor(parts: StateReceiverParts, drainMs: number) {
+    this.parts = parts
+    this.drainMs = drainMs
+    this.expiry = new Once({ runtime: parts.runtime, job: () => this.expire() })
+  }
+
+  /** The number of transfers that occupy memory or capacity. */
+  get incomingCount(): number {
+    return this.incoming.size
+  }
+
+  /** Whether a sender counts on this member. Senders of earlier releases are ignored: they never cancel. */
+  get isBusy(): boolean {
+    return this.receiptsInFlight > 0 || [...this.incoming.values()].some(({ number }) => number > 0)
+  }
+
+  /** Handles a reservation, and resolves with whether it is granted. */
+  async reserve(from: string, { kind, slots: [slot], transfer }: StateNotice): Promise<boolean> {
+    const incoming = this.transferOf(slot, from, transfer)
+    if (incoming === undefined) return false
+    if (kind === NOTICE.force) return true
+    incoming.reservation ??= this.capacity.take().then(async (free) => {
+      // Slots that this member already owns, as after a failover, are opened first.
+      await this.unpacking.run(() => {})
+      incoming.isGranted = true
+      return free
+    })
+    await atMost(this.parts.runtime, RESERVE_WAIT_MS, incoming.reservation)
+    return incoming.isGranted === true && this.incoming.get(slot) === incoming
+  }
+
+  /** Handles a part, and returns whether it is kept. */
+  keep(from: string, message: Required<SlotState>): boolean {
+    const { slot, length, offset, part } = message
+    if (length > SLOT_STATE_BYTES_MAX || offset + part.length > length) return false
+    const known = this.incoming.get(slot)
+    if (offset === 0) {
+      const others = this.incomingBytes - (known?.state?.length ?? 0)
+      if (others + length > MAX_INCOMING_BYTES) return false
+      const incoming = this.transferOf(slot, from, message.transfer)
+      if (incoming === undefined) return false
+      incoming.state = { length, isNone: message.none, parts: [part], received: part.length }
+      this.incomingBytes = others + length
+      return true
+    }
+    if (known?.from !== from || known.number !== message.transfer) return false
+    if (known.state?.received !== offset || known.state.length !== length) return false
+    known.state.parts.push(part)
+    known.state.received += part.length
+    known.heardAt = this.parts.runtime.now()
+    return true
+  }
+
+  cancel(from: string, { slots, transfer }: StateNotice): void {
+    for (const slot of slots) {
+      const known = this.incoming.get(slot)
+      if (known?.from === from && known.number <= transfer) this.drop(slot)
+    }
+  }
+
+  /** Frees what an earlier handoff of a slot has left behind. */
+  drop(slot: number): void {
+    this.remove(slot).free()
+  }
+
+  /** The member whose complete state for a slot is held here. */
+  senderOf(slot: number): string | undefined {
+    const incoming = this.incoming.get(slot)
+    return isComplete(incoming) ? incoming?.from : undefined
+  }
+
+  /**
+   * Takes the states of slots that `from` has handed off, and confirms them. States that are missing are
+   * requested once more. Returns one promise per slot, which never rejects.
+   */
+  collect(from: string, slots: readonly number[]): Promise<ReceivedState>[] {
+    const missing = slots.filter((slot) => this.senderOf(slot) !== from)
+    const complete = this.take(
+      from,
+      slots.filter((slot) => !missing.includes(slot)),
+    )
+    const resent = missing.length > 0 ? this.requestAgain(from, missing) : undefined
+    return slots.map(
+      async (slot) => complete.get(slot) ?? ((await resent)?.get(slot) as ReceivedState),
+    )
+  }
+
+  close(): void {
+    this.expiry.stop()
+    for (const slot of this.incoming.keys()) this.drop(slot)
+  }
+
+  private async requestAgain(from: string, slots: number[]): Promise<Map<number, ReceivedState>> {
+    // If the request fails, the old owner gets no receipt and reports the loss.
+    const notice = { kind: NOTICE.resend, slots, transfer: 0 }
+    await this.parts.protocol.ask(from, notice).catch(() => {})
+    return this.take(from, slots)
+  }
+
+  private take(from: string, slots: readonly number[]): Map<number, ReceivedState> {
+    const confirmed: number[] = []
+    const received = slots.map((slot): [number, ReceivedState] => {
+      const { incoming, free } = this.remove(slot)
+      if (incoming?.from !== from) return [slot, { status: 'unknown', state: undefined, free }]
+      if (!isComplete(incoming)) return [slot, { status: 'incomplete', state: undefined, free }]
+      const { isNone, parts } = incoming.state as NonNullable<IncomingTransfer['state']>
+      if (incoming.number > 0 && !isNone) confirmed.push(slot)
+      return [slot, { status: 'complete', state: isNone ? undefined : Buffer.concat(parts), free }]
+    })
+    if (confirmed.length > 0) void this.sendReceipt(from, confirmed)
+    return new Map(received)
+  }
+
+  private async sendReceipt(to: string, slots: readonly number[]): Promise<void> {
+    this.receiptsInFlight++
+    await this.parts.protocol.deliver(to, { kind: NOTICE.receipt, slots, transfer: 0 })
+    this.receiptsInFlight--
+  }
+
+  /** Finds or starts the transfer that a message belongs to. Returns undefined if the message is refused. */
+  private transferOf(slot: number, from: string, number: number): IncomingTransfer | undefined {
+    const { runtime, isClaimed } = this.parts
+    const known = this.incoming.get(slot)
+    if (known?.from === from && known.number === number) {
+      known.heardAt = runtime.now()
+      return known
+    }
+    if (known?.from === from && known.number > number && number > 0) return undefined
+    if (this.isLeaving && !isClaimed(slot)) return undefined
+    this.drop(slot)
+    const incoming = { from, number, heardAt: runtime.now() }
+    this.incoming.set(slot, incoming)
+    this.expiry.after(STATE_EXPIRY_POLL_MS)
+    return incoming
+  }
+
+  private remove(slot: number): { incoming: IncomingTransfer | undefined; free: () => void } {
+    const incoming = this.incoming.get(slot)
+    this.incoming.delete(slot)
+    this.incomingBytes -= incoming?.state?.length ?? 0
+    const reservation = incoming?.reservation
+    return { incoming, free: () => void reservation?.then((free) => free()) }
+  }
+
+  /** Frees the transfers whose sender is gone or silent, unless the slot has already been flipped to us. */
+  private expire(): void {
+    const { runtime, roster, isClaimed } = this.parts
+    // Between two messages, the sender runs one hook.
+    const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
+    for (const [slot, incoming] of this.incoming) {
+      if (isComplete(incoming) && isClaimed(slot)) continue
+      if (incoming.heardAt < silentSince || !roster.isLive(incoming.from)) this.drop(slot)
+    }
+    if (this.incoming.size > 0) this.expiry.after(STATE_EXPIRY_POLL_MS)
+  }
+}
+
+function isComplete(incoming: IncomingTransfer | undefined): boolean {
+  return incoming?.state !== undefined && incoming.state.received === incoming.state.length
+}

@@ -1,0 +1,236 @@
+import { Once, pause } from '../../../runtime/index.js'
+import { NOTICE, encodeSlotState } from '../../../wire/index.js'
+import type { RingSettings } from '../options/ring-settings.js'
+import type { RingParts } from './ring-events.js'
+import { Semaphore } from './semaphore.js'
+import type { SlotFaults } from './slot-faults.js'
+import {
+  STATE_CALL_MS,
+  STATE_EXPIRY_POLL_MS,
+  STATE_RETRY_MS,
+  type StateProtocol,
+  isUnhandled,
+} from './state-protocol.js'
+
+const PART_BYTES = 1_024 * 1_024
+/** The parts that a ring has in flight, over all of its states. */
+const MAX_PARTS_IN_FLIGHT = 16
+/** The reservations that a ring has in flight to one member. */
+const MAX_RESERVATIONS_IN_FLIGHT = 16
+/** The wait for a transfer once no connection to any member works. Soon afterwards, others take the slots. */
+const CUT_OFF_MS = 1_000
+
+/** One attempt to move the state of a slot to another member. */
+export class OutgoingTransfer {
+  readonly slot: number
+  readonly to: string
+  /** Returns false once the handoff has been called off. */
+  readonly isWanted: () => boolean
+  /** The time until which the transfer waits for the receiver to register a carrier. */
+  readonly carrierDueAt: number
+  number = 0
+  /** Whether the receiver has answered a reservation, which shows that it will send a receipt. */
+  expectsReceipt = false
+  /** The packed state, or undefined if the slot has none. */
+  state: Uint8Array | undefined
+  /** The last error of a call. */
+  cause: unknown
+
+  constructor(of: Pick<OutgoingTransfer, 'slot' | 'to' | 'isWanted' | 'carrierDueAt'>) {
+    this.slot = of.slot
+    this.to = of.to
+    this.isWanted = of.isWanted
+    this.carrierDueAt = of.carrierDueAt
+  }
+}
+
+interface StateSenderParts extends Pick<RingParts, 'runtime' | 'messenger' | 'roster'> {
+  readonly protocol: StateProtocol
+  readonly faults: SlotFaults
+}
+
+/** The old owner's side of `StateProtocol`. It keeps each state until the new owner has confirmed it. */
+export class StateSender {
+  /** From this time on, transfers do not wait for the receiver's capacity, because `leaveMs` is running out. */
+  hurriesAt: number = Infinity
+  private readonly parts: StateSenderParts
+  private readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
+  private readonly window = new Semaphore(MAX_PARTS_IN_FLIGHT)
+  /** The members with which reservations are pending. An entry is removed with its last reservation. */
+  private readonly reserving = new Map<string, { readonly turns: Semaphore; users: number }>()
+  /** The transfers of slots that have moved, until their receipt arrives. */
+  private readonly unconfirmed = new Map<number, { transfer: OutgoingTransfer; dueAt: number }>()
+  private readonly expiry: Once
+  private transfers = 0
+
+  constructor(parts: StateSenderParts, settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>) {
+    this.parts = parts
+    this.settings = settings
+    this.expiry = new Once({ runtime: parts.runtime, job: () => this.expire() })
+  }
+
+  get unconfirmedCount(): number {
+    return this.unconfirmed.size
+  }
+
+  /**
+   * Waits until the receiver has capacity for the slot. Also returns if the handoff is called off, if the
+   * receiver takes no reservations, or if it has been unreachable for `drainMs`.
+   */
+  async reserve(transfer: OutgoingTransfer): Promise<void> {
+    const queue = this.reserving.get(transfer.to) ?? {
+      turns: new Semaphore(MAX_RESERVATIONS_IN_FLIGHT),
+      users: 0,
+    }
+    this.reserving.set(transfer.to, queue)
+    queue.users++
+    transfer.number = ++this.transfers
+    const startedAt = this.parts.runtime.now()
+    await queue.turns.run(() => this.awaitGrant(transfer, startedAt))
+    if (--queue.users === 0) this.reserving.delete(transfer.to)
+  }
+
+  /**
+   * Sends the packed state, and resolves with whether the receiver has all of it. A slow transfer may take
+   * any time, but a transfer without progress is given up.
+   */
+  async send(transfer: OutgoingTransfer): Promise<boolean> {
+    if (transfer.state === undefined && !transfer.expectsReceipt) return true
+    const { runtime } = this.parts
+    const progress = { bytes: 0, at: runtime.now() }
+    const leftMs = (): number => this.timeLeft(progress.at + this.settings.drainMs + STATE_CALL_MS)
+    const onKept = (bytes: number): void => {
+      if (bytes > progress.bytes) Object.assign(progress, { bytes, at: runtime.now() })
+    }
+    let timeoutMs = STATE_CALL_MS
+    while (leftMs() > 0 && transfer.isWanted()) {
+      const limitMs = Math.min(timeoutMs, leftMs())
+      if (await this.sendParts(transfer, limitMs, transfer.isWanted, onKept)) return true
+      if (isUnhandled(transfer.cause) && runtime.now() >= transfer.carrierDueAt) break
+      // On a slow link, a part spends most of its time behind the other parts.
+      if ((transfer.cause as { code?: string } | undefined)?.code === 'DEADLINE') timeoutMs *= 2
+      await pause(runtime, STATE_RETRY_MS)
+    }
+    // There is nothing to lose if the slot has no state.
+    return transfer.state === undefined
+  }
+
+  /** Tells the receiver to free the reservation and the bytes of a transfer. */
+  cancel({ to, slot, number }: OutgoingTransfer): void {
+    void this.parts.protocol.deliver(to, { kind: NOTICE.cancel, slots: [slot], transfer: number })
+  }
+
+  /** Keeps the state of a slot that has just moved, until the receipt arrives. */
+  retain(transfer: OutgoingTransfer): void {
+    if (!transfer.expectsReceipt || transfer.state === undefined) return
+    // If the lease expired during the handoff, the new owner must win a new lease before it owns the slot.
+    const dueAt = this.parts.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
+    this.unconfirmed.set(transfer.slot, { transfer, dueAt })
+    this.expiry.after(STATE_EXPIRY_POLL_MS)
+  }
+
+  /** Handles a receipt. */
+  confirm(from: string, slots: readonly number[]): void {
+    for (const { slot } of this.retainedFor(from, slots)) this.unconfirmed.delete(slot)
+  }
+
+  /** Sends the states again that the new owner lacks. */
+  async resend(from: string, slots: readonly number[]): Promise<void> {
+    const transfers = this.retainedFor(from, slots)
+    await Promise.all(transfers.map((one) => this.sendParts(one, STATE_CALL_MS, () => true)))
+  }
+
+  /** Frees all states. Unless `isSilent`, reports the states that were never confirmed. */
+  close(isSilent: boolean): void {
+    this.expiry.stop()
+    if (!isSilent) this.giveUp([...this.unconfirmed.keys()])
+    this.unconfirmed.clear()
+  }
+
+  private retainedFor(member: string, slots: readonly number[]): OutgoingTransfer[] {
+    const transfers = [...new Set(slots)].map((slot) => this.unconfirmed.get(slot)?.transfer)
+    return transfers.filter((one): one is OutgoingTransfer => one?.to === member)
+  }
+
+  private async awaitGrant(transfer: OutgoingTransfer, startedAt: number): Promise<void> {
+    const { runtime, protocol } = this.parts
+    let heardAt = startedAt
+    while (transfer.isWanted() && this.timeLeft(Infinity) > 0) {
+      const isUrgent = runtime.now() >= this.hurriesAt
+      const kind = isUrgent ? NOTICE.force : NOTICE.reserve
+      try {
+        const notice = { kind, slots: [transfer.slot], transfer: transfer.number }
+        const reply = await protocol.ask(
+          transfer.to,
+          notice,
+          this.timeLeft(runtime.now() + STATE_CALL_MS),
+        )
+        heardAt = runtime.now()
+        transfer.expectsReceipt = true
+        if (reply.kept) return
+        if (reply.noCarrier && (isUrgent || heardAt >= transfer.carrierDueAt)) return
+      } catch (error) {
+        if (isUnhandled(error) || runtime.now() >= heardAt + this.settings.drainMs) return
+      }
+      await pause(runtime, STATE_RETRY_MS)
+    }
+  }
+
+  /** Sends all parts once, in order. Resolves with whether the receiver has kept all of them. */
+  private async sendParts(
+    transfer: OutgoingTransfer,
+    timeoutMs: number,
+    isWanted: () => boolean,
+    onKept?: (bytes: number) => void,
+  ): Promise<boolean> {
+    const { protocol } = this.parts
+    const { slot, to, number, state = new Uint8Array(0) } = transfer
+    const common = {
+      slot,
+      length: state.length,
+      transfer: transfer.expectsReceipt ? number : 0,
+      none: transfer.state === undefined,
+    }
+    const attempt = { hasFailed: false }
+    const sendPart = async (offset: number): Promise<void> => {
+      attempt.hasFailed ||= !isWanted()
+      if (attempt.hasFailed) return
+      const part = state.subarray(offset, offset + PART_BYTES)
+      const body = encodeSlotState({ ...common, offset, part })
+      try {
+        if ((await protocol.call(to, protocol.partTopic, body, timeoutMs)).kept) {
+          return onKept?.(offset + part.length)
+        }
+      } catch (error) {
+        transfer.cause = error
+      }
+      attempt.hasFailed = true
+    }
+    transfer.cause = undefined
+    const count = Math.max(1, Math.ceil(state.length / PART_BYTES))
+    const calls = Array.from({ length: count }, (_, index) => {
+      return this.window.run(() => sendPart(index * PART_BYTES))
+    })
+    await Promise.all(calls)
+    return !attempt.hasFailed
+  }
+
+  private timeLeft(endsAt: number): number {
+    const { messenger, runtime } = this.parts
+    return Math.min(endsAt, messenger.paths.cutOffAt + CUT_OFF_MS) - runtime.now()
+  }
+
+  private expire(): void {
+    const { runtime, roster } = this.parts
+    const expired = [...this.unconfirmed].filter(([, { transfer, dueAt }]) => {
+      return runtime.now() >= dueAt || !roster.isLive(transfer.to)
+    })
+    this.giveUp(expired.map(([slot]) => slot))
+    if (this.unconfirmed.size > 0) this.expiry.after(STATE_EXPIRY_POLL_MS)
+  }
+
+  private giveUp(slots: readonly number[]): void {
+    for (const slot of slots) this.unconfirmed.delete(slot)
+    this.parts.faults.stateLost(slots, 'the new owner has not confirmed that it received the state')
+  }
+}
