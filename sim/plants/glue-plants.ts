@@ -40,6 +40,13 @@ export const GLUE_PLANTS: readonly Plant[] = [
     },
   },
   {
+    name: 'trusts-addresses',
+    says: 'a member syncs with any process that answers at the address of a dead member',
+    finds: ['S27'],
+    where: { prelude: { restarts: 0, replacements: 2, leaves: 0, reuses: 2 } },
+    plant: () => replace(SyncOpener, 'isStranger', () => () => false),
+  },
+  {
     name: 'repair-never-ends',
     says: 'a sync that could not be opened counts as under way for ever',
     finds: ['L4'],

@@ -8,6 +8,8 @@ const RESTARTS_IN_A_ROW = 3
 const STEP_PERIODS = 5
 /** How many reconnect intervals the second cluster keeps each address before the history continues. */
 const REUSE_RECONNECTS = 3
+/** The history ends this long before the scenario, so that rings no longer count its deaths as recent. */
+const QUIET_MS = 15_000
 
 /** The extra processes that a prelude needs. */
 export function extrasOf({ replacements, leaves, reuses }: Prelude): WorldOptions['extras'] {
@@ -51,4 +53,5 @@ export function playPrelude(world: World, prelude: Prelude, pass: (ms: number) =
     pass(REUSE_RECONNECTS * reconnectMs)
   }
   for (const stranger of strangers) world.kill(stranger)
+  pass(QUIET_MS)
 }
