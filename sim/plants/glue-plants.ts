@@ -1,7 +1,8 @@
 import { OwnershipDriver } from '../../lib/cluster/index.js'
-import { Ownership, VoterConfig } from '../../lib/ownership/testing.js'
+import { Baseline, Ownership, VoterConfig } from '../../lib/ownership/testing.js'
 import { PingOpener, SyncAnswerer, SyncOpener } from '../../lib/conversations/testing.js'
 import type { Plan } from '../plans/plan.js'
+import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'
 import { AVAILABLE, CALM, MAJORITY } from './ring-worlds.js'
 
@@ -45,6 +46,18 @@ export const GLUE_PLANTS: readonly Plant[] = [
     finds: ['S27'],
     where: { prelude: { restarts: 0, replacements: 2, leaves: 0, reuses: 2 } },
     plant: () => replace(SyncOpener, 'isStranger', () => () => false),
+  },
+  {
+    name: 'counts-the-dead',
+    says: 'members that were killed long ago count as the missing side of a partition',
+    finds: ['L15'],
+    where: {
+      nodes: 2,
+      faults: [],
+      ring: { ...DEFAULT_RING, slots: 16 },
+      prelude: { restarts: 0, replacements: 3, leaves: 0, reuses: 0 },
+    },
+    plant: () => replace(Baseline, 'prune', () => () => {}),
   },
   {
     name: 'repair-never-ends',

@@ -20,12 +20,13 @@ export function withoutExtras(observer: Observer, nodes: number): Observer {
   }
   const changed = observer.changed?.bind(observer)
   const unheard = observer.unheard?.bind(observer)
+  const streamed = observer.streamed?.bind(observer)
   return {
     ...filtered,
     changed: changed && ((index, ...change) => void (index < nodes && changed(index, ...change))),
     unheard: unheard && ((source, target) => void (source < nodes && unheard(source, target))),
-    // Extras have exited before any fault alters a datagram or any stream is recorded.
+    streamed: streamed && ((source, ...rest) => void (source < nodes && streamed(source, ...rest))),
+    // Extras have exited before any fault alters a datagram.
     touched: observer.touched?.bind(observer),
-    streamed: observer.streamed?.bind(observer),
   }
 }

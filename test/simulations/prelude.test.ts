@@ -1,8 +1,10 @@
 import t from 'tap'
 import { ABSENT, FAULTY, LEFT } from '../../lib/core/index.js'
-import { planOf, PRELUDES, readScenario, run, scenario } from '../../sim/index.js'
+import { planOf, PRELUDES, readScenario, run, scenario, shippedScenarios } from '../../sim/index.js'
+import { hunt } from '../../sim/experiments/controls.js'
 import { tokenOf, type Outcome } from '../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../sim/runs/measures.js'
+import { World } from '../../sim/world/world.js'
 import { call } from './terminal.js'
 
 function runYaml(yaml: string): { outcome: Outcome; world: MeasuredWorld } {
@@ -77,4 +79,39 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   for (const [name, prelude, message] of rejected) {
     t.match(await call(['run', name, '--prelude', prelude]), { code: 64, err: [message] })
   }
+})
+
+t.test('an aged cluster passes its checks and gates', async (t) => {
+  const aged = shippedScenarios().filter(({ plan }) => plan.prelude !== undefined)
+  t.ok(aged.length >= 4)
+  for (const one of aged) {
+    t.same(run(planOf(one, 1), 1, { expect: one.expect }).violations, [], one.name)
+  }
+})
+
+t.test('random faults break no check after a prelude', async (t) => {
+  const { outcome } = runYaml('nodes: 5\nswarm: {}\nring: { slots: 16 }\nprelude: short')
+  t.same(outcome.violations, [])
+})
+
+t.test('the checks of the prelude find planted bugs', async (t) => {
+  t.equal(hunt('trusts-addresses', 1)?.check, 'S27')
+  t.equal(hunt('counts-the-dead', 1)?.check, 'L15')
+  const plan = planOf(readScenario('nodes: 3\nfor: 1s\nprelude: { leaves: 1 }', 'x.yaml'), 1)
+  const { violations } = run({ ...plan, plant: 'rumours-for-ever' }, 1)
+  t.match(
+    violations.find(({ check }) => check === 'L15'),
+    { what: /'quiet' is not met/ },
+  )
+})
+
+t.test('observers do not see the extra processes of a prelude', async (t) => {
+  const seen = new Set<number>()
+  const note = (index: number): void => void seen.add(index)
+  const observers = [{ booted: note, changed: note, streamed: note, ticked: note }]
+  const world = new World({ nodes: 2, extras: { members: 1, strangers: 0 }, observers })
+  world.boot(2, 0)
+  world.run(3_000)
+  t.equal(world.engine(0).liveCount, 3)
+  t.same([...seen].toSorted(), [0, 1])
 })
