@@ -1,13 +1,13 @@
 import type { EventEmitter } from 'node:events'
 import { incarnationOf, labelOf, leaveText, PROOF_BYTES, WIRE_VERSIONS } from '../core/index.js'
 import type { WireVersions } from '../core/index.js'
-import { together } from '../discovery/index.js'
 import { Notifier, type Runtime, guarded } from '../runtime/index.js'
 import type { Transport } from '../transport/index.js'
 import { Driver, type EngineOf } from './driver/network-driver.js'
 import { Shutdown } from './shutdown.js'
 import { Inbound, type InboundParts } from './inbound.js'
 import { Joiner } from './joining/joiner.js'
+import { RememberedPeers } from './joining/remembered-peers.js'
 import { Reachability } from './messages/own-reachability.js'
 import { type Settings, advertised, defaultId, isOpen } from './joining/cluster-options.js'
 import { NOTHING, Snapshot, VoterMemories, readSnapshot } from './joining/snapshot.js'
@@ -90,15 +90,16 @@ export function makeParts(
   const messenger = new Messenger({ ...base, label: labelOf(name), tracing: settings.tracing })
   const spreader = new Spreader({ ...base, messenger })
   const inquiry = new RingInquiry({ ...base, messenger, lists })
-  const known = { find: () => Promise.resolve({ endpoints: past.endpoints, failures: [] }) }
   const given = settings.discovery
-  const encounters = new Encounters({ ...base, messenger, spreader })
-  const discovery = together([given, known])
+  const expectsOthers = (): boolean => joiner.expectsOthers
+  const encounters = new Encounters({ ...base, messenger, spreader, expectsOthers })
+  const remembered = new RememberedPeers(given, past)
   const joiner = new Joiner({
     ...base,
     encounters,
     given,
-    discovery,
+    remembered,
+    discovery: remembered.discovery,
     hasSources: settings.hasSeeds,
   })
   const reachability = new Reachability({ ...base, messenger, label: labelOf(name) })

@@ -1,12 +1,9 @@
 import {
   CONNECT_PART,
-  type Endpoint,
   type Evidence,
   type MemberIndex,
-  NO_SLOT,
   type ProtocolOptions,
   type SwimNode,
-  type SyncAnswer,
 } from '../core/index.js'
 import {
   type Conversation,
@@ -19,8 +16,8 @@ import {
   type StreamPing,
 } from './messages.js'
 import { type ConversationParts, WatchAnswerer, Watches } from './crash-watches.js'
-import { GyreError } from '../base/error.js'
-import { utf8Bytes, utf8Equals } from '../base/utf8.js'
+import { SyncAnswerer, SyncOpener } from './sync.js'
+import { utf8Bytes } from '../base/utf8.js'
 
 /** Maximum of stream pings at a time. Further ones are not sent: relays probe the target as well. */
 const PINGS_MAX = 8
@@ -68,7 +65,7 @@ export class Conversations {
     const to = table.endpoint(member)
     const openMs = 2 * this.protocol.periodMs
     const id = table.id(member)
-    this.repairing = new SyncOpener(this.parts, { to, joining: false, openMs, remembered: { id } })
+    this.repairing = new SyncOpener(this.parts, { to, joining: false, openMs, expectedIds: [id] })
     this.parts.dialler.dial(to, this.repairing, id)
   }
 
@@ -271,140 +268,5 @@ class KeyChangeAnswerer implements Conversation {
   private isMeant({ op, target }: KeyChange): boolean {
     if (target.length > 0) return isUs(this.parts.node, target)
     return op === HELLO.op || FOR_ALL.has(op)
-  }
-}
-
-/** Maximum of pages in one sync, about 1 MiB each; the rest comes with the next sync. */
-const PAGES_MAX = 256
-
-/**
- * Compares our view with another member's and repairs what differs, page by page. A process also joins
- * the cluster this way. For the three messages of each page see `Sync` in lib/core.
- */
-export class SyncOpener implements Opener {
-  readonly openMs: number
-  readonly waitMs: number = MESSAGE_MS
-  /** Whether it has ended, well or not. */
-  over = false
-  /** Whether it has succeeded: with all pages, or the first `PAGES_MAX` of them. */
-  done = false
-  /** Error of the side that refused the sync: `JOIN_REFUSED` or `CLOCK_SKEW`. */
-  refusal: GyreError | undefined
-  private readonly node: SwimNode
-  private readonly to: Endpoint
-  private readonly joining: boolean
-  /** Whether this member had peers, and the answer came from a cluster with another founder and other members. */
-  hasMetOtherCluster = false
-  private readonly remembered: { readonly id?: string } | undefined
-  private pages = 0
-
-  constructor(
-    { node }: { readonly node: SwimNode },
-    of: {
-      readonly to: Endpoint
-      /** Whether we are no member yet, and want to be let in. */
-      readonly joining: boolean
-      readonly openMs: number
-      /** Set if the address is not a seed, so that another cluster may have reused it. `id` is its last user. */
-      readonly remembered?: { readonly id?: string } | undefined
-    },
-  ) {
-    this.node = node
-    this.to = of.to
-    this.joining = of.joining
-    this.openMs = of.openMs
-    this.remembered = of.remembered
-  }
-
-  begin(_now: number, line: Line): void {
-    line.say({ offer: this.node.syncOffer(this.joining) })
-  }
-
-  receive(now: number, message: StreamMessage | undefined, line: Line): void {
-    const answer = message && 'answer' in message ? message.answer : undefined
-    this.refusal = answer && this.refusalOf(now, answer)
-    const { node } = this
-    const isOver = answer === undefined || this.refusal !== undefined
-    // A seed may lead back to ourselves, by another address than we know.
-    if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(line)
-    this.hasMetOtherCluster ||= this.isOtherCluster(answer)
-    node.adoptGenesis(answer.genesis)
-    line.say({ close: node.syncClose(now, answer) })
-    const isLast = !answer.more || ++this.pages === PAGES_MAX
-    if (!isLast) return this.begin(now, line)
-    // A joiner announces itself only now, when it knows the other members.
-    if (!node.started) node.start(now)
-    this.done = true
-    this.end(line)
-  }
-
-  failed(_now: number, _evidence: Evidence | undefined): void {
-    this.over = true
-  }
-
-  /** Whether a process of another cluster answers at a remembered address. Nothing has been merged yet. */
-  private isStranger({ from, genesis, records }: SyncAnswer): boolean {
-    const { node, remembered } = this
-    if (remembered === undefined || this.pages > 0) return false
-    if (genesis !== 0 && genesis === node.genesis) return false
-    const { table, self } = node
-    if (remembered.id !== undefined) return !utf8Equals(remembered.id, from.id, 0, from.id.length)
-    // A snapshot has no member ids, but a member of the same cluster remembers our previous process.
-    return node.genesis !== 0 && !records.some(({ id }) => table.find(id, 0, id.length) === self)
-  }
-
-  /** Founders also differ within one cluster, so a third member that both sides know rules out a merger. */
-  private isOtherCluster({ from, genesis, records }: SyncAnswer): boolean {
-    const { node } = this
-    const { table, self } = node
-    if (node.liveCount === 1 || genesis === node.genesis) return false
-    const answerer = table.find(from.id, 0, from.id.length)
-    return !records.some(({ id, endpoint }) => {
-      const member = table.find(id, 0, id.length)
-      const isThird = member !== NO_SLOT && member !== self && member !== answerer
-      return isThird && table.sameEndpoint(member, endpoint, 0, endpoint.length)
-    })
-  }
-
-  private end(line: Line): void {
-    this.over = true
-    line.close()
-  }
-
-  private refusalOf(now: number, answer: SyncAnswer): GyreError | undefined {
-    const { node, to } = this
-    const { refusal, reason, from, genesis } = answer
-    if (refusal !== '') {
-      const code = refusal === 'CLOCK_SKEW' ? 'CLOCK_SKEW' : 'JOIN_REFUSED'
-      return new GyreError(code, `${to} refused us (${refusal}): ${reason}`)
-    }
-    if (node.isForeign(genesis)) {
-      const sentence = 'it belongs to another cluster of the same name'
-      return new GyreError('JOIN_REFUSED', `${to} is refused (FOREIGN_GENESIS): ${sentence}`)
-    }
-    const aheadSeconds = node.secondsAhead(now, from)
-    if (aheadSeconds <= 0) return undefined
-    const days = Math.ceil(1 + aheadSeconds / 86_400)
-    return new GyreError('CLOCK_SKEW', `the clock of ${to} is ${days} days ahead of this member's`)
-  }
-}
-
-/** Answers the offers of a sync, each with a page. */
-export class SyncAnswerer implements Conversation {
-  readonly waitMs: number = MESSAGE_MS
-  private readonly node: SwimNode
-  private pages = 0
-
-  constructor({ node }: { readonly node: SwimNode }) {
-    this.node = node
-  }
-
-  receive(now: number, message: StreamMessage | undefined, line: Line): void {
-    if (message && 'offer' in message && this.pages++ < PAGES_MAX) {
-      const answer = this.node.syncAnswer(now, message.offer)
-      line.say({ answer })
-      if (answer.refusal !== '') line.close()
-    } else if (message && 'close' in message) this.node.syncFinish(now, message.close)
-    else line.close()
   }
 }

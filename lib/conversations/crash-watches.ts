@@ -4,6 +4,7 @@ import {
   LEFT,
   NO_SLOT,
   watchedBy,
+  type Endpoint,
   type ProtocolOptions,
   type SwimNode,
   type MemberIndex,
@@ -79,6 +80,8 @@ class WatchOpener implements Opener {
 export interface ConversationParts {
   readonly node: SwimNode
   readonly dialler: Dialler
+  /** Called before a sync merges a view with another founder and no common member. `oldest` is a member of it. */
+  readonly metOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
 
 /**

@@ -12,5 +12,5 @@ export type {
   Told,
 } from './messages.js'
 export type { DialBack, PathMessage, RelayOpen, Reverse, Reversed, Standby } from './messages.js'
-export { SyncOpener } from './conversations.js'
+export { SyncOpener } from './sync.js'
 export type { Watches } from './crash-watches.js'

@@ -48,7 +48,8 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
       },
     } as unknown as Driver,
     roster: { live: () => state.known.map((endpoint) => ({ endpoint })) } as unknown as Roster,
-    encounters: { note: () => {}, stop: () => {} },
+    encounters: { stop: () => {} },
+    remembered: { expectedAt: () => undefined },
     notifier: { fault: (error) => void reported.push((error as GyreError).code) },
   })
   const turn = async (): Promise<number> => {

@@ -71,8 +71,10 @@ export class Driver implements Outbox {
   readonly journal: Journal = new Journal(JOURNAL_NOTES)
   readonly transport: Transport
   readonly conversations: Conversations
-  /** Seeds whose last sync led to another cluster. The merge detector removes each entry that it reads. */
-  readonly foreignSeeds: Set<Endpoint> = new Set()
+  /** Set by the merge detector. See `ConversationParts.metOtherCluster`. */
+  onOtherCluster!: (at: Endpoint, oldest: string) => void
+  private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
+    this.onOtherCluster(at, oldest)
   private readonly lines: Lines
   private reception!: Reception
   private readonly runtime: Runtime
@@ -102,7 +104,8 @@ export class Driver implements Outbox {
     this.loop = new EngineLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)
     this.lines = new Lines({ loop: this.loop, transport, fromStandby })
-    this.conversations = new Conversations({ node: this.node, dialler: this.lines }, protocol)
+    const { node, lines: dialler, metOtherCluster } = this
+    this.conversations = new Conversations({ node, dialler, metOtherCluster }, protocol)
   }
 
   /** Starts receiving datagrams and streams, and reports to the listener what they cause. */
@@ -150,7 +153,7 @@ export class Driver implements Outbox {
 
   /**
    * Syncs with the member at an endpoint, as a joiner or as a member. `keyId`: the key that
-   * encrypts the stream; by default the one in use. `isRemembered` means that the address comes from
+   * encrypts the stream; by default the one in use. `expectedIds` is set if the address comes from
    * the snapshot, so that the sync continues only with a member of this cluster.
    * @returns false if it could not be reached.
    * @throws GyreError `JOIN_REFUSED` or `CLOCK_SKEW`
@@ -159,18 +162,17 @@ export class Driver implements Outbox {
     to: Endpoint,
     joining: boolean,
     keyId?: string,
-    isRemembered: boolean = false,
+    expectedIds?: readonly string[],
   ): Promise<boolean> {
     const openMs = 2 * this.protocol.periodMs
-    const remembered = isRemembered ? {} : undefined
-    const opener = new SyncOpener({ node: this.node }, { to, joining, openMs, remembered })
+    const { node, metOtherCluster } = this
+    const opener = new SyncOpener({ node, metOtherCluster }, { to, joining, openMs, expectedIds })
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, sentence } = refused
       throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`)
     }
     if (opener.refusal !== undefined) throw opener.refusal
-    if (opener.done && opener.hasMetOtherCluster) this.foreignSeeds.add(to)
     return opener.done
   }
 

@@ -4,6 +4,7 @@ import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
 import { atMost, type Runtime, type Notifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
+import type { RememberedPeers } from './remembered-peers.js'
 
 /** Seeds that are tried together; and the longest wait for them before the next ones are tried, too. */
 const SEEDS_AT_ONCE = 10
@@ -22,8 +23,9 @@ interface JoinerParts {
   readonly driver: Pick<Driver, 'node' | 'syncWith' | 'transport'>
   readonly roster: Pick<Roster, 'live'>
   readonly notifier: Pick<Notifier, 'fault'>
-  /** Is told of each seed that has let us in: it may belong to another cluster. */
-  readonly encounters: { note(seed: Endpoint): void; stop(): void }
+  readonly remembered: Pick<RememberedPeers, 'expectedAt'>
+  /** The merge detector, which stops together with the joiner. */
+  readonly encounters: { stop(): void }
 }
 
 /**
@@ -102,6 +104,7 @@ export class Joiner {
   private async tryAll(
     seeds: readonly Endpoint[],
     keyId: string | undefined,
+    isExplicit = false,
   ): Promise<true | ReadonlyMap<Endpoint, Error>> {
     const refusals = new Map<Endpoint, Error>()
     let isIn = false
@@ -109,7 +112,7 @@ export class Joiner {
     const entered = new Promise<void>((resolve) => (enter = resolve))
     const attempt = async (seed: Endpoint): Promise<void> => {
       try {
-        if (!(await this.sync(seed, keyId))) return
+        if (!(await this.sync(seed, keyId, isExplicit))) return
         isIn = true
         enter()
       } catch (refusal) {
@@ -131,7 +134,7 @@ export class Joiner {
   async joinOver(seed: Seed): Promise<void> {
     const { endpoints, failures } = await seedsOf([seed]).find()
     const others = endpoints.filter((endpoint) => !this.isSelf(endpoint))
-    const result = await this.tryAll(others, undefined)
+    const result = await this.tryAll(others, undefined, true)
     if (result === true) return
     const [refusal] = result.values()
     if (refusal !== undefined) throw refusal
@@ -206,11 +209,10 @@ export class Joiner {
   }
 
   /** Syncs with a seed; false if it cannot be reached. @throws GyreError if it refuses */
-  private async sync(seed: Endpoint, keyId?: string): Promise<boolean> {
-    const { driver, encounters } = this.parts
-    const isDone = await driver.syncWith(seed, !driver.node.started, keyId)
-    if (isDone) encounters.note(seed)
-    return isDone
+  private sync(seed: Endpoint, keyId?: string, isExplicit = false): Promise<boolean> {
+    const { driver, remembered } = this.parts
+    const expectedIds = isExplicit ? undefined : remembered.expectedAt(seed)
+    return driver.syncWith(seed, !driver.node.started, keyId, expectedIds)
   }
 
   private get isAlone(): boolean {

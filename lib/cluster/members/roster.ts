@@ -13,6 +13,8 @@ export interface Remembered {
   readonly genesis: number
   /** Where the other live members were. */
   readonly endpoints: readonly Endpoint[]
+  /** The ids of those members. Snapshots of earlier releases have none. */
+  readonly ids?: readonly string[] | undefined
 }
 
 /** The content of a snapshot. */
@@ -155,12 +157,12 @@ export class Roster {
 
   /** Returns the part that a snapshot keeps: our incarnation, and where the other live members are. */
   remember(): Remembered {
-    const endpoints = this.live()
-      .filter(isOther)
-      .map(({ endpoint }) => endpoint)
+    const others = this.live().filter(isOther)
+    const endpoints = others.map(({ endpoint }) => endpoint)
+    const ids = others.map(({ id }) => id)
     const { node } = this.parts
     const { genesis } = node
-    return { incarnation: this.at(node.self).incarnation, genesis, endpoints }
+    return { incarnation: this.at(node.self).incarnation, genesis, endpoints, ids }
   }
 
   /** When a known member got its present state, on the runtime's clock. */

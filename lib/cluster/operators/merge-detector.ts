@@ -1,6 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js'
 import { type Notifier, Once, type Runtime } from '../../runtime/index.js'
+import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -11,8 +12,6 @@ const ORIGIN = 'origin'
 const MERGED = 'gyre:merged'
 /** The time that members of two clusters get to hear of each other before one is asked. */
 const SETTLE_MS = 3_000
-/** Members that are asked where none has the address of the seed, as behind a load balancer. */
-const ASKED = 3
 /** A process that has run for longer, or a member that was first seen longer ago, is no newcomer. */
 const OLD_SECONDS = 30
 
@@ -22,14 +21,16 @@ interface Origin {
   readonly genesis: number
   /** Live members that it had before. */
   readonly members: number
-  /** Whether it has just met members that have run for long, beside the one that asks. */
+  /** Whether it was part of an established cluster, and has just met long-running members. */
   readonly hasMerged: boolean
 }
 
 interface EncountersParts {
   readonly id: string
   readonly node: Pick<SwimNode, 'genesis'>
-  readonly driver: { readonly foreignSeeds: Set<Endpoint> }
+  readonly driver: Pick<Driver, 'onOtherCluster'>
+  /** Whether the seeds name other members. */
+  readonly expectsOthers: () => boolean
   readonly runtime: Runtime
   readonly roster: Roster
   readonly messenger: Messenger
@@ -38,68 +39,70 @@ interface EncountersParts {
 }
 
 /**
- * Notices when a seed has made one cluster of two that have the same name, which nobody may have wanted.
+ * Reports when two established clusters with the same name have merged, which is usually a mistake.
  *
- *     a seed has answered ─► its member is asked: another founder, and it has just met old members?
- *                         ─► broadcast to both sides ─► each member reports it
+ *     a sync shows another founder and no common member ─► the oldest member of each side is queried
+ *       ─► both have just met long-running members ─► broadcast to both sides ─► each member reports it
  *
- * Another founder alone means nothing: members that start together may each found a cluster before they meet.
+ * Another founder alone proves nothing, because members that start together may each found a cluster.
  */
 export class Encounters {
   private readonly parts: EncountersParts
-  private readonly seeds = new Set<Endpoint>()
+  /** The oldest member of each side, by the address of the sync. Entries stay for at most `SETTLE_MS`. */
+  private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
   private readonly looking: Once
   private toldAt = -Infinity
 
   constructor(parts: EncountersParts) {
     this.parts = parts
     this.looking = new Once({ runtime: parts.runtime, job: () => this.look() })
+    parts.driver.onOtherCluster = (at, oldest) => this.note(at, oldest)
     const { handlers } = parts.messenger
     handlers.addInternal(ORIGIN, (_body, from) => Buffer.from(JSON.stringify(this.originFor(from))))
     handlers.add(MERGED, ({ body, from }) => this.report(from, String(body).split(' ')))
-  }
-
-  /** Called after a sync with a seed. An ordinary join sends no request, because the seed may be overloaded. */
-  note(seed: Endpoint): void {
-    if (!this.parts.driver.foreignSeeds.delete(seed)) return
-    this.seeds.add(seed)
-    this.looking.after(SETTLE_MS)
   }
 
   stop(): void {
     this.looking.stop()
   }
 
-  private async look(): Promise<void> {
-    const seeds = [...this.seeds]
-    this.seeds.clear()
-    await Promise.all(seeds.map((seed) => this.ask(seed)))
+  /** Records a possible merger. The roster does not contain the other side yet. */
+  private note(at: Endpoint, theirs: string): void {
+    const [ours] = this.parts.roster
+      .live()
+      .toSorted((one, other) => one.incarnation - other.incarnation)
+    this.pending.set(at, [ours.id, theirs])
+    this.looking.after(SETTLE_MS)
   }
 
-  /** Asks the member behind a seed for its origin. */
-  private async ask(seed: Endpoint): Promise<void> {
-    const { roster, messenger, node, spreader } = this.parts
-    const found = roster.live().filter(({ endpoint, isSelf }) => endpoint === seed && !isSelf)
-    const asked = found.length > 0 ? found.map(({ id }) => id) : roster.sample(ASKED)
-    for (const id of asked) {
-      // Members of the first release do not know the question.
-      const answer = messenger.callInternal(id, ORIGIN, Buffer.of())
-      const read = answer.then((bytes) => Object(JSON.parse(String(bytes))) as Partial<Origin>)
-      const { genesis, members, hasMerged } = await read.catch((): Partial<Origin> => ({}))
-      if (!hasMerged || genesis === node.genesis) continue
-      void spreader.broadcast(MERGED, Buffer.from(`${seed} ${members}`), false)
-      return
+  private async look(): Promise<void> {
+    const pending = [...this.pending]
+    this.pending.clear()
+    for (const [at, oldest] of pending) {
+      const [ours, theirs] = await Promise.all(oldest.map((id) => this.originOf(id)))
+      if (!ours.hasMerged || !theirs.hasMerged) continue
+      void this.parts.spreader.broadcast(MERGED, Buffer.from(`${at} ${theirs.members}`), false)
     }
+  }
+
+  private async originOf(id: string): Promise<Partial<Origin>> {
+    if (id === this.parts.id) return this.originFor(id)
+    // Members of the first release do not handle this request.
+    const answer = this.parts.messenger.callInternal(id, ORIGIN, Buffer.of())
+    const read = answer.then((bytes) => Object(JSON.parse(String(bytes))) as Partial<Origin>)
+    return read.catch(() => ({}))
   }
 
   private originFor(asker: string): Origin {
     const { runtime, roster, node } = this.parts
     const oldest = runtime.epochSeconds() - OLD_SECONDS
-    const strangers = this.newcomers.filter(({ id, incarnation }) => {
-      return id !== asker && incarnation < oldest
-    })
+    const strangers = this.newcomers.filter(
+      ({ id, incarnation }) => id !== asker && incarnation < oldest,
+    )
     const members = roster.live().length - this.newcomers.length
-    return { genesis: node.genesis, members, hasMerged: !this.isYoung && strangers.length > 0 }
+    // A member that was waiting alone for its seeds has joined late. It was not a cluster of its own.
+    const wasCluster = !this.isYoung && (members > 1 || !this.parts.expectsOthers())
+    return { genesis: node.genesis, members, hasMerged: wasCluster && strangers.length > 0 }
   }
 
   /** Whether we have just started ourselves. */

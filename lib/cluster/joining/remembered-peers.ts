@@ -1,0 +1,34 @@
+import type { Endpoint } from '../../core/index.js'
+import { type Discovery, together } from '../../discovery/index.js'
+import type { Remembered } from '../members/roster.js'
+
+/**
+ * Adds the addresses in a snapshot to the configured seeds. A seed is trusted to lead to the right cluster, but a
+ * remembered address may have been reused, so whoever answers there must be verified.
+ */
+export class RememberedPeers {
+  /** Finds the configured seeds and the remembered addresses. */
+  readonly discovery: Discovery
+  private readonly past: Remembered
+  /** The latest answer of the configured discovery. */
+  private seeds: readonly Endpoint[] = []
+
+  constructor(given: Discovery, past: Remembered) {
+    this.past = past
+    const find: Discovery['find'] = async () => {
+      const found = await given.find()
+      this.seeds = found.endpoints
+      return found
+    }
+    const known = { find: () => Promise.resolve({ endpoints: past.endpoints, failures: [] }) }
+    this.discovery = together([{ ...together([given]), find }, known])
+  }
+
+  /** Returns the members that may answer at an address, or undefined if the address needs no verification. */
+  expectedAt(endpoint: Endpoint): readonly string[] | undefined {
+    const { endpoints, ids, genesis } = this.past
+    if (!endpoints.includes(endpoint) || this.seeds.includes(endpoint)) return undefined
+    // A snapshot with neither ids nor a genesis offers nothing to compare.
+    return ids ?? (genesis === 0 ? undefined : [])
+  }
+}
