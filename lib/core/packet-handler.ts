@@ -106,6 +106,7 @@ export class Inbox {
     const sender = this.senderOf(bytes)
     if (sender === this.self) this.meetRival(now, from, bytes)
     else if (reader.kind === PACKET.ping && !this.isForUs(bytes)) counters.droppedTarget++
+    else if (sender === NO_SLOT && this.isMisdelivered) counters.droppedTarget++
     else {
       if (reader.updatesRefused > 0) counters.refusedBounds += reader.updatesRefused
       for (let i = 0; i < reader.updateCount; i++) {
@@ -167,6 +168,12 @@ export class Inbox {
 
   private senderOf(bytes: Uint8Array): MemberIndex {
     return this.table.find(bytes, this.reader.fromOffset, this.reader.fromLength)
+  }
+
+  /** Whether the packet names another receiver, as when another cluster still sends to a reused address. */
+  private get isMisdelivered(): boolean {
+    const { receiver } = this.reader
+    return receiver !== 0 && (receiver ^ this.table.hash(this.self)) !== 0
   }
 
   private isForUs(bytes: Uint8Array): boolean {

@@ -78,6 +78,11 @@ export class PacketWriter {
     this.number(FIELD.sequence, sequence)
   }
 
+  /** Names the receiver by the hash of its id, in a packet whose body does not name it. */
+  addressTo(receiver: number): void {
+    this.fixed32(FIELD.packetReceiver, receiver)
+  }
+
   /** Keeps room for a message of `messageBytes`, so that updates do not fill the packet. */
   reserve(messageBytes: number): void {
     this.mtuBytes -= bytesBytes(messageBytes) + RECEIVER_BYTES

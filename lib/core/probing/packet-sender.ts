@@ -95,6 +95,7 @@ export class Sender implements PacketHeader {
   pingReq(relay: MemberIndex, sequence: number, target: MemberIndex, budgetMs: number): void {
     this.begin()
     this.writer.pingReq(sequence, this.table.id(target), budgetMs)
+    this.writer.addressTo(this.table.hash(relay))
     const advertised = this.table.endpoint(relay)
     this.post(advertised, relay)
     const source = this.sources.get(relay)
@@ -111,6 +112,7 @@ export class Sender implements PacketHeader {
   rumours(to: MemberIndex): void {
     // Without our view hash: while rumours spread, views differ anyway. Pings and acks carry it.
     this.writer.begin(this, 0, 0)
+    this.writer.addressTo(this.table.hash(to))
     this.post(this.table.endpoint(to), to)
   }
 
