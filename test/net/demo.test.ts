@@ -75,6 +75,19 @@ t.test('gyre demo', async (t) => {
     t.ok(screen.every((line) => line.length <= 60))
   })
 
+  t.test('a false verdict during the shutdown is counted', async (t) => {
+    const hire: Hire = ({ id }, report) => {
+      const leave = (): void => {
+        if (id !== 'member-1') return
+        report({ kind: 'member', t: Date.now(), member: 'member-4', state: 'faulty' })
+      }
+      return { pid: 1, kill() {}, leave, gone: Promise.resolve() }
+    }
+    const terminal = new FakeTerminal()
+    await demo(['--nodes', '3', '--json'], terminal, hire, 1, 0, () => 1)
+    t.match(JSON.parse(terminal.lines[0]), { kill: { falseFaulty: 1 }, ok: false })
+  })
+
   // Members that say what a broken cluster would: false accusations, slots owned twice.
   const runBroken = async (
     waitedMs: number,

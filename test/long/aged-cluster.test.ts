@@ -1,0 +1,14 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import t from 'tap'
+import '../base/children.js'
+
+// The short form of `npm run test:soak -- aged`.
+
+t.test(
+  'detection and healing are as fast after 100 replacements as in a new cluster',
+  async (t) => {
+    const args = ['test/simulations/aged-cluster.js', '--replacements', '100', '--samples', '20']
+    await t.resolves(promisify(execFile)(process.execPath, args))
+  },
+)
