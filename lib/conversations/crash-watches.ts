@@ -80,7 +80,7 @@ class WatchOpener implements Opener {
 export interface ConversationParts {
   readonly node: SwimNode
   readonly dialler: Dialler
-  /** Called before a sync merges a view with another founder and no common member. `oldest` is a member of it. */
+  /** Called before a sync merges a view with another founder and no common member, with its oldest id. */
   readonly metOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
 

@@ -51,8 +51,8 @@ export class SyncOpener implements Opener {
       readonly joining: boolean
       readonly openMs: number
       /**
-       * Set if the address is remembered rather than a seed, so that another cluster may have reused it. The sync
-       * continues only with one of these members, or with a peer that otherwise proves to be of this cluster.
+       * Set if the address is remembered rather than a seed, so that another cluster may have reused it.
+       * The sync continues only with one of these members, or with another peer of this cluster.
        */
       readonly expectedIds?: readonly string[] | undefined
     },

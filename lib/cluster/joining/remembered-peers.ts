@@ -3,8 +3,8 @@ import { type Discovery, together } from '../../discovery/index.js'
 import type { Remembered } from '../members/roster.js'
 
 /**
- * Adds the addresses in a snapshot to the configured seeds. A seed is trusted to lead to the right cluster, but a
- * remembered address may have been reused, so whoever answers there must be verified.
+ * Adds the addresses in a snapshot to the configured seeds. A seed is trusted to lead to the right cluster,
+ * but a remembered address may have been reused, so whoever answers there must be verified.
  */
 export class RememberedPeers {
   /** Finds the configured seeds and the remembered addresses. */

@@ -137,8 +137,8 @@ export class Sync {
   }
 
   /**
-   * Returns a verdict for each live record that an archived tombstone outranks, so that a member that is still
-   * running can refute it. The state is always `faulty`, because `left` would need a signature.
+   * Returns a verdict for each live record that an archived tombstone outranks, so that a running member
+   * can refute it. The state is always `faulty`, because `left` would need a signature.
    */
   private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
     const { tombstones } = this.parts.membership
