@@ -111,7 +111,7 @@ t.test('a member without UDP survives a restart of its TCP proxy', async (t) => 
       await world.sleep(10_000)
       const guest = world.guest(0)
       guest.refuses = true
-      for (const end of [...guest.ends]) {
+      for (const end of guest.ends) {
         end.kill()
         end.user?.ended()
       }
