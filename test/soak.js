@@ -23,6 +23,7 @@ const CHECKS = {
   'short-memory': sweep('short-memory', 4_000),
   liars: sweep('liars', 1_000),
   'mass-start': ['bench/mass-start.js'],
+  'aged-cluster': ['--expose-gc', 'test/simulations/aged-cluster.js'],
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/services/compare.js'],
 }
