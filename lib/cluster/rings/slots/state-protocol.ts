@@ -1,5 +1,9 @@
-import { type StateNotice, type StateReply, decodeSlotStateReply } from '../../../wire/index.js'
-import { encodeStateNotice } from '../../../wire/index.js'
+import {
+  type StateNotice,
+  type StateReply,
+  decodeSlotStateReply,
+  encodeStateNotice,
+} from '../../../wire/index.js'
 import { pause } from '../../../runtime/index.js'
 import type { RingParts } from './ring-events.js'
 

@@ -18,8 +18,8 @@ interface Custody {
   holder?: RegisteredCarrier | undefined
   /** The result of `release`, until the slot moves or the state is restored. */
   packed?: { readonly state: Uint8Array | undefined } | undefined
-  /** The transfer that has delivered the packed state to the next owner. */
-  delivered?: OutgoingTransfer | undefined
+  /** The transfer of the current handoff. It has delivered the state unless there is a `failure`. */
+  transfer?: OutgoingTransfer | undefined
   /** The reason why the state could not be packed or delivered. */
   failure?: { readonly why: string; readonly cause: unknown } | undefined
   /** Whether `invalidate` is due once the state has been restored. */
@@ -164,8 +164,8 @@ export class StateTransfer {
     return this.inOrder(own.slot, async () => {
       await after
       custody.isSaved = false
-      if (custody.delivered !== undefined) this.parts.exchange.sender.cancel(custody.delivered)
-      custody.delivered = undefined
+      if (custody.transfer !== undefined) this.parts.exchange.sender.cancel(custody.transfer)
+      custody.transfer = undefined
       if (!this.hasCarrier || custody.holder === this.carrier) return
       await this.pack(own, custody)
       const { packed, failure } = custody
@@ -182,13 +182,12 @@ export class StateTransfer {
     const custody = this.custody.get(own.slot) as Custody
     return this.inOrder(own.slot, async () => {
       await this.pack(own, custody)
-      if (custody.packed === undefined) return
-      transfer.state = custody.packed.state
-      if (await this.parts.exchange.sender.send(transfer)) custody.delivered = transfer
-      else {
+      transfer.state = custody.packed?.state
+      if (custody.packed !== undefined && !(await this.parts.exchange.sender.send(transfer))) {
         const why = `it could not be sent to "${transfer.to}", which is unreachable or has no carrier`
         custody.failure = { why, cause: transfer.cause }
       }
+      custody.transfer = transfer
     })
   }
 
@@ -214,13 +213,14 @@ export class StateTransfer {
       this.custody.delete(slot)
       this.takenOver.delete(slot)
       if (custody === undefined || custody.isSaved || this.isSilent) continue
-      if (custody.delivered !== undefined && reason === 'moved') {
-        exchange.sender.retain(custody.delivered)
+      const { transfer, failure } = custody
+      if (transfer !== undefined && reason !== 'moved') exchange.sender.cancel(transfer)
+      else if (transfer !== undefined && failure === undefined) {
+        exchange.sender.retain(transfer)
         continue
       }
-      if (custody.delivered !== undefined) exchange.sender.cancel(custody.delivered)
-      const why = custody.failure?.why ?? (GIVEN_UP[reason] as string)
-      const loss = losses.get(why) ?? { slots: [], cause: custody.failure?.cause }
+      const why = failure?.why ?? (GIVEN_UP[reason] as string)
+      const loss = losses.get(why) ?? { slots: [], cause: failure?.cause }
       losses.set(why, loss)
       loss.slots.push(slot)
     }
