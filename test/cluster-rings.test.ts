@@ -1,7 +1,11 @@
 // One process for many files of tests, since starting one costs 1.6 s of CPU. test/tidy.test.ts finds what
 // is missing here.
 import './cluster/rings/cache.test.js'
+import './cluster/rings/cancelled-handoffs.test.js'
 import './cluster/rings/carrying.test.js'
+import './cluster/rings/finalize.test.js'
+import './cluster/rings/state-protocol.test.js'
+import './cluster/rings/state-transfer.test.js'
 import './cluster/rings/many.test.js'
 import './cluster/rings/generations.test.js'
 import './cluster/rings/late-moves.test.js'
