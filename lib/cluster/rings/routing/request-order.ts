@@ -20,7 +20,7 @@ export class Ticket {
   /** When the request started to wait for one that is in flight to a different member. */
   blockedAt: number | undefined = undefined
   /** Ends the current pause early. */
-  wake: (() => void) | undefined = undefined
+  wake: ((hint?: string) => void) | undefined = undefined
   readonly hash: number
   readonly route: string
 
@@ -71,7 +71,7 @@ export class RequestOrder {
     ticket.target = target
     ticket.isHeldByRoute = false
     ticket.blockedAt = undefined
-    ticket.next?.wake?.()
+    ticket.next?.wake?.(target)
     return true
   }
 
@@ -80,14 +80,17 @@ export class RequestOrder {
     ticket.target = undefined
   }
 
-  /** Waits for `ms` milliseconds, or until an earlier request has made progress. */
-  pause(ticket: Ticket, ms: number): Promise<void> {
+  /**
+   * Waits for `ms` milliseconds, or until an earlier request has made progress. If the previous request has
+   * just been sent, resolves with its target, which may be more recent than what gossip has delivered.
+   */
+  pause(ticket: Ticket, ms: number): Promise<string | undefined> {
     return new Promise((resolve) => {
-      const wake = (): void => {
+      const wake = (hint?: string): void => {
         cancel()
         ticket.wake = undefined
         this.throttled.delete(ticket)
-        resolve()
+        resolve(hint)
       }
       const cancel = this.runtime.after(ms, wake)
       ticket.wake = wake

@@ -157,10 +157,8 @@ export class Router {
         this.order.retry(ticket)
         hint = reply.refused
         if (hint !== to && roster.isLive(hint) && hop % (HOPS_MAX + 1) !== 0) continue
-        await this.order.pause(ticket, Math.min(pauseMs, request.timeoutMs))
+        hint = await this.order.pause(ticket, Math.min(pauseMs, request.timeoutMs))
         pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)
-        // The previous request may have learned of the new owner before gossip has arrived here.
-        hint = ticket.previous?.target
       }
       throw this.late(request, timeoutMs, ticket.isHeldByRoute)
     } finally {

@@ -247,7 +247,7 @@ export class SlotRunner {
     if (cancel === undefined) return
     cancel()
     // Handlers must not run inside the ownership state machine, which is the caller here.
-    queueMicrotask(() => this.queues.flush(slot))
+    this.parts.runtime.soon(() => this.queues.flush(slot))
   }
 
   private notOwner(slot: number): GyreError {
