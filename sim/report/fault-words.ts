@@ -40,7 +40,7 @@ const WORDS: Readonly<Record<FaultKind, string>> = {
   drift: '{nodes} [has a clock|have clocks] of the wrong speed',
   step: '{nodes} [has its clock|have their clocks] set',
   misbehave: 'callbacks misbehave on {nodes}',
-  weight: '{nodes} [has|have] weight {weight}',
+  weight: '{nodes} [has|have] another weight',
   partition: '{sides}',
   bridge: 'two halves reach each other only over {nodes}',
   majorities: 'each node reaches only the majority nearest to it',
