@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { run } from '../lib/cli/dispatch.js'
 import { shippedScenarios, EXPERIMENTS } from '../sim/index.js'
+import { USER_CODE_SWEEPS } from '../sim/simulate/user-code-sweeps.js'
 import { FakeTerminal } from './cli/terminal.js'
 import { project, run as compile, TSC } from './consumers/project.js'
 import { BLOCKS, DOCUMENTS } from './documents/blocks.js'
@@ -73,6 +74,7 @@ t.test('a block that fails is found', async (t) => {
 
 t.test('scenarios and experiments that documents name exist', async (t) => {
   const known = new Set([...shippedScenarios(), ...EXPERIMENTS].map(({ name }) => name))
+  for (const name of USER_CODE_SWEEPS.keys()) known.add(name)
   for (const name of DOCUMENTS) {
     const found = readFileSync(name, 'utf8').matchAll(
       /gyre sim (?:run|sweep) ([a-z][a-z0-9-]*)(?![\w.-])/g,

@@ -99,7 +99,10 @@ export class SlotLedger {
       const next = [...this.owners].find((other) => {
         return other !== tenure && (endedMs < Infinity || other.fromMs > fromMs)
       })
-      const isDropped = digest !== undefined && endedMs === Infinity && this.hasNewer(copy)
+      // The slot has stayed with its owner, which has either reported the loss or opened it again.
+      const isDropped =
+        endedMs === Infinity &&
+        (this.reportedMs >= packedMs || (digest !== undefined && this.hasNewer(copy)))
       if (next === undefined && !tenure.isShutDown && !isDropped) return []
       this.copies.delete(copy)
       // A member that never knew of an earlier owner cannot tell a loss from a cold start.

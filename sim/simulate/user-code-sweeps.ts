@@ -69,6 +69,7 @@ async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
     acquire: ({ slot }, state) => void counts.set(slot, Number.parseInt(String(state ?? 0), 10)),
     invalidate: () => {},
   })
+  ring.finalize(({ slot }) => void counts.delete(slot))
   ring.each(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)))
   ring.handler('add', ({ own }) => add(own.slot))
   for (const event of ['prepare', 'acquire', 'release', 'change'] as const) ring.on(event, ignore)
