@@ -24,6 +24,10 @@ const CHECKS = {
   liars: sweep('liars', 1_000),
   'mass-start': ['bench/mass-start.js'],
   'aged-cluster': ['--expose-gc', 'test/simulations/aged-cluster.js'],
+  'user-code-available': sweep('user-code-available', 2_000),
+  'user-code-majority': sweep('user-code-majority', 2_000),
+  'user-code-lease': sweep('user-code-lease', 2_000),
+  'slow-acquire': ['--import=./test/typescript.mjs', 'test/long/slow-acquire.test.ts', '1024'],
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/services/compare.js'],
 }
