@@ -39,6 +39,28 @@ t.test(
   },
 )
 
+t.test('a slot that stays is acquired again once an overdue release has finished', async (t) => {
+  for (const closes of [false, true]) {
+    await withState(2, { drainMs: 200 }, async (world, [a]) => {
+      const [slot] = a.ring.owned
+      const calls: string[] = []
+      a.beforeRelease = async (one) => {
+        if (one !== slot) return
+        a.cluster.setTraits({ weight: 1 })
+        await world.sleep(3_000)
+        calls.push('release')
+      }
+      a.beforeAcquire = (one) => one === slot && calls.push('acquire')
+      a.cluster.setTraits({ weight: 0 })
+      await world.sleep(2_000)
+      if (closes) await a.cluster.close()
+      await world.sleep(3_000)
+      t.same(calls, closes ? ['release'] : ['release', 'acquire'])
+      t.ok(a.lost.includes(slot))
+    })
+  }
+})
+
 t.test('a receiver that closes frees the states that it holds', async (t) => {
   await withState(2, {}, async (world, [a, b]) => {
     a.ring.finalize(() => world.sleep(1_000))

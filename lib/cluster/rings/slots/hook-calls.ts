@@ -4,7 +4,13 @@ import { type Runtime, atMost } from '../../../runtime/index.js'
 /** The outcome of one call of a user's hook. `problem` completes a sentence that starts with the hook. */
 export type HookResult<T> =
   | { readonly status: 'done'; readonly value: T }
-  | { readonly status: 'threw' | 'overdue'; readonly problem: string; readonly cause?: unknown }
+  | {
+      readonly status: 'threw' | 'overdue'
+      readonly problem: string
+      readonly cause?: unknown
+      /** If the call was skipped, a promise that resolves when the earlier call finishes. */
+      readonly blockedBy?: Promise<void>
+    }
 
 /**
  * Calls a user's hooks with a time limit, and never concurrently for one slot. A call that exceeds the limit
@@ -26,7 +32,8 @@ export class HookCalls {
     const earlier = running.get(slot)
     if (earlier !== undefined) await atMost(runtime, drainMs, earlier)
     if (running.has(slot)) {
-      return { status: 'overdue', problem: 'was skipped, because an earlier call is still running' }
+      const skipped = 'was skipped, because an earlier call is still running'
+      return { status: 'overdue', problem: skipped, blockedBy: earlier as Promise<void> }
     }
     const problem = `did not finish within drainMs (${drainMs} ms)`
     let result: HookResult<Awaited<T>> = { status: 'overdue', problem }

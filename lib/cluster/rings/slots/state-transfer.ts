@@ -22,6 +22,8 @@ interface Custody {
   transfer?: OutgoingTransfer | undefined
   /** The reason why the state could not be packed or delivered. */
   failure?: { readonly why: string; readonly cause: unknown } | undefined
+  /** The overdue call because of which the last `acquire` was skipped. */
+  blockedBy?: Promise<void> | undefined
   /** Whether `invalidate` is due once the state has been restored. */
   isOutdated?: boolean
   /** Whether the finalize hooks have succeeded at a shutdown, so that nothing is lost. */
@@ -251,14 +253,35 @@ export class StateTransfer {
   private async unpack(own: OwnSlot, custody: Custody, state?: Uint8Array): Promise<void> {
     const { carrier } = this
     custody.failure = undefined
+    custody.blockedBy = undefined
     // If the carrier has just been removed, the bytes wait for the next one.
     custody.packed = carrier === undefined ? { state } : undefined
     if (carrier === undefined) return
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     const result = await this.calls.open(carrier, 'acquire', own, state, isNeeded)
     custody.holder = carrier
-    if (result.status === 'done' || state === undefined || !isNeeded()) return
+    if (result.status === 'done' || !isNeeded()) return
+    custody.blockedBy = result.blockedBy
+    void result.blockedBy?.then(() => this.reset(own, custody))
+    if (state === undefined) return
     this.parts.faults.stateLost([own.slot], `acquire() ${result.problem}`, result.cause)
+  }
+
+  /**
+   * Makes up for an `acquire` that was skipped. The overdue call that blocked it has just finished, and may
+   * have deleted the slot's memory or filled it with an old state.
+   */
+  private reset(own: OwnSlot, custody: Custody): Promise<void> {
+    const step = this.inOrder(own.slot, async () => {
+      const isOpen = custody.holder !== undefined && this.isCurrent(own.slot, custody)
+      if (!isOpen || custody.blockedBy === undefined) return
+      this.parts.faults.stateLost(
+        [own.slot],
+        'an overdue hook has finished, so the slot starts empty',
+      )
+      await this.unpack(own, custody)
+    })
+    return own.runs.open(step)
   }
 
   private async callInvalidate(own: OwnSlot, custody: Custody): Promise<void> {
