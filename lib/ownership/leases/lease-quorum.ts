@@ -86,6 +86,11 @@ export class LeaseQuorum {
     return this.claimed.get(slot)?.term ?? NO_TERM
   }
 
+  /** The process that is named as the giver in the requests for a slot, or an empty string. */
+  giver(slot: number): RunId {
+    return (this.claimed.get(slot) as Claimed).giver
+  }
+
   /** Until when a slot is ours, by our clock; −Infinity: it is not. */
   until(slot: number): number {
     return this.claimed.get(slot)?.until ?? -Infinity

@@ -72,6 +72,12 @@ export class Leases {
     this.askAt = -Infinity
   }
 
+  /** Whether this member owns a slot only under the lease of the member that handed the slot off. */
+  isInherited(slot: number): boolean {
+    const giver = this.quorum.giver(slot)
+    return giver !== '' && giver !== this.parts.runId && !this.quorum.isGranted(-Infinity, slot)
+  }
+
   /**
    * Goes on asking for a slot whose lease has ended, and returns the term: the latest one that voters have
    * granted us. They may not know a later one, under which the slot was to go or to rise.

@@ -106,3 +106,25 @@ t.test('a successor that leaves at the same time passes the state on', async (t)
     })
   }
 })
+
+t.test('a slot is passed on only after the voters have granted it to its new owner', async (t) => {
+  const options = { mode: 'majority', voters: ['node-0', 'node-1', 'node-2'] } as const
+  await withState(5, options, async (world, members) => {
+    const [giver, middle] = members.slice(3)
+    const { ownershipDriver } = (middle.ring as any).generation
+    const send = ownershipDriver.send.bind(ownershipDriver)
+    let asksAt = 0
+    ownershipDriver.send = (to: string, message: { kind: string }) => {
+      if (message.kind !== 'ask' || world.now >= asksAt) send(to, message)
+    }
+    middle.ring.on('prepare', () => (asksAt = world.now + 300))
+    middle.ring.on('acquire', () => middle.cluster.leave())
+    await giver.cluster.leave()
+    await world.sleep(8_000)
+    t.same(
+      members.flatMap(({ messages }) => messages),
+      [],
+    )
+    t.equal(members.flatMap(({ intact }) => intact).length, 64)
+  })
+})
