@@ -3,7 +3,7 @@ import { type Runtime, atMost } from '../../runtime/index.js'
 import type { Stream } from '../../transport/index.js'
 
 /** A connection attempt that has started, and how long it runs before the next one starts. */
-export type Attempt = readonly [opening: Promise<Stream>, headStartMs: number]
+export type PathAttempt = readonly [opening: Promise<Stream>, headStartMs: number]
 
 /** Yielded in place of an attempt: no further attempt starts until one in flight has finished. */
 export const WAIT = 'wait'
@@ -15,7 +15,7 @@ export const WAIT = 'wait'
  */
 export async function racePaths(
   runtime: Runtime,
-  attempts: Iterator<Attempt | typeof WAIT>,
+  attempts: Iterator<PathAttempt | typeof WAIT>,
 ): Promise<Stream> {
   const inFlight = new Set<Promise<void>>()
   const errors: unknown[] = []

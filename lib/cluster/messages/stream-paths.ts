@@ -14,7 +14,7 @@ import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.j
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
-import { type Attempt, WAIT, racePaths } from './path-race.js'
+import { type PathAttempt, WAIT, racePaths } from './path-race.js'
 import { TrafficBudget } from './traffic-budget.js'
 
 /** Time-out for a stream to open, whichever way it goes, and for one hop of it. */
@@ -240,7 +240,7 @@ export class Paths {
   }
 
   /** Starts one attempt at each step: the path that worked last, the direct path, and then fallbacks. */
-  private *attemptsTo(id: string, greet: Greet): Generator<Attempt | typeof WAIT> {
+  private *attemptsTo(id: string, greet: Greet): Generator<PathAttempt | typeof WAIT> {
     const { roster, runtime } = this.parts
     let greetings = 0
     let isRefused = false
@@ -517,7 +517,7 @@ export class Paths {
   }
 
   /** The second hop of a relayed stream never goes over a further relay. */
-  private *hopsTo(to: string): Generator<Attempt> {
+  private *hopsTo(to: string): Generator<PathAttempt> {
     yield [this.direct(to, HOP_MS), HEAD_START_MS]
     if (this.parts.roster.get(to)?.relays) yield [this.reversed(to), 0]
   }
