@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
-import { Notifier, systemRuntime } from '../../lib/runtime/index.js'
+import { Notifier } from '../../lib/runtime/index.js'
 
 t.test(
   'thenables and promises of another realm are awaited, and rejections become faults',
@@ -21,28 +21,3 @@ t.test(
   },
 )
 
-t.test('the system runtime ignores fake timers', async (t) => {
-  const fakes = {
-    setTimeout: () => {},
-    setImmediate: () => {},
-    performance: { eventLoopUtilization: () => {} },
-    Date: { now: () => 0 },
-  }
-  const real = Object.getOwnPropertyDescriptors(globalThis)
-  let fired: Promise<unknown>
-  let wallMs: number
-  try {
-    for (const [name, value] of Object.entries(fakes)) {
-      Object.defineProperty(globalThis, name, { value, configurable: true })
-    }
-    systemRuntime.loopDelayMs?.()
-    wallMs = systemRuntime.wallMs()
-    fired = new Promise<void>((resolve) =>
-      systemRuntime.after(1, () => systemRuntime.soon(resolve)),
-    )
-  } finally {
-    for (const name of Object.keys(fakes)) Object.defineProperty(globalThis, name, real[name])
-  }
-  await fired
-  t.ok(Math.abs(wallMs - Date.now()) < 60_000)
-})

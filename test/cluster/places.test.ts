@@ -6,6 +6,7 @@ import type { Runtime } from '../../lib/runtime/index.js'
 t.test('a member asks where to go on until its sender knows it', async (t) => {
   let answer = (_from: string): Uint8Array => Buffer.of()
   let waits = true
+  let recover = (): boolean => true
   const asked: string[] = []
   const entered: SequencePoint[] = []
   const answers: (() => Uint8Array)[] = []
@@ -26,7 +27,7 @@ t.test('a member asks where to go on until its sender knows it', async (t) => {
       },
     } as never,
     broadcasts: { place: { origin: 'them', run: 3, sequence: 7 } },
-    recover: async () => true,
+    recover: async () => recover(),
     inTurn: { waits: () => waits, enter: (place) => void entered.push(place) },
   })
   answers.push(
@@ -48,4 +49,12 @@ t.test('a member asks where to go on until its sender knows it', async (t) => {
   waits = false
   await places.ask('them')
   t.equal(asked.length, 8, 'what was missing has come')
+  places.note('us')
+  waits = true
+  recover = () => false
+  await places.ask('them')
+  t.equal(entered.length, 1, 'nothing is skipped while the sender cannot be asked for it')
+  recover = () => !(waits = false)
+  await places.ask('them')
+  t.equal(entered.length, 1, 'nothing is skipped once the gap has closed')
 })

@@ -407,7 +407,10 @@ export class JoinOffsets {
       if (tries > 0) await pause(runtime, AGAIN_MS)
       const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
-      if (place !== undefined && (await recover(origin))) return inTurn.enter({ ...place, origin })
+      if (place === undefined || !(await recover(origin))) continue
+      // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
+      if (inTurn.waits(origin)) inTurn.enter({ ...place, origin })
+      return
     }
   }
 

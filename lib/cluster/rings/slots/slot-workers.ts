@@ -12,7 +12,7 @@ const PAUSE_MS_MAX = 30_000
 /** Number of slots that the message of a fault lists. Its `slots` field lists all of them. */
 const MAX_LISTED_SLOTS = 8
 
-/** One call of `each`. A function that is registered twice has two independent registrations. */
+/** A call of `each`. A function that is registered twice has two independent registrations. */
 interface Registration {
   readonly worker: EachSlot
   /** Runs code in the async context in which `each` was called. */
