@@ -1,7 +1,7 @@
 import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { together } from '../../lib/discovery/discovery.js'
-import { type Discovery, joinCluster } from '../../lib/index.js'
+import { type Discovery, type Tracing, joinCluster } from '../../lib/index.js'
 import { bindUdp } from '../../lib/transport/index.js'
 
 const found = { endpoints: [parseEndpoint('127.0.0.1:1')], failures: [] }
@@ -56,4 +56,16 @@ t.test('leave closes the member even if its transport throws', async (t) => {
   cluster.on('fault', ({ message }) => void faults.push(message))
   await cluster.leave()
   t.same([cluster.phase, faults], ['closed', ['the transport threw: no streams']])
+})
+
+t.test('tracing may return a thenable', async (t) => {
+  const outgoing = (_about: unknown, call: (context: string) => Promise<unknown>): unknown => ({
+    // oxlint-disable-next-line unicorn/no-thenable
+    then: (resolve: () => void, reject: () => void) => call('').then(resolve, reject),
+  })
+  const tracing = { outgoing, incoming: (_about, _context, handle) => handle() } as Tracing
+  const cluster = await joinCluster({ id: 'a', bind: '127.0.0.1:0', tracing })
+  t.teardown(() => cluster.close())
+  cluster.handle('echo', ({ body }) => body)
+  t.equal(String(await cluster.request('a', 'echo', Buffer.from('hello'))), 'hello')
 })
