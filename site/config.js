@@ -32,6 +32,7 @@ export default defineConfig({
           page('HTTP through any framework', '/docs/http'),
           page('Ownership and fencing', '/docs/ownership'),
           page('Discovery', '/docs/discovery'),
+          page('Callbacks', '/docs/callbacks'),
           page('Lease stores', '/docs/stores'),
           page('Sidecar: any language', '/docs/sidecar'),
           page('Building', '/docs/building'),

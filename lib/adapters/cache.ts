@@ -18,8 +18,8 @@ export interface CacheOptions<T> {
    */
   readonly load: (key: string) => Promise<T>
   /**
-   * Time after which the owner stops waiting for `load`, in milliseconds. It then emits a `fault`, and the next
-   * `get` calls `load` again. A value that arrives late is still cached. Range 1…3,600,000.
+   * Time after which the owner stops waiting for `load`, in milliseconds. It then emits a `fault`, and the
+   * next `get` calls `load` again. A value that arrives late is still cached. Range 1…3,600,000.
    * @default 30,000
    */
   readonly loadTimeoutMs?: number | undefined

@@ -30,8 +30,8 @@ interface ActiveJob {
   /** For the key of each run in progress, the function that releases the job's slot. */
   readonly runs: Map<string, () => void>
   /**
-   * node-cron does not pass `noOverlap` to its coordinator. However, it requests a run while an earlier one is
-   * in progress only if the job may overlap, so such a request sets this flag.
+   * node-cron does not pass `noOverlap` to its coordinator. However, it requests a run while an earlier one
+   * is in progress only if the job may overlap, so such a request sets this flag.
    */
   mayOverlap: boolean
 }
@@ -136,9 +136,9 @@ class JobRuns {
   }
 
   /**
-   * Starts a run if this member owns the job's name and no member has started the run before. Resolves as soon
-   * as that is decided. The slot is held until the other members know of the run or, if the run takes place
-   * `here`, until it completes.
+   * Starts a run if this member owns the job's name and no member has started the run before. Resolves as
+   * soon as that is decided. The slot is held until the other members know of the run or, if the run takes
+   * place `here`, until it completes.
    */
   private async begin(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
     if (!this.ring.owns(nameOf(key))) return false

@@ -119,7 +119,7 @@ export class Notifier {
     }
   }
 
-  /** Calls the listeners of an event. Returns a promise, which never rejects, for each that is still running. */
+  /** Calls the listeners of an event. Returns a promise, which never rejects, for each asynchronous one. */
   private deliver(
     emitter: Emitter,
     event: string,

@@ -400,7 +400,7 @@ export class JoinOffsets {
     this.places.delete(id)
   }
 
-  /** Requests the point at which to resume a member's ordered broadcasts, after recovering all that it can. */
+  /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
   async ask(origin: string): Promise<void> {
     const { runtime, messenger, inTurn, recover } = this.parts
     for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {

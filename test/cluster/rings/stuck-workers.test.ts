@@ -9,7 +9,7 @@ for (const slots of [1, 32]) {
     async (t) => {
       await simulate({ nodes: 2, seed: 1 }, async (world) => {
         const clusters = await world.joinAll()
-        const rings = clusters.map((one) => one.ring('jobs', { slots }))
+        const rings = clusters.map((one) => one.ring('jobs', { slots, drainMs: 1_000 }))
         await Promise.all(rings.map((ring) => ring.settled()))
         const at = rings.findIndex(({ owned }) => owned.length > 0)
         const [cluster, ring, owned] = [clusters[at], rings[at], [...rings[at].owned]]
@@ -18,7 +18,7 @@ for (const slots of [1, 32]) {
         const stops: (() => void)[] = []
         ring.each(() => new Promise<void>((resolve) => void stops.push(resolve)))
         cluster.setTraits({ weight: 0 })
-        await world.sleep(15_000)
+        await world.sleep(5_000)
         t.match(faults, [
           { code: 'HANDLER_FAILED', ring: 'jobs', slots: owned, message: /still running/ },
         ])
