@@ -20,4 +20,3 @@ t.test(
     t.same(seen, ['saved', 'HANDLER_FAILED'])
   },
 )
-
