@@ -49,11 +49,12 @@ t.test(
       await world.sleep(10_000)
       const { messenger } = partsOf(clusters[6])
       messenger.disconnect('node-7', false)
+      const responses = t.capture(messenger.paths.budget, 'recordResponse', () => {})
       world.stall(7, 1_500)
       await clusters[6].request('node-7', 'echo', Buffer.of())
       await world.sleep(1_000)
       t.equal(messenger.paths.detours, 0)
-      t.ok(messenger.paths.budget.isSlow('node-7'))
+      t.same(responses()[0].args, ['node-7', true], 'the first response is recorded as late')
     })
   },
 )
