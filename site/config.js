@@ -23,6 +23,7 @@ export default defineConfig({
         items: [
           page('In ten minutes', '/README'),
           page('Guide', '/docs/guide'),
+          page('Routing requests', '/docs/requests'),
           page('Playground', '/playground'),
         ],
       },
