@@ -7,6 +7,7 @@ import {
   type RingPeers,
   type RingKey,
   type RouteHandler,
+  type RoutedRequest,
   json,
 } from '../index.js'
 import { LRU } from 'tiny-lru'
@@ -124,9 +125,11 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   const own = new LoadingCache<Held<T>>(ring.peers, { max, ttlMs, timeout })
   // As bytes: each caller gets a value of its own, and may change it.
   const copies = new LoadingCache<Uint8Array>(ring.peers, { max, ttlMs: copyMs })
-  const answer: RouteHandler = async ({ key }) => {
-    const loadOwn = async (): Promise<Held<T>> => ({ value: await load(String(key)) })
-    return codec.encode((await own.get(String(key), loadOwn)).value)
+  const answer: RouteHandler = async (request) => {
+    const key = String(request.key)
+    const loadOwn = async (): Promise<Held<T>> => ({ value: await load(key) })
+    const held = own.peek(key) ?? (await whileWanted(request, own.get(key, loadOwn)))
+    return codec.encode(held.value)
   }
   ring.handler(get, answer, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
@@ -154,6 +157,18 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
 }
 
 const NOTHING = new Uint8Array(0)
+
+/**
+ * Waits for a load until the caller gives up. Otherwise, abandoned requests for a key whose load hangs would
+ * use up the route's `inFlightMax` and block all other keys.
+ */
+function whileWanted<T>({ signal, own }: RoutedRequest, loading: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    // A handoff aborts the signal too, but then the caller still wants the value.
+    signal.addEventListener('abort', () => own.moving.aborted || reject(signal.reason))
+    loading.then(resolve, reject)
+  })
+}
 
 interface Kept<T> {
   readonly value: T

@@ -1,5 +1,6 @@
 import t from 'tap'
 import type { Cluster, GyreError } from '../../../lib/index.js'
+import { cacheOnRing } from '../../../lib/adapters/cache.js'
 import { NOTHING, gate, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'
 
@@ -201,5 +202,23 @@ t.test('requests that wait behind a stuck run follow the slot to its next owner'
       rings[1].run(key, () => {}, EXCLUSIVE),
       { code: 'NOT_OWNER' },
     )
+  })
+})
+
+t.test('a cache load that hangs blocks no other key', async (t) => {
+  await withRings(2, {}, async (world, clusters, rings) => {
+    clusters.map(faultsOf)
+    const [stuck, other] = keysOf(rings[0], 'node-1', 2)
+    const load = async (key: string): Promise<string> => {
+      if (key === stuck) await gate().opened
+      return key
+    }
+    const [cache] = rings.map((ring) => cacheOnRing(ring, { load }))
+    const abandoned = Array.from({ length: 1_024 }, () => {
+      return outcomeOf(rings[0].forward('cache-get', stuck, NOTHING, { timeoutMs: 100 }))
+    })
+    await Promise.all(abandoned)
+    await world.sleep(10)
+    t.equal(await cache.get(other), other)
   })
 })
