@@ -8,7 +8,7 @@ import '../base/children.js'
 t.test(
   'detection and healing are as fast after 100 replacements as in a new cluster',
   async (t) => {
-    const args = ['test/simulations/aged-cluster.js', '--replacements', '100', '--samples', '20']
+    const args = ['test/simulations/aged-cluster.js', '--replacements', '100', '--samples', '21']
     await t.resolves(promisify(execFile)(process.execPath, args))
   },
 )

@@ -41,13 +41,25 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
   }
   const mean = async (measure) => {
     let sum = 0
-    for (let i = 0; i < samples; i++) sum += await measure(i / samples)
+    for (let i = 0; i < samples; i++) sum += await measure((i + 0.5) / samples)
     return Math.round(sum / samples)
+  }
+  let attempts = 0
+  const { driver } = members[0].parts
+  const sync = driver.sync.bind(driver)
+  driver.sync = (member) => {
+    if (driver.node.table.id(member).startsWith('member-')) attempts++
+    sync(member)
   }
   const heal = async (phase) => {
     const reconnect = world.partition([[0], [1, 2]])
     await untilSizes(1, 2, 2)
-    await world.sleep(10_000 + 10_000 * phase)
+    // Healing time depends on the time until the next attempt. The samples are spread evenly from an
+    // attempt, because the mean of random phases would need hundreds of samples to settle within 20 %.
+    await world.sleep(10_000)
+    const before = attempts
+    while (attempts === before) await world.sleep(25)
+    await world.sleep(10_000 * phase)
     reconnect()
     const ms = await untilSizes(3, 3, 3)
     await world.sleep(2_000)
