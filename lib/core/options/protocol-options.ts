@@ -58,8 +58,8 @@ export const OPERATION = {
     defaults: { lan: 4, local: 3, wan: 5, 'lifeguard-2018': 5 },
   },
   /**
-   * Time between two attempts to reach a faulty member again. A member that remembers more faulty and
-   * left members than live ones tries after a quarter of it. Range 10…3,600,000. Raising it:
+   * Time between two attempts to reach a faulty member again. A member that misses more members
+   * than it can reach tries after a quarter of it. Range 10…3,600,000. Raising it:
    * partitions heal later.
    * @default 10,000 (`lan`)
    */
