@@ -93,7 +93,7 @@ export function makeParts(
   const given = settings.discovery
   const expectsOthers = (): boolean => joiner.expectsOthers
   const encounters = new Encounters({ ...base, messenger, spreader, expectsOthers })
-  const remembered = new RememberedPeers(given, past)
+  const remembered = new RememberedPeers({ given }, past)
   const joiner = new Joiner({
     ...base,
     encounters,

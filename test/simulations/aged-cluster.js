@@ -44,11 +44,11 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
     for (let i = 0; i < samples; i++) sum += await measure((i + 0.5) / samples)
     return Math.round(sum / samples)
   }
-  let attempts = 0
+  const seen = { attempt: false }
   const { driver } = members[0].parts
   const sync = driver.sync.bind(driver)
   driver.sync = (member) => {
-    if (driver.node.table.id(member).startsWith('member-')) attempts++
+    if (driver.node.table.id(member).startsWith('member-')) seen.attempt = true
     sync(member)
   }
   const heal = async (phase) => {
@@ -57,8 +57,8 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
     // Healing time depends on the time until the next attempt. The samples are spread evenly from an
     // attempt, because the mean of random phases would need hundreds of samples to settle within 20 %.
     await world.sleep(10_000)
-    const before = attempts
-    while (attempts === before) await world.sleep(25)
+    seen.attempt = false
+    while (!seen.attempt) await world.sleep(25)
     await world.sleep(10_000 * phase)
     reconnect()
     const ms = await untilSizes(3, 3, 3)

@@ -13,7 +13,7 @@ export class RememberedPeers {
   /** The latest answer of the configured discovery. */
   private seeds: readonly Endpoint[] = []
 
-  constructor(given: Discovery, past: Remembered) {
+  constructor({ given }: { readonly given: Discovery }, past: Remembered) {
     this.past = past
     const find: Discovery['find'] = async () => {
       const found = await given.find()
