@@ -24,7 +24,7 @@ export function seedsOf(seeds: readonly Seed[]): Discovery {
   return together(sources, names)
 }
 
-/** Whether a seed is looked up in DNS or Kubernetes, which can return the address of a process that is gone. */
+/** Whether a seed is looked up in DNS or Kubernetes, which can return the address of a dead process. */
 export function canBeStale(seed: Seed): boolean {
   if (typeof seed !== 'string' || /^(file|mdns|localhost):/.test(seed)) return false
   return /^(srv|k8s):/.test(seed) || isIP(parseHost(seed).host) === 0

@@ -25,7 +25,7 @@ export interface Transport {
   close(): Promise<void>
   /** Drops what comes from addresses outside these networks, from now on. */
   admitOnly?(networks: Networks): void
-  /** Registers a listener for when another process has taken this transport's address. The member then stops. */
+  /** Registers a listener that stops the member when another process has taken this transport's address. */
   onSuperseded?(listener: (reason: string) => void): void
   /** Ids of the keys, that of the one in use first; only with keys. */
   readonly keyIds?: readonly string[]

@@ -49,7 +49,7 @@ export class Joiner {
   }
 
   /**
-   * Makes the first attempt to join, and repeats it for `retryForMs` while it is rejected: a stale address may
+   * Makes the first attempt to join, and repeats it for `retryForMs` while rejected: a stale address may
    * belong to another cluster. The member must not start alone meanwhile, because with a wrong key it would
    * take every slot beside the real cluster.
    * @throws GyreError the last rejection
