@@ -11,7 +11,7 @@ const HEAL_INTERVALS = 50
 /** How long a permission is retained, in gossip intervals. */
 const PERMIT_INTERVALS = 50
 
-interface QuorumParts extends Pick<SharedParts, 'id' | 'view' | 'options'> {
+interface TakeoverQuorumParts extends Pick<SharedParts, 'id' | 'view' | 'options'> {
   readonly claimSync: Pick<ClaimSync, 'requestDigest'>
 }
 
@@ -28,13 +28,13 @@ interface Takeover {
  * member declares its first peer dead while all other peers still look alive.
  */
 export class TakeoverQuorum {
-  private readonly parts: QuorumParts
+  private readonly parts: TakeoverQuorumParts
   /** By dead owner, so bounded by the number of slot owners. */
   private readonly takeovers = new Map<string, Takeover>()
   /** When each member last replied. Cleared when no takeover is waiting. */
   private readonly repliedAt = new Map<string, number>()
 
-  constructor(parts: QuorumParts) {
+  constructor(parts: TakeoverQuorumParts) {
     this.parts = parts
   }
 
