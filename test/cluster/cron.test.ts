@@ -94,6 +94,7 @@ t.test(
       const keys = Array.from({ length: 30 }, (_, i) => `job-${i}:2025-11-22T10:00:00.000Z`)
       const done = await Promise.all(keys.map((key) => a.shouldRun(key)))
       t.ok(done.every(Boolean))
+      for (const key of keys) a.onComplete?.(key)
       const [b] = coordinators([await world.join(1)])
       await Promise.all([a, b].map(({ ring }) => ring.settled()))
       t.ok(b.ring.owned.length > 0)
