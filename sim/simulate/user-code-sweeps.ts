@@ -67,7 +67,7 @@ async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
       return count === undefined ? undefined : Buffer.from(`${count} ${crypto.randomUUID()}`)
     },
     acquire: ({ slot }, state) => void counts.set(slot, Number.parseInt(String(state ?? 0), 10)),
-    invalidate: () => {},
+    invalidate: ignore,
   })
   ring.finalize(({ slot }) => void counts.delete(slot))
   ring.each(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)))

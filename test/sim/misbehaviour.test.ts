@@ -76,6 +76,21 @@ t.test('twice registers the callbacks again', async (t) => {
   await during(misbehave({ how: 'twice' }), async () => t.equal(starts, 2), prepare)
 })
 
+t.test('twice leaves a registration alone that is still delayed', async (t) => {
+  const faults: Fault[] = [
+    { kind: 'misbehave', atMs: 0, nodes: [0], with: { how: 'late', ms: 20_000 } },
+    { kind: 'misbehave', atMs: 15_000, nodes: [0], with: { how: 'twice' } },
+  ]
+  await simulate({ nodes: 1, faults }, async (world) => {
+    const [cluster] = await world.joinAll()
+    const startedMs: number[] = []
+    cluster.ring('jobs', { slots: 1 }).each(() => void startedMs.push(world.now))
+    await world.sleep(40_000)
+    t.equal(startedMs.length, 1)
+    t.ok(startedMs[0] >= 20_000)
+  })
+})
+
 t.test('weight changes the weight of a member for a while', async (t) => {
   await during({ kind: 'weight', with: { weight: 3 } }, async (_, world, cluster) => {
     t.equal(cluster.self.weight, 3)

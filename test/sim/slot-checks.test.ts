@@ -98,6 +98,19 @@ t.test('R23 finds a state that is kept after its transfer', async (t) => {
   await t.rejects(run(leave), { message: /^R23 .*retained in ring\.kept\[\]/ })
 })
 
+t.test('R23 finds a state that stays packed without a handoff', async (t) => {
+  plantInCarrier(t, (real) => ({
+    acquire: (...args: Parameters<Carrier['acquire']>) => {
+      real.acquire(...args)
+      real.release(args[0])
+    },
+  }))
+  await t.rejects(
+    run(() => {}),
+    { message: /^R23 .*is still packed/ },
+  )
+})
+
 t.test('R23 finds a run that stays in the queue', async (t) => {
   plant(t, 'run', () => new Promise(() => {}))
   const queued = run((_, [first]) => void first.ring('carts', RING).run('key', () => {}))
