@@ -116,8 +116,8 @@ export class SlotChecks {
   look(): void {
     const stalledMs = Math.max(...this.world.truth.stalledUntil) / 1_000
     for (const ledger of this.ledgers.values()) {
-      const members = [...this.members].filter(({ watched }) => watched.ledger === ledger)
-      if (!this.canTakeState(ledger, members)) this.disturb()
+      const members = this.membersIn(ledger)
+      if (!this.canTakeState(ledger)) this.disturb()
       const quietSinceMs = this.world.now - graceMs(ledger)
       const isQuiet = Math.max(ledger.hookMs, stalledMs) <= quietSinceMs
       for (const { watched, driver } of members) {
@@ -181,12 +181,12 @@ export class SlotChecks {
   }
 
   /** Whether a successor exists, every member has a carrier, and a quorum of voters has always run. */
-  private canTakeState(ledger: RingLedger, members: readonly RingMember[]): boolean {
+  private canTakeState(ledger: RingLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
     const gone = this.votersGone.get(ledger) ?? new Set()
     this.votersGone.set(ledger, gone)
     let hasSuccessor = false
-    for (const { watched, ring } of members) {
+    for (const { watched, ring } of this.membersIn(ledger)) {
       const { guest, isLeaving, withoutCarrierMs } = watched
       const { id, weight } = (guest.cluster as Cluster).self
       if (isLeaving && ring?.voters.includes(id)) gone.add(id)
@@ -198,9 +198,15 @@ export class SlotChecks {
   }
 
   private remove(member: RingMember): void {
-    if (!member.watched.isLeaving || !member.watched.guest.alive) this.disturb()
+    const { isLeaving, guest, ledger } = member.watched
+    // A leave can start and finish between two calls of `look`.
+    if (!isLeaving || !guest.alive || !this.canTakeState(ledger)) this.disturb()
     member.watched.closed()
     this.members.delete(member)
+  }
+
+  private membersIn(ledger: RingLedger): RingMember[] {
+    return [...this.members].filter(({ watched }) => watched.ledger === ledger)
   }
 
   private membersOf(guest: Guest): RingMember[] {

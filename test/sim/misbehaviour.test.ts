@@ -83,6 +83,7 @@ t.test('twice leaves a registration alone that is still delayed', async (t) => {
   ]
   await simulate({ nodes: 1, faults }, async (world) => {
     const [cluster] = await world.joinAll()
+    await world.sleep(10)
     const startedMs: number[] = []
     cluster.ring('jobs', { slots: 1 }).each(() => void startedMs.push(world.now))
     await world.sleep(40_000)
