@@ -273,12 +273,18 @@ export class Channel {
     const isQuiet = this.heardAt <= now - QUIET_MS
     if (isQuiet && this.askedAt > this.heardAt) {
       this.isSilent = true
-      if (this.resendable().length > 0) this.stranded?.(this)
+      if (this.resendable().length > 0) this.reportStranded()
     } else if (isQuiet) {
       this.askedAt = now
       void this.prove()
     }
     this.listening.after(QUIET_MS)
+  }
+
+  private reportStranded(): void {
+    // A peer that was only paused answers this ping before a new channel opens, so nothing is resent.
+    void this.prove()
+    this.stranded?.(this)
   }
 
   /** Fails the calls that may be resent, unless the connection has recovered. Another connection works. */

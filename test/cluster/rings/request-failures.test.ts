@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { ClusterRing, GyreError } from '../../../lib/index.js'
 import { errorOfReply } from '../../../lib/cluster/messages/remote-error.js'
+import type { RingGeneration } from '../../../lib/cluster/rings/slots/ring-generation.js'
 import { type SimulatedNode, simulate } from '../../../sim/index.js'
 import { NOTHING, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'
@@ -140,6 +141,45 @@ t.test('a slow handler on a working connection is not called twice', async (t) =
     await rings[0].forward('late', key, NOTHING)
     await slow
     t.equal(runs, 1)
+  })
+})
+
+t.test('a request is not resent if its connection recovers first', async (t) => {
+  await withRings(2, {}, async (world, _clusters, rings) => {
+    let runs = 0
+    rings[1].handler('slow', async () => {
+      runs++
+      await world.sleep(3_000)
+    })
+    const [key] = keysOf(rings[0], 'node-1', 1)
+    const slow = rings[0].forward('slow', key, NOTHING, IDEMPOTENT)
+    // The owner is paused just long enough to miss the ping that is sent after one quiet second.
+    await world.sleep(900)
+    world.stall(1, 1_300)
+    await slow
+    t.equal(runs, 1)
+  })
+})
+
+t.test('a missing handler is named even if the caller is paused past its deadline', async (t) => {
+  await withRings(1, {}, async (world, _clusters, [ring]) => {
+    const call = world.node(0).run(() => ring.forward('none', 'ann', NOTHING, { timeoutMs: 200 }))
+    await world.sleep(20)
+    world.stall(0, 400)
+    t.equal(await outcomeOf(call), 'NO_HANDLER')
+  })
+})
+
+t.test('an internal error while serving a request is reported', async (t) => {
+  await withRings(2, {}, async (_world, clusters, rings) => {
+    const faults: string[] = []
+    clusters[1].on('fault', ({ message }) => void faults.push(message))
+    rings[1].handler('do', () => {})
+    const { runner } = (rings[1] as unknown as { generation: RingGeneration }).generation.ownSlots
+    runner.serve = () => Promise.reject(new TypeError('a bug'))
+    const [key] = keysOf(rings[0], 'node-1', 1)
+    t.equal(await outcomeOf(rings[0].forward('do', key, NOTHING)), 'HANDLER_FAILED')
+    t.match(faults, [/a bug/])
   })
 })
 
