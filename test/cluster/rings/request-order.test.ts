@@ -148,7 +148,8 @@ t.test(
       const { opened, open } = gate()
       const { ownSlots } = (ring as unknown as { generation: RingGeneration }).generation
       void ownSlots.of([ring.slotOf('ann')])[0].runs.open(opened)
-      const waiting = upTo(4_097).map((i) => ring.run('ann', () => {}, { exclusive: i < 2 }))
+      const nested = (): Promise<void> => ring.run('ann', () => {})
+      const waiting = upTo(4_097).map((i) => ring.run('ann', nested, { exclusive: i < 2 }))
       const rejected = ring.forward('do', 'ann', NOTHING, { timeoutMs: 300 })
       await t.rejects(rejected, { code: 'BUSY', message: /4096 requests are waiting/ })
       open()

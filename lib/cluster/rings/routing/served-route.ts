@@ -67,16 +67,18 @@ export class ServedRoute {
       throw new GyreError('BUSY', `${inFlightMax} requests are in flight (inFlightMax)`)
     }
     this.inFlight++
+    let answer: Uint8Array
     try {
-      return answered('the request', await copied(this.parts.handler(request)))
+      answer = answered('the request', await copied(this.parts.handler(request)))
     } catch (cause) {
+      this.inFlight--
       if (cause instanceof RelayedError) throw cause
       const error = new GyreError('HANDLER_FAILED', saidBy(cause), { cause })
       if (reportErrors && !isCancellation(cause, request)) this.parts.notifier.fault(error)
       throw error
-    } finally {
-      this.inFlight--
     }
+    this.inFlight--
+    return answer
   }
 }
 
