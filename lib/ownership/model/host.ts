@@ -49,7 +49,7 @@ export interface SlotWork {
    * go. Until then they are ours.
    */
   drain(move: number, slots: readonly number[], to: string): void
-  /** Reports slots that this member now owns. `ownedBefore` lists the slots that are known to have had an owner. */
+  /** Reports slots that this member now owns. `ownedBefore` lists the slots that had an owner. */
   acquired(
     slots: readonly number[],
     term: Term,

@@ -166,3 +166,78 @@ t.test('a ring without a carrier finalizes its slots too', async (t) => {
     t.same(reasons, [...Array(moving).fill('moved'), ...Array(64).fill('shutdown')])
   })
 })
+
+t.test(
+  'a carrier that is registered during a handoff unpacks after the finalize hooks',
+  async (t) => {
+    await withState(2, {}, async (world, [a, b]) => {
+      a.ring.finalize(({ slot }) => world.sleep(600).then(() => a.memory.delete(slot)))
+      a.cluster.setTraits({ weight: 0 })
+      await world.until(() => b.exchange.receiver.incomingCount > 0, 2_000)
+      await world.sleep(100)
+      a.removeCarrier()
+      a.carry()
+      a.cluster.setTraits({ weight: 1 })
+      await world.sleep(5_000)
+      t.same([a.messages, a.intact.length + b.intact.length], [[], 64])
+    })
+    await withRings(2, {}, async (world, clusters, rings) => {
+      const [a, b] = rings.map((ring, index) => new StatefulMember(clusters[index], ring))
+      b.carry()
+      a.ring.once('release', () => world.sleep(10).then(() => a.carry()))
+      a.beforeRelease = (slot) => a.memory.set(slot, `state ${slot}`)
+      const { owned } = a.ring
+      await a.cluster.leave()
+      t.same([a.messages, b.intact], [[], owned])
+    })
+  },
+)
+
+t.test('an overdue finalize hook that frees a kept slot is reported as a loss', async (t) => {
+  await withState(2, { drainMs: 300 }, async (world, [a]) => {
+    const [slot] = a.ring.owned
+    a.ring.finalize((own) => {
+      if (own.slot !== slot) return undefined
+      a.cluster.setTraits({ weight: 1 })
+      return world.sleep(1_000)
+    })
+    a.cluster.setTraits({ weight: 0 })
+    await world.sleep(3_000)
+    t.same(a.lost, [slot])
+  })
+  await withState(2, { drainMs: 300 }, async (world, [a]) => {
+    a.ring.finalize(() => world.sleep(1_000))
+    await a.cluster.leave()
+    await world.sleep(1_000)
+    t.same(a.lost, [], 'a slot that has moved is not affected')
+  })
+})
+
+t.test('a member whose successors all have the weight 0 can still save its slots', async (t) => {
+  await withState(2, { slots: 4 }, async (world, [a, b]) => {
+    b.cluster.setTraits({ weight: 0 })
+    await world.until(() => a.intact.length === 4, 5_000)
+    const reasons: string[] = []
+    a.ring.finalize((_own, { reason }) => reasons.push(reason))
+    await a.cluster.leave()
+    t.same([reasons, a.messages], [Array(4).fill('shutdown'), []])
+  })
+})
+
+t.test('a slot that is kept after its shutdown is acquired again', async (t) => {
+  await withState(2, { slots: 2 }, async (world, [a, b]) => {
+    await b.ring.close()
+    const calls: string[] = []
+    a.beforeAcquire = (slot) => slot === 0 && calls.push('acquire')
+    a.ring.finalize(({ slot }) =>
+      world.sleep(slot === 0 ? 1_000 : 3_000).then(() => slot === 0 && calls.push('finalize')),
+    )
+    const left = a.cluster.leave()
+    await world.sleep(100)
+    const ring = b.cluster.ring('jobs', { slots: 2 })
+    await world.sleep(600)
+    await ring.close()
+    await left
+    t.same(calls, ['finalize', 'acquire', 'finalize'])
+  })
+})

@@ -208,6 +208,7 @@ t.test('slots that move after their carrier was removed are reported', async (t)
     const moving = b.ring.owned
     b.ring.finalize(() => world.sleep(100).then(() => c.removeCarrier()))
     await b.cluster.leave()
+    await world.sleep(11_000)
     t.ok(c.messages.some((message) => message.includes('the carrier was removed')))
     t.same(
       [...new Set([...b.lost, ...c.lost])].toSorted((x, y) => x - y),

@@ -37,7 +37,7 @@ export interface Carrier {
   readonly retryRelease?: boolean | undefined
 }
 
-/** One call of `ClusterRing.carry`. */
+/** A carrier, with the async context in which it was registered. */
 export interface RegisteredCarrier {
   readonly carrier: Carrier
   readonly inContext: InContext

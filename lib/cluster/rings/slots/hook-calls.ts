@@ -10,6 +10,8 @@ export type HookResult<T> =
       readonly cause?: unknown
       /** If the call was skipped, a promise that resolves when the earlier call finishes. */
       readonly blockedBy?: Promise<void>
+      /** If the call is still running, a promise that resolves when it finishes. */
+      readonly finished?: Promise<void>
     }
 
 /**
@@ -35,8 +37,7 @@ export class HookCalls {
       const skipped = 'was skipped, because an earlier call is still running'
       return { status: 'overdue', problem: skipped, blockedBy: earlier as Promise<void> }
     }
-    const problem = `did not finish within drainMs (${drainMs} ms)`
-    let result: HookResult<Awaited<T>> = { status: 'overdue', problem }
+    let result: HookResult<Awaited<T>> | undefined
     const invoke = async (): Promise<void> => {
       try {
         result = { status: 'done', value: await hook() }
@@ -47,6 +48,7 @@ export class HookCalls {
     const call = invoke().then(() => void running.delete(slot))
     running.set(slot, call)
     await atMost(runtime, drainMs, call)
-    return result
+    const problem = `did not finish within drainMs (${drainMs} ms)`
+    return result ?? { status: 'overdue', problem, finished: call }
   }
 }

@@ -116,7 +116,8 @@ export class RingGeneration implements SlotWork {
     const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === parts.id
     const exchange = new StateExchange({ runtime, messenger, roster, faults, isClaimed }, options)
     const states = new StateTransfer({ runtime, faults, exchange }, options)
-    const finalizers = new SlotFinalizers({ runtime, faults }, drainMs)
+    const finishedLate = (slot: number): void => states.finalizedLate(slot)
+    const finalizers = new SlotFinalizers({ runtime, faults, finishedLate }, drainMs)
     const ownSlots = new OwnSlots({ ...parts, ownership, states, finalizers }, { name, drainMs })
     const { sender } = exchange
     this.drainer = new SlotDrainer(
@@ -225,7 +226,9 @@ export class RingGeneration implements SlotWork {
     let [left, movedAt] = [ownSlots.size, startedAt]
     while (runtime.now() < endsAt && !this.isClosed) {
       const isAwaited = this.isAwaited(runtime.now() - startedAt)
-      if (hasHeirs()) {
+      // If all other members have the weight 0, the time that is left is needed to finalize the slots.
+      const isLate = drainer.hasHooks && runtime.now() >= this.exchange.sender.hurriesAt
+      if (hasHeirs() && !(isLate && this.ring.ownerOfSlot(0) === undefined)) {
         const isBusy = isAwaited || ownSlots.isBusy
         // An expired lease may still be renewed, after which the slot can be handed off with its state.
         if (!isBusy && !(drainer.hasHooks && this.ownership.hasLapsed)) break

@@ -20,21 +20,28 @@ export interface Finalization {
 /** A hook of `ClusterRing.finalize`, which saves and frees what this member holds for a slot. */
 export type Finalizer = (own: Own, finalization: Finalization) => unknown
 
-interface Registration {
+interface RegisteredFinalizer {
   readonly hook: Finalizer
   readonly inContext: InContext
   readonly calls: HookCalls
 }
 
+interface SlotFinalizersParts {
+  readonly runtime: Runtime
+  readonly faults: SlotFaults
+  /** Called when a hook that had exceeded `drainMs` finishes. */
+  readonly finishedLate: (slot: number) => void
+}
+
 /** Runs the finalize hooks once for each slot that this member gives up. */
 export class SlotFinalizers {
-  private readonly parts: { readonly runtime: Runtime; readonly faults: SlotFaults }
+  private readonly parts: SlotFinalizersParts
   private readonly drainMs: number
-  private readonly registrations = new Set<Registration>()
+  private readonly registrations = new Set<RegisteredFinalizer>()
   private readonly pending = new Map<number, Promise<boolean>>()
   private readonly finalized = new WeakSet<OwnSlot>()
 
-  constructor(parts: { readonly runtime: Runtime; readonly faults: SlotFaults }, drainMs: number) {
+  constructor(parts: SlotFinalizersParts, drainMs: number) {
     this.parts = parts
     this.drainMs = drainMs
   }
@@ -57,7 +64,7 @@ export class SlotFinalizers {
     return () => void this.registrations.delete(registration)
   }
 
-  /** The unfinished finalization of a slot. A new acquisition waits for it, or it would free the new state. */
+  /** The unfinished finalization of a slot. A new acquisition waits, or its state would be freed. */
   pendingFor(slot: number): Promise<unknown> | undefined {
     return this.pending.get(slot)
   }
@@ -81,7 +88,8 @@ export class SlotFinalizers {
     const results = [...this.registrations].map(async ({ hook, inContext, calls }) => {
       const result = await calls.call(own.slot, () => inContext(() => hook(own.present, why)))
       if (result.status === 'done') return true
-      const { problem, cause } = result
+      const { problem, cause, finished } = result
+      void finished?.then(() => this.parts.finishedLate(own.slot))
       this.parts.faults.userCodeFailed('the finalize hook', [own.slot], problem, cause)
       return false
     })

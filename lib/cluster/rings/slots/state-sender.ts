@@ -20,7 +20,7 @@ const MAX_RESERVATIONS_IN_FLIGHT = 16
 /** The wait for a transfer once no connection to any member works. Soon afterwards, others take the slots. */
 const CUT_OFF_MS = 1_000
 
-/** One attempt to move the state of a slot to another member. */
+/** An attempt to move the state of a slot to another member. */
 export class OutgoingTransfer {
   readonly slot: number
   readonly to: string
@@ -51,7 +51,7 @@ interface StateSenderParts extends Pick<RingParts, 'runtime' | 'messenger' | 'ro
 
 /** The old owner's side of `StateProtocol`. It keeps each state until the new owner has confirmed it. */
 export class StateSender {
-  /** From this time on, transfers do not wait for the receiver's capacity, because `leaveMs` is running out. */
+  /** From this time on, transfers do not wait for capacity, because `leaveMs` is running out. */
   hurriesAt: number = Infinity
   private readonly parts: StateSenderParts
   private readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>

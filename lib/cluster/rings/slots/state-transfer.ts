@@ -1,5 +1,5 @@
 import type { Reason } from '../../../ownership/index.js'
-import type { Runtime } from '../../../runtime/index.js'
+import { type Runtime, pause } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
 import { type Carrier, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
@@ -7,6 +7,7 @@ import type { OwnSlot } from './own-slot-handle.js'
 import type { SlotFaults } from './slot-faults.js'
 import type { StateExchange } from './state-exchange.js'
 import type { ReceivedState } from './state-receiver.js'
+import { STATE_RETRY_MS } from './state-protocol.js'
 import type { OutgoingTransfer } from './state-sender.js'
 
 /**
@@ -39,7 +40,8 @@ interface StateTransferParts {
 const GIVEN_UP: Partial<Record<Reason, string>> = {
   moved: 'the handoff took place without a carrier on this member',
   superseded: 'another member has taken over (superseded)',
-  leave: 'this member has left the ring without a handoff; use ring.finalize() to save the state',
+  leave:
+    'this member left, or the generation changed, without a handoff; use ring.finalize() to save the state',
 }
 
 /**
@@ -111,10 +113,8 @@ export class StateTransfer {
       return isTracked ? owns.map((own) => this.adopt(own, after(own.slot))) : undefined
     }
     const slots = owns.map(({ slot }) => slot)
-    if (!this.hasCarrier) {
-      const arrived = slots.filter((slot) => receiver.senderOf(slot) !== undefined)
+    if (!this.hasCarrier && slots.every((slot) => receiver.senderOf(slot) === undefined)) {
       for (const slot of slots) receiver.drop(slot)
-      this.parts.faults.stateLost(arrived, 'the carrier was removed before the state was unpacked')
       return undefined
     }
     const received = reason === 'moved' ? receiver.collect(from as string, slots) : undefined
@@ -165,6 +165,8 @@ export class StateTransfer {
     if (this.hasCarrier) this.custody.set(own.slot, custody)
     return this.inOrder(own.slot, async () => {
       await after
+      // The finalize hooks have freed the slot's memory without a preceding `release`.
+      if (custody.isSaved) custody.holder = undefined
       custody.isSaved = false
       if (custody.transfer !== undefined) this.parts.exchange.sender.cancel(custody.transfer)
       custody.transfer = undefined
@@ -180,9 +182,11 @@ export class StateTransfer {
   }
 
   /** Packs the state of a parked slot, and sends it to the next owner. `release` reports a failure. */
-  send(own: OwnSlot, transfer: OutgoingTransfer): Promise<void> {
-    const custody = this.custody.get(own.slot) as Custody
-    return this.inOrder(own.slot, async () => {
+  async send(own: OwnSlot, transfer: OutgoingTransfer): Promise<void> {
+    const custody = this.custody.get(own.slot)
+    // The carrier was registered during this handoff, which therefore starts again.
+    if (custody === undefined) return this.parts.exchange.sender.cancel(transfer)
+    await this.inOrder(own.slot, async () => {
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
       if (custody.packed !== undefined && !(await this.parts.exchange.sender.send(transfer))) {
@@ -204,6 +208,15 @@ export class StateTransfer {
   markSaved(slot: number): void {
     const custody = this.custody.get(slot)
     if (custody !== undefined) custody.isSaved = true
+  }
+
+  /** Reports a slot that was acquired again while an overdue finalize hook was still freeing its memory. */
+  finalizedLate(slot: number): void {
+    if (this.custody.get(slot)?.holder === undefined) return
+    this.parts.faults.stateLost(
+      [slot],
+      'an overdue finalize hook has run while the slot was in use',
+    )
   }
 
   /** Ends the custody of slots that are gone for good, and reports the states that did not go with them. */
@@ -251,13 +264,17 @@ export class StateTransfer {
   }
 
   private async unpack(own: OwnSlot, custody: Custody, state?: Uint8Array): Promise<void> {
-    const { carrier } = this
-    custody.failure = undefined
-    custody.blockedBy = undefined
-    // If the carrier has just been removed, the bytes wait for the next one.
-    custody.packed = carrier === undefined ? { state } : undefined
-    if (carrier === undefined) return
+    const { runtime, faults } = this.parts
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
+    custody.failure = custody.blockedBy = custody.packed = undefined
+    // The carrier may have been removed for a moment, in order to be replaced.
+    const endsAt = runtime.now() + this.options.settings.drainMs
+    while (!this.hasCarrier && isNeeded() && runtime.now() < endsAt)
+      await pause(runtime, STATE_RETRY_MS)
+    const { carrier } = this
+    if (carrier === undefined) {
+      return faults.stateLost([own.slot], 'the carrier was removed before the state was unpacked')
+    }
     const result = await this.calls.open(carrier, 'acquire', own, state, isNeeded)
     custody.holder = carrier
     if (result.status === 'done' || !isNeeded()) return
