@@ -22,6 +22,8 @@ interface Report {
   readonly faults: readonly string[]
   readonly rings: readonly {
     readonly owned: readonly number[]
+    /** The origin of the state of each owned slot; null until `acquire` has run. */
+    readonly origins: readonly (string | null)[]
     readonly owners: readonly string[]
   }[]
 }
@@ -59,7 +61,8 @@ async function isWhole(members: readonly Member[]): Promise<boolean> {
   return reports.every(({ rings, members: seen }) => {
     return (
       seen === members.length &&
-      rings.every(({ owners }, ring) => {
+      rings.every(({ owners, origins }, ring) => {
+        if (origins.includes(null)) return false
         const owned = reports.flatMap((one) => one.rings[ring].owned)
         const isSame = String(owners) === String(reports[0].rings[ring].owners)
         return isSame && owned.length === owners.length && new Set(owned).size === owners.length
@@ -68,15 +71,30 @@ async function isWhole(members: readonly Member[]): Promise<boolean> {
   })
 }
 
+/** Identifies the state of every slot of every ring. */
+async function originsOf(members: Iterable<Member>): Promise<Record<string, string | null>> {
+  const reports = await Promise.all([...members].map(reportOf))
+  const entries = reports.flatMap(({ rings }) => {
+    return rings.flatMap(({ owned, origins }, ring) => {
+      return owned.map((slot, at) => [`ring ${ring}, slot ${slot}`, origins[at]])
+    })
+  })
+  return Object.fromEntries(entries)
+}
+
 for (const commit of RELEASES) {
+  // A complete rollback is tested for the latest release, to which operators are most likely to return.
+  const rolledBack = commit === RELEASES.at(-1) ? IDS : ['b']
   t.test(
-    `members of ${nameOf(commit)} are updated, and one is taken back, without a failed request`,
+    `members of ${nameOf(commit)} are updated and rolled back without a failed request or a lost state`,
     async (t) => {
       const [old, now] = [built(commit), process.cwd()]
       const start = await manifest(t)
       const members = new Map<string, Member>()
       await Promise.all(IDS.map(async (id) => void members.set(id, await start(id, old))))
       await until(() => isWhole([...members.values()]))
+      const origins = await originsOf(members.values())
+      t.equal(Object.keys(origins).length, 64)
 
       // Clients that ask any member but the one that is told to stop, as behind a load balancer.
       const failed: string[] = []
@@ -118,7 +136,9 @@ for (const commit of RELEASES) {
         await until(() => isWhole([...members.values()]))
       }
       for (const id of IDS) await replace(id, now)
-      await replace('b', old)
+      t.strictSame(await originsOf(members.values()), origins, 'the update lost no state')
+      for (const id of rolledBack) await replace(id, old)
+      t.strictSame(await originsOf(members.values()), origins, 'the rollback lost no state')
 
       over.abort()
       await Promise.all(clients)
