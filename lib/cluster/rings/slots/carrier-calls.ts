@@ -115,17 +115,19 @@ export class CarrierCalls {
     mayRetry: () => boolean,
   ): Promise<HookResult<T>> {
     const { runtime, faults } = this.parts
-    let endsAt: number | undefined
-    for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(MAX_RETRY_MS, 2 * delayMs)) {
-      const result = await attempt()
-      if (result.status === 'done') return result
-      if (endsAt === undefined || result.status === 'overdue') {
-        faults.userCodeFailed(`the carrier's ${name}()`, [slot], result.problem, result.cause)
-      }
-      endsAt ??= runtime.now() + this.drainMs
-      const leftMs = endsAt - runtime.now()
-      if (result.status === 'overdue' || leftMs <= 0 || !mayRetry()) return result
-      await pause(runtime, Math.min(delayMs, leftMs))
+    const report = ({ problem, cause }: { problem: string; cause?: unknown }): void => {
+      faults.userCodeFailed(`the carrier's ${name}()`, [slot], problem, cause)
     }
+    let result = await attempt()
+    if (result.status === 'threw') report(result)
+    const endsAt = runtime.now() + this.drainMs
+    let delayMs = FIRST_RETRY_MS
+    while (result.status === 'threw' && runtime.now() < endsAt && mayRetry()) {
+      await pause(runtime, Math.min(delayMs, endsAt - runtime.now()))
+      delayMs = Math.min(MAX_RETRY_MS, 2 * delayMs)
+      result = await attempt()
+    }
+    if (result.status === 'overdue') report(result)
+    return result
   }
 }

@@ -143,11 +143,14 @@ export class SlotRuns {
    * are under way, and wait only for the last short ones.
    */
   async park(endsAt: number): Promise<void> {
-    for (let waitMs = PARK_MS; ; waitMs *= 2) {
-      await this.quiesce(Math.min(endsAt, this.parts.runtime.now() + waitMs))
-      if (this.active.size === 0 || this.over || this.parts.runtime.now() >= endsAt) return
+    const { runtime } = this.parts
+    let waitMs = PARK_MS
+    await this.quiesce(Math.min(endsAt, runtime.now() + waitMs))
+    while (this.any && !this.over && runtime.now() < endsAt) {
       this.unpark()
       await this.outlast(endsAt)
+      waitMs *= 2
+      await this.quiesce(Math.min(endsAt, runtime.now() + waitMs))
     }
   }
 
