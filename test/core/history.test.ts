@@ -65,6 +65,12 @@ t.test('an archived member that is still running refutes its tombstone in a sync
     learn(rig, 'b', FAULTY)
     replace(rig, 0, 256, FAULTY)
     t.equal(rig.standing('b'), ABSENT)
+    const fresh = new Rig({ id: 'c', incarnation: 10 }).start()
+    const { records } = rig.node.syncAnswer(0, fresh.node.syncOffer(false))
+    t.notOk(
+      records.some(({ id }) => ['b', 'c'].includes(String(Buffer.from(id)))),
+      'no verdict for others',
+    )
     const [opener, answerer] = direction === 'opens' ? [other, rig] : [rig, other]
     for (let round = 0; round < 2; round++) {
       const answer = answerer.node.syncAnswer(0, opener.node.syncOffer(false))

@@ -44,6 +44,26 @@ t.test('a crash, or a leave without a successor, may lose state', async (t) => {
   t.equal(await lostBy(leaveAll), 'all')
 })
 
+t.test('a network rule excuses a loss, and a short delay causes none', async (t) => {
+  const faults = [{ kind: 'delay', atMs: 0 }] as const
+  t.equal(await lostBy(leaveLast, { faults }), 'none')
+  const cutAndKill = (world: SimulatedWorld): void => {
+    world.lose(0.01)()
+    world.kill(1)
+  }
+  t.equal(await lostBy(cutAndKill), 'last member')
+})
+
+t.test('a state that is packed without a successful acquire must still arrive', async (t) => {
+  const ledger = new SlotLedger()
+  const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
+  ledger.begin(tenure, 0)
+  ledger.pack(tenure, 10)(Buffer.from('cart'))
+  ledger.end(tenure, 15)
+  ledger.begin({ index: 1, reason: 'moved', fromMs: 15 }, 15)
+  t.match(ledger.losses(20), [{ isReported: false }])
+})
+
 t.test('a finalize hook that succeeds at shutdown replaces the report', async (t) => {
   const saves = (ring: ClusterRing): Carrier => {
     ring.finalize(() => {})

@@ -241,3 +241,14 @@ t.test('a slot that is kept after its shutdown is acquired again', async (t) => 
     t.same(calls, ['finalize', 'acquire', 'finalize'])
   })
 })
+
+t.test('close() during a leave ends the leave without reporting slots as left', async (t) => {
+  await withState(2, {}, async (world, [a]) => {
+    a.ring.finalize(forever)
+    const left = a.cluster.leave()
+    await world.sleep(100)
+    await a.cluster.close()
+    await left
+    t.same(a.messages, [])
+  })
+})
