@@ -201,6 +201,8 @@ export const PROBE_PLANTS: readonly Plant[] = [
         return function (now, from, bytes, length) {
           const own = this.label
           this.label = bytes[1] | (bytes[2] << 8) | (bytes[3] << 16) | (bytes[4] << 24)
+          // The check of the receiver's id would also reject these packets.
+          Object.defineProperty(this, 'isMisdelivered', { value: false })
           receive.call(this, now, from, bytes, length)
           this.label = own
         }
