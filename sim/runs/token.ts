@@ -18,7 +18,7 @@ export interface Token {
  * Raise it once plans or runs differ from those of the last release: its tokens would give another run,
  * and are refused. `npm run released` compares them.
  */
-const VERSION = 2
+const VERSION = 3
 const PREFIX = 'gyre'
 
 /** A token as one word of text. */

@@ -157,7 +157,7 @@ t.test('a token is the run in one word', async (t) => {
   t.throws(() => decodeToken('gyre0.AAAA'), {
     message: /of an older build of gyre, whose runs differ/,
   })
-  t.throws(() => decodeToken('gyre2.AAAA'), { message: /damaged/ })
+  t.throws(() => decodeToken('gyre3.AAAA'), { message: /damaged/ })
 })
 
 t.test('exploring goes from no fault to more, and finds the shortest', async (t) => {

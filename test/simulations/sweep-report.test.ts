@@ -92,7 +92,7 @@ t.test('a page has fifty of many failed runs, and figures that are spread', asyn
     return swept(i, {
       verdict: 'safety',
       first,
-      token: 'gyre2.x',
+      token: 'gyre3.x',
       figures: { restMs: -1, bytes: 250 },
     })
   })
