@@ -5,6 +5,7 @@ import {
   decodeSlotStateReply,
   decodeStateNotice,
   encodeSlotState,
+  encodeSlotStateReply,
   encodeStateNotice,
 } from '../../../lib/wire/index.js'
 import { type StatefulMember, forever, withState } from './stateful-members.js'
@@ -114,6 +115,17 @@ t.test('parts and receipts are retried after a failure', async (t) => {
     a.memory.set(a.ring.owned[0], 'x'.repeat(20_000_000))
     await a.cluster.leave()
     t.same([a.messages, b.messages, b.intact.length, failures], [[], [], 7, []])
+  })
+})
+
+t.test('a part that the receiver refuses is sent again', async (t) => {
+  await withState(2, { slots: 8 }, async (_world, [a, b]) => {
+    const refusals = [encodeSlotStateReply({ kept: false })]
+    intercept(a, (_to, topic) => {
+      return isPart(topic) && refusals.length > 0 ? Promise.resolve(refusals.pop()!) : undefined
+    })
+    await a.cluster.leave()
+    t.same([a.messages, b.intact.length, refusals], [[], 8, []])
   })
 })
 

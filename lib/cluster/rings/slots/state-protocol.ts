@@ -73,5 +73,5 @@ export class StateProtocol {
 
 /** Whether a call failed because the member has no handler for its topic. */
 export function isUnhandled(error: unknown): boolean {
-  return (error as { readonly code?: string }).code === 'NO_HANDLER'
+  return (error as { readonly code?: string } | undefined)?.code === 'NO_HANDLER'
 }
