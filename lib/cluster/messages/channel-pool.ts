@@ -8,7 +8,7 @@ import type { Paths } from './stream-paths.js'
 
 const SILENCE: ChannelOpened = { refusal: 'silence' }
 
-/** Time-out for opening a channel. */
+/** Timeout for opening a channel. */
 const OPEN_MS = 5_000
 /** A channel that has not been used for this long is closed. */
 const IDLE_MS = 60_000
