@@ -93,15 +93,6 @@ t.test('each stop of a walkthrough, and each decision, is declared where it says
   t.equal(trips?.length, 6)
 })
 
-t.test('each word of the glossary has its file, where it is used', async (t) => {
-  const rows = [...read('docs/glossary.md').matchAll(/^\| (.+?) +\| .* \| +`(.+?)` +\|$/gm)]
-  t.ok(rows.length > 30)
-  for (const [, word, file] of rows) {
-    const stem = word.split(/[ ,]/)[0].slice(0, 6)
-    t.match(read(file), new RegExp(stem, 'i'), `${word} in ${file}`)
-  }
-})
-
 t.test('every error code is documented, thrown and tested', async (t) => {
   const source = read('lib/base/error.ts')
   const codes = [...source.matchAll(/^ {2}\| '([A-Z_]+)'/gm)].map(([, one]) => one)

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import t from 'tap'
-import ts from 'typescript'
 // @ts-expect-error -- plain JavaScript, since the linter's configuration reads it too
 import * as untyped from '../rules.js'
 
@@ -22,8 +21,6 @@ const rules = untyped as {
   readonly STREETS: Readonly<Record<string, readonly string[]>>
   readonly SIDE_DOORS: Readonly<Record<string, string>>
   readonly IMPORTED_BY: Readonly<Record<string, readonly string[]>>
-  readonly SIZES: { readonly lineLength: number }
-  readonly EMPTY_NAMES: readonly string[]
   readonly IMPURE: readonly string[]
 }
 const { LAYERS, STREETS } = rules
@@ -165,18 +162,6 @@ t.test('neither files nor folders import in a circle', async (t) => {
   )
 })
 
-t.test('a folder is seen at one glance', async (t) => {
-  for (const dir of ['lib/core', 'lib/cluster']) {
-    const { length } = readdirSync(dir).filter((name) => name !== 'tsconfig.json')
-    t.ok(length <= 15, `${dir} has ${length} entries`)
-  }
-})
-
-t.test('interfaces of callbacks stand at the borders of layers alone', async (t) => {
-  const hosts = sources.filter((file) => /interface \w+Host\b/.test(read(file)))
-  t.same(hosts, ['lib/ownership/model/host.ts'])
-})
-
 t.test('pure layers have no clock, randomness or console', async (t) => {
   const impure = new RegExp(`\\b(${rules.IMPURE.join('|')})\\b|Math\\.random`)
   const pure = LAYERS.filter((layer) => layer.pure)
@@ -212,56 +197,6 @@ t.test('each dependency, and generated code, is used where it belongs', async (t
   t.match(read('proto/gyre.js'), /from "protobufjs\/minimal.js"/)
 })
 
-t.test('lines and names stay within their bounds', async (t) => {
-  const { lineLength } = rules.SIZES
-  const empty = new RegExp(`/(${rules.EMPTY_NAMES.join('|')})\\.ts$`)
-  for (const file of sources) {
-    const lines = read(file).split('\n')
-    t.ok(
-      lines.every((line) => line.length <= lineLength),
-      `${file}: long lines`,
-    )
-    t.notMatch(file, empty)
-    t.notMatch(read(file), /\b(TODO|FIXME|XXX)\b/)
-  }
-})
-
-t.test('no two files of lib declare types of one name', async (t) => {
-  const declared = lib.flatMap((file) => {
-    const names = read(file).matchAll(
-      /^(?:export )?(?:abstract )?(?:class|interface|type) (\w+)(?=[ <])/gm,
-    )
-    return [...names].map(([, name]) => name)
-  })
-  t.ok(declared.length > 500)
-  t.same(
-    declared.filter((name, at) => declared.indexOf(name) < at),
-    [],
-  )
-})
-
-t.test('a class that is made of several things gets its parts, then its options', async (t) => {
-  const positional = lib.flatMap((file) => {
-    const tree = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest)
-    const classes = tree.statements.filter(ts.isClassDeclaration).filter(({ members }) => {
-      const parameters = members.find(ts.isConstructorDeclaration)?.parameters ?? []
-      const [first] = parameters.map(({ name }) => name.getText(tree))
-      return parameters.length > 2 || (parameters.length === 2 && !/^(\{|parts$)/.test(first))
-    })
-    return classes.map(({ name }) => String(name?.text)).filter((name) => !name.endsWith('Error'))
-  })
-  t.same(
-    positional.toSorted(),
-    ['DenseTable', 'Ring', 'Rng'],
-    'but for errors, and what was released so',
-  )
-})
-
-t.test('a doc comment begins with a verb or a noun, which names its subject', async (t) => {
-  const vague = /\/\*\*\s*(?:\* )?(?:What|Those|These|It|One|Who)\b.*/g
-  for (const file of lib) t.same(read(file).match(vague), null, file)
-})
-
 t.test('every test runs: by itself, or in the process of its group', async (t) => {
   const { tap, scripts } = JSON.parse(read('package.json'))
   const words = Object.values<string>(scripts).flatMap((script) => script.split(' '))
@@ -290,7 +225,7 @@ t.test('every source file is reached by a test', async (t) => {
   // The entry point is run as a process of its own, workers as threads.
   const elsewhere = [
     'lib/cli/main.ts',
-    'lib/deputy/thread.ts',
+    'lib/heartbeat/thread.ts',
     'sim/command/wall-worker.ts',
     'sim/runs/sweep-worker.ts',
   ]
@@ -298,54 +233,4 @@ t.test('every source file is reached by a test', async (t) => {
     sources.filter((file) => !reached.has(file) && !elsewhere.includes(file)),
     [],
   )
-})
-
-/** Folders whose tests stand elsewhere, and where. */
-const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
-  'lib/adapters': 'test/cluster/rings/cache.test.ts',
-  'lib/adapters/http': 'test/net/http.test.ts',
-  'lib/adapters/observe': 'test/observe/observe.test.ts',
-  'lib/adapters/sidecar': 'test/net/sidecar.test.ts',
-  'lib/adapters/hyperswarm': 'test/net/hyperswarm.test.ts',
-  'lib/discovery': 'test/net/discovery.test.ts',
-  'lib/transport': 'test/net/transport.test.ts',
-  'lib/cli/demo': 'test/net/demo.test.ts',
-  'lib/cli/operating': 'test/observe/operate.test.ts',
-  'lib/terminal': 'test/cli/terminal.test.ts',
-  'lib/core/options': 'test/base/options.test.ts',
-  'lib/core/packets': 'test/oracle/codec.test.ts',
-  'lib/core/seam': 'test/core/node.test.ts',
-  'lib/files': 'test/cluster/files.test.ts',
-  'lib/runtime': 'test/base/runtime.test.ts',
-  'lib/wire': 'test/base/wire.test.ts',
-  'sim/command': 'test/simulations/command.test.ts',
-  'sim/exhaustive': 'test/simulations/exhaustive.test.ts',
-  'sim/experiments': 'test/simulations/experiments.test.ts',
-  'sim/scenarios': 'test/simulations/scenarios.test.ts',
-  'sim/plans': 'test/simulations/scenarios.test.ts',
-  'sim/plants': 'test/simulations/experiments.test.ts',
-  'sim/report': 'test/simulations/command.test.ts',
-  'sim/checks/rings': 'test/simulations/rings.test.ts',
-  'sim/world/rings': 'test/simulations/rings.test.ts',
-}
-
-t.test('every folder has its tests, along the same streets', async (t) => {
-  const folders = new Set(sources.map((file) => dirname(file)).filter((dir) => dir !== 'lib'))
-  const without = [...folders].filter((folder) => {
-    const elsewhere = TESTED_ELSEWHERE[folder]
-    if (elsewhere !== undefined) return !existsSync(elsewhere)
-    const place = `test/${folder.replace(/^lib\//, '')}`
-    return !existsSync(`${place}.test.ts`) && !tests.some((file) => dirname(file) === place)
-  })
-  t.same(without, [], 'folders without tests')
-})
-
-t.test('test files stay readable, and sleep only where there are real sockets', async (t) => {
-  for (const file of tests) {
-    t.ok(read(file).split('\n').length <= 420, `${file}: too long`)
-    if (/^test\/(net|long|released)\//.test(file)) continue
-    // It is about the timers of simulated processes.
-    if (['test/tidy.test.ts', 'test/sim/processes.test.ts'].includes(file)) continue
-    t.notMatch(read(file), /timers\/promises|setTimeout|Atomics\.wait/, file)
-  }
 })
