@@ -40,7 +40,7 @@ const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
 const entries = [
   ...Object.values(exports).flatMap((entry) => entry.default ?? []),
   bin.gyre,
-  'dist/lib/deputy/thread.js',
+  'dist/lib/heartbeat/thread.js',
   'dist/sim/command/wall-worker.js',
   'dist/sim/runs/sweep-worker.js',
 ].map((path) => path.replace(/^(\.\/)?dist\/(.*)\.js$/, '$2.ts'))

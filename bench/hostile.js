@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { gyre } from '../proto/gyre.js'
 import { labelOf } from '../lib/core/index.js'
-import { keyOf, Keyring, newKey } from '../lib/seal/index.js'
-import { Datagrams } from '../lib/seal/sealed-datagrams.js'
+import { keyOf, Keyring, newKey } from '../lib/encryption/index.js'
+import { Datagrams } from '../lib/encryption/sealed-datagrams.js'
 import { sleep, table } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./hostile-member.js', import.meta.url))

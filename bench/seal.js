@@ -1,6 +1,6 @@
 // What encryption costs: a datagram sealed by one member and opened by another, in microseconds of CPU.
-import { keyOf, Keyring, newKey } from '../lib/seal/index.js'
-import { Datagrams } from '../lib/seal/sealed-datagrams.js'
+import { keyOf, Keyring, newKey } from '../lib/encryption/index.js'
+import { Datagrams } from '../lib/encryption/sealed-datagrams.js'
 import { cpuSeconds, median, table } from './report.js'
 
 const SIZES = [64, 256, 1_356]

@@ -1,4 +1,4 @@
-// What the page asks its member for: see lib/cluster/operators/status.ts.
+// What the page asks its member for: see lib/cluster/diagnostics/status.ts.
 
 export interface MemberStatus {
   readonly id: string

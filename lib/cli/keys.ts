@@ -15,7 +15,7 @@ import {
   readStatus,
 } from '../cluster/index.js'
 import { newIdentity, newKey } from '../index.js'
-import { KeyIdentity, keyLines, keyOf } from '../seal/index.js'
+import { KeyIdentity, keyLines, keyOf } from '../encryption/index.js'
 import {
   type Terminal,
   UsageError,

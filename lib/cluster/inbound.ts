@@ -16,11 +16,11 @@ import { isLiveMember } from './members/member.js'
 import type { StallRecords } from './members/stall-announcements.js'
 import type { Roster } from './members/roster.js'
 import { POST } from './messages/messenger.js'
-import { explain, toldOf } from './operators/explain-member.js'
-import type { ClusterKeys } from './operators/keys.js'
-import type { NetworkFaults } from './operators/network-diagnosis.js'
-import { answerView, type Judge, VIEW } from './operators/cluster-diagnosis.js'
-import { type ClusterStatus, STATUS, statsOf, statusOf } from './operators/status.js'
+import { explain, toldOf } from './diagnostics/explain-member.js'
+import type { ClusterKeys } from './admin/keys.js'
+import type { NetworkFaults } from './diagnostics/network-diagnosis.js'
+import { answerView, type Judge, VIEW } from './diagnostics/cluster-diagnosis.js'
+import { type ClusterStatus, STATUS, statsOf, statusOf } from './diagnostics/status.js'
 
 /** Least interval at which it is looked whether others reach us. */
 const LOOK_MS = 250

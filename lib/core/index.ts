@@ -2,7 +2,7 @@
  * `gyre/core`: the protocol engine by itself. Pure: no clock, timers, sockets or randomness of its
  * own. `SwimNode` is the engine; `Outbox` is what its user implements.
  */
-export type { Counters } from './observing/counters.js'
+export type { Counters } from './telemetry/counters.js'
 export type { Endpoint } from '../base/endpoint.js'
 export type { ToldView } from './packet-handler.js'
 export {
@@ -15,9 +15,9 @@ export {
 } from '../base/endpoint.js'
 export { CONNECT_PART, EVIDENCE, REFUSED, UNHEARD, type Evidence } from './suspicion/evidence.js'
 export type { KnownView } from './membership/membership.js'
-export type { Inside, ProbeView, SuspicionView } from './observing/counters.js'
-export { Histogram, type HistogramView } from './observing/counters.js'
-export { Journal, NOTES, type Note, type NoteName } from './observing/journal.js'
+export type { Inside, ProbeView, SuspicionView } from './telemetry/counters.js'
+export { Histogram, type HistogramView } from './telemetry/counters.js'
+export { Journal, NOTES, type Note, type NoteName } from './telemetry/journal.js'
 export { SwimNode } from './swim-node.js'
 export type { SwimNodeOptions } from './swim-node.js'
 export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
@@ -52,8 +52,8 @@ export type {
   SyncAnswer,
   SyncClose,
   SyncOffer,
-} from './agreement/anti-entropy.js'
-export type { Difference } from './agreement/view-comparison.js'
+} from './sync/anti-entropy.js'
+export type { Difference } from './sync/view-comparison.js'
 export { rumourBudget } from './gossip/rumours.js'
 export { suspicionSpan } from './suspicion/suspicion-timeout.js'
 /** `TableSlot`: the earlier name of `MemberIndex`. */

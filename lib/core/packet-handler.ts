@@ -1,5 +1,5 @@
-import { ViewAgreement } from './agreement/view-comparison.js'
-import type { Counters } from './observing/counters.js'
+import { ViewAgreement } from './sync/view-comparison.js'
+import type { Counters } from './telemetry/counters.js'
 import type { Detector } from './probing/detector.js'
 import { NO_SLOT, type MemberIndex } from './view/member-ids.js'
 import type { Endpoint } from '../base/endpoint.js'

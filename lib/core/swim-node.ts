@@ -1,14 +1,14 @@
 import * as W from './view/incarnation-word.js'
 import { DUE, type Outbox, newAgenda, nextDue } from './seam/agenda.js'
 import type { Evidence } from './suspicion/evidence.js'
-import { type Counters, type Inside, newCounters } from './observing/counters.js'
+import { type Counters, type Inside, newCounters } from './telemetry/counters.js'
 import { Detector, Slowness } from './probing/detector.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
 import { Gossip } from './gossip/gossip.js'
-import { type Difference, Healer } from './agreement/view-comparison.js'
+import { type Difference, Healer } from './sync/view-comparison.js'
 import { Inbox, type ToldView } from './packet-handler.js'
-import type { Journal } from './observing/journal.js'
+import type { Journal } from './telemetry/journal.js'
 import { type KnownView, Membership, SYNCED } from './membership/membership.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import { type Identity, Proofs, checkId, checkMeta } from './membership/signed-records.js'
@@ -22,7 +22,7 @@ import {
   type SyncAnswer,
   type SyncClose,
   type SyncOffer,
-} from './agreement/anti-entropy.js'
+} from './sync/anti-entropy.js'
 import { Directory, type MemberIndex, NO_SLOT } from './view/member-ids.js'
 import { DenseTable, type MemberTable } from './view/member-table.js'
 import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/wire-constants.js'

@@ -4,7 +4,7 @@
  */
 export { Detector } from './probing/detector.js'
 export { Gossip } from './gossip/gossip.js'
-export { Healer } from './agreement/view-comparison.js'
+export { Healer } from './sync/view-comparison.js'
 export { Inbox } from './packet-handler.js'
 export { Living } from './view/live-members.js'
 export { Membership } from './membership/membership.js'

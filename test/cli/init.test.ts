@@ -2,7 +2,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
-import { keyOf } from '../../lib/seal/index.js'
+import { keyOf } from '../../lib/encryption/index.js'
 import { posix } from '../base/systems.js'
 import { FakeTerminal } from './terminal.js'
 

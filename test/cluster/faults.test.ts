@@ -1,5 +1,5 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
-import { NetworkFaults } from '../../lib/cluster/operators/network-diagnosis.js'
+import { NetworkFaults } from '../../lib/cluster/diagnostics/network-diagnosis.js'
 import type { Endpoint } from '../../lib/core/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 import { ownAddresses } from '../../lib/runtime/index.js'

@@ -23,7 +23,7 @@ import {
   newKey,
   readKeyring,
   writeKeyring,
-} from '../../lib/seal/index.js'
+} from '../../lib/encryption/index.js'
 import { fileSeeds } from '../../lib/discovery/file.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { onWindows, posix } from '../base/systems.js'

@@ -6,7 +6,7 @@ import {
   answerView,
   judge,
   type Trouble,
-} from '../../lib/cluster/operators/cluster-diagnosis.js'
+} from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { simulate } from '../../sim/index.js'
 import { endpoint } from '../core/rig.js'
 
@@ -155,7 +155,7 @@ t.test('each trouble has its line in docs/operations.md, and its alert exists', 
   const docs = readFileSync('docs/operations.md', 'utf8')
   const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
   const known = CASES.flatMap(([seen]) => judge(statusOf(seen)))
-  const judgement = readFileSync('lib/cluster/operators/cluster-diagnosis.ts', 'utf8')
+  const judgement = readFileSync('lib/cluster/diagnostics/cluster-diagnosis.ts', 'utf8')
   const codes = new Set([...judgement.matchAll(/^ {4}\| '([A-Z_]+)'/gm)].map(([, code]) => code))
   t.ok(codes.size >= 10)
   for (const code of codes) t.ok(docs.includes(`| \`${code}\``), code)

@@ -1,9 +1,9 @@
 import type { Member } from '../../lib/cluster/members/member.js'
 import { NO_TRAITS } from '../../lib/cluster/members/traits.js'
-import { agree, answerView, VIEW } from '../../lib/cluster/operators/cluster-diagnosis.js'
-import { ClusterKeys } from '../../lib/cluster/operators/keys.js'
+import { agree, answerView, VIEW } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
+import { ClusterKeys } from '../../lib/cluster/admin/keys.js'
 import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
-import { keyOf, Keyring, newKey } from '../../lib/seal/index.js'
+import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
 import { endpoint } from '../core/rig.js'
 import t from 'tap'
 

@@ -1,4 +1,4 @@
-import { OrderedDelivery } from '../../lib/cluster/spreading/ordered-delivery.js'
+import { OrderedDelivery } from '../../lib/cluster/dissemination/ordered-delivery.js'
 import { simulate } from '../../sim/index.js'
 import t from 'tap'
 

@@ -1,5 +1,5 @@
 import { GyreError } from '../../lib/base/error.js'
-import { TrafficBudget } from '../../lib/cluster/messages/traffic-budget.js'
+import { TrafficBudget } from '../../lib/cluster/connectivity/traffic-budget.js'
 import { simulate } from '../../sim/index.js'
 import { blockTcp } from '../../sim/network/rules.js'
 import type { Fault } from '../../sim/plans/plan.js'

@@ -3,7 +3,7 @@ import {
   Broadcasts,
   ReceivedNumbers,
   SEQUENCE_MAX,
-} from '../../lib/cluster/spreading/broadcasts.js'
+} from '../../lib/cluster/dissemination/broadcasts.js'
 import type { StateChange } from '../../lib/state/index.js'
 import {
   decodeBroadcasts,

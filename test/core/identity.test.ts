@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Membership } from '../../lib/core/membership/membership.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import * as core from '../../lib/core/index.js'
-import { KeyIdentity, newIdentity } from '../../lib/seal/index.js'
+import { KeyIdentity, newIdentity } from '../../lib/encryption/index.js'
 import { simulate } from '../../sim/index.js'
 import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from './rig.js'
 

@@ -5,11 +5,11 @@ import {
   explanationOf,
   toldOf,
   type Explanation,
-} from '../../lib/cluster/operators/explain-member.js'
+} from '../../lib/cluster/diagnostics/explain-member.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import * as core from '../../lib/core/index.js'
-import { Histogram } from '../../lib/core/observing/counters.js'
-import { Journal } from '../../lib/core/observing/journal.js'
+import { Histogram } from '../../lib/core/telemetry/counters.js'
+import { Journal } from '../../lib/core/telemetry/journal.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import * as W from '../../lib/core/view/incarnation-word.js'
 import { alive, claim, Rig } from './rig.js'

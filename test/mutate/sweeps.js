@@ -1,6 +1,6 @@
 // Sweeps the shipped scenarios, those of a layer first, a cluster of users' processes, and members that lie. Ends with 1 at
 // the first run that fails, or once the budget of a scenario is exceeded.
-import { newIdentity } from '../../lib/seal/index.js'
+import { newIdentity } from '../../lib/encryption/index.js'
 import { planOf, run, shippedScenarios, simulate } from '../../sim/index.js'
 import { spentOf } from '../../sim/runs/budget.js'
 

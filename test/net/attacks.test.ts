@@ -16,7 +16,7 @@ import {
   type Cluster,
   type ClusterOptions,
 } from '../../lib/index.js'
-import { keyOf, Keyring, SealedTransport } from '../../lib/seal/index.js'
+import { keyOf, Keyring, SealedTransport } from '../../lib/encryption/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
 import { partsOf } from '../base/parts.js'
 import { until } from './until.js'

@@ -8,7 +8,7 @@ import t from 'tap'
 import '../base/children.js'
 import { readSnapshot, type Snapshot } from '../../lib/cluster/joining/snapshot.js'
 import { joinCluster } from '../../lib/index.js'
-import { readKeyring } from '../../lib/seal/index.js'
+import { readKeyring } from '../../lib/encryption/index.js'
 import { partsOf } from '../base/parts.js'
 import { until } from './until.js'
 
@@ -17,7 +17,7 @@ import { until } from './until.js'
 const WRITER = `
 import { Snapshot, readSnapshot } from './lib/cluster/joining/snapshot.js'
 import { systemRuntime as runtime } from './lib/runtime/index.js'
-import { keyOf, newKey, writeKeyring } from './lib/seal/index.js'
+import { keyOf, newKey, writeKeyring } from './lib/encryption/index.js'
 const [folder] = process.argv.slice(1)
 const path = folder + '/snapshot'
 const notifier = { fault: (error) => { throw error } }

@@ -12,7 +12,7 @@ import {
   type Observer,
   type ObserveOptions,
 } from '../../lib/adapters/observe/index.js'
-import { readStatus } from '../../lib/cluster/operators/status.js'
+import { readStatus } from '../../lib/cluster/diagnostics/status.js'
 import type { Cluster } from '../../lib/index.js'
 import { under } from '../net/frameworks.js'
 import { cluster, join } from '../net/real-cluster.js'

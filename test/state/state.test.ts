@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { StateRumours } from '../../lib/cluster/spreading/shared-state-sync.js'
+import { StateRumours } from '../../lib/cluster/dissemination/shared-state-sync.js'
 import { STATE_BYTES_MAX, StateStore, type Facts } from '../../lib/state/index.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)

@@ -4,7 +4,7 @@ import { saidBy, systemWords } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus, SeenPacket } from '../../cluster/index.js'
 import { leaveText } from '../../core/index.js'
-import { KeyIdentity } from '../../seal/index.js'
+import { KeyIdentity } from '../../encryption/index.js'
 import {
   parse,
   parseFlags,

@@ -13,7 +13,7 @@ import {
   type StreamMessage,
   type Told,
 } from '../../conversations/index.js'
-import { type KeyRefusal, isSealed, notSealed, readRefusal } from '../../seal/index.js'
+import { type KeyRefusal, isSealed, notSealed, readRefusal } from '../../encryption/index.js'
 import {
   type Stream,
   StreamRefused,

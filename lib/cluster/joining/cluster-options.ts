@@ -29,8 +29,8 @@ import {
   KeyringFile,
   readKeyring,
   writeKeyring,
-} from '../../seal/index.js'
-import { Deputy } from '../../deputy/index.js'
+} from '../../encryption/index.js'
+import { Deputy } from '../../heartbeat/index.js'
 import { Networks, type Transport } from '../../transport/index.js'
 import { type Discovery, type Seed, canBeStale, seedsOf } from '../../discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'

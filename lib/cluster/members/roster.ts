@@ -1,7 +1,7 @@
 import type { Endpoint, StateName, SwimNode, MemberIndex } from '../../core/index.js'
 import type { VoterMemory } from '../../ownership/index.js'
 import type { Runtime } from '../../runtime/index.js'
-import type { TrustedKeys } from '../../seal/index.js'
+import type { TrustedKeys } from '../../encryption/index.js'
 import { isLiveMember, isOther, isSameToUsers, memberAt, type Member } from './member.js'
 import type { RingLists } from './traits.js'
 

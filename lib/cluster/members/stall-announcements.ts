@@ -6,7 +6,7 @@ import {
   type SwimNode,
   type Word,
 } from '../../core/index.js'
-import type { Deputy, Stage } from '../../deputy/index.js'
+import type { Deputy, Stage } from '../../heartbeat/index.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
 import type { OwnTraits } from './traits.js'
 

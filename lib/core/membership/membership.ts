@@ -1,6 +1,6 @@
 import * as W from '../view/incarnation-word.js'
 import type { NodeParts } from './node-parts.js'
-import type { Counters } from '../observing/counters.js'
+import type { Counters } from '../telemetry/counters.js'
 import {
   EVIDENCE,
   type Evidence,
@@ -11,7 +11,7 @@ import {
 import { readEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
 import type { Gossip } from '../gossip/gossip.js'
-import { type Journal, NOTE } from '../observing/journal.js'
+import { type Journal, NOTE } from '../telemetry/journal.js'
 import { Living } from '../view/live-members.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Identity, Proofs } from './signed-records.js'

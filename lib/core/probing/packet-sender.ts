@@ -1,4 +1,4 @@
-import type { Counters } from '../observing/counters.js'
+import type { Counters } from '../telemetry/counters.js'
 import type { Endpoint } from '../../base/endpoint.js'
 import type { Gossip } from '../gossip/gossip.js'
 import type { Membership, MembershipParts } from '../membership/membership.js'

@@ -1,6 +1,6 @@
 import { type Agenda, DUE, newAgenda } from '../seam/agenda.js'
 import { EVIDENCE, evidenceOf, isOfProcess, isSameAccuser } from './evidence.js'
-import type { SuspicionView } from '../observing/counters.js'
+import type { SuspicionView } from '../telemetry/counters.js'
 import type { MemberIndex } from '../view/member-ids.js'
 import { MemberCells } from '../view/member-hash-map.js'
 import { type SuspicionSpan, suspicionTimeoutMs } from './suspicion-timeout.js'

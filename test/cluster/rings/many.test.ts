@@ -1,7 +1,7 @@
 import t from 'tap'
 import { GyreError } from '../../../lib/base/error.js'
 import { RingLists, encodeRings } from '../../../lib/cluster/members/traits.js'
-import { RingInquiry } from '../../../lib/cluster/spreading/ring-list-fetcher.js'
+import { RingInquiry } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { partsOf } from '../../base/parts.js'

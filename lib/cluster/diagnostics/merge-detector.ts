@@ -5,7 +5,7 @@ import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'
-import type { Spreader } from '../spreading/spreader.js'
+import type { Spreader } from '../dissemination/spreader.js'
 
 /** Topics of the calls that ask a member for its origin, and of the broadcast that tells of a merger. */
 const ORIGIN = 'origin'

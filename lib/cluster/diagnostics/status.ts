@@ -5,12 +5,11 @@ import type { Driver } from '../driver/network-driver.js'
 import { type Member, isLiveMember } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
-import type { Reachability } from '../messages/own-reachability.js'
-import type { Reached } from '../messages/stream-paths.js'
+import type { Reachability } from '../connectivity/own-reachability.js'
+import type { Reached } from '../connectivity/stream-paths.js'
 import { explain } from './explain-member.js'
 import { judge, type Trouble } from './cluster-diagnosis.js'
 import type { NetworkFault, NetworkFaults } from './network-diagnosis.js'
-import type { ClusterKeys } from './keys.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { Rings } from '../rings/rings.js'
 import type { TransportFailures } from '../../transport/index.js'
@@ -91,7 +90,7 @@ interface StatusParts {
   readonly driver: Driver
   readonly roster: Roster
   readonly rings: Rings
-  readonly keys: ClusterKeys | undefined
+  readonly keys: { readonly used: string; readonly ids: readonly string[] } | undefined
   readonly open: boolean
   readonly networkFaults: Pick<NetworkFaults, 'present'>
   readonly reachability: Pick<Reachability, 'reached'>

@@ -1,5 +1,5 @@
 import { ALIVE, incarnationOf, PACKET, PacketReader, PacketWriter, stateOf } from '../core/index.js'
-import { Datagrams, keyOf, Keyring, MixedDatagrams, type SealWorld } from '../seal/index.js'
+import { Datagrams, keyOf, Keyring, MixedDatagrams, type SealWorld } from '../encryption/index.js'
 import { withChecksum, withoutChecksum } from '../transport/index.js'
 import type { Introduction } from './thread-messages.js'
 

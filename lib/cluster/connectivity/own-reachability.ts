@@ -4,8 +4,7 @@ import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
-import type { Messenger } from './messenger.js'
-import type { Links, Reached } from './stream-paths.js'
+import type { Links, Paths, Reached } from './stream-paths.js'
 
 /** Members that are asked at a time whether they reach us; without any reason to ask, one is. */
 const ASKED = 2
@@ -51,7 +50,7 @@ interface ReachabilityParts {
   readonly driver: Pick<Driver, 'node'>
   readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly messenger: Pick<Messenger, 'paths'>
+  readonly messenger: { readonly paths: Paths }
 }
 
 /** Clocks that differ by more are a fault: one of them was set wrongly, or not at all. */

@@ -183,6 +183,6 @@ function threadOf(workerData: DeputyStart): Worker {
 
 function notStarted(cause: unknown): never {
   const sentence = `thread: its file cannot be run: ${saidBy(cause)}`
-  const help = 'do not put gyre into a bundle, or put dist/lib/deputy/thread.js beside it'
+  const help = 'do not put gyre into a bundle, or put dist/lib/heartbeat/thread.js beside it'
   throw new GyreError('BAD_OPTION', `${sentence}: ${help}`, { cause })
 }

@@ -15,11 +15,11 @@ import {
   type Endpoint,
 } from '../../lib/core/index.js'
 import { StallRecords } from '../../lib/cluster/members/stall-announcements.js'
-import { Answerer } from '../../lib/deputy/ping-responder.js'
-import { type Carried, OwnNews, type Stage } from '../../lib/deputy/thread-messages.js'
-import { Watchdog } from '../../lib/deputy/watchdog.js'
-import { keyOf, Keyring, newKey } from '../../lib/seal/index.js'
-import { Datagrams } from '../../lib/seal/sealed-datagrams.js'
+import { Answerer } from '../../lib/heartbeat/ping-responder.js'
+import { type Carried, OwnNews, type Stage } from '../../lib/heartbeat/thread-messages.js'
+import { Watchdog } from '../../lib/heartbeat/watchdog.js'
+import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
+import { Datagrams } from '../../lib/encryption/sealed-datagrams.js'
 import { withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 import { Rig } from '../core/rig.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Salts } from '../../lib/seal/sealed-transport.js'
+import { Salts } from '../../lib/encryption/sealed-transport.js'
 
 t.test('the last salts are known again, and older ones forgotten', async (t) => {
   const salts = new Salts(2)

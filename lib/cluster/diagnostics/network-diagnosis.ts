@@ -2,12 +2,12 @@ import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { Notifier, Runtime } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
-import { areApart, type Reachability } from '../messages/own-reachability.js'
+import { areApart, type Reachability } from '../connectivity/own-reachability.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import type { Rings } from '../rings/rings.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
-import type { Reached } from '../messages/stream-paths.js'
+import type { Reached } from '../connectivity/stream-paths.js'
 
 /** Fault of the network, as one member sees it: nothing gets through to a member, or only by a detour. */
 export interface NetworkFault {
@@ -35,7 +35,7 @@ const SHARED_MS = 10_000
 /** How long the result of such an examination holds, and how many members are examined at a time. */
 const EXAMINED_MS = 30_000
 const AT_ONCE = 8
-/** With keys, members drop datagrams that are older than this by their clock, or newer: see lib/seal. */
+/** With keys, members drop datagrams that are older than this by their clock, or newer: see lib/encryption. */
 const SEALED_SECONDS_MAX = 43_200
 
 interface FaultsParts {

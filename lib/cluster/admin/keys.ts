@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { keyOf, type Keyring } from '../../seal/index.js'
+import { keyOf, type Keyring } from '../../encryption/index.js'
 import type { KeyChange } from '../../conversations/index.js'
 import { pause, type Runtime, type Notifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'

@@ -6,9 +6,20 @@ import {
   ReplayWindow,
   WINDOW,
   halfSipHash,
-} from '../../lib/seal/sealed-datagrams.js'
-import { keyOf, Keyring, newKey, notSealed, readRefusal, SEAL_BYTES } from '../../lib/seal/index.js'
-import { type ClearWay, SealedStream, type StreamParts } from '../../lib/seal/sealed-stream.js'
+} from '../../lib/encryption/sealed-datagrams.js'
+import {
+  keyOf,
+  Keyring,
+  newKey,
+  notSealed,
+  readRefusal,
+  SEAL_BYTES,
+} from '../../lib/encryption/index.js'
+import {
+  type ClearWay,
+  SealedStream,
+  type StreamParts,
+} from '../../lib/encryption/sealed-stream.js'
 import { type Stream, withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 
 const [one, two] = [keyOf(newKey()), keyOf(newKey())]

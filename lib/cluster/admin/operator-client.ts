@@ -9,14 +9,14 @@ import {
   labelOf,
   splitEndpoint,
 } from '../../core/index.js'
-import { Keyring, SealedTransport, keyOf, readRefusal } from '../../seal/index.js'
+import { Keyring, SealedTransport, keyOf, readRefusal } from '../../encryption/index.js'
 import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/stream-driver.js'
-import type { Reached } from '../messages/stream-paths.js'
-import { type Explanation, explanationOf } from './explain-member.js'
-import { type ClusterStatus, readStatus } from './status.js'
+import type { Reached } from '../connectivity/stream-paths.js'
+import { type Explanation, explanationOf } from '../diagnostics/explain-member.js'
+import { type ClusterStatus, readStatus } from '../diagnostics/status.js'
 
 const CONNECT_MS = 5_000
 /** Long, since a rotation asks every member three times. */
