@@ -1,6 +1,6 @@
 // Measures what is named, or what takes about a quarter of an hour:
 //     npm run bench [-- NAME…] [--tiny] [--json]
-// With `--json > bench/results/2026-12-21.json` and `npm run docs`, docs/measured.md and README.md have the new figures.
+// With `--json > bench/results/2026-12-21.json` and `npm run docs`, docs/reference/benchmarks.md and README.md have the new figures.
 import { parseArgs } from 'node:util'
 import { BENCHMARKS } from './benchmarks.js'
 

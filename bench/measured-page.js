@@ -1,4 +1,4 @@
-// Makes docs/measured.md, and the figures of the README, from the newest result of each benchmark in bench/results:
+// Makes docs/reference/benchmarks.md, and the figures of the README, from the newest result of each benchmark in bench/results:
 // `npm run docs`.
 // Without --write it only says whether they are as it would make them.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -96,7 +96,7 @@ const readme = readFileSync('README.md', 'utf8').replace(
 )
 
 for (const [path, text] of [
-  ['docs/measured.md', page],
+  ['docs/reference/benchmarks.md', page],
   ['README.md', readme],
 ]) {
   if (readFileSync(path, 'utf8') === text) continue

@@ -1,4 +1,4 @@
-# Rules for Prometheus. docs/operations.md says of each what it means, and what to do: see `runbook`.
+# Rules for Prometheus. docs/operations/operations.md says of each what it means, and what to do: see `runbook`.
 # Have Prometheus scrape all members, at least once a minute: figures of members are compared.
 groups:
   - name: gyre
@@ -15,7 +15,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'No member of the cluster answers'
-          runbook: docs/operations.md#gyreclusterdown
+          runbook: docs/operations/operations.md#gyreclusterdown
       - alert: GyreMembersFaulty
         # Members that were restarted have never heard of an earlier death. So the alert goes by its own series, too,
         # until a member says that it is over, or a day has passed. Who answers Prometheus is not dead, but cut off.
@@ -30,7 +30,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.member }} is dead: start it, or forget it'
-          runbook: docs/operations.md#gyremembersfaulty
+          runbook: docs/operations/operations.md#gyremembersfaulty
       - alert: GyreViewsDiffer
         # More members answer than any of them has seen: the cluster is cut apart. Or one has always seen more than
         # another. Members that have started or ended meanwhile do not count: they answer at different moments. Or a
@@ -47,7 +47,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Members see different clusters: the network is split'
-          runbook: docs/operations.md#gyreviewsdiffer
+          runbook: docs/operations/operations.md#gyreviewsdiffer
       - alert: GyreAlone
         expr: >
           (gyre_alone == 1) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -56,7 +56,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.member }} ({{ $labels.instance }}) reaches no other member'
-          runbook: docs/operations.md#gyrealone
+          runbook: docs/operations/operations.md#gyrealone
       - alert: GyreSlow
         expr: >
           (gyre_health_score > 2) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.member }} ({{ $labels.instance }}) is slow, or badly connected'
-          runbook: docs/operations.md#gyreslow
+          runbook: docs/operations/operations.md#gyreslow
       - alert: GyreSlotsUnowned
         # Members that have just started do not know all owners yet.
         expr: >
@@ -75,7 +75,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Slots of the ring {{ $labels.ring }} have no owner: no member does their work'
-          runbook: docs/operations.md#gyreslotsunowned
+          runbook: docs/operations/operations.md#gyreslotsunowned
       - alert: GyreTwoOwners
         # Members answer one after the other, so slots that move count twice: it is judged once none has moved for 2 minutes.
         expr: >
@@ -87,7 +87,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Slots of the ring {{ $labels.ring }} have two owners: their work is done twice'
-          runbook: docs/operations.md#gyretwoowners
+          runbook: docs/operations/operations.md#gyretwoowners
       - alert: GyreDetour
         expr: >
           max by (namespace, job, cluster, exported_cluster, code, member) (gyre_member_fault) > 0
@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The network of {{ $labels.member }} is broken ({{ $labels.code }})'
-          runbook: docs/operations.md#gyredetour
+          runbook: docs/operations/operations.md#gyredetour
       - alert: GyreFlapping
         # It was restarted three times, has died and come back twice, or was suspected again and again while it lived.
         expr: >
@@ -111,4 +111,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.member }} comes and goes, or is suspected again and again'
-          runbook: docs/operations.md#gyreflapping
+          runbook: docs/operations/operations.md#gyreflapping

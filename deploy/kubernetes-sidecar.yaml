@@ -1,4 +1,4 @@
-# Three copies of a service in any language, each with `gyre agent` in its pod: docs/sidecar.md. Before:
+# Three copies of a service in any language, each with `gyre agent` in its pod: docs/guides/sidecar.md. Before:
 #   gyre keygen key
 #   kubectl create secret generic web-key --from-file=key
 # Replace `web` by your service, and what it listens to. It must answer on 127.0.0.1 only.

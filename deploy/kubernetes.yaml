@@ -15,7 +15,7 @@ spec:
     - { name: observe, port: 9700, protocol: TCP }
 ---
 # With rings in mode majority: never delete a voter's pod by force while its node does not answer. The old process may
-# live, and two voters of one id give two majorities: see docs/ownership.md, "Changing voters".
+# live, and two voters of one id give two majorities: see docs/guides/ownership.md, "Changing voters".
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: gyre }

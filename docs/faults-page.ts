@@ -1,4 +1,4 @@
-// Makes docs/faults.md from the tables that the simulator reads scenarios with: `npm run docs`.
+// Makes docs/reference/simulator-faults.md from the tables that the simulator reads scenarios with: `npm run docs`.
 import { writeFileSync } from 'node:fs'
 import { FAULTS } from '../sim/index.js'
 import { FIGURES } from '../sim/plans/figures.js'
@@ -46,7 +46,7 @@ export function faultsPage(): string {
   const meanings = new Set(shared.map(([name, { says }]) => `${code(name)}: ${says}`))
   return `# Faults and figures of scenarios
 
-For the [simulator](simulator.md). Made from its code by \`npm run docs\`.
+For the [simulator](../guides/simulator.md). Made from its code by \`npm run docs\`.
 
 ## Faults
 
@@ -77,4 +77,5 @@ ${figures.join('\n')}
 `
 }
 
-if (process.argv.includes('--write')) writeFileSync('docs/faults.md', faultsPage())
+if (process.argv.includes('--write'))
+  writeFileSync('docs/reference/simulator-faults.md', faultsPage())

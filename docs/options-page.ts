@@ -1,4 +1,4 @@
-// Makes docs/options.md from the tables of options and their documentation: `npm run docs`.
+// Makes docs/reference/configuration.md from the tables of options and their documentation: `npm run docs`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { ChoiceRow, NumberRow } from '../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
@@ -159,4 +159,5 @@ Numbers and choices with their defaults. Texts, callbacks and lists are document
   return `${parts.join('\n\n')}\n`
 }
 
-if (process.argv.includes('--write')) writeFileSync('docs/options.md', optionsPage())
+if (process.argv.includes('--write'))
+  writeFileSync('docs/reference/configuration.md', optionsPage())

@@ -1,5 +1,5 @@
 // What version 1 of the wire has: the number and type of each field. Fields may come, but none changes, and no number is
-// used again: members of other releases would read something else. See docs/compatibility.md.
+// used again: members of other releases would read something else. See docs/reference/compatibility.md.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

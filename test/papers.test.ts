@@ -89,7 +89,7 @@ t.test('each stop of a walkthrough, and each decision, is declared where it says
       t.match(read(path), declared, `${file}: ${name} in ${path}`)
     }
   }
-  const trips = read('docs/walkthroughs.md').match(/^## \d/gm)
+  const trips = read('docs/internals/code-tours.md').match(/^## \d/gm)
   t.equal(trips?.length, 6)
 })
 
@@ -101,11 +101,11 @@ t.test('every error code is documented, thrown and tested', async (t) => {
     .map(read)
     .join('\n')
   const proofs = code.filter((file) => file.startsWith('test/')).map(read)
-  const docs = read('docs/errors.md')
+  const docs = read('docs/reference/errors.md')
   t.ok(codes.length > 8)
   for (const one of codes) {
     t.match(source, new RegExp(`\\| \`${one}\` \\|`), `${one} in the table`)
-    t.match(docs, new RegExp(`\`${one}\``), `${one} in docs/errors.md`)
+    t.match(docs, new RegExp(`\`${one}\``), `${one} in docs/reference/errors.md`)
     t.match(thrown, new RegExp(`'${one}'`), `${one} in the code`)
     t.ok(
       proofs.some((text) => text.includes(one)),

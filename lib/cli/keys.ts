@@ -50,7 +50,7 @@ ${PLACE_HELP}
 
 /** Advice for a cluster that processes without a key can join. */
 export const OPEN_HELP =
-  "any process that reaches a member can join: 'gyre keygen FILE', then --key-file FILE (docs/operations.md)"
+  "any process that reaches a member can join: 'gyre keygen FILE', then --key-file FILE (docs/operations/operations.md)"
 
 /** Flags of the commands that ask a member over its own port, or its page. */
 export const MEMBER_FLAGS = {

@@ -494,7 +494,7 @@ export async function explain(args: readonly string[], terminal: Terminal): Prom
   return explanation.state === 'absent' ? 1 : 0
 }
 
-/** An explanation as lines for people: docs/debugging.md shows some. */
+/** An explanation as lines for people: docs/operations/troubleshooting.md shows some. */
 export function explanationLines(explanation: Explanation): string[] {
   const { id, state, suspicion, events } = explanation
   if (state === 'absent')

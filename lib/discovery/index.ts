@@ -10,7 +10,7 @@ export { withPort } from './dns.js'
 
 /**
  * A seed: `host:port`, `file:PATH`, `srv:NAME`, `k8s:SERVICE:PORT`, `mdns:NAME`, or a `Discovery` of your
- * own: see docs/discovery.md.
+ * own: see docs/guides/discovery.md.
  */
 export type Seed = string | Discovery
 

@@ -189,7 +189,7 @@ export type LogFields = Readonly<Record<string, string | number | boolean>>
 
 /**
  * Receives a member's lines for operators: what each is about, and a sentence. pino's loggers and the
- * `console` have this shape. docs/operations.md lists the lines.
+ * `console` have this shape. docs/operations/operations.md lists the lines.
  */
 export interface Logger {
   /** Logs events that healthy clusters have all the time, such as a suspicion that is refuted. Optional. */

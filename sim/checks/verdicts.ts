@@ -93,7 +93,7 @@ export const suspicionTime: Check = {
     const live = new Pairs(world.nodes, 0)
     /** Members that some other one has declared faulty, each in one incarnation: see `keyOf`. */
     const condemned = new Set<string>()
-    /** Behind a firewall a process that stands still looks as if it had ended: docs/protocol.md says so. */
+    /** Behind a firewall a process that stands still looks as if it had ended: docs/internals/protocol.md says so. */
     const refusing = new Set<number>()
     /** Firewalls on single links do the same: how many there are, and when one last was. */
     let [rejects, rejectedMs] = [0, -Infinity]

@@ -33,7 +33,7 @@ type Add = (key: string, amount: number) => Promise<number>
 
 /**
  * One member of a service that counts: the owner of a key keeps its sum in memory, adds to it there, and
- * writes it to a store before it answers. `change` is the recipe of docs/ownership.md, word for word.
+ * writes it to a store before it answers. `change` is the recipe of docs/guides/ownership.md, word for word.
  */
 export function countersOf(
   { store }: Pick<SimulatedNode, 'store'>,

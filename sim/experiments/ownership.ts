@@ -129,7 +129,7 @@ function writesOf(seed: number, pauseMs: number): Written {
     const isLate = term < (highest.get(slot) ?? 0n)
     if (isLate) late++
     else highest.set(slot, term)
-    // The guard of docs/ownership.md: where term <= ?
+    // The guard of docs/guides/ownership.md: where term <= ?
     if ((guarded.get(slot) ?? 0n) > term) return
     guarded.set(slot, term)
     passed += Number(isLate)

@@ -22,7 +22,7 @@ const refuse = (message: string): never => {
 }
 
 /**
- * Reads a scenario as docs/simulator.md describes it.
+ * Reads a scenario as docs/guides/simulator.md describes it.
  * @throws SimError `USAGE`: what is wrong, with file, line and column.
  */
 export function readScenario(text: string, file: string): Scenario {

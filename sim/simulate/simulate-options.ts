@@ -23,7 +23,7 @@ export interface SimulateOptions {
    * `world.join`. An error that it throws fails the simulation.
    */
   readonly program?: ((node: SimulatedNode) => unknown) | undefined
-  /** Faults at certain times; docs/faults.md has all kinds. */
+  /** Faults at certain times; docs/reference/simulator-faults.md has all kinds. */
   readonly faults?: readonly Fault[] | undefined
   /** Random faults, which the seed chooses. By default none. */
   readonly swarm?: Partial<Swarm> | undefined
@@ -39,7 +39,7 @@ export interface SimulateOptions {
    */
   readonly limitMs?: number | undefined
   /**
-   * Whether the safety checks of docs/simulator.md run, as in `gyre sim`. The first violation fails the
+   * Whether the safety checks of docs/guides/simulator.md run, as in `gyre sim`. The first violation fails the
    * simulation, with the check's name, the time and the members. The checks identify members by id: they
    * end as soon as two processes share one, or a process comes back under another id or in another
    * cluster.

@@ -86,8 +86,8 @@ t.test('every number with a default in the comments of options is in a table', a
   }
 })
 
-t.test('docs/options.md is what `npm run docs` writes', async (t) => {
-  t.equal(readFileSync('docs/options.md', 'utf8'), optionsPage())
+t.test('docs/reference/configuration.md is what `npm run docs` writes', async (t) => {
+  t.equal(readFileSync('docs/reference/configuration.md', 'utf8'), optionsPage())
 })
 
 t.test('a value is checked against its row, and a missing one has its default', async (t) => {

@@ -1,6 +1,6 @@
 const { platform } = process
 
-/** For tests of modes, links and folders as POSIX has them: docs/systems.md says what Windows does. */
+/** For tests of modes, links and folders as POSIX has them: docs/reference/platforms.md says what Windows does. */
 export const posix = { skip: platform === 'win32' && 'Windows has other modes, links and folders' }
 
 /** For tests that need further addresses of this machine, such as 127.0.0.2. */

@@ -165,7 +165,7 @@ t.test('a line is cut to the width of the terminal, colours not counted', async 
   t.equal(cut('🎉🎉🎉', 2), '🎉🎉')
 })
 
-t.test('gyre explain prints what docs/debugging.md shows', async (t) => {
+t.test('gyre explain prints what docs/operations/troubleshooting.md shows', async (t) => {
   const events = [
     { agoMs: 5_210, what: 'probed' },
     { agoMs: 5_209, what: 'answered', rttMs: 1 },
@@ -179,8 +179,9 @@ t.test('gyre explain prints what docs/debugging.md shows', async (t) => {
   const known = { id: 'api-3', state: 'suspect', incarnation: 30_153_600, degraded: false } as const
   const lines = explanationLines({ ...known, suspicion, events })
   const [, shown] =
-    /gyre explain [^]*?```\n\n```\n([^]*?)\n```/.exec(readFileSync('docs/debugging.md', 'utf8')) ??
-    []
+    /gyre explain [^]*?```\n\n```\n([^]*?)\n```/.exec(
+      readFileSync('docs/operations/troubleshooting.md', 'utf8'),
+    ) ?? []
   t.equal(lines.join('\n'), shown)
 })
 

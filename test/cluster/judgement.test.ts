@@ -151,20 +151,23 @@ t.test('a cluster is well, or each trouble says what is wrong and what to do', a
   }
 })
 
-t.test('each trouble has its line in docs/operations.md, and its alert exists', async (t) => {
-  const docs = readFileSync('docs/operations.md', 'utf8')
-  const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
-  const known = CASES.flatMap(([seen]) => judge(statusOf(seen)))
-  const judgement = readFileSync('lib/cluster/diagnostics/cluster-diagnosis.ts', 'utf8')
-  const codes = new Set([...judgement.matchAll(/^ {4}\| '([A-Z_]+)'/gm)].map(([, code]) => code))
-  t.ok(codes.size >= 10)
-  for (const code of codes) t.ok(docs.includes(`| \`${code}\``), code)
-  for (const { code, alert } of known) {
-    if (alert === undefined) continue
-    t.ok(alerts.includes(`alert: ${alert}\n`), alert)
-    if (codes.has(code)) t.match(docs, new RegExp(`\\| \`${code}\` .*\`${alert}\``), code)
-  }
-})
+t.test(
+  'each trouble has its line in docs/operations/operations.md, and its alert exists',
+  async (t) => {
+    const docs = readFileSync('docs/operations/operations.md', 'utf8')
+    const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
+    const known = CASES.flatMap(([seen]) => judge(statusOf(seen)))
+    const judgement = readFileSync('lib/cluster/diagnostics/cluster-diagnosis.ts', 'utf8')
+    const codes = new Set([...judgement.matchAll(/^ {4}\| '([A-Z_]+)'/gm)].map(([, code]) => code))
+    t.ok(codes.size >= 10)
+    for (const code of codes) t.ok(docs.includes(`| \`${code}\``), code)
+    for (const { code, alert } of known) {
+      if (alert === undefined) continue
+      t.ok(alerts.includes(`alert: ${alert}\n`), alert)
+      if (codes.has(code)) t.match(docs, new RegExp(`\\| \`${code}\` .*\`${alert}\``), code)
+    }
+  },
+)
 
 t.test('a trouble says for how long it has been noticed', async (t) => {
   let now = 1_000

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 /** A piece of JavaScript or TypeScript that a document shows. */
 export interface Block {
-  /** `docs/guide.md:8`: the document, and the line on which the block begins. */
+  /** `docs/guides/guide.md:8`: the document, and the line on which the block begins. */
   readonly where: string
   readonly code: string
   readonly isTyped: boolean
@@ -17,9 +17,9 @@ export interface Block {
 /** The documents that have blocks for users. */
 export const DOCUMENTS: readonly string[] = [
   'README.md',
-  ...readdirSync('docs')
+  ...(readdirSync('docs', { recursive: true }) as string[])
     .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`),
 ]
 
 const BLOCK = /^( *)```(js|ts)\n([^]*?)^ *```$/gm

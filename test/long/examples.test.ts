@@ -10,7 +10,7 @@ import { noPostgres, startPostgres } from '../net/postgres.js'
 // The examples as the guide has them started, from the package as it is installed.
 
 const [, section] = /^## Examples$([^]*?)^## /m.exec(
-  `${readFileSync('docs/guide.md', 'utf8')}\n## `,
+  `${readFileSync('docs/guides/guide.md', 'utf8')}\n## `,
 )!
 const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(section)!
 const commands = [...section.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]

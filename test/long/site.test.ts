@@ -20,7 +20,15 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
   '.woff2': 'font/woff2',
 }
-const PAGES = ['', 'README', 'docs/guide', 'docs/operations', 'docs/options', 'api/', 'playground']
+const PAGES = [
+  '',
+  'README',
+  'docs/guides/guide',
+  'docs/operations/operations',
+  'docs/reference/configuration',
+  'api/',
+  'playground',
+]
 
 /** Serves the files as any web server does that completes `.html`. */
 const server = createServer((request, response) => {

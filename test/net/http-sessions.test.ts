@@ -7,11 +7,11 @@ import { BLOCKS } from '../documents/blocks.js'
 import { webNodes, type WebNode } from './web-nodes.js'
 import '../base/children.js'
 
-// The recipes of docs/http.md for sessions in memory, as they stand there.
+// The recipes of docs/guides/http.md for sessions in memory, as they stand there.
 
 const recipe = (words: string): string => {
   const found = BLOCKS.find(
-    ({ where, code }) => where.startsWith('docs/http.md') && code.includes(words),
+    ({ where, code }) => where.startsWith('docs/guides/http.md') && code.includes(words),
   )
   return String(found?.code).replaceAll(/^import .*$/gm, '')
 }

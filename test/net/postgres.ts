@@ -106,7 +106,7 @@ export const noBouncer: string | undefined = existsSync(BOUNCER) ? undefined : `
 
 /**
  * PgBouncer in transaction mode, in front of a server on port `to` of loopback, with the settings that
- * docs/stores.md names. Returns its port, and a function that ends it.
+ * docs/guides/lease-stores.md names. Returns its port, and a function that ends it.
  */
 export async function startBouncer(
   to: number,
@@ -115,7 +115,7 @@ export async function startBouncer(
   const dir = mkdtempSync(join(tmpdir(), 'gyre-pgbouncer-'))
   const port = await freePort()
   const [, settings] = /`(server_login_retry[^`]+)`/.exec(
-    readFileSync('docs/stores.md', 'utf8'),
+    readFileSync('docs/guides/lease-stores.md', 'utf8'),
   ) as unknown as [string, string]
   const lines = [
     '[databases]',

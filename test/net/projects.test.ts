@@ -18,7 +18,7 @@ t.test('types are found, and exact', async (t) => {
 
 t.test('a program in one file, made by esbuild, runs', async (t) => {
   const cwd = project(t, { 'package.json': '{"type":"module"}' })
-  // The line that docs/building.md gives.
+  // The line that docs/installation.md gives.
   const banner =
     "--banner:js=import { createRequire as from } from 'node:module'; const require = from(import.meta.url);"
   const flags = ['--bundle', '--platform=node', '--format=esm', '--outfile=out.mjs', banner]

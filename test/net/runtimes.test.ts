@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// The built package in every runtime that docs/building.md names.
+// The built package in every runtime that docs/installation.md names.
 
 const run = promisify(execFile)
 

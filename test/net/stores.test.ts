@@ -13,11 +13,11 @@ import { noBouncer, noPostgres, startBouncer, startPostgres } from './postgres.j
 import { noRedis, startRedis } from './redis.js'
 import { until } from './until.js'
 
-// The recipes of docs/stores.md, word for word, while their store restarts, fails over, falls silent, and refuses.
+// The recipes of docs/guides/lease-stores.md, word for word, while their store restarts, fails over, falls silent, and refuses.
 
 /** The default of `stopAfterMs`: who acts later has a lease that is newer. */
 const LEASE_MS = 2_000
-/** Time in which a member acts again once its store answers, as docs/stores.md promises. */
+/** Time in which a member acts again once its store answers, as docs/guides/lease-stores.md promises. */
 const BACK_MS = 5_000
 /** How long a trouble lasts: the leases from before have ended by then. */
 const TROUBLE_MS = 3_000
@@ -82,7 +82,10 @@ class Member {
 
   constructor(t: Test, driver: string, env: NodeJS.ProcessEnv, name: string = driver) {
     this.name = name
-    const guarded = recipe('docs/ownership.md', driver === 'pg' ? 'sqlGuard()' : 'redisGuard(')
+    const guarded = recipe(
+      'docs/guides/ownership.md',
+      driver === 'pg' ? 'sqlGuard()' : 'redisGuard(',
+    )
     // The guard is made once, and used for each write.
     const [, once, each] = /^([^]*?)(const client = [^]*|await guard[^]*)$/.exec(
       guarded.replaceAll(IMPORTS, ''),
@@ -91,7 +94,7 @@ class Member {
 import { redisGuard, sqlGuard } from 'gyre/guards'
 const cluster = await joinCluster({ id: 'a' })
 cluster.on('fault', (error) => console.log(error.message))
-${recipe('docs/stores.md', `from '${driver}'`)}
+${recipe('docs/guides/lease-stores.md', `from '${driver}'`)}
 const told = ({ reason }) => console.log('acquired:', reason)
 ring.settled().then(() => ring.on('acquire', told))
 

@@ -15,7 +15,7 @@ import {
 import { simulate } from '../../sim/index.js'
 import { until } from './until.js'
 
-// Habits of Windows that no single part of gyre answers for, made to happen here: docs/systems.md.
+// Habits of Windows that no single part of gyre answers for, made to happen here: docs/reference/platforms.md.
 
 const run = promisify(execFile)
 

@@ -8,7 +8,7 @@ import { bindUdp, CheckedTransport } from '../../lib/transport/index.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
 import { until } from './until.js'
 
-// A rolling upgrade to a later version of the wire: see docs/compatibility.md.
+// A rolling upgrade to a later version of the wire: see docs/reference/compatibility.md.
 
 const NOW: WireVersions = { least: 1, most: 1 }
 const NEXT: WireVersions = { least: 1, most: 2 }

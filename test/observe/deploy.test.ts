@@ -33,7 +33,7 @@ t.test('each metric of the dashboard and of the alerts is exported', async (t) =
   }
   JSON.parse(read('grafana.json'))
   const alerts = documents('alerts.yaml')[0].groups[0].rules.map(({ alert }: any) => alert)
-  const advice = readFileSync('docs/operations.md', 'utf8')
+  const advice = readFileSync('docs/operations/operations.md', 'utf8')
   for (const alert of alerts) t.match(advice, `\`${alert}\``, `what to do about ${alert}`)
 })
 

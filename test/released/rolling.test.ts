@@ -120,7 +120,7 @@ for (const commit of RELEASES) {
       }
       const clients = ['open', 'sure', 'open', 'sure'].map(client)
 
-      // As docs/operations.md says: the next voter stops once the last one may vote again.
+      // As docs/operations/operations.md says: the next voter stops once the last one may vote again.
       let voteAgainAt = Date.now() + VOTING.takeAfterMs
       const replace = async (id: string, folder: string): Promise<void> => {
         const isVoter = VOTING.voters.includes(id)

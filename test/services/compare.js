@@ -102,7 +102,7 @@ async function visitAsPage(copies, signal) {
   return [failures, failures]
 }
 
-/** Restarts one copy after the other, as docs/operations.md has it. Returns what clients of each way have noticed. */
+/** Restarts one copy after the other, as docs/operations/operations.md has it. Returns what clients of each way have noticed. */
 async function restart(copies, visiting) {
   const ending = new AbortController()
   setMaxListeners(0, ending.signal)

@@ -9,7 +9,7 @@ const [file, port, id, seeds] = process.argv.slice(2)
 const { listener } = await import(file)
 const server = createServer()
 
-/** As docs/http.md has it: sessions begin at the owner of their id. */
+/** As docs/guides/http.md has it: sessions begin at the owner of their id. */
 async function join() {
   const { joinCluster } = await import('../../dist/lib/index.js')
   const { httpOnRing } = await import('../../dist/lib/adapters/http/index.js')

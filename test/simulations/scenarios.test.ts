@@ -210,12 +210,13 @@ budget: { detectionMs: { p99: 1s }, bytes: { mean: 300 } }`,
   t.equal(planOf(often.build(), 1).faults.length, 3)
 })
 
-t.test('docs/faults.md is what `npm run docs` writes', async (t) => {
-  t.equal(readFileSync('docs/faults.md', 'utf8'), faultsPage())
+t.test('docs/reference/simulator-faults.md is what `npm run docs` writes', async (t) => {
+  t.equal(readFileSync('docs/reference/simulator-faults.md', 'utf8'), faultsPage())
 })
 
-t.test('the example of docs/simulator.md passes as it stands there', async (t) => {
-  const [, yaml] = /```yaml\n([^]*?)```/.exec(readFileSync('docs/simulator.md', 'utf8')) ?? []
+t.test('the example of docs/guides/simulator.md passes as it stands there', async (t) => {
+  const [, yaml] =
+    /```yaml\n([^]*?)```/.exec(readFileSync('docs/guides/simulator.md', 'utf8')) ?? []
   const example = readScenario(yaml, 'example.yaml')
   for (let seed = 1; seed <= rounds(3); seed++) {
     const plan = planOf(example, seed)

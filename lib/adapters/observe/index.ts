@@ -31,7 +31,7 @@ export interface ObserveOptions {
   readonly ready?: (() => boolean | PromiseLike<boolean>) | undefined
   /**
    * A file with a token of 16 characters or more, which not all users can read. Who sends it as
-   * `Authorization: Bearer …` can act on this member, and read the values of its state: docs/operations.md.
+   * `Authorization: Bearer …` can act on this member, and read the values of its state: docs/operations/operations.md.
    * @default no actions are possible
    */
   readonly tokenFile?: string | undefined

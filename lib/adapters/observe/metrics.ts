@@ -212,7 +212,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_trouble',
     type: 'gauge',
-    help: '1 for each kind of trouble that this member sees, by its code: docs/operations.md.',
+    help: '1 for each kind of trouble that this member sees, by its code: docs/operations/operations.md.',
     samples(cluster) {
       const codes = new Set(statusOf(cluster).troubles.map(({ code }) => code))
       return [...codes].map((code) => ({ value: 1, labels: { code } }))
@@ -233,7 +233,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_network_faults',
     type: 'gauge',
-    help: 'What does not work between this member and others, or only by a detour: docs/errors.md.',
+    help: 'What does not work between this member and others, or only by a detour: docs/reference/errors.md.',
     samples: ({ faults }) => {
       return Object.keys(FAULTS).map((code) => {
         return { value: faults.filter((fault) => fault.code === code).length, labels: { code } }

@@ -10,7 +10,7 @@ import type { NetworkFault } from './network-diagnosis.js'
 
 /** Trouble of the cluster, as one member sees it: page, `/status` and `gyre status` tell the same. */
 export interface Trouble {
-  /** Names its line of docs/operations.md. */
+  /** Names its line of docs/operations/operations.md. */
   readonly code:
     | NetworkFault['code']
     | 'ALONE'

@@ -128,7 +128,7 @@ export class Encounters {
     // Who has just started has met all others a moment ago.
     const count = this.isYoung ? Number(members) : this.newcomers.length
     const met = `another cluster of this name was met through seed ${parseEndpoint(seed)}: ${count} members`
-    const advice = `${by} has that seed; docs/operations.md says how to part them`
+    const advice = `${by} has that seed; docs/operations/operations.md says how to part them`
     this.parts.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
   }
 }

@@ -13,7 +13,7 @@ import type { Reached } from '../connectivity/stream-paths.js'
 export interface NetworkFault {
   /**
    * `NO_DATAGRAMS` and `NO_STREAMS`: the member works, by a detour. The other codes: somebody must act. See
-   * docs/errors.md.
+   * docs/reference/errors.md.
    */
   readonly code:
     'ADDRESS_LOST' | 'ADDRESS_SHARED' | 'CLOCK_SKEW' | 'NOT_REACHED' | 'NO_DATAGRAMS' | 'NO_STREAMS'

@@ -59,7 +59,7 @@ export interface ClusterOptions {
    * Addresses of members to join through; one that answers is enough. Each is `host:port` (names are
    * resolved anew at each attempt), `file:PATH` (a file with one `host:port` a line, which is
    * watched), `srv:NAME` (DNS service records), `k8s:SERVICE:PORT` (Kubernetes), `mdns:NAME` (the
-   * local network), or an object with `find()` (`Discovery`): see docs/discovery.md. This member's own
+   * local network), or an object with `find()` (`Discovery`): see docs/guides/discovery.md. This member's own
    * address is skipped, so all members can have the same list.
    * @default []
    */
@@ -187,7 +187,7 @@ export interface ClusterOptions {
   /**
    * With `keys`, for a running cluster that is being given its first ones: `allow` has this member also talk
    * with members that have none yet, unencrypted. Until all refuse that, any process that can reach a member
-   * can join. See docs/operations.md.
+   * can join. See docs/operations/operations.md.
    * @default 'refuse'
    */
   readonly unencrypted?: 'allow' | 'refuse' | undefined

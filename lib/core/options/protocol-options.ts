@@ -106,7 +106,7 @@ export const OPERATION = {
 /**
  * Options of the protocol, in one table: its documentation, the values it takes, and its default
  * in each profile. A profile without an entry of its own uses the default of `lan`. The types, the
- * profiles, the checks of values and docs/options.md all come from this table; a test compares the
+ * profiles, the checks of values and docs/reference/configuration.md all come from this table; a test compares the
  * ranges and defaults named in the comments with it.
  */
 export const OPTIONS: typeof OPERATION & typeof EXPERIMENTS = { ...OPERATION, ...EXPERIMENTS }

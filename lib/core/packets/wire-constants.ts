@@ -1,6 +1,6 @@
 import { hash32Text } from '../../base/hash.js'
 
-/** Versions of the wire (proto/gyre.proto), from the lowest to the highest: see docs/compatibility.md. */
+/** Versions of the wire (proto/gyre.proto), from the lowest to the highest: see docs/reference/compatibility.md. */
 export interface WireVersions {
   readonly least: number
   readonly most: number

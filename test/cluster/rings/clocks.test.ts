@@ -3,7 +3,7 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { counts } from './with-rings.js'
 
-// The table of docs/promises.md: what becomes of a ring while clocks are set, or stand still. The simulator's
+// The table of docs/reference/guarantees.md: what becomes of a ring while clocks are set, or stand still. The simulator's
 // checks hold meanwhile: never two that may act in `majority` and `lease`, and terms that rise.
 
 const HOUR = 3_600

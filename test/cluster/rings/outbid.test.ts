@@ -14,7 +14,7 @@ function recipeOf(file: string): string {
   return ts.transpileModule(code, { compilerOptions }).outputText
 }
 
-const RECIPE = recipeOf('docs/ownership.md')
+const RECIPE = recipeOf('docs/guides/ownership.md')
 
 type Cart = readonly string[]
 type Change = (key: string, own: Own, edit: (cart: Cart) => Cart) => Promise<Cart>

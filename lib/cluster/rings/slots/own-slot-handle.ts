@@ -13,7 +13,7 @@ export interface Own {
   /**
    * `term` as decimal digits, for stores and formats without 63-bit numbers. Read and write data under one
    * token: the guards of `gyre/guards` refuse a lower token than they have seen. What was read under another
-   * token may have changed since: see "Stale data" in docs/ownership.md.
+   * token may have changed since: see "Stale data" in docs/guides/ownership.md.
    */
   readonly token: string
   /**
