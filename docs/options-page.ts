@@ -1,6 +1,6 @@
 // Makes docs/reference/configuration.md from the tables of options and their documentation: `npm run docs`.
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { ChoiceRow, NumberRow } from '../lib/base/option-validation.js'
+import type { ChoiceOptionSpec, NumberOptionSpec } from '../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../lib/cluster/messages/message.js'
 import { RING_ROWS } from '../lib/cluster/rings/options/ring-settings.js'
@@ -11,7 +11,9 @@ import { PROFILES, type ProfileName } from '../lib/core/index.js'
 import { HTTP_ROWS } from '../lib/adapters/http/listener-options.js'
 import { PLACEMENT_ROWS } from '../lib/ring/index.js'
 
-type Row = (NumberRow | ChoiceRow) & { readonly default: number | string | boolean | undefined }
+type Row = (NumberOptionSpec | ChoiceOptionSpec) & {
+  readonly default: number | string | boolean | undefined
+}
 
 /** A group of options: where each is documented, and its table. */
 export interface Group {
@@ -111,7 +113,7 @@ export function shown(value: unknown): string {
 }
 
 /** The range of a number, or the choices. */
-export function rangeOf(row: NumberRow | ChoiceRow): string {
+export function rangeOf(row: NumberOptionSpec | ChoiceOptionSpec): string {
   if ('choices' in row) return row.choices.map((choice) => shown(choice)).join(', ')
   return row.range.map((bound) => shown(bound)).join('…')
 }

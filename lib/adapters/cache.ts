@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { type OptionRows, checkNames, optionsOf } from '../base/option-validation.js'
+import { type OptionSpecs, checkOptionNames, resolveOptions } from '../base/option-validation.js'
 import {
   type ClusterRing,
   type Codec,
@@ -51,7 +51,7 @@ export interface CacheOptions<T> {
 
 type Limit = 'loadTimeoutMs' | 'ttlMs' | 'copyMs' | 'max'
 
-const ROWS: OptionRows<Limit> = {
+const ROWS: OptionSpecs<Limit> = {
   loadTimeoutMs: { range: [1, 3_600_000], whole: true, default: 30_000 },
   ttlMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   copyMs: { range: [0, 60_000], whole: true, default: 1_000 },
@@ -88,7 +88,7 @@ interface Held<T> {
  * @throws GyreError `BAD_OPTION`
  */
 export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): RingCache<T> {
-  checkNames(
+  checkOptionNames(
     {
       load: true,
       loadTimeoutMs: true,
@@ -101,7 +101,7 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     options,
   )
   const { load, name = 'cache', codec = json<T>() } = options
-  const { loadTimeoutMs, ttlMs, copyMs, max } = optionsOf(ROWS, {
+  const { loadTimeoutMs, ttlMs, copyMs, max } = resolveOptions(ROWS, {
     loadTimeoutMs: options.loadTimeoutMs,
     ttlMs: options.ttlMs,
     copyMs: options.copyMs,

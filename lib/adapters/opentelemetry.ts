@@ -13,7 +13,7 @@ import {
 } from '@opentelemetry/api'
 import type { Cluster, TracedCall, Tracing } from '../index.js'
 import { FAMILIES, type Family } from './observe/index.js'
-import { saidBy } from '../base/error.js'
+import { errorMessage } from '../base/error.js'
 
 /**
  * Gives the metrics of a member to a meter of OpenTelemetry: the same as at `/metrics`, under the same names
@@ -110,7 +110,7 @@ export function traceMessages(): Tracing {
 }
 
 function fail(span: Span, error: unknown): void {
-  const message = saidBy(error)
+  const message = errorMessage(error)
   span.recordException(error instanceof Error ? error : message)
   span.setStatus({ code: SpanStatusCode.ERROR, message })
 }

@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { checkNames } from '../base/option-validation.js'
+import { checkOptionNames } from '../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../index.js'
 
 /** Runs one SQL statement with its values, like `query` of a `pg` pool. */
@@ -34,7 +34,7 @@ const UNDEFINED_TABLE = '42P01'
  * @throws GyreError `BAD_OPTION`
  */
 export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
-  checkNames({ query: true, table: true }, options)
+  checkOptionNames({ query: true, table: true }, options)
   const { query, table = 'gyre_leases' } = options
   if (!/^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) {
     throw new GyreError('BAD_OPTION', `table: expected a name, got ${JSON.stringify(table)}`)

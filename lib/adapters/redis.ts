@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { checkNames } from '../base/option-validation.js'
+import { checkOptionNames } from '../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../index.js'
 import type { Evaluate } from './guards.js'
 
@@ -63,7 +63,7 @@ return { seen, granted }
  * @throws GyreError `BAD_OPTION`
  */
 export function redisLeases(options: RedisLeasesOptions): LeaseStore {
-  checkNames({ evaluate: true, prefix: true }, options)
+  checkOptionNames({ evaluate: true, prefix: true }, options)
   const { evaluate, prefix = 'gyre:leases:' } = options
   if (typeof evaluate !== 'function') {
     throw new GyreError('BAD_OPTION', 'evaluate: expected a function that runs a script')

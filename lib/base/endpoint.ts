@@ -21,7 +21,7 @@ export function writeEndpoint(endpoint: Endpoint, out: Uint8Array, at: number): 
   const port = Number(endpoint.slice(colon + 1))
   const ip = endpoint.slice(0, colon)
   if (ip.startsWith('[')) {
-    for (const group of ipv6Groups(ip.slice(1, -1)) as number[]) {
+    for (const group of parseIpv6(ip.slice(1, -1)) as number[]) {
       out[at++] = group >> 8
       out[at++] = group
     }
@@ -32,7 +32,7 @@ export function writeEndpoint(endpoint: Endpoint, out: Uint8Array, at: number): 
 }
 
 /** Whether bytes are an endpoint in wire form: 6 (IPv4) or 18 (IPv6) of them, the port not 0. */
-export function validEndpoint(bytes: Uint8Array, offset: number, length: number): boolean {
+export function isValidEndpoint(bytes: Uint8Array, offset: number, length: number): boolean {
   if (length !== 6 && length !== 18) return false
   return (bytes[offset + length - 2] | bytes[offset + length - 1]) !== 0
 }
@@ -48,7 +48,7 @@ export function readEndpoint(bytes: Uint8Array, offset: number, length: number):
   const groups = Array.from({ length: 8 }, (_, i) => {
     return (bytes[offset + 2 * i] << 8) | bytes[offset + 2 * i + 1]
   })
-  return `[${ipv6Text(groups)}]:${port}` as Endpoint
+  return `[${formatIpv6(groups)}]:${port}` as Endpoint
 }
 
 /**
@@ -60,8 +60,8 @@ export function parseEndpoint(text: string): Endpoint {
   const port = Number(digits)
   if (port <= 65_535) {
     if (plain !== undefined && isIpv4(plain)) return `${plain}:${port}` as Endpoint
-    const groups = bracketed === undefined ? undefined : ipv6Groups(bracketed)
-    if (groups !== undefined) return `[${ipv6Text(groups)}]:${port}` as Endpoint
+    const groups = bracketed === undefined ? undefined : parseIpv6(bracketed)
+    if (groups !== undefined) return `[${formatIpv6(groups)}]:${port}` as Endpoint
   }
   throw new GyreError(
     'BAD_ENDPOINT',
@@ -87,7 +87,7 @@ function isIpv4(text: string): boolean {
 }
 
 /** The eight groups of an IPv6 address, or undefined. Zones (`%eth0`) are refused: they are local. */
-function ipv6Groups(text: string): number[] | undefined {
+function parseIpv6(text: string): number[] | undefined {
   const dotted = /^(.*:)(\d+\.\d+\.\d+\.\d+)$/.exec(text)
   if (dotted !== null) {
     if (!isIpv4(dotted[2])) return undefined
@@ -104,7 +104,7 @@ function ipv6Groups(text: string): number[] | undefined {
 }
 
 /** RFC 5952: lower case, no leading zeros, the longest run of at least two zero groups as `::`. */
-function ipv6Text(groups: readonly number[]): string {
+function formatIpv6(groups: readonly number[]): string {
   let best = 0
   let bestLength = 1
   for (let start = 0; start < 8; start++) {

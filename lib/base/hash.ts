@@ -1,7 +1,7 @@
 import { utf8Length, utf8Write } from './utf8.js'
 
 /** `hash32` of a text's UTF-8 bytes. */
-export function hash32Text(text: string, seed: number): number {
+export function hash32String(text: string, seed: number): number {
   const bytes = new Uint8Array(utf8Length(text))
   utf8Write(text, bytes, 0)
   return hash32(bytes, 0, bytes.length, seed)

@@ -10,10 +10,10 @@ const FREE = -1
  * Open addressing with linear probing: Knuth, The Art of Computer Programming, volume 3, section 6.4,
  * algorithms L and R.
  */
-export class ShortLivedMap<T extends {}> {
+export class IntegerMap<T extends {}> {
   /** A power of two of places, at most half of them taken. */
-  private numbersAt = places<number>(16, FREE)
-  private things = places<T | undefined>(16, undefined)
+  private keyAt = filledArray<number>(16, FREE)
+  private valueAt = filledArray<T | undefined>(16, undefined)
   private count = 0
   /** 32, less the bits of a place. */
   private shift = 28
@@ -22,26 +22,26 @@ export class ShortLivedMap<T extends {}> {
     return this.count
   }
 
-  get(number: number): T | undefined {
-    return this.things[this.placeOf(number)]
+  get(key: number): T | undefined {
+    return this.valueAt[this.findBucket(key)]
   }
 
   /** `number`: 0 or more; nothing must have it now. */
-  add(number: number, thing: T): void {
-    if (2 * this.count >= this.things.length) this.grow()
-    this.put(number, thing)
+  add(key: number, value: T): void {
+    if (2 * this.count >= this.valueAt.length) this.grow()
+    this.put(key, value)
     this.count++
   }
 
   /** Whether there was such a thing. */
-  delete(number: number): boolean {
-    const { numbersAt, things } = this
-    const last = things.length - 1
-    let free = this.placeOf(number)
+  delete(key: number): boolean {
+    const { keyAt: numbersAt, valueAt: things } = this
+    const mask = things.length - 1
+    let free = this.findBucket(key)
     if (numbersAt[free] === FREE) return false
     // What follows without a gap moves up, unless it would come to lie before where its search begins.
-    for (let at = (free + 1) & last; numbersAt[at] !== FREE; at = (at + 1) & last) {
-      const isBetween = ((at - this.firstOf(numbersAt[at])) & last) < ((at - free) & last)
+    for (let at = (free + 1) & mask; numbersAt[at] !== FREE; at = (at + 1) & mask) {
+      const isBetween = ((at - this.homeBucket(numbersAt[at])) & mask) < ((at - free) & mask)
       if (isBetween) continue
       numbersAt[free] = numbersAt[at]
       things[free] = things[at]
@@ -54,16 +54,16 @@ export class ShortLivedMap<T extends {}> {
   }
 
   /** The numbers of all things, in any order. */
-  numbers(): number[] {
-    return this.numbersAt.filter((number) => number !== FREE)
+  keys(): number[] {
+    return this.keyAt.filter((key) => key !== FREE)
   }
 
   /** The place of the thing with this number, or where it would be put. */
-  private placeOf(number: number): number {
-    const { numbersAt } = this
-    const last = numbersAt.length - 1
-    let at = this.firstOf(number)
-    while (numbersAt[at] !== number && numbersAt[at] !== FREE) at = (at + 1) & last
+  private findBucket(key: number): number {
+    const { keyAt: numbersAt } = this
+    const mask = numbersAt.length - 1
+    let at = this.homeBucket(key)
+    while (numbersAt[at] !== key && numbersAt[at] !== FREE) at = (at + 1) & mask
     return at
   }
 
@@ -71,27 +71,27 @@ export class ShortLivedMap<T extends {}> {
    * The place where the search for a number begins. Numbers in a row come to lie apart, by Knuth's
    * multiplicative hashing: without gaps, `delete` would have to look at all that follow.
    */
-  private firstOf(number: number): number {
-    return Math.imul(number, 0x9e3779b1) >>> this.shift
+  private homeBucket(key: number): number {
+    return Math.imul(key, 0x9e3779b1) >>> this.shift
   }
 
-  private put(number: number, thing: T): void {
-    const at = this.placeOf(number)
-    this.numbersAt[at] = number
-    this.things[at] = thing
+  private put(key: number, value: T): void {
+    const at = this.findBucket(key)
+    this.keyAt[at] = key
+    this.valueAt[at] = value
   }
 
   private grow(): void {
-    const { numbersAt, things } = this
-    this.numbersAt = places(2 * things.length, FREE)
-    this.things = places(2 * things.length, undefined)
+    const { keyAt: numbersAt, valueAt: things } = this
+    this.keyAt = filledArray(2 * things.length, FREE)
+    this.valueAt = filledArray(2 * things.length, undefined)
     this.shift--
-    for (const [at, thing] of things.entries()) {
-      if (thing !== undefined) this.put(numbersAt[at], thing)
+    for (const [at, value] of things.entries()) {
+      if (value !== undefined) this.put(numbersAt[at], value)
     }
   }
 }
 
-function places<P>(count: number, empty: P): P[] {
+function filledArray<P>(count: number, empty: P): P[] {
   return Array.from({ length: count }, () => empty)
 }

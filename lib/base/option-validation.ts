@@ -1,21 +1,23 @@
 import { GyreError } from './error.js'
 
 /** An option that is a number: its bounds (inclusive), and whether it must be a whole number. */
-export interface NumberRow {
+export interface NumberOptionSpec {
   readonly range: readonly [least: number, most: number]
   readonly whole: boolean
 }
 
 /** An option that is one of a few values. */
-export interface ChoiceRow {
+export interface ChoiceOptionSpec {
   readonly choices: readonly (string | boolean)[]
 }
 
 /** A table of options, each with its default; undefined: the default is derived from other options. */
-export type OptionRows<Name extends string> = Readonly<
+export type OptionSpecs<Name extends string> = Readonly<
   Record<
     Name,
-    (NumberRow | ChoiceRow) & { readonly default: number | string | boolean | undefined }
+    (NumberOptionSpec | ChoiceOptionSpec) & {
+      readonly default: number | string | boolean | undefined
+    }
   >
 >
 
@@ -29,37 +31,41 @@ export type ValueOf<Row> = Row extends { readonly choices: readonly (infer Value
  * options belong to.
  * @throws GyreError `BAD_OPTION`
  */
-export function optionsOf<Options extends object, Name extends keyof Options & string>(
-  rows: OptionRows<Name>,
+export function resolveOptions<Options extends object, Name extends keyof Options & string>(
+  specs: OptionSpecs<Name>,
   options: Options,
-  of: string = '',
+  context: string = '',
 ): Required<Pick<Options, Name>> {
-  const whole: Partial<Record<Name, unknown>> = {}
-  for (const name of Object.keys(rows) as Name[]) {
-    const value = options[name] === undefined ? rows[name].default : options[name]
-    checkOption(of === '' ? name : `${of}: ${name}`, rows[name], value)
-    whole[name] = value
+  const resolved: Partial<Record<Name, unknown>> = {}
+  for (const name of Object.keys(specs) as Name[]) {
+    const value = options[name] === undefined ? specs[name].default : options[name]
+    checkOption(context === '' ? name : `${context}: ${name}`, specs[name], value)
+    resolved[name] = value
   }
-  return whole as Required<Pick<Options, Name>>
+  return resolved as Required<Pick<Options, Name>>
 }
 
 /** @throws GyreError `BAD_OPTION` unless the value is one that the row allows */
-export function checkOption(name: string, row: NumberRow | ChoiceRow, value: unknown): void {
-  if ('choices' in row) {
-    if (row.choices.some((choice) => choice === value)) return
-    const expected = row.choices.map((choice) => show(choice)).join(' or ')
-    throw new GyreError('BAD_OPTION', `${name}: expected ${expected}, got ${show(value)}`)
+export function checkOption(
+  name: string,
+  spec: NumberOptionSpec | ChoiceOptionSpec,
+  value: unknown,
+): void {
+  if ('choices' in spec) {
+    if (spec.choices.some((choice) => choice === value)) return
+    const expected = spec.choices.map((choice) => formatValue(choice)).join(' or ')
+    throw new GyreError('BAD_OPTION', `${name}: expected ${expected}, got ${formatValue(value)}`)
   }
-  const [least, most] = row.range
-  const fits = typeof value === 'number' && value >= least && value <= most
-  if (fits && (!row.whole || Number.isInteger(value))) return
-  const kind = row.whole ? 'a whole number' : 'a number'
-  const sentence = `${name}: expected ${kind} in ${least}…${most}, got ${show(value)}`
-  throw new GyreError('BAD_OPTION', sentence)
+  const [min, max] = spec.range
+  const fits = typeof value === 'number' && value >= min && value <= max
+  if (fits && (!spec.whole || Number.isInteger(value))) return
+  const kind = spec.whole ? 'a whole number' : 'a number'
+  const message = `${name}: expected ${kind} in ${min}…${max}, got ${formatValue(value)}`
+  throw new GyreError('BAD_OPTION', message)
 }
 
 /** A value as it stands in an error message. */
-export function show(value: unknown): string {
+export function formatValue(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : String(value)
 }
 
@@ -71,29 +77,29 @@ export type NamesOf<Options> = Readonly<Record<keyof Options, unknown>>
  * messages what the options belong to, and `replaced` what to use for an option that is gone.
  * @throws GyreError `BAD_OPTION`
  */
-export function checkNames<Options extends object>(
+export function checkOptionNames<Options extends object>(
   names: NamesOf<Options>,
   options: Options,
-  of: string = '',
+  context: string = '',
   replaced: Readonly<Record<string, string>> = {},
 ): void {
-  const before = of === '' ? '' : `${of}: `
+  const prefix = context === '' ? '' : `${context}: `
   if (typeof options !== 'object' || options === null) {
-    throw new GyreError('BAD_OPTION', `${before}expected an object with options, got ${options}`)
+    throw new GyreError('BAD_OPTION', `${prefix}expected an object with options, got ${options}`)
   }
   // Not what a polluted prototype has: it would end every call.
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(names, name)) continue
     const isReplaced = Object.hasOwn(replaced, name)
     const hint = isReplaced ? `: ${replaced[name]}` : didYouMean(name, Object.keys(names))
-    throw new GyreError('BAD_OPTION', `${before}unknown option ${JSON.stringify(name)}${hint}`)
+    throw new GyreError('BAD_OPTION', `${prefix}unknown option ${JSON.stringify(name)}${hint}`)
   }
 }
 
 /** The end of an error about an unknown word: the known one that is nearest to it, if any is near. */
 export function didYouMean(word: string, known: readonly string[]): string {
   const [near] = known
-    .map((name) => ({ name, letters: distance(name, word) }))
+    .map((name) => ({ name, letters: editDistance(name, word) }))
     .filter(({ letters }) => letters <= word.length / 2)
     .toSorted((one, other) => one.letters - other.letters)
   return near === undefined ? '' : `; did you mean ${near.name}?`
@@ -103,7 +109,7 @@ export function didYouMean(word: string, known: readonly string[]): string {
  * How many letters to insert, remove, replace, or swap with their neighbour, to get from one word to the
  * other (Damerau–Levenshtein, each letter once).
  */
-function distance(one: string, other: string): number {
+function editDistance(one: string, other: string): number {
   let before: number[] = []
   let row = Array.from({ length: other.length + 1 }, (_, at) => at)
   for (let i = 1; i <= one.length; i++) {

@@ -1,15 +1,17 @@
 // Text of others, such as ids, made safe for logs, terminals and commands to copy.
 
 /** Characters that end a line, steer a terminal, or turn the direction in which text is read. */
-const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
+const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 
 /**
  * Text of which a part may come from others, as one line of a log or a terminal: characters that would
  * change what else is read there are shown by their code.
  */
 export function printable(text: string): string {
-  return text.replace(CONTROLS, (one) => {
-    return one === '\n' ? String.raw`\n` : `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return text.replace(CONTROL_CHARACTERS, (character) => {
+    return character === '\n'
+      ? String.raw`\n`
+      : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   })
 }
 
@@ -19,10 +21,10 @@ export function jsonLine(data: unknown): string {
 }
 
 /** A word that all shells read as it is. */
-const PLAIN_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/+=-]*$/u
+const SHELL_SAFE_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/+=-]*$/u
 
 /** A name of others as one word of a command to copy, for POSIX shells and PowerShell. */
-export function quoted(name: string): string {
+export function shellQuote(name: string): string {
   const shown = printable(name)
-  return PLAIN_WORD.test(shown) ? shown : `'${shown.replaceAll("'", String.raw`'\''`)}'`
+  return SHELL_SAFE_WORD.test(shown) ? shown : `'${shown.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -15,32 +15,32 @@ interface SystemClocks {
 export class SteadyClock {
   private readonly clocks: SystemClocks
   private readonly startedMs: number
-  private readonly leastMs: number
+  private readonly resolutionMs: number
   /** How long the machine has been suspended, but for times too short to be seen. */
   suspendedMs = 0
   /** The wall clock minus the monotonic one, when that was last looked into. */
-  private aheadMs: number
+  private wallOffsetMs: number
 
   /** `leastMs`: the shortest suspension that the time since the start of the machine can show. */
   constructor(
     { clocks }: { readonly clocks: SystemClocks },
-    { leastMs }: { readonly leastMs: number },
+    { resolutionMs: leastMs }: { readonly resolutionMs: number },
   ) {
     this.clocks = clocks
-    this.leastMs = leastMs
+    this.resolutionMs = leastMs
     this.startedMs = clocks.uptime() - clocks.monotonic()
-    this.aheadMs = clocks.wall() - clocks.monotonic()
+    this.wallOffsetMs = clocks.wall() - clocks.monotonic()
   }
 
   now(): number {
     const { clocks } = this
     const monotonic = clocks.monotonic()
-    const aheadMs = clocks.wall() - monotonic
+    const wallOffsetMs = clocks.wall() - monotonic
     // Half of it may have been lost to a wall clock that was set back a little.
-    if (Math.abs(aheadMs - this.aheadMs) > this.leastMs / 2) {
+    if (Math.abs(wallOffsetMs - this.wallOffsetMs) > this.resolutionMs / 2) {
       const suspendedMs = clocks.uptime() - clocks.monotonic() - this.startedMs
-      if (suspendedMs - this.suspendedMs > this.leastMs) this.suspendedMs = suspendedMs
-      this.aheadMs = aheadMs
+      if (suspendedMs - this.suspendedMs > this.resolutionMs) this.suspendedMs = suspendedMs
+      this.wallOffsetMs = wallOffsetMs
     }
     return Math.floor(monotonic + this.suspendedMs)
   }

@@ -11,7 +11,7 @@ export function utf8Length(text: string): number {
     if (unit < 0x80) bytes += 1
     else if (unit < 0x800) bytes += 2
     else if (unit < 0xd800 || unit > 0xdfff) bytes += 3
-    else if (isPair(text, i)) {
+    else if (isSurrogatePair(text, i)) {
       bytes += 4
       i++
     } else return -1
@@ -55,7 +55,7 @@ export function utf8Read(bytes: Uint8Array, offset: number, length: number): str
   const end = offset + length
   for (let at = offset; at < end;) {
     const lead = bytes[at]
-    const extra = extraBytes(lead)
+    const extra = continuationBytes(lead)
     let point = extra === 0 ? lead : lead & (0x3f >> extra)
     for (let i = 1; i <= extra; i++) point = (point << 6) | (bytes[at + i] & 0x3f)
     at += extra + 1
@@ -74,7 +74,7 @@ export function utf8Valid(bytes: Uint8Array, offset: number, length: number): bo
       at++
       continue
     }
-    const extra = extraBytes(lead)
+    const extra = continuationBytes(lead)
     if (extra === 0 || at + extra >= end) return false
     let point = lead & (0x3f >> extra)
     for (let i = 1; i <= extra; i++) {
@@ -82,7 +82,7 @@ export function utf8Valid(bytes: Uint8Array, offset: number, length: number): bo
       if ((next & 0xc0) !== 0x80) return false
       point = (point << 6) | (next & 0x3f)
     }
-    if (point < LEAST[extra] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff))
+    if (point < MIN_CODE_POINT[extra] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff))
       return false
     at += extra + 1
   }
@@ -105,17 +105,17 @@ export function utf8Equals(
 }
 
 /** The smallest code point that needs 0, 1, 2 or 3 bytes after the lead byte. */
-const LEAST = [0, 0x80, 0x800, 0x10000]
+const MIN_CODE_POINT = [0, 0x80, 0x800, 0x10000]
 
 /** How many bytes follow this lead byte; also 0 if it is not a valid one. */
-function extraBytes(lead: number): number {
+function continuationBytes(lead: number): number {
   if (lead < 0xc2) return 0
   if (lead < 0xe0) return 1
   if (lead < 0xf0) return 2
   return lead < 0xf5 ? 3 : 0
 }
 
-function isPair(text: string, at: number): boolean {
+function isSurrogatePair(text: string, at: number): boolean {
   const next = text.charCodeAt(at + 1)
   return text.charCodeAt(at) < 0xdc00 && next >= 0xdc00 && next <= 0xdfff
 }
@@ -144,14 +144,14 @@ interface FileBytes extends ArrayLike<number> {
  * Text of a file as people save it: UTF-8 or UTF-16, with a byte-order mark or without. No text has a zero
  * among its first two bytes, except in UTF-16. Bytes that are neither become U+FFFD.
  */
-export function fileText(bytes: FileBytes): string {
+export function decodeTextFile(bytes: FileBytes): string {
   const [first, second] = [bytes[0], bytes[1]]
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0)
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0)
+  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0)
+  const isLittleEndian = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0)
   const pairs = bytes.subarray(0, bytes.length & ~1)
-  const text = isBig
+  const text = isBigEndian
     ? pairs.swap16().toString('utf16le')
-    : bytes.toString(isLittle ? 'utf16le' : 'utf8')
+    : bytes.toString(isLittleEndian ? 'utf16le' : 'utf8')
   // Some editors end lines with a carriage return alone.
   return text.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
 }
@@ -160,7 +160,7 @@ export function fileText(bytes: FileBytes): string {
  * The mode of a file if others than its owner can read it: all users or, with `group`, those of its group,
  * too. Undefined: they cannot, or no mode tells. On Windows every file has 666, and its folder counts.
  */
-export function openMode(
+export function permissiveMode(
   { mode }: { readonly mode: number },
   platform: string,
   group: boolean = false,

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs'
 import { isLoopback, splitEndpoint, type Endpoint } from '../base/endpoint.js'
-import { saidBy, type GyreError } from '../base/error.js'
-import { printable, quoted } from '../base/printable.js'
-import { openMode } from '../base/utf8.js'
+import { errorMessage, type GyreError } from '../base/error.js'
+import { printable, shellQuote } from '../base/printable.js'
+import { permissiveMode } from '../base/utf8.js'
 import {
   askDialBack,
   askPing,
@@ -94,7 +94,7 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
 }
 
 function checkMode(file: string, report: DoctorReport): void {
-  const mode = openMode(statSync(file), process.platform)
+  const mode = permissiveMode(statSync(file), process.platform)
   if (mode === undefined) report.well(`${file} is not readable for all`)
   else report.wrong([`all users can read ${file} (mode ${mode})`, `chmod 600 ${file}`])
 }
@@ -107,7 +107,10 @@ async function checkPort(bind: Endpoint, report: DoctorReport): Promise<void> {
     const { code } = (error as GyreError).cause as NodeJS.ErrnoException
     if (code === 'EADDRINUSE')
       return report.well(`${bind} is in use: by the member, if it runs already`)
-    report.wrong([saidBy(error), 'choose an address of this machine, and another port above 1,023'])
+    report.wrong([
+      errorMessage(error),
+      'choose an address of this machine, and another port above 1,023',
+    ])
   }
 }
 
@@ -123,7 +126,10 @@ async function checkMember(
   }
   const { id, cluster, members, timeMs, open } = status
   if (cluster !== ours.cluster) {
-    report.wrong([`${at} belongs to the cluster ${cluster}`, `give --cluster ${quoted(cluster)}`])
+    report.wrong([
+      `${at} belongs to the cluster ${cluster}`,
+      `give --cluster ${shellQuote(cluster)}`,
+    ])
     return undefined
   }
   const live = members.filter(({ state }) => state === 'alive').length
@@ -199,7 +205,7 @@ const LOCAL_NETWORK =
 
 function adviceFor(at: Endpoint, error: GyreError, { cluster }: OutsideOptions): Advice {
   if (error.code !== 'SEED_UNREACHED') {
-    return [saidBy(error), `give the member's --cluster (now: ${cluster}) and --key-file`]
+    return [errorMessage(error), `give the member's --cluster (now: ${cluster}) and --key-file`]
   }
   const help = 'start the member, or open its port for TCP'
   const mayBeForbidden = process.platform === 'darwin' && !isLoopback(at)

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { type Stats, fstatSync, statSync, writeFileSync } from 'node:fs'
 import type { Endpoint } from '../base/endpoint.js'
-import { GyreError, saidBy, systemWords } from '../base/error.js'
+import { GyreError, errorMessage, describeSystemError } from '../base/error.js'
 import { jsonLine, printable } from '../base/printable.js'
-import { openMode } from '../base/utf8.js'
+import { permissiveMode } from '../base/utf8.js'
 import {
   type ClusterStatus,
   type KeyDeed,
@@ -80,7 +80,7 @@ export async function keygen(
   const comment = values.identity ? [`# public ${new KeyIdentity({ secret }).publicKey}`] : []
   if (file === undefined) {
     for (const line of [secret, ...comment]) terminal.out(line)
-    if (output.isFile() && openMode(output, process.platform)) {
+    if (output.isFile() && permissiveMode(output, process.platform)) {
       terminal.err(
         "all users can read this file: chmod 600 it; 'gyre keygen FILE' writes a closed one",
       )
@@ -106,14 +106,16 @@ export function writeSecret(file: string, text: string): string | undefined {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     const why =
-      code === 'EEXIST' ? 'it is there already, perhaps with a key in use' : systemWords(error)
+      code === 'EEXIST'
+        ? 'it is there already, perhaps with a key in use'
+        : describeSystemError(error)
     throw new UsageError(`cannot write ${file}: ${why}`)
   }
   if (process.platform !== 'win32') return undefined
   // There a file is as open as its folder. S-1-3-4 stands for the owner of a file.
   const rights = [file, '/inheritance:r', '/grant:r', '*S-1-3-4:F']
   const { status, error, stderr } = spawnSync('icacls', rights, { windowsHide: true })
-  return status === 0 ? undefined : saidBy(error ?? stderr)
+  return status === 0 ? undefined : errorMessage(error ?? stderr)
 }
 
 /** Sentences for people after a change, by verb. */
@@ -202,7 +204,7 @@ export function readKeys(file: string, terminal?: Terminal): string[] {
 export function readSecrets(file: string, terminal?: Terminal): string[] {
   const found = keyLines(readText(file))
   if (found.length === 0) throw new UsageError(`${file}: expected a key (gyre keygen)`)
-  const mode = openMode(statSync(file), process.platform)
+  const mode = permissiveMode(statSync(file), process.platform)
   if (mode) terminal?.err(`all users can read ${file} (mode ${mode}): chmod 600 ${file}`)
   return found
 }
@@ -285,7 +287,7 @@ export async function askAll<T>(
   const askOther = async ({ id, endpoint }: MemberStatus): Promise<void> => {
     // Another member may reach it where this host does not.
     const status = await askStatus(endpoint, ours).catch((error: unknown) => {
-      const why = (): void => void silent.push(`${id}: ${saidBy(error)}`)
+      const why = (): void => void silent.push(`${id}: ${errorMessage(error)}`)
       return askStatus(own, ours, id).catch(why)
     })
     if (status) all.push(keep(status))

@@ -1,4 +1,4 @@
-import { hash32Text } from '../base/hash.js'
+import { hash32String } from '../base/hash.js'
 import { jsonLine, printable } from '../base/printable.js'
 import {
   type ClusterStatus,
@@ -24,7 +24,7 @@ import { MEMBER_FLAGS, OPEN_HELP, askAll, outsideOptions, statusFrom } from './k
 import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
 import { part } from './operating/operator-commands.js'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { saidBy } from '../base/error.js'
+import { errorMessage } from '../base/error.js'
 
 export const STATUS_HELP: string = `gyre status — members and rings, as one member sees them
 
@@ -55,7 +55,7 @@ function summaryOf(told: ClusterStatus): StatusSummary {
   const troubles = told.troubles.map((trouble) => {
     return { ...trouble, isFault: faults.some(({ code }) => code === trouble.code) }
   })
-  return { id, seen: hash32Text(standings(told), 0), troubles, owned }
+  return { id, seen: hash32String(standings(told), 0), troubles, owned }
 }
 
 /** `gyre status`. Resolves with the exit code: 1 if something is wrong. */
@@ -363,7 +363,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
       last = { told: await statusFrom(member, ours), at: performance.now() }
       fault = undefined
     } catch (error) {
-      fault = saidBy(error)
+      fault = errorMessage(error)
     }
   }
   const lines = (): string[] => {

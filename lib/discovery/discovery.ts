@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setTimeout } from 'node:timers'
 import type { Endpoint } from '../base/endpoint.js'
-import { GyreError, saidBy } from '../base/error.js'
+import { GyreError, errorMessage } from '../base/error.js'
 
 /**
  * Finds addresses of members to join over. Asked at every attempt to join, and at intervals afterwards,
@@ -176,7 +176,9 @@ class DiscoverySource {
 type Stop = (() => unknown) | undefined
 
 function failed(cause: unknown): GyreError {
-  return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${saidBy(cause)}`, { cause })
+  return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${errorMessage(cause)}`, {
+    cause,
+  })
 }
 
 const NOTHING: Found = { endpoints: [], failures: [] }

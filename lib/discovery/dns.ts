@@ -3,7 +3,7 @@ import { Resolver, lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
-import { GyreError, systemWords } from '../base/error.js'
+import { GyreError, describeSystemError } from '../base/error.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** The port of a seed that has none: that of all our documents. */
@@ -85,7 +85,7 @@ export async function addressesOf(
 }
 
 function unresolved(seed: string, cause: unknown): GyreError {
-  return new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${systemWords(cause)}`, { cause })
+  return new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${describeSystemError(cause)}`, { cause })
 }
 
 const NO_SERVICE = 'there is no such service'

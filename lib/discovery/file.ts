@@ -2,8 +2,8 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { existsSync, type FSWatcher, realpathSync, watch } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { GyreError, systemWords } from '../base/error.js'
-import { fileText } from '../base/utf8.js'
+import { GyreError, describeSystemError } from '../base/error.js'
+import { decodeTextFile } from '../base/utf8.js'
 import type { Discovery, Found } from './discovery.js'
 import { type Host, parseHost, resolveAll, withPort } from './dns.js'
 
@@ -20,14 +20,14 @@ export function fileSeeds(path: string): Discovery {
   return {
     async find(): Promise<Found> {
       try {
-        const [list, bad] = parse(path, fileText(await readFile(path)))
+        const [list, bad] = parse(path, decodeTextFile(await readFile(path)))
         if (list.length + bad.length === 0) {
           bad.push(new GyreError('SEED_UNRESOLVED', `the seed file ${path} lists no seeds`))
         }
         const { endpoints, failures } = await resolveAll(list)
         return { endpoints, failures: [...bad, ...failures] }
       } catch (cause) {
-        const sentence = `cannot read ${path}: ${systemWords(cause)}`
+        const sentence = `cannot read ${path}: ${describeSystemError(cause)}`
         const error = new GyreError('SEEDS_UNREADABLE', sentence, { cause })
         return { endpoints: [], failures: [error] }
       }

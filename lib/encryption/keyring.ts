@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import { GyreError, badOption } from '../base/error.js'
-import { fileText, openMode } from '../base/utf8.js'
+import { decodeTextFile, permissiveMode } from '../base/utf8.js'
 import { type Stats, chmodSync, readFileSync, statSync } from 'node:fs'
 import { readReplaced, replaceFile, replaceFileSync, within } from '../files/replace-file.js'
 
@@ -156,10 +156,10 @@ export function readKeyring(path: string): readonly Key[] | undefined {
 
 function keysIn(path: string): readonly Key[] | undefined {
   const found = statSync(path)
-  const mode = openMode(found, process.platform, true)
+  const mode = permissiveMode(found, process.platform, true)
   if (mode !== undefined) takeBack(path, found, mode)
   if (found.size === 0) return undefined
-  const keys = keyLines(fileText(readFileSync(path))).map((line) => keyOf(line))
+  const keys = keyLines(decodeTextFile(readFileSync(path))).map((line) => keyOf(line))
   if (keys.length === 0) throw bad(`${path} has no key`)
   return keys
 }

@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Endpoint } from '../base/endpoint.js'
-import { GyreError, saidBy } from '../base/error.js'
+import { GyreError, errorMessage } from '../base/error.js'
 import {
   type DatagramSocket,
   type Sockets,
@@ -182,7 +182,7 @@ function threadOf(workerData: DeputyStart): Worker {
 }
 
 function notStarted(cause: unknown): never {
-  const sentence = `thread: its file cannot be run: ${saidBy(cause)}`
+  const sentence = `thread: its file cannot be run: ${errorMessage(cause)}`
   const help = 'do not put gyre into a bundle, or put dist/lib/heartbeat/thread.js beside it'
   throw new GyreError('BAD_OPTION', `${sentence}: ${help}`, { cause })
 }

@@ -1,4 +1,4 @@
-import { hash32Text } from '../base/hash.js'
+import { hash32String } from '../base/hash.js'
 import type { Ring, RingMember } from '../ring/index.js'
 import { Baseline } from './baseline.js'
 import type { RingView } from './model/host.js'
@@ -211,8 +211,8 @@ function hashOf(members: readonly RingMember[]): string {
   let [low, high] = [0, 0]
   for (const { id, weight = 1, zone = '', host = '' } of members) {
     const text = `${id}\0${weight}\0${zone}\0${host}`
-    low = (low + hash32Text(text, 1)) | 0
-    high = (high + hash32Text(text, 2)) | 0
+    low = (low + hash32String(text, 1)) | 0
+    high = (high + hash32String(text, 2)) | 0
   }
   return [high, low].map((part) => (part >>> 0).toString(16).padStart(8, '0')).join('')
 }

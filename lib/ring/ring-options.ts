@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { optionsOf, type OptionRows } from '../base/option-validation.js'
+import { resolveOptions, type OptionSpecs } from '../base/option-validation.js'
 import { utf8Length } from '../base/utf8.js'
 
 /**
@@ -69,7 +69,7 @@ export interface RingMember {
 }
 
 /** Ranges, choices and defaults of the placement options. */
-export const PLACEMENT_ROWS: OptionRows<Exclude<keyof RingOptions, 'seed'>> = {
+export const PLACEMENT_ROWS: OptionSpecs<Exclude<keyof RingOptions, 'seed'>> = {
   slots: { range: [1, 65_536], whole: true, default: 1_024 },
   replicas: { range: [1, 8], whole: true, default: 1 },
   loadBound: { range: [1, 100], whole: false, default: 1.25 },
@@ -85,7 +85,11 @@ export function ringOptions(options: RingOptions, of: string = ''): Required<Rin
   const { loadBound, seed = '' } = options
   // Infinity is outside the range, and means that there is no bound.
   const unbounded = loadBound === Infinity
-  const rest = optionsOf(PLACEMENT_ROWS, unbounded ? { ...options, loadBound: 1 } : options, of)
+  const rest = resolveOptions(
+    PLACEMENT_ROWS,
+    unbounded ? { ...options, loadBound: 1 } : options,
+    of,
+  )
   const { slots } = rest
   if (!Number.isInteger(Math.log2(slots))) {
     const name = of === '' ? 'slots' : `${of}: slots`

@@ -1,5 +1,5 @@
 import { GyreError, assert } from '../base/error.js'
-import { type NamesOf, checkNames, show } from '../base/option-validation.js'
+import { type NamesOf, checkOptionNames, formatValue } from '../base/option-validation.js'
 import { type RingKey, hashKey } from './key-hash.js'
 import { Matching, capacities } from './load-bound.js'
 import { Points } from './virtual-nodes.js'
@@ -71,7 +71,7 @@ export class Ring {
    * @throws GyreError `BAD_OPTION`
    */
   constructor(options: RingOptions = {}, from?: Ranking) {
-    checkNames(RING_NAMES, options)
+    checkOptionNames(RING_NAMES, options)
     this.options = ringOptions(options)
     const { slots, replicas, loadBound, seed, placement, points } = this.options
     this.slots = slots
@@ -221,9 +221,10 @@ export class Ring {
    *   ring
    */
   plan(change: PlannedChange): Plan {
-    checkNames(CHANGE_NAMES, change)
+    checkOptionNames(CHANGE_NAMES, change)
     const { add = [], remove = [], weights = {} } = change
-    if (!Array.isArray(remove)) throw bad(`remove: expected a list of ids, got ${show(remove)}`)
+    if (!Array.isArray(remove))
+      throw bad(`remove: expected a list of ids, got ${formatValue(remove)}`)
     for (const id of [...remove, ...Object.keys(weights)]) {
       if (!this.present.has(id)) throw bad(`expected a member of the ring, got ${id}`)
     }

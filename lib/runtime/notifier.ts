@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { GyreError, saidBy } from '../base/error.js'
+import { GyreError, errorMessage } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
 import { debuglog } from 'node:util'
@@ -111,7 +111,9 @@ export class Notifier {
     const error =
       reason instanceof GyreError
         ? reason
-        : new GyreError('HANDLER_FAILED', `${thrower} threw: ${saidBy(reason)}`, { cause: reason })
+        : new GyreError('HANDLER_FAILED', `${thrower} threw: ${errorMessage(reason)}`, {
+            cause: reason,
+          })
     if (this.isHeard) this.deliver(this.emitter, 'fault', [error], () => {})
     else {
       const fields = { event: 'fault', code: error.code }
@@ -145,7 +147,7 @@ export class Notifier {
   /** A logger that throws ends nothing. */
   private write(level: LogLevel, fields: LogFields, text: string): void {
     const failed = (error: unknown): void => {
-      process.emitWarning(`gyre: the logger threw: ${saidBy(error)}`, 'GyreWarning')
+      process.emitWarning(`gyre: the logger threw: ${errorMessage(error)}`, 'GyreWarning')
     }
     const sentence = `gyre: ${text}`
     const about = { ...this.about, ...fields }

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { Runtime } from './runtime.js'
-import type { ShortLivedMap } from '../base/integer-map.js'
+import type { IntegerMap } from '../base/integer-map.js'
 
 // Ways to wait that use the runtime's clock, so that they also work in the simulator.
 
@@ -77,7 +77,7 @@ export interface Due {
 interface DeadlinesParts<T extends Due> {
   readonly runtime: Runtime
   /** All things under way. */
-  readonly underWay: ShortLivedMap<T>
+  readonly underWay: IntegerMap<T>
   /** Called for each whose time is over; removes it. */
   readonly late: (number: number, one: T) => void
 }
@@ -112,7 +112,7 @@ export class Deadlines<T extends Due> {
     const { runtime, underWay, late } = this.parts
     const now = runtime.now()
     let next = Infinity
-    for (const number of underWay.numbers()) {
+    for (const number of underWay.keys()) {
       const one = underWay.get(number)
       if (one === undefined) continue
       if (one.endsAt <= now) late(number, one)

@@ -1,6 +1,6 @@
 import { GyreError, assert, badOption } from '../base/error.js'
 import { utf8Length } from '../base/utf8.js'
-import { hash32Text } from '../base/hash.js'
+import { hash32String } from '../base/hash.js'
 
 /** Upper bound of one member's state in bytes, counted by `factBytes`. */
 export const STATE_BYTES_MAX = 65_536
@@ -286,7 +286,7 @@ export class MemberState {
 
   /** Hash of owner, run and version. `States.hash` sums them up, to compare many states at once. */
   hash(seed: number): number {
-    return hash32Text(`${this.owner} ${this.run} ${this.upto}`, seed)
+    return hash32String(`${this.owner} ${this.run} ${this.upto}`, seed)
   }
 
   private drop(key: string): void {

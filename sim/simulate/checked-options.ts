@@ -1,4 +1,4 @@
-import { type NamesOf, checkNames, didYouMean } from '../../lib/base/option-validation.js'
+import { type NamesOf, checkOptionNames, didYouMean } from '../../lib/base/option-validation.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Fault } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'
@@ -36,7 +36,7 @@ const FAULT: NamesOf<Fault> = {
 
 /** @throws SimError `USAGE`, GyreError `BAD_OPTION` */
 export function checkNetwork(network: NetworkOptions): void {
-  checkNames(NETWORK, network, 'network')
+  checkOptionNames(NETWORK, network, 'network')
   checkRate('network.loss', network.loss ?? 0)
   for (const name of ['latency', 'siteLatency'] as const) {
     const latency: unknown = network[name]
@@ -48,14 +48,14 @@ export function checkNetwork(network: NetworkOptions): void {
 
 /** Those of the options that are set. @throws SimError `USAGE`, GyreError `BAD_OPTION` */
 export function checkedSwarm(swarm: Partial<Swarm>): Partial<Swarm> {
-  checkNames(SWARM, swarm as Swarm, 'swarm')
+  checkOptionNames(SWARM, swarm as Swarm, 'swarm')
   swarm.kinds?.forEach(checkKind)
   return Object.fromEntries(Object.entries(swarm).filter(([, value]) => value !== undefined))
 }
 
 /** `nodes`: how many there are. @throws SimError `USAGE`, GyreError `BAD_OPTION` */
 export function checkFault(fault: Fault, nodes: number): Fault {
-  checkNames(FAULT, fault, 'faults')
+  checkOptionNames(FAULT, fault, 'faults')
   const { kind, atMs, forMs, from, to, groups } = fault
   checkKind(kind)
   for (const [name, ms] of Object.entries({ atMs, forMs: forMs ?? 0 })) {

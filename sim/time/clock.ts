@@ -27,7 +27,7 @@ export class Clock {
     const uptime = (): number => this.localUs(this.time) / 1_000
     const wall = (): number => uptime() + 1_000 * this.wallOffsetSeconds
     const monotonic = (): number => this.monotonicMs(this.time)
-    this.steady = new SteadyClock({ clocks: { monotonic, wall, uptime } }, { leastMs: 100 })
+    this.steady = new SteadyClock({ clocks: { monotonic, wall, uptime } }, { resolutionMs: 100 })
   }
 
   /** Whole milliseconds of local time, at a virtual time in microseconds. */

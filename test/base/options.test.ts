@@ -1,5 +1,5 @@
 import { commentOf, GROUPS, optionsPage, rangeOf, shown } from '../../docs/options-page.js'
-import { checkOption, optionsOf } from '../../lib/base/option-validation.js'
+import { checkOption, resolveOptions } from '../../lib/base/option-validation.js'
 
 import {
   PROFILES,
@@ -95,7 +95,7 @@ t.test('a value is checked against its row, and a missing one has its default', 
     size: { range: [1, 8], whole: true, default: 4 },
     order: { choices: ['up', 'down'], default: 'up' },
   } as const
-  t.same(optionsOf(rows, {} as { size?: number; order?: string }), { size: 4, order: 'up' })
+  t.same(resolveOptions(rows, {} as { size?: number; order?: string }), { size: 4, order: 'up' })
   const wrong: [object, RegExp][] = [
     [{ size: 0 }, /^size: expected a whole number in 1…8, got 0$/],
     [{ size: 1.5 }, /got 1.5/],
@@ -105,12 +105,12 @@ t.test('a value is checked against its row, and a missing one has its default', 
     [{ size: undefined, order: 'left' }, /^order: expected "up" or "down", got "left"$/],
   ]
   for (const [options, message] of wrong) {
-    t.throws(() => optionsOf(rows, options as { size: number; order: string }), {
+    t.throws(() => resolveOptions(rows, options as { size: number; order: string }), {
       code: 'BAD_OPTION',
       message,
     })
   }
   const of = { size: 9 } as { size?: number; order?: string }
-  t.throws(() => optionsOf(rows, of, 'the ring x'), { message: /^the ring x: size: expected/ })
+  t.throws(() => resolveOptions(rows, of, 'the ring x'), { message: /^the ring x: size: expected/ })
   checkOption('part', { range: [0, 1], whole: false }, 0.5)
 })

@@ -2,7 +2,7 @@ import { SteadyClock } from '../../lib/base/steady-clock.js'
 import { leastSuspensionOn, systemRuntime } from '../../lib/runtime/runtime.js'
 import { Once } from '../../lib/runtime/timers-and-signals.js'
 import { EventEmitter, getEventListeners } from 'node:events'
-import { ShortLivedMap } from '../../lib/base/integer-map.js'
+import { IntegerMap } from '../../lib/base/integer-map.js'
 import { Deadlines, EitherSignal, LazySignal, Notifier, type Due } from '../../lib/runtime/index.js'
 import t from 'tap'
 
@@ -64,7 +64,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
       return () => void (timers = timers.filter((other) => other !== timer))
     },
   }
-  const underWay = new ShortLivedMap<Due>()
+  const underWay = new IntegerMap<Due>()
   const late: string[] = []
   const end = (number: number): void => {
     late.push(`${number} at ${now}`)
@@ -119,7 +119,7 @@ t.test(
     let [monotonic, wall, uptime] = [100, 5_000, 90_000]
     const clocks = { monotonic: () => monotonic, wall: () => wall, uptime: () => uptime }
     t.same(['linux', 'darwin'].map(leastSuspensionOn), [100, 1_000])
-    const clock = new SteadyClock({ clocks }, { leastMs: 100 })
+    const clock = new SteadyClock({ clocks }, { resolutionMs: 100 })
     const pass = (ms: number, isSuspended = false): number => {
       if (!isSuspended) monotonic += ms
       wall += ms

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { systemWords } from '../../lib/base/error.js'
+import { describeSystemError } from '../../lib/base/error.js'
 import { cut } from '../../lib/cli/demo/show.js'
 import { hireProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/status.js'
@@ -213,9 +213,9 @@ t.test('gyre explain begins with the reason, and has the last events', async (t)
 })
 
 t.test("a system's error has its code, and words", async (t) => {
-  t.equal(systemWords({ code: 'EISDIR' }), 'EISDIR, it is a folder')
-  t.equal(systemWords({ code: 'EODD' }), 'EODD')
-  t.equal(systemWords(new Error('odd')), 'odd')
+  t.equal(describeSystemError({ code: 'EISDIR' }), 'EISDIR, it is a folder')
+  t.equal(describeSystemError({ code: 'EODD' }), 'EODD')
+  t.equal(describeSystemError(new Error('odd')), 'odd')
 })
 
 t.test('commands name flags where the library names options', async (t) => {

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { checkNames } from '../../lib/base/option-validation.js'
+import { checkOptionNames } from '../../lib/base/option-validation.js'
 import { objectGuard, sqlGuard } from '../../lib/adapters/guards.js'
 import { fetchOnRing, httpOnRing } from '../../lib/adapters/http/index.js'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
@@ -36,7 +36,7 @@ t.test('options of functions', async (t) => {
     nodes: () => simulate({ node: 5 } as never, async () => {}),
   })
   t.throws(() => sqlGuard({ colour: 'x' } as object), { message: 'unknown option "colour"' })
-  t.throws(() => checkNames({ a: true }, null as never, 'x'), { message: /x: .*, got null/ })
+  t.throws(() => checkOptionNames({ a: true }, null as never, 'x'), { message: /x: .*, got null/ })
 })
 
 t.test('options of members and rings', async (t) => {

@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
-import type { NamesOf, OptionRows } from '../../base/option-validation.js'
+import type { NamesOf, OptionSpecs } from '../../base/option-validation.js'
 import type { ClusterRing, Member, Own, RingKey } from '../../index.js'
 import type { Upstream } from './upstream.js'
 import { GyreError } from '../../base/error.js'
@@ -74,7 +74,7 @@ export function pathPart(
 }
 
 /** The numeric options: their ranges and defaults. */
-export const HTTP_ROWS: OptionRows<'timeoutMs' | 'keptBytes'> = {
+export const HTTP_ROWS: OptionSpecs<'timeoutMs' | 'keptBytes'> = {
   timeoutMs: { range: [1, 3_600_000], whole: false, default: 10_000 },
   keptBytes: { range: [0, 16_777_216], whole: true, default: 65_536 },
 }

@@ -1,6 +1,6 @@
 import { clearTimeout, setInterval, setTimeout } from 'node:timers'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { GyreError, saidBy } from '../../base/error.js'
+import { GyreError, errorMessage } from '../../base/error.js'
 import type { Member, Own, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
 import { Client } from './response-relay.js'
@@ -141,7 +141,7 @@ export class Exchange {
     try {
       await this.handler(request, response, own as Own)
     } catch (cause) {
-      const sentence = `${request.method} ${request.url}: the handler threw: ${saidBy(cause)}`
+      const sentence = `${request.method} ${request.url}: the handler threw: ${errorMessage(cause)}`
       this.parts.ring.peers.fault(new GyreError('HANDLER_FAILED', sentence, { cause }))
       this.fail(500, 'the handler failed')
     }

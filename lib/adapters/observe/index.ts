@@ -5,8 +5,8 @@ import { type IncomingMessage, type Server, type ServerResponse, createServer } 
 import { type AddressInfo, isIP, type Socket } from 'node:net'
 import type { Registry } from 'prom-client'
 import { endpointOf, isLoopback, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
-import { GyreError, systemWords } from '../../base/error.js'
-import { checkNames } from '../../base/option-validation.js'
+import { GyreError, describeSystemError } from '../../base/error.js'
+import { checkOptionNames } from '../../base/option-validation.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { Actions } from './operator-actions.js'
 import { EventStream } from './events.js'
@@ -85,7 +85,7 @@ export class Observer {
 
   /** @internal Use `observe`. */
   constructor({ cluster }: { readonly cluster: Cluster }, options: ObserveOptions) {
-    checkNames({ hosts: true, ready: true, tokenFile: true, setTraits: true }, options)
+    checkOptionNames({ hosts: true, ready: true, tokenFile: true, setTraits: true }, options)
     this.hosts = (options.hosts ?? []).map((name) => name.toLowerCase())
     this.cluster = cluster
     this.registry = exportMetrics(cluster)
@@ -113,7 +113,7 @@ export class Observer {
     limitConnections(server)
     await new Promise<void>((resolve, reject) => {
       const fail = (cause: NodeJS.ErrnoException): void => {
-        const sentence = `cannot listen at ${address}: ${systemWords(cause)}`
+        const sentence = `cannot listen at ${address}: ${describeSystemError(cause)}`
         reject(new GyreError('BIND_FAILED', sentence, { cause }))
       }
       server.once('error', fail)

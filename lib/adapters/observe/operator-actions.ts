@@ -1,8 +1,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { GyreError, systemWords } from '../../base/error.js'
-import { fileText, openMode } from '../../base/utf8.js'
+import { GyreError, describeSystemError } from '../../base/error.js'
+import { decodeTextFile, permissiveMode } from '../../base/utf8.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { type PageAnswer, shown } from './status-endpoints.js'
 
@@ -84,10 +84,10 @@ export class Actions {
     const fail = (why: string): GyreError => new GyreError('BAD_OPTION', `tokenFile: ${why}`)
     let mode: string | undefined
     try {
-      mode = openMode(statSync(tokenFile), process.platform)
-      this.token = fileText(readFileSync(tokenFile)).trim()
+      mode = permissiveMode(statSync(tokenFile), process.platform)
+      this.token = decodeTextFile(readFileSync(tokenFile)).trim()
     } catch (cause) {
-      throw fail(`cannot read ${tokenFile}: ${systemWords(cause)}`)
+      throw fail(`cannot read ${tokenFile}: ${describeSystemError(cause)}`)
     }
     if (mode !== undefined) throw fail(`all users can read ${tokenFile}: chmod 600 ${tokenFile}`)
     if (this.token.length < 16) throw fail('expected a token of 16 characters or more')

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { saidBy, systemWords } from '../../base/error.js'
+import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus, SeenPacket } from '../../cluster/index.js'
 import { leaveText } from '../../core/index.js'
@@ -239,10 +239,10 @@ export const VERBS: Readonly<Record<string, Verb>> = {
     run: async (page, { args }) => {
       const status = (await page.get('status')) as Pick<ClusterStatus, 'members' | 'software'>
       const { members, software } = status
-      const agreement = await page.get('agreement').catch(saidBy)
-      const metrics = await page.metrics().catch(saidBy)
+      const agreement = await page.get('agreement').catch(errorMessage)
+      const metrics = await page.metrics().catch(errorMessage)
       const explain = (id: string): Promise<unknown> =>
-        page.get(`explain/${part(id)}`).catch(saidBy)
+        page.get(`explain/${part(id)}`).catch(errorMessage)
       const notes = await Promise.all(members.map(async ({ id }) => [id, await explain(id)]))
       const told = { ...software, command: { node: process.version }, status, agreement, metrics }
       write(args.FILE, { ...told, explain: Object.fromEntries(notes) })
@@ -304,7 +304,7 @@ function write(file: string, told: object): void {
   try {
     writeFileSync(file, JSON.stringify(told, undefined, 1))
   } catch (error) {
-    throw new UsageError(`cannot write ${file}: ${systemWords(error)}`)
+    throw new UsageError(`cannot write ${file}: ${describeSystemError(error)}`)
   }
 }
 

@@ -1,5 +1,5 @@
 import { type Endpoint, isLoopback, parseEndpoint } from '../../base/endpoint.js'
-import { GyreError, saidBy, type GyreErrorCode } from '../../base/error.js'
+import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
 import { UsageError, readText } from '../../terminal/index.js'
 
@@ -148,7 +148,7 @@ export class Page {
     // `fetch` says why only there.
     const { cause = error } = error as { readonly cause?: unknown }
     const advice = 'start the member with --observe, or name another with --member'
-    const sentence = `no page at ${this.url.href}: ${saidBy(cause)}; ${advice}`
+    const sentence = `no page at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
     return new GyreError('UNREACHABLE', sentence, { cause: error })
   }
 }
@@ -193,7 +193,7 @@ export class AskedMember {
     try {
       return parseEndpoint(withHost(this.place))
     } catch (cause) {
-      throw new GyreError('BAD_ENDPOINT', `--member: ${saidBy(cause)}`, { cause })
+      throw new GyreError('BAD_ENDPOINT', `--member: ${errorMessage(cause)}`, { cause })
     }
   }
 

@@ -1,5 +1,5 @@
-import { hash32Text } from '../../base/hash.js'
-import { quoted } from '../../base/printable.js'
+import { hash32String } from '../../base/hash.js'
+import { shellQuote } from '../../base/printable.js'
 import { type Endpoint, STATE_NAMES, type StateName, type SwimNode } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
@@ -79,7 +79,7 @@ export function answerView(roster: Pick<Roster, 'all'>, question: Uint8Array): U
   if (STATES.equals(question)) return Buffer.from(JSON.stringify(entries))
   // Who came after a death has never heard of the dead member, and sees the same cluster.
   const states = JSON.stringify(entries.filter(([, state]) => state !== 'faulty'))
-  return Buffer.from([1, 2].map((seed) => hash32Text(states, seed).toString(36)).join('.'))
+  return Buffer.from([1, 2].map((seed) => hash32String(states, seed).toString(36)).join('.'))
 }
 
 /** Asks all live members for a hash of what they see, and one member of each view for the rest. */
@@ -351,7 +351,7 @@ function ofLost(
     sinceMs,
     effect: isOne ? work : `${work}; ${cut}`,
     help: isOne
-      ? `start it again at ${endpoint}; if it will not come back: gyre forget ${quoted(id)}`
+      ? `start it again at ${endpoint}; if it will not come back: gyre forget ${shellQuote(id)}`
       : 'see whether they run: if so, mend the network to them, and they come back; if not, start them',
     members,
   }

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { hash32Text } from '../../base/hash.js'
+import { hash32String } from '../../base/hash.js'
 import { Once, pause, type Runtime } from '../../runtime/index.js'
 import * as codec from '../../wire/index.js'
 import type { Roster } from '../members/roster.js'
@@ -251,7 +251,7 @@ export class BroadcastTree {
       this.peersOf = this.parts.roster.version
       const others = this.parts.roster.live().filter(({ id }) => id !== this.parts.id)
       this.peers = others
-        .map(({ id }) => ({ id, hash: hash32Text(id, 0) >>> 0 }))
+        .map(({ id }) => ({ id, hash: hash32String(id, 0) >>> 0 }))
         .sort((one, other) => one.hash - other.hash)
       for (const id of this.lost.keys()) if (!this.parts.roster.isLive(id)) this.lost.delete(id)
     }

@@ -1,4 +1,4 @@
-import { hash32Text } from '../../base/hash.js'
+import { hash32String } from '../../base/hash.js'
 import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
 
@@ -242,8 +242,8 @@ function nameOf(kept: KeptBroadcast): string {
 function hashOf({ origin, run, sequence }: Broadcast): string {
   const name = Buffer.alloc(NAME_BYTES)
   const text = `${origin} ${run} ${sequence}`
-  name.writeInt32BE(hash32Text(text, 1), 0)
-  name.writeInt32BE(hash32Text(text, 2), 4)
+  name.writeInt32BE(hash32String(text, 1), 0)
+  name.writeInt32BE(hash32String(text, 2), 4)
   return name.toString('hex')
 }
 

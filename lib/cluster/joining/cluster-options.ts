@@ -13,9 +13,9 @@ import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, badOption } from '../../base/error.js'
 import {
   type NamesOf,
-  type OptionRows,
-  checkNames,
-  optionsOf,
+  type OptionSpecs,
+  checkOptionNames,
+  resolveOptions,
 } from '../../base/option-validation.js'
 import { utf8Length } from '../../base/utf8.js'
 import { type Logger, type Tracing, debugged, readable } from '../../runtime/index.js'
@@ -227,7 +227,7 @@ export interface ClusterOptions {
 type JoinNumbers = 'minMembers' | 'joinTimeoutMs' | 'aloneMs' | 'leaveMs' | 'hangMs'
 
 /** The numeric options of `joinCluster`: their ranges and defaults. */
-export const JOIN_ROWS: OptionRows<JoinNumbers> = {
+export const JOIN_ROWS: OptionSpecs<JoinNumbers> = {
   minMembers: { range: [1, 100_000], whole: true, default: 1 },
   joinTimeoutMs: { range: [1, 3_600_000], whole: true, default: 30_000 },
   aloneMs: { range: [0, 3_600_000], whole: true, default: 5_000 },
@@ -293,7 +293,7 @@ const JOIN_NAMES: NamesOf<ClusterOptions> = {
 
 /** Checks options and fills in defaults. @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT` */
 export function settingsOf(options: ClusterOptions): Settings {
-  checkNames(JOIN_NAMES, options)
+  checkOptionNames(JOIN_NAMES, options)
   const { id, cluster = 'gyre', seeds = [], meta = new Uint8Array(0) } = options
   if (id !== undefined) checkId(id)
   if (typeof cluster !== 'string' || utf8Length(cluster) < 1 || utf8Length(cluster) > 128) {
@@ -312,7 +312,7 @@ export function settingsOf(options: ClusterOptions): Settings {
   encodeTraits(traits)
   const keyring = keyringOf(options)
   const protocol = protocolOptions(options.profile, options.protocol)
-  const waiting = optionsOf(JOIN_ROWS, options)
+  const waiting = resolveOptions(JOIN_ROWS, options)
   return {
     id,
     bind: parseEndpoint(options.bind ?? '127.0.0.1:0'),

@@ -1,4 +1,4 @@
-import { GyreError, type GyreErrorCode, saidBy } from '../../base/error.js'
+import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
 import type { Reply } from '../../conversations/index.js'
 
 /** Maximum length of each string in a failed reply. */
@@ -25,7 +25,7 @@ export function failedReply(code: string, reason: string): Failure {
 /** Builds the reply to a call whose handler has thrown. The body describes the error in JSON. */
 export function thrownReply(thrown: unknown): Failure {
   const body = Buffer.from(JSON.stringify(causeOf(thrown)))
-  return { ...failedReply('HANDLER_FAILED', saidBy(thrown)), body }
+  return { ...failedReply('HANDLER_FAILED', errorMessage(thrown)), body }
 }
 
 /** Builds the error that a caller receives for a failed reply. */
@@ -50,7 +50,8 @@ function causeOf(thrown: unknown): Cause {
   const code = propertyOf(thrown, 'code')
   return {
     name: textOf(propertyOf(thrown, 'name')) ?? 'Error',
-    message: textOf(propertyOf(thrown, 'message')) ?? saidBy(thrown).slice(0, MAX_TEXT_LENGTH),
+    message:
+      textOf(propertyOf(thrown, 'message')) ?? errorMessage(thrown).slice(0, MAX_TEXT_LENGTH),
     code: typeof code === 'number' ? code : textOf(code),
   }
 }

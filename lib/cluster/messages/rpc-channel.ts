@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { ShortLivedMap } from '../../base/integer-map.js'
+import { IntegerMap } from '../../base/integer-map.js'
 import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../transport/index.js'
 import type { Call, Reply } from '../../conversations/index.js'
@@ -99,7 +99,7 @@ export class Channel {
   private readonly runtime: Runtime
   private readonly peer: string
   private readonly stranded: ChannelParts['stranded']
-  private readonly waiting = new ShortLivedMap<PendingCall>()
+  private readonly waiting = new IntegerMap<PendingCall>()
   private readonly deadlines: Deadlines<PendingCall>
   /** How many of them have been sent, and the bytes of their bodies. */
   private sent = 0
@@ -258,7 +258,7 @@ export class Channel {
     this.stream.close()
     this.giveBack()
     const gone = new GyreError('CALL_LOST', `the stream to ${this.peer} has ended`)
-    for (const id of this.waiting.numbers()) this.end(id)?.reject(gone)
+    for (const id of this.waiting.keys()) this.end(id)?.reject(gone)
     this.deadlines.stop()
     this.listening.stop()
   }
@@ -295,7 +295,7 @@ export class Channel {
   }
 
   private resendable(): number[] {
-    return this.waiting.numbers().filter((id) => (this.waiting.get(id) as PendingCall).mayResend)
+    return this.waiting.keys().filter((id) => (this.waiting.get(id) as PendingCall).mayResend)
   }
 
   /** The caller waits no longer. */
@@ -342,7 +342,7 @@ function callsMax(kind: number): number {
 }
 
 /** Whether a call has an id of its own, and a body that a member may send. */
-function isFair({ id, body }: Call, running: ShortLivedMap<Answering>): boolean {
+function isFair({ id, body }: Call, running: IntegerMap<Answering>): boolean {
   return running.get(id) === undefined && body.length <= ENVELOPE_BYTES_MAX
 }
 
@@ -361,7 +361,7 @@ export type Serve = (call: Call, asked: Abortable) => Promise<Omit<Reply, 'id'>>
 
 /** Serves a channel: answers calls until the stream ends; then those under way are aborted. */
 export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve): Promise<void> {
-  const running = new ShortLivedMap<Answering>()
+  const running = new IntegerMap<Answering>()
   const cancel = (id: number): void => {
     running.get(id)?.abort()
     running.delete(id)
@@ -404,5 +404,5 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     }
   }
   deadlines.stop()
-  for (const id of running.numbers()) cancel(id)
+  for (const id of running.keys()) cancel(id)
 }

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { checkNames } from '../../base/option-validation.js'
+import { checkOptionNames } from '../../base/option-validation.js'
 import type { RingMessage, VoterMemory } from '../../ownership/index.js'
 import { broken, pause } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
@@ -82,7 +82,7 @@ export class Rings {
    * @throws GyreError `BAD_OPTION`, `RING_MISMATCH`
    */
   of(name: string, wanted: ClusterRingOptions): ClusterRing {
-    checkNames(RING_NAMES, wanted, `the ring ${name}`)
+    checkOptionNames(RING_NAMES, wanted, `the ring ${name}`)
     const known = this.opened.get(name)
     const refusal = this.refused.get(name)
     // Once the others are gone, or have our options, the ring can be opened again.

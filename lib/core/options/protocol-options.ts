@@ -1,10 +1,10 @@
 import { badOption } from '../../base/error.js'
 import {
-  type ChoiceRow,
-  type NumberRow,
+  type ChoiceOptionSpec,
+  type NumberOptionSpec,
   type ValueOf,
   checkOption,
-  show,
+  formatValue,
 } from '../../base/option-validation.js'
 import { EXPERIMENTS } from './experiment-options.js'
 
@@ -112,7 +112,7 @@ export const OPERATION = {
 export const OPTIONS: typeof OPERATION & typeof EXPERIMENTS = { ...OPERATION, ...EXPERIMENTS }
 
 /** Row of the table: the values that the option takes, and its defaults by profile. */
-export type OptionRow = (NumberRow | ChoiceRow) & {
+export type OptionRow = (NumberOptionSpec | ChoiceOptionSpec) & {
   readonly defaults: { readonly lan: number | string | boolean } & Readonly<
     Partial<Record<string, number | string | boolean>>
   >
@@ -146,12 +146,13 @@ export function protocolOptions(
 ): ProtocolOptions {
   if (!Object.hasOwn(PROFILES, profile)) {
     const names = Object.keys(PROFILES).join(', ')
-    throw badOption(`profile: expected one of ${names}, got ${show(profile)}`)
+    throw badOption(`profile: expected one of ${names}, got ${formatValue(profile)}`)
   }
   const options = { ...PROFILES[profile] } as Record<string, unknown>
   const { witnesses: relaysConfirm, ...given } = overrides
   for (const [name, value] of Object.entries({ relaysConfirm, ...given })) {
-    if (!Object.hasOwn(OPTIONS, name)) throw badOption(`unknown protocol option ${show(name)}`)
+    if (!Object.hasOwn(OPTIONS, name))
+      throw badOption(`unknown protocol option ${formatValue(name)}`)
     if (value !== undefined) options[name] = value
   }
   for (const [name, row] of Object.entries<OptionRow>(OPTIONS))

@@ -1,4 +1,4 @@
-import { ENDPOINT_BYTES_MAX, validEndpoint } from '../../base/endpoint.js'
+import { ENDPOINT_BYTES_MAX, isValidEndpoint } from '../../base/endpoint.js'
 import { ID_BYTES_MAX } from '../view/member-ids.js'
 import { META_BYTES_MAX } from '../view/member-table.js'
 import { utf8Valid } from '../../base/utf8.js'
@@ -270,7 +270,7 @@ export function validUpdate(update: UpdateView, bytes: Uint8Array): boolean {
   if (!validId(bytes, update.idOffset, update.idLength)) return false
   if (update.metaLength > META_BYTES_MAX || update.endpointLength > ENDPOINT_BYTES_MAX) return false
   if (stateOf(update.word) !== ALIVE && update.endpointLength === 0) return true
-  return validEndpoint(bytes, update.endpointOffset, update.endpointLength)
+  return isValidEndpoint(bytes, update.endpointOffset, update.endpointLength)
 }
 
 /** An update to be filled in: all offsets and lengths are 0. */

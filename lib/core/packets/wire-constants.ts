@@ -1,4 +1,4 @@
-import { hash32Text } from '../../base/hash.js'
+import { hash32String } from '../../base/hash.js'
 
 /** Versions of the wire (proto/gyre.proto), from the lowest to the highest: see docs/reference/compatibility.md. */
 export interface WireVersions {
@@ -47,5 +47,5 @@ export const FIELD = {
 /** The label of a cluster name. Packets carry it, so that clusters that share addresses stay apart. */
 export function labelOf(cluster: string): number {
   // Never 0: a 0 is left out of the packet, and a packet without a label belongs to no cluster.
-  return hash32Text(`gyre1:${cluster}`, 0) | 1
+  return hash32String(`gyre1:${cluster}`, 0) | 1
 }

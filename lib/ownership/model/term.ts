@@ -1,5 +1,5 @@
 import { assert } from '../../base/error.js'
-import { hash32Text } from '../../base/hash.js'
+import { hash32String } from '../../base/hash.js'
 
 /**
  * The fencing token of one acquisition: 63 bits, totally ordered; a later acquisition has a higher one.
@@ -63,7 +63,7 @@ export class TermClock {
     this.aheadMs = Math.floor(wallMs()) - now
     this.earlierMs = latestMs
     this.lastMs = Math.min(latestMs, this.acceptedMs - EARLIER_MARGIN_MS)
-    this.mark = BigInt(hash32Text(id, 0) & ID_MASK)
+    this.mark = BigInt(hash32String(id, 0) & ID_MASK)
   }
 
   /** Takes the time of the monotonic clock. Call it at each input. */

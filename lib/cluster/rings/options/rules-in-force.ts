@@ -10,7 +10,7 @@ import {
   rulesAsText,
 } from '../../members/ring-rules-codec.js'
 import { type RingSettings, rulesOf, settingsUnder, votersAsText } from './ring-settings.js'
-import { hash32Text } from '../../../base/hash.js'
+import { hash32String } from '../../../base/hash.js'
 
 // Which options are in force in a ring whose members were started with different ones.
 
@@ -161,7 +161,7 @@ export function configOf(name: string, settings: RingSettings): RingConfig {
   const rules = rulesAsText(rulesOf(settings))
   const rulesData = rulesAsData(rulesOf(settings))
   const sent = readRules(rules, rulesData)
-  const wireName = `${name}#${(hash32Text(rules, 0) >>> 0).toString(16)}`
+  const wireName = `${name}#${(hash32String(rules, 0) >>> 0).toString(16)}`
   return { settings, rules, rulesData, sent, voters: votersAsText(settings.voters), wireName }
 }
 

@@ -1,4 +1,4 @@
-import { ShortLivedMap } from '../../../base/integer-map.js'
+import { IntegerMap } from '../../../base/integer-map.js'
 import type { Runtime } from '../../../runtime/index.js'
 
 /**
@@ -40,7 +40,7 @@ export class Ticket {
 export class RequestOrder {
   private readonly runtime: Runtime
   /** The newest unfinished request for each key hash. Keys that collide are merely ordered together. */
-  private readonly newest = new ShortLivedMap<Ticket>()
+  private readonly newest = new IntegerMap<Ticket>()
   /** Requests that wait because their key has a full window. At most one for each key and route. */
   private readonly throttled = new Set<Ticket>()
 

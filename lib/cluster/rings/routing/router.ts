@@ -1,6 +1,6 @@
 import * as envelope from '../../../wire/index.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
-import { type NamesOf, checkNames, checkOption } from '../../../base/option-validation.js'
+import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
 import { type RingKey, hashKey } from '../../../ring/index.js'
 import { pause } from '../../../runtime/index.js'
 import {
@@ -96,7 +96,7 @@ export class Router {
 
   /** @throws GyreError `BAD_OPTION` */
   handler(name: string, handler: RouteHandler<HedgedRequest>, options: RouteOptions): () => void {
-    checkNames(ROUTE_ROWS, options, name)
+    checkOptionNames(ROUTE_ROWS, options, name)
     const route = new ServedRoute({ ...this.parts, handler }, options)
     const { handlers } = this.parts.messenger
     const stop = handlers.add(this.topic(name), (message) => this.serve(route, message))
@@ -120,7 +120,7 @@ export class Router {
     options: ForwardOptions,
   ): Promise<Uint8Array> {
     const { roster, runtime } = this.parts
-    checkNames(FORWARD_NAMES, options, name)
+    checkOptionNames(FORWARD_NAMES, options, name)
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
     checkOption('idempotent', ROUTE_ROWS.idempotent, idempotent ?? false)
     // Refuses what cannot be a key: in a ring of one slot, `slotOf` does not look at it.

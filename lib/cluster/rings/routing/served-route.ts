@@ -1,5 +1,5 @@
-import { GyreError, saidBy } from '../../../base/error.js'
-import { type OptionRows, optionsOf } from '../../../base/option-validation.js'
+import { GyreError, errorMessage } from '../../../base/error.js'
+import { type OptionSpecs, resolveOptions } from '../../../base/option-validation.js'
 import type { RingKey } from '../../../ring/index.js'
 import { type Abortable, type Notifier, WithSignal } from '../../../runtime/index.js'
 import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
@@ -32,7 +32,7 @@ export class ServedRoute {
   /** @throws GyreError `BAD_OPTION` */
   constructor(parts: ServedRouteParts, options: RouteOptions) {
     this.parts = parts
-    this.options = optionsOf(ROUTE_ROWS, options)
+    this.options = resolveOptions(ROUTE_ROWS, options)
     const { hedge, idempotent, exclusive, queueMax, inFlightMax } = this.options
     if (hedge && !idempotent) throw badOption('hedge: expected idempotent too')
     if (hedge && exclusive) {
@@ -73,7 +73,7 @@ export class ServedRoute {
     } catch (cause) {
       this.inFlight--
       if (cause instanceof RelayedError) throw cause
-      const error = new GyreError('HANDLER_FAILED', saidBy(cause), { cause })
+      const error = new GyreError('HANDLER_FAILED', errorMessage(cause), { cause })
       if (reportErrors && !isCancellation(cause, request)) this.parts.notifier.fault(error)
       throw error
     }
@@ -157,7 +157,7 @@ export interface RouteOptions {
 export type OwnersOnly = RouteOptions & { readonly hedge?: false | undefined }
 
 /** The table of a route's options. */
-export const ROUTE_ROWS: OptionRows<keyof RouteOptions> = {
+export const ROUTE_ROWS: OptionSpecs<keyof RouteOptions> = {
   idempotent: { choices: [false, true], default: false },
   hedge: { choices: [false, true], default: false },
   inFlightMax: { range: [1, 1_000_000], whole: true, default: 1_024 },

@@ -1,4 +1,4 @@
-import { saidBy } from '../../../base/error.js'
+import { errorMessage } from '../../../base/error.js'
 import { type Runtime, atMost } from '../../../runtime/index.js'
 
 /** The outcome of one call of a user's hook. `problem` completes a sentence that starts with the hook. */
@@ -42,7 +42,7 @@ export class HookCalls {
       try {
         result = { status: 'done', value: await hook() }
       } catch (cause) {
-        result = { status: 'threw', problem: `threw: ${saidBy(cause)}`, cause }
+        result = { status: 'threw', problem: `threw: ${errorMessage(cause)}`, cause }
       }
     }
     const call = invoke().then(() => void running.delete(slot))

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { ShortLivedMap } from '../../../base/integer-map.js'
+import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, atMost, type Runtime } from '../../../runtime/index.js'
 import { RUNS_MAX } from '../../../wire/index.js'
 
@@ -20,7 +20,7 @@ export function calledFrom<T>(runs: readonly string[], work: () => T): T {
 /** Runs that are under way on this member, by number. */
 export class RunBook {
   /** The caller of each run, or true if the run has no deadline and cannot be cancelled. */
-  private readonly active = new ShortLivedMap<Abortable | true>()
+  private readonly active = new IntegerMap<Abortable | true>()
   /** Prefix of the names of our runs. */
   private readonly mark: string
   private count = 0
@@ -77,7 +77,7 @@ interface SlotRunsParts {
  */
 export class SlotRuns {
   private readonly parts: SlotRunsParts
-  private readonly active = new ShortLivedMap<true>()
+  private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
   /** Number of preparations that must end before the slot is ready for runs. */
@@ -170,7 +170,7 @@ export class SlotRuns {
    * false if one of them is still running at `endsAt`.
    */
   async outlast(endsAt: number): Promise<boolean> {
-    const earlier = this.active.numbers()
+    const earlier = this.active.keys()
     const haveFinished = (): boolean => !earlier.some((run) => this.active.get(run))
     await this.wait(endsAt, haveFinished)
     return haveFinished()

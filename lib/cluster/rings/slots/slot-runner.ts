@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import { type NamesOf, checkNames } from '../../../base/option-validation.js'
+import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { Ownership } from '../../../ownership/index.js'
 import { type Abortable, LazySignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
@@ -72,7 +72,7 @@ export class SlotRunner {
 
   /** Runs work for a slot, while holding `lock` if one is given. */
   run<T>(slot: number, work: Work<T>, options: RunOptions, lock?: LockRequest): Promise<T> {
-    checkNames(RUN_NAMES, options)
+    checkOptionNames(RUN_NAMES, options)
     const { signal, timeoutMs } = options
     if (timeoutMs === undefined) checkSignal(signal)
     else checkWait(timeoutMs, signal)

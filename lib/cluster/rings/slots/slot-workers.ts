@@ -1,4 +1,4 @@
-import { GyreError, saidBy } from '../../../base/error.js'
+import { GyreError, errorMessage } from '../../../base/error.js'
 import { type InContext, contextOf } from '../../../runtime/index.js'
 import type { Own, OwnSlot, OwnTerm } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
@@ -163,7 +163,7 @@ export class Loops {
 
   private failed(slot: number, cause: unknown): GyreError {
     const where = `slot ${slot} of the ring ${this.options.name}`
-    const message = `the loop for ${where} threw, and starts again: ${saidBy(cause)}`
+    const message = `the loop for ${where} threw, and starts again: ${errorMessage(cause)}`
     return new GyreError('HANDLER_FAILED', message, {
       cause,
       ring: this.options.name,
