@@ -82,13 +82,13 @@ export class Inbound implements DriverListener {
       const gone = roster.remove(slot)
       messenger.disconnect(gone.id, false)
       spreader.forget(gone.id)
-      notifier.later(() => notifier.tell('forgotten', gone))
+      notifier.enqueue(() => notifier.emit('forgotten', gone))
       return
     }
     const was = STATE_NAMES[from]
     const { member, before, isNews } = roster.update(slot, was)
     const hasSlowed = member.degraded !== (before?.degraded ?? false)
-    notifier.later(() => {
+    notifier.enqueue(() => {
       if (member.state !== was) operatorLog.member(member, was)
       if (hasSlowed) operatorLog.degraded(member)
     })
@@ -102,11 +102,11 @@ export class Inbound implements DriverListener {
     else if (before && before.endpoint !== member.endpoint) messenger.disconnect(member.id, false)
     else if (before && before.incarnation < member.incarnation) messenger.redial(member.id)
     snapshot?.touch()
-    if (isNews) notifier.later(() => notifier.tell('member', member, was))
+    if (isNews) notifier.enqueue(() => notifier.emit('member', member, was))
   }
 
   superseded(by: Endpoint): void {
-    this.parts.notifier.later(() => this.parts.shutdown.supersede(by))
+    this.parts.notifier.enqueue(() => this.parts.shutdown.supersede(by))
   }
 
   settled(): void {
@@ -132,7 +132,7 @@ export class Inbound implements DriverListener {
 
   message(from: string, bytes: Uint8Array): void {
     const kept = Buffer.from(bytes)
-    this.parts.notifier.later(() => this.receive(from, kept, false))
+    this.parts.notifier.enqueue(() => this.receive(from, kept, false))
   }
 
   explain(about: string): Told {
@@ -219,7 +219,7 @@ export class Inbound implements DriverListener {
       joiner.keepTrying()
       runtime.soon(() => {
         notifier.log('info', { event: 'alone' }, 'no other member can be reached: trying again')
-        notifier.tell('alone')
+        notifier.emit('alone')
       })
     }
     this.wasAlone = alone

@@ -1,6 +1,12 @@
 import { GyreError } from '../base/error.js'
 import type { Endpoint, ProtocolOptions } from '../core/index.js'
-import { broken, type Notifier, type Runtime, atMost, pause } from '../runtime/index.js'
+import {
+  internalError,
+  type EventNotifier,
+  type Runtime,
+  waitAtMost,
+  sleep,
+} from '../runtime/index.js'
 import type { Driver } from './driver/network-driver.js'
 import type { Joiner } from './joining/joiner.js'
 import type { Reachability } from './connectivity/own-reachability.js'
@@ -35,7 +41,7 @@ export interface ShutdownParts {
   readonly spreader: Spreader
   readonly inquiry: RingInquiry
   readonly snapshot: Snapshot | undefined
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
   readonly operatorLog: OperatorLog
 }
 
@@ -93,7 +99,7 @@ export class Shutdown {
     const why = reason ?? `${by} has taken the id ${id}`
     rings.close(true, why)
     roster.supersede(by)
-    notifier.tell('superseded', by)
+    notifier.emit('superseded', by)
     notifier.fault(new GyreError('SUPERSEDED', `${why}: this member has ended`))
     void this.closeAll()
   }
@@ -106,7 +112,7 @@ export class Shutdown {
     const { id, rings, notifier } = this.parts
     this.leaving ??= Promise.resolve().then(() => this.closing)
     rings.close(true)
-    notifier.fault(broken(`the member ${id}`, reason))
+    notifier.fault(internalError(`the member ${id}`, reason))
     void this.closeAll()
   }
 
@@ -133,7 +139,7 @@ export class Shutdown {
     const learnt = this.parts.messenger.tokens.learnAll()
     // Whatever goes wrong on the way, we leave.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
-    await atMost(runtime, ANSWER_MS, learnt)
+    await waitAtMost(runtime, ANSWER_MS, learnt)
     this.draining = false
     rings.close(false)
     // Others take nothing more from a member that has left.
@@ -147,7 +153,7 @@ export class Shutdown {
   private async finishCalls(): Promise<void> {
     const { driver, messenger, runtime } = this.parts
     const endsAt = runtime.now() + ANSWER_MS
-    while (messenger.answering > 0 && runtime.now() < endsAt && !this.over) await pause(runtime, 5)
+    while (messenger.answering > 0 && runtime.now() < endsAt && !this.over) await sleep(runtime, 5)
     const { transport } = driver
     if (!this.over && transport.closeStreams) {
       await this.awaitTransport('closeStreams', SEND_MS)
@@ -158,7 +164,7 @@ export class Shutdown {
   private async awaitTransport(method: 'close' | 'closeStreams', timeoutMs: number): Promise<void> {
     const { driver, notifier, runtime } = this.parts
     const call = async (): Promise<void> => driver.transport[method]?.()
-    await atMost(
+    await waitAtMost(
       runtime,
       timeoutMs,
       call().catch((error: unknown) => notifier.fault(error, 'the transport')),
@@ -184,7 +190,7 @@ export class Shutdown {
     await this.awaitTransport('close', CLOSE_MS)
     operatorLog.flush()
     notifier.log('info', { event: 'closed' }, 'this member has ended')
-    notifier.tell('closed')
+    notifier.emit('closed')
   }
 }
 
@@ -206,7 +212,7 @@ export async function sayGoodbye(
   loop.input((now) => node.leave(now))
   for (let round = 0; round < LEAVE_ROUNDS_MAX && node.rumourCount > 0; round++) {
     if (isAlone()) break
-    await pause(runtime, gossipIntervalMs)
+    await sleep(runtime, gossipIntervalMs)
   }
-  await pause(runtime, isAlone() ? 0 : LINGER_ROUNDS * gossipIntervalMs)
+  await sleep(runtime, isAlone() ? 0 : LINGER_ROUNDS * gossipIntervalMs)
 }

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events'
 import { incarnationOf, labelOf, leaveText, PROOF_BYTES, WIRE_VERSIONS } from '../core/index.js'
 import type { WireVersions } from '../core/index.js'
-import { Notifier, type Runtime, guarded } from '../runtime/index.js'
+import { EventNotifier, type Runtime, guardRuntime } from '../runtime/index.js'
 import type { Transport } from '../transport/index.js'
 import { Driver, type EngineOf } from './driver/network-driver.js'
 import { Shutdown } from './shutdown.js'
@@ -58,12 +58,12 @@ export function makeParts(
 ): Parts {
   const { transport, engineOf, ownershipDriverOf, versions = WIRE_VERSIONS } = ground
   const { cluster: name, protocol, keyring, identity, snapshot: path } = settings
-  const runtime = guarded(ground.runtime, (error) => shutdown.fail(error))
+  const runtime = guardRuntime(ground.runtime, (error) => shutdown.fail(error))
 
   // Who we are, and what an earlier run has left.
   const endpoint = advertised(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
-  const notifier = new Notifier(
+  const notifier = new EventNotifier(
     { emitter, logger: settings.logger, runtime },
     { cluster: name, by: id },
   )

@@ -3,7 +3,7 @@ import { GyreError, errorMessage } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import { Console } from 'node:console'
 import { debuglog } from 'node:util'
-import { type InContext, type Runtime, contextOf, isThenable } from './runtime.js'
+import { type RunInContext, type Runtime, captureContext, isThenable } from './runtime.js'
 
 /** The part of an event emitter that is needed to call its listeners. */
 export type Emitter = Pick<EventEmitter, 'rawListeners' | 'listenerCount'>
@@ -15,19 +15,19 @@ type Listener = ReturnType<Emitter['rawListeners']>[number] & { readonly listene
  * Calls event listeners. If one throws, or returns a promise that rejects, the other listeners and the
  * cluster go on: the error is emitted as `fault`, or logged if `fault` has no listener.
  */
-export class Notifier {
+export class EventNotifier {
   private readonly emitter: Emitter
   private readonly logger: Logger
   /** Fields of every line of the log. */
   private readonly about: LogFields
   private readonly runtime: Pick<Runtime, 'captureContext'>
   /** The async context in which the member joined. The logger runs in it, never in that of a request. */
-  private readonly inJoinContext: InContext
+  private readonly inJoinContext: RunInContext
   /** For each emitter, the async context in which each of its listeners was last added. */
-  private readonly contexts = new WeakMap<Emitter, WeakMap<object, InContext>>()
+  private readonly contexts = new WeakMap<Emitter, WeakMap<object, RunInContext>>()
   private readonly queue: (() => void)[] = []
   /** Whether listeners are being told. */
-  private telling = false
+  private isFlushing = false
 
   constructor(
     parts: { readonly emitter: Emitter; readonly logger: Logger; readonly runtime?: Runtime },
@@ -37,22 +37,22 @@ export class Notifier {
     this.logger = parts.logger
     this.about = about
     this.runtime = parts.runtime ?? {}
-    this.inJoinContext = contextOf(this.runtime)
+    this.inJoinContext = captureContext(this.runtime)
     this.trackContexts(parts.emitter)
   }
 
   /** Makes the listeners that are added to an emitter from now on run in the async context that adds them. */
   trackContexts(emitter: Emitter): void {
-    const contexts = new WeakMap<object, InContext>()
+    const contexts = new WeakMap<object, RunInContext>()
     this.contexts.set(emitter, contexts)
     EventEmitter.prototype.on.call(emitter, 'newListener', (_event: string, listener: object) => {
-      contexts.set(listener, contextOf(this.runtime))
+      contexts.set(listener, captureContext(this.runtime))
     })
   }
 
   /** Queues a notification until the engine has finished its current input; `flush` delivers it. */
-  later(tell: () => void): void {
-    this.queue.push(tell)
+  enqueue(emit: () => void): void {
+    this.queue.push(emit)
   }
 
   /**
@@ -60,36 +60,36 @@ export class Notifier {
    * behind them, so that all listeners see the same order. Returns false if a delivery is running
    * already.
    */
-  flush(first: () => void): boolean {
-    if (this.telling) return false
-    this.telling = true
+  flush(beforeEach: () => void): boolean {
+    if (this.isFlushing) return false
+    this.isFlushing = true
     try {
       for (let next = this.queue.shift(); next; next = this.queue.shift()) {
-        first()
+        beforeEach()
         next()
       }
     } finally {
-      this.telling = false
+      this.isFlushing = false
     }
     return true
   }
 
   /** Calls the cluster's listeners for an event. */
-  tell(event: string, ...args: readonly unknown[]): void {
-    this.tellOf(this.emitter, event, ...args)
+  emit(event: string, ...args: readonly unknown[]): void {
+    this.emitOn(this.emitter, event, ...args)
   }
 
   /** Calls the listeners of another emitter, as `tell` does. */
-  tellOf(emitter: Emitter, event: string, ...args: readonly unknown[]): void {
-    this.deliver(emitter, event, args, (error) => this.fault(error, listenerOf(event)))
+  emitOn(emitter: Emitter, event: string, ...args: readonly unknown[]): void {
+    this.deliver(emitter, event, args, (error) => this.fault(error, describeListener(event)))
   }
 
   /**
    * Calls listeners as `tellOf` does; resolves once all promises that the listeners returned have
    * settled.
    */
-  async askOf(emitter: Emitter, event: string, ...args: readonly unknown[]): Promise<void> {
-    const fault = (error: unknown): void => this.fault(error, listenerOf(event))
+  async emitAndWait(emitter: Emitter, event: string, ...args: readonly unknown[]): Promise<void> {
+    const fault = (error: unknown): void => this.fault(error, describeListener(event))
     await Promise.all(this.deliver(emitter, event, args, fault))
   }
 
@@ -107,17 +107,17 @@ export class Notifier {
    * Emits an error as `fault`, or logs it if `fault` has no listener. An error of the user's code is the
    * `cause` there; `thrower` says what threw it.
    */
-  fault(reason: unknown, thrower: string = 'a handler'): void {
+  fault(reason: unknown, source: string = 'a handler'): void {
     const error =
       reason instanceof GyreError
         ? reason
-        : new GyreError('HANDLER_FAILED', `${thrower} threw: ${errorMessage(reason)}`, {
+        : new GyreError('HANDLER_FAILED', `${source} threw: ${errorMessage(reason)}`, {
             cause: reason,
           })
     if (this.isHeard) this.deliver(this.emitter, 'fault', [error], () => {})
     else {
       const fields = { event: 'fault', code: error.code }
-      this.write('error', fields, `${error.message}${placeOf(error.cause)}`)
+      this.write('error', fields, `${error.message}${stackFrames(error.cause)}`)
     }
   }
 
@@ -135,7 +135,7 @@ export class Notifier {
       try {
         inContext(() => {
           const result: unknown = Reflect.apply(raw, emitter, args)
-          if (isThenable(result)) waiting.push(settling(result, fault))
+          if (isThenable(result)) waiting.push(awaitAndReport(result, fault))
         })
       } catch (error) {
         fault(error)
@@ -155,19 +155,19 @@ export class Notifier {
     Object.defineProperty(about, 'toString', { value: () => sentence })
     try {
       const result: unknown = this.inJoinContext(() => this.logger[level]?.(about, sentence))
-      if (isThenable(result)) void settling(result, failed)
+      if (isThenable(result)) void awaitAndReport(result, failed)
     } catch (error) {
       failed(error)
     }
   }
 }
 
-function listenerOf(event: string): string {
+function describeListener(event: string): string {
   return `a listener of the event ${event}`
 }
 
 /** The place where the user's code threw an error: the lines of its stack, without its message. */
-function placeOf(cause: unknown): string {
+function stackFrames(cause: unknown): string {
   const lines = cause instanceof Error ? String(cause.stack).split('\n') : []
   return lines
     .filter((line) => /^ +at /.test(line))
@@ -175,7 +175,7 @@ function placeOf(cause: unknown): string {
     .join('')
 }
 
-async function settling(
+async function awaitAndReport(
   work: PromiseLike<unknown>,
   fault: (error: unknown) => void,
 ): Promise<void> {
@@ -207,10 +207,10 @@ const show = (fields: LogFields, message: string): void => {
 }
 
 /** Shows lines only with `NODE_DEBUG=gyre`, on standard error. */
-export const debugged: Required<Pick<Logger, 'debug' | 'info'>> = { debug: show, info: show }
+export const debugLogger: Required<Pick<Logger, 'debug' | 'info'>> = { debug: show, info: show }
 
 /** A console is read by people, and would show the fields on many lines: it gets the sentences only. */
-export function readable(logger: Logger): Logger {
+export function adaptConsole(logger: Logger): Logger {
   if (!(logger instanceof Console)) return logger
   const own: Console = logger
   return {

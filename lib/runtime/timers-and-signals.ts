@@ -5,16 +5,20 @@ import type { IntegerMap } from '../base/integer-map.js'
 // Ways to wait that use the runtime's clock, so that they also work in the simulator.
 
 /** Resolves after `ms` milliseconds; with 0, after input that is already waiting has been read. */
-export function pause(runtime: Runtime, ms: number): Promise<void> {
+export function sleep(runtime: Runtime, ms: number): Promise<void> {
   return new Promise((resolve) => void soonOrAfter(runtime, ms, resolve))
 }
 
 /** Resolves when the work has ended, or after `ms` milliseconds. Rejects if the work does first. */
-export async function atMost(runtime: Runtime, ms: number, work: Promise<unknown>): Promise<void> {
+export async function waitAtMost(
+  runtime: Runtime,
+  ms: number,
+  work: Promise<unknown>,
+): Promise<void> {
   let cancel!: () => void
-  const late = new Promise<void>((resolve) => void (cancel = runtime.after(ms, resolve)))
+  const timeout = new Promise<void>((resolve) => void (cancel = runtime.after(ms, resolve)))
   try {
-    await Promise.race([work, late])
+    await Promise.race([work, timeout])
   } finally {
     cancel()
   }
@@ -36,11 +40,11 @@ export function soonOrAfter(
 }
 
 /** Runs a job some time after it was requested: once, however many requests come in the meantime. */
-export class Once {
+export class CoalescingTimer {
   private readonly runtime: Runtime
   private readonly job: () => unknown
-  private waiting = false
-  private stopped = false
+  private isScheduled = false
+  private isStopped = false
   private cancel: () => void = () => {}
 
   /** A promise that the job returns is the runtime's, which reports if it is rejected. */
@@ -50,31 +54,31 @@ export class Once {
   }
 
   /** Schedules the job in `ms` milliseconds, unless it is scheduled already. */
-  after(ms: number): void {
-    if (this.waiting || this.stopped) return
-    this.waiting = true
+  schedule(ms: number): void {
+    if (this.isScheduled || this.isStopped) return
+    this.isScheduled = true
     this.cancel = this.runtime.after(ms, () => {
-      if (!this.waiting) return undefined
-      this.waiting = false
+      if (!this.isScheduled) return undefined
+      this.isScheduled = false
       return this.job()
     })
   }
 
   /** Cancels the job, and ignores all further requests. */
   stop(): void {
-    this.stopped = true
-    this.waiting = false
+    this.isStopped = true
+    this.isScheduled = false
     this.cancel()
   }
 }
 
 /** Work under way that must end in time. */
-export interface Due {
+export interface HasDeadline {
   /** Deadline by the runtime's clock. */
   readonly endsAt: number
 }
 
-interface DeadlinesParts<T extends Due> {
+interface DeadlinesParts<T extends HasDeadline> {
   readonly runtime: Runtime
   /** All things under way. */
   readonly underWay: IntegerMap<T>
@@ -83,11 +87,11 @@ interface DeadlinesParts<T extends Due> {
 }
 
 /** Shares a timer among many things under way: a timer for each costs more than most of them take. */
-export class Deadlines<T extends Due> {
+export class DeadlineTimer<T extends HasDeadline> {
   private readonly parts: DeadlinesParts<T>
   /** Time at which the timer fires; Infinity: there is none. */
-  private nextAt = Infinity
-  private stopTimer = (): void => {}
+  private timerDueAt = Infinity
+  private cancelTimer = (): void => {}
 
   constructor(parts: DeadlinesParts<T>) {
     this.parts = parts
@@ -95,20 +99,20 @@ export class Deadlines<T extends Due> {
 
   /** Sets the timer for one more thing. Call this for each that begins. */
   watch(endsAt: number): void {
-    if (endsAt >= this.nextAt) return
-    this.stopTimer()
-    this.nextAt = endsAt
+    if (endsAt >= this.timerDueAt) return
+    this.cancelTimer()
+    this.timerDueAt = endsAt
     const { runtime } = this.parts
-    this.stopTimer = runtime.after(Math.max(1, endsAt - runtime.now()), this.look)
+    this.cancelTimer = runtime.after(Math.max(1, endsAt - runtime.now()), this.expire)
   }
 
   stop(): void {
-    this.stopTimer()
-    this.nextAt = Infinity
+    this.cancelTimer()
+    this.timerDueAt = Infinity
   }
 
-  private readonly look = (): void => {
-    this.nextAt = Infinity
+  private readonly expire = (): void => {
+    this.timerDueAt = Infinity
     const { runtime, underWay, late } = this.parts
     const now = runtime.now()
     let next = Infinity
@@ -133,19 +137,19 @@ export interface Abortable {
 }
 
 /** An `AbortSignal` that is made when it is first asked for. */
-export class LazySignal implements Abortable {
+export class LazyAbortSignal implements Abortable {
   private isAborted = false
   private reason: unknown
-  private control: AbortController | undefined
+  private controller: AbortController | undefined
 
   get signal(): AbortSignal {
-    if (this.control === undefined) {
-      this.control = new AbortController()
+    if (this.controller === undefined) {
+      this.controller = new AbortController()
       // Much work may listen to one signal.
-      setMaxListeners(0, this.control.signal)
-      if (this.isAborted) this.control.abort(this.reason)
+      setMaxListeners(0, this.controller.signal)
+      if (this.isAborted) this.controller.abort(this.reason)
     }
-    return this.control.signal
+    return this.controller.signal
   }
 
   /** Aborts. Only the first reason counts. */
@@ -153,7 +157,7 @@ export class LazySignal implements Abortable {
     if (this.isAborted) return
     this.isAborted = true
     this.reason = reason
-    this.control?.abort(reason)
+    this.controller?.abort(reason)
   }
 }
 
@@ -161,33 +165,33 @@ export class LazySignal implements Abortable {
  * Aborted as soon as one of two is, until `stop` is called. `AbortSignal.any` leaves something behind at a
  * signal that lives for long, each time.
  */
-export class EitherSignal implements Abortable {
-  private readonly both: readonly Abortable[]
-  private either: AbortController | undefined
+export class CombinedAbortSignal implements Abortable {
+  private readonly sources: readonly Abortable[]
+  private controller: AbortController | undefined
 
   constructor({ one, other }: { readonly one: Abortable; readonly other: Abortable }) {
-    this.both = [one, other]
+    this.sources = [one, other]
   }
 
   get signal(): AbortSignal {
-    if (this.either === undefined) {
-      this.either = new AbortController()
-      setMaxListeners(0, this.either.signal)
-      for (const { signal } of this.both) {
-        if (signal.aborted) this.either.abort(signal.reason)
-        else signal.addEventListener('abort', this.follow)
+    if (this.controller === undefined) {
+      this.controller = new AbortController()
+      setMaxListeners(0, this.controller.signal)
+      for (const { signal } of this.sources) {
+        if (signal.aborted) this.controller.abort(signal.reason)
+        else signal.addEventListener('abort', this.onAbort)
       }
     }
-    return this.either.signal
+    return this.controller.signal
   }
 
   stop(): void {
-    if (this.either === undefined) return
-    for (const { signal } of this.both) signal.removeEventListener('abort', this.follow)
+    if (this.controller === undefined) return
+    for (const { signal } of this.sources) signal.removeEventListener('abort', this.onAbort)
   }
 
-  private readonly follow = ({ target }: Event): void => {
-    this.either?.abort((target as AbortSignal).reason)
+  private readonly onAbort = ({ target }: Event): void => {
+    this.controller?.abort((target as AbortSignal).reason)
   }
 }
 
@@ -195,16 +199,16 @@ export class EitherSignal implements Abortable {
  * Exposes another object's `signal`, made when it is first read. A copy made with `...` reads it.
  * Not an accessor in a literal: each time that is evaluated, V8 makes a class of its own for the object.
  */
-export abstract class WithSignal implements Abortable {
+export abstract class AbortSignalHolder implements Abortable {
   declare readonly signal: AbortSignal
   readonly #of: Abortable
 
   constructor(of: Abortable) {
     this.#of = of
-    Object.defineProperty(this, 'signal', WithSignal.accessor)
+    Object.defineProperty(this, 'signal', AbortSignalHolder.accessor)
   }
 
-  private static readonly accessor: PropertyDescriptor & ThisType<WithSignal> = {
+  private static readonly accessor: PropertyDescriptor & ThisType<AbortSignalHolder> = {
     enumerable: true,
     get() {
       return this.#of.signal

@@ -1,13 +1,13 @@
 import { EventEmitter } from 'node:events'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
-import { Notifier } from '../../lib/runtime/index.js'
+import { EventNotifier } from '../../lib/runtime/index.js'
 
 t.test(
   'thenables and promises of another realm are awaited, and rejections become faults',
   async (t) => {
     const emitter = new EventEmitter()
-    const notifier = new Notifier({ emitter, logger: console })
+    const notifier = new EventNotifier({ emitter, logger: console })
     const seen: string[] = []
     emitter.on('fault', ({ code }) => seen.push(code))
     emitter.on('save', () => ({
@@ -15,8 +15,8 @@ t.test(
       then: (done: (count: number) => void) => done(seen.push('saved')),
     }))
     emitter.on('fail', () => runInNewContext('Promise.reject(new Error("no"))'))
-    await notifier.askOf(emitter, 'save')
-    await notifier.askOf(emitter, 'fail')
+    await notifier.emitAndWait(emitter, 'save')
+    await notifier.emitAndWait(emitter, 'fail')
     t.same(seen, ['saved', 'HANDLER_FAILED'])
   },
 )

@@ -1,9 +1,15 @@
 import { SteadyClock } from '../../lib/base/steady-clock.js'
-import { leastSuspensionOn, systemRuntime } from '../../lib/runtime/runtime.js'
-import { Once } from '../../lib/runtime/timers-and-signals.js'
+import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/runtime.js'
+import { CoalescingTimer } from '../../lib/runtime/timers-and-signals.js'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
-import { Deadlines, EitherSignal, LazySignal, Notifier, type Due } from '../../lib/runtime/index.js'
+import {
+  DeadlineTimer,
+  CombinedAbortSignal,
+  LazyAbortSignal,
+  EventNotifier,
+  type HasDeadline,
+} from '../../lib/runtime/index.js'
 import t from 'tap'
 
 t.test('the system runtime is what it says', async (t) => {
@@ -20,21 +26,21 @@ t.test('a job is done once, however often it was asked for, and never once stopp
     after: (_ms: number, job: () => void) => (due.push(job), () => {}),
   }
   let done = 0
-  const once = new Once({ runtime, job: () => void done++ })
-  once.after(1)
-  once.after(1)
+  const once = new CoalescingTimer({ runtime, job: () => void done++ })
+  once.schedule(1)
+  once.schedule(1)
   t.equal(due.length, 1)
   due.shift()?.()
   t.equal(done, 1)
-  once.after(1)
+  once.schedule(1)
   once.stop()
   due.shift()?.()
-  once.after(1)
+  once.schedule(1)
   t.same([done, due.length], [1, 0], 'what was asked for is forgotten, and so is what comes later')
 })
 
 t.test('listeners are told again after one that could not be', async (t) => {
-  const notifier = new Notifier({
+  const notifier = new EventNotifier({
     emitter: new EventEmitter(),
     logger: {
       info: () => {},
@@ -43,10 +49,10 @@ t.test('listeners are told again after one that could not be', async (t) => {
     },
   })
   const told: string[] = []
-  notifier.later(() => {
+  notifier.enqueue(() => {
     throw new Error('a bug')
   })
-  notifier.later(() => void told.push('next'))
+  notifier.enqueue(() => void told.push('next'))
   t.throws(() => notifier.flush(() => {}), { message: 'a bug' })
   t.ok(notifier.flush(() => {}))
   t.same(told, ['next'])
@@ -64,7 +70,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
       return () => void (timers = timers.filter((other) => other !== timer))
     },
   }
-  const underWay = new IntegerMap<Due>()
+  const underWay = new IntegerMap<HasDeadline>()
   const late: string[] = []
   const end = (number: number): void => {
     late.push(`${number} at ${now}`)
@@ -72,7 +78,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
     // Ends another one with it.
     if (number === 2) underWay.delete(3)
   }
-  const deadlines = new Deadlines({ runtime, underWay, late: end })
+  const deadlines = new DeadlineTimer({ runtime, underWay, late: end })
   const begin = (number: number, endsAt: number): void => {
     underWay.add(number, { endsAt })
     deadlines.watch(endsAt)
@@ -95,18 +101,18 @@ t.test('one timer tells what has not ended in time', async (t) => {
 })
 
 t.test('a signal that is first asked for after its end is aborted', async (t) => {
-  const [early, other] = [new LazySignal(), new LazySignal()]
+  const [early, other] = [new LazyAbortSignal(), new LazyAbortSignal()]
   early.abort('the first reason')
   early.abort('another one')
   t.equal(early.signal.reason, 'the first reason')
-  const either = new EitherSignal({ one: other, other: new LazySignal() })
+  const either = new CombinedAbortSignal({ one: other, other: new LazyAbortSignal() })
   t.equal(either.signal.aborted, false)
   other.abort('why')
   t.equal(either.signal.reason, 'why')
-  t.equal(new EitherSignal({ one: new LazySignal(), other }).signal.reason, 'why')
-  const lasting = new LazySignal()
+  t.equal(new CombinedAbortSignal({ one: new LazyAbortSignal(), other }).signal.reason, 'why')
+  const lasting = new LazyAbortSignal()
   const listeners = (): number => getEventListeners(lasting.signal, 'abort').length
-  const ended = new EitherSignal({ one: lasting, other: new LazySignal() })
+  const ended = new CombinedAbortSignal({ one: lasting, other: new LazyAbortSignal() })
   ended.stop()
   t.same([ended.signal.aborted, listeners()], [false, 1])
   ended.stop()
@@ -118,7 +124,7 @@ t.test(
   async (t) => {
     let [monotonic, wall, uptime] = [100, 5_000, 90_000]
     const clocks = { monotonic: () => monotonic, wall: () => wall, uptime: () => uptime }
-    t.same(['linux', 'darwin'].map(leastSuspensionOn), [100, 1_000])
+    t.same(['linux', 'darwin'].map(minDetectableSuspendMs), [100, 1_000])
     const clock = new SteadyClock({ clocks }, { resolutionMs: 100 })
     const pass = (ms: number, isSuspended = false): number => {
       if (!isSuspended) monotonic += ms

@@ -6,7 +6,7 @@ import t from 'tap'
 import type { Member } from '../../lib/cluster/members/member.js'
 import { OperatorLog } from '../../lib/cluster/members/operator-log.js'
 import type { LogFields, Logger } from '../../lib/index.js'
-import { systemRuntime, Notifier } from '../../lib/runtime/index.js'
+import { systemRuntime, EventNotifier } from '../../lib/runtime/index.js'
 import { simulate } from '../../sim/index.js'
 
 /** A logger of pino, and the lines that it has written, without what pino adds. */
@@ -47,7 +47,7 @@ t.test('the log tells the life of a cluster, for people and for programs', async
 t.test('a logger that takes the text first writes the sentences all the same', (t) => {
   const lines: string[] = []
   const info = (text: unknown): void => void lines.push(`${text as string}`)
-  const notifier = new Notifier({
+  const notifier = new EventNotifier({
     emitter: new EventEmitter(),
     logger: { info, warn: info, error: info },
   })
@@ -67,7 +67,7 @@ t.test('half of a large cluster that goes is a few lines', (t) => {
   const runtime = { ...systemRuntime, now: () => now, after }
   const operatorLog = new OperatorLog({
     runtime,
-    notifier: new Notifier({ emitter: new EventEmitter(), logger }),
+    notifier: new EventNotifier({ emitter: new EventEmitter(), logger }),
   })
   const gone = { id: 'x\ny', state: 'faulty', endpoint: '10.0.0.1:1' } as Member
   operatorLog.member(gone, 'suspect')
@@ -97,7 +97,7 @@ t.test('a logger that throws ends nothing', async (t) => {
     throw new Error('the disk is full')
   }
   const rejects = async (): Promise<void> => fails()
-  const notifier = new Notifier({
+  const notifier = new EventNotifier({
     emitter: new EventEmitter(),
     logger: { info: fails, warn: rejects, error: fails },
   })

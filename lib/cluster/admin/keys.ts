@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { keyOf, type Keyring } from '../../encryption/index.js'
 import type { KeyChange } from '../../conversations/index.js'
-import { pause, type Runtime, type Notifier } from '../../runtime/index.js'
+import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
@@ -31,7 +31,7 @@ interface KeysParts {
   readonly driver: Pick<Driver, 'askKeyChange'>
   readonly roster: Pick<Roster, 'all'>
   readonly runtime: Runtime
-  readonly notifier: Pick<Notifier, 'log'>
+  readonly notifier: Pick<EventNotifier, 'log'>
 }
 
 /** The encryption keys of a running cluster: lists this member's, and replaces them on all members. */
@@ -118,7 +118,7 @@ export class ClusterKeys {
     const done = new Map<string, number>()
     for (const [at, op] of steps.entries()) {
       const forgets = op === 'only' || op === 'remove'
-      if (forgets) await pause(this.parts.runtime, PAUSE_MS)
+      if (forgets) await sleep(this.parts.runtime, PAUSE_MS)
       else await this.apply({ ...change, op })
       await this.everywhere(steps.slice(0, at + 1), change, done)
       // This member forgets keys last: until then it can go on, and try again.
@@ -182,7 +182,7 @@ export class ClusterKeys {
   ): Promise<void> {
     const failures = new Map<string, string>()
     for (let tries = 0; tries < TRIES; tries++) {
-      if (tries > 0) await pause(this.parts.runtime, PAUSE_MS)
+      if (tries > 0) await sleep(this.parts.runtime, PAUSE_MS)
       const others = this.parts.roster.all().filter(isOther)
       const asked = others.filter((member) => isLiveMember(member) || !change.force)
       const left = asked.filter(({ id }) => (done.get(id) ?? 0) < steps.length)

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../core/index.js'
-import { Once, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
@@ -104,11 +104,11 @@ export class Reachability {
   /** Accusations that we have refuted, and asked for. */
   private refuted = 0
   private stopped = false
-  private readonly standing: Once
+  private readonly standing: CoalescingTimer
 
   constructor(parts: ReachabilityParts) {
     this.parts = parts
-    this.standing = new Once({ runtime: parts.runtime, job: () => this.keepStandbys() })
+    this.standing = new CoalescingTimer({ runtime: parts.runtime, job: () => this.keepStandbys() })
   }
 
   /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */
@@ -215,7 +215,7 @@ export class Reachability {
     this.questions++
     this.dueAt = runtime.now() + (this.isSure ? AGAIN_MS : CONFIRM_MS)
     this.checking = false
-    if (!datagrams && !streams) this.standing.after(0)
+    if (!datagrams && !streams) this.standing.schedule(0)
   }
 
   /** Counts an answer. Returns whether it is good, or has come often enough. */
@@ -272,7 +272,7 @@ export class Reachability {
     for (const { id, isSelf, relays } of this.parts.roster.live()) {
       if (!isSelf && relays && !this.standbys.has(id)) void this.standBy(id)
     }
-    this.standing.after(STANDBY_MS)
+    this.standing.schedule(STANDBY_MS)
   }
 
   private async standBy(id: string): Promise<void> {

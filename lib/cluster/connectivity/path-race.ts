@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { type Runtime, atMost } from '../../runtime/index.js'
+import { type Runtime, waitAtMost } from '../../runtime/index.js'
 import type { Stream } from '../../transport/index.js'
 
 /** A connection attempt that has started, and how long it runs before the next one starts. */
@@ -43,7 +43,7 @@ export async function racePaths(
       const [opening, headStartMs] = next.value
       const attempt = watch(opening).finally(() => inFlight.delete(attempt))
       inFlight.add(attempt)
-      await atMost(runtime, headStartMs, Promise.race(inFlight))
+      await waitAtMost(runtime, headStartMs, Promise.race(inFlight))
     }
     if (winner !== undefined) return winner
   }

@@ -8,7 +8,7 @@ import type {
   Standby,
 } from '../../conversations/index.js'
 import { type Endpoint, endpointOf } from '../../core/index.js'
-import { type Runtime, pause } from '../../runtime/index.js'
+import { type Runtime, sleep } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
@@ -206,7 +206,7 @@ export class Paths {
     const isBlocked = allowed.length === ids.length && links.includes(false)
     const opens = links.includes(true)
     // A member that cannot connect to us pings us over its open channel, which may take a little longer.
-    if (!opens) await pause(runtime, HEAD_START_MS)
+    if (!opens) await sleep(runtime, HEAD_START_MS)
     const hasOutbound = (await pings).includes(true)
     this.callers = undefined
     return {
@@ -235,7 +235,7 @@ export class Paths {
           throw new GyreError('UNREACHABLE', `${id} at ${endpoint} ${why}`, { cause })
         })
       }
-      await pause(runtime, BUDGET_POLL_MS)
+      await sleep(runtime, BUDGET_POLL_MS)
     }
   }
 
@@ -483,7 +483,7 @@ export class Paths {
     for (let i = 0; i < DATAGRAMS; i++) {
       if (isOutside) transport.send(endpoint, reversed, reversed.length)
       else driver.post(id, encodeUserPacket({ reverse: { number } }))
-      await pause(runtime, DIAL_MS / DATAGRAMS)
+      await sleep(runtime, DIAL_MS / DATAGRAMS)
     }
     const streams = await dialled
     stream.send(encodeStream({ dialedBack: { streams, seconds: runtime.epochSeconds() } }))
@@ -530,7 +530,7 @@ export class Paths {
       to.send(bytes)
       await to.taken?.()
       const waitMs = Math.floor(bytes.length / RELAYED_BYTES_A_MS)
-      if (waitMs > 0) await pause(this.parts.runtime, waitMs)
+      if (waitMs > 0) await sleep(this.parts.runtime, waitMs)
     }
     to.close()
     from.close()

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js'
-import { type Notifier, Once, type Runtime } from '../../runtime/index.js'
+import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
@@ -35,7 +35,7 @@ interface EncountersParts {
   readonly roster: Roster
   readonly messenger: Messenger
   readonly spreader: Pick<Spreader, 'broadcast'>
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /**
@@ -50,12 +50,12 @@ export class Encounters {
   private readonly parts: EncountersParts
   /** The oldest member of each side, by the address of the sync. Entries stay for at most `SETTLE_MS`. */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
-  private readonly looking: Once
+  private readonly looking: CoalescingTimer
   private toldAt = -Infinity
 
   constructor(parts: EncountersParts) {
     this.parts = parts
-    this.looking = new Once({ runtime: parts.runtime, job: () => this.look() })
+    this.looking = new CoalescingTimer({ runtime: parts.runtime, job: () => this.look() })
     parts.driver.onOtherCluster = (at, oldest) => this.note(at, oldest)
     const { handlers } = parts.messenger
     handlers.addInternal(ORIGIN, (_body, from) => Buffer.from(JSON.stringify(this.originFor(from))))
@@ -72,7 +72,7 @@ export class Encounters {
       .live()
       .toSorted((one, other) => one.incarnation - other.incarnation)
     this.pending.set(at, [ours.id, theirs])
-    this.looking.after(SETTLE_MS)
+    this.looking.schedule(SETTLE_MS)
   }
 
   private async look(): Promise<void> {

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
-import type { Notifier, Runtime } from '../../runtime/index.js'
+import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import { areApart, type Reachability } from '../connectivity/own-reachability.js'
 import type { Member } from '../members/member.js'
@@ -49,7 +49,7 @@ interface FaultsParts {
     'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
   >
   readonly rings: Pick<Rings, 'refusers'>
-  readonly notifier: Pick<Notifier, 'fault' | 'isHeard' | 'log'>
+  readonly notifier: Pick<EventNotifier, 'fault' | 'isHeard' | 'log'>
 }
 
 /** Result of an examination, and how many in a row have been bad: a single one may be due to lost packets. */

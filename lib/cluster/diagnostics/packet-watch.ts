@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../core/index.js'
-import type { Runtime, Notifier } from '../../runtime/index.js'
+import type { Runtime, EventNotifier } from '../../runtime/index.js'
 import { digestOf, type PacketDigest } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 
@@ -21,7 +21,7 @@ const SHOWN_MAX = 100
 interface WatchParts {
   readonly driver: Driver
   readonly runtime: Runtime
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /** Shows a member's datagrams, decoded, to those who ask for them. */
@@ -61,7 +61,7 @@ export class PacketWatch {
     const packet = { sent, peer, bytes: bytes.length, ...digestOf(bytes), skipped }
     // The engine is at work, and must not be called now.
     for (const listener of this.listeners)
-      this.parts.notifier.later(() => this.tell(listener, packet))
+      this.parts.notifier.enqueue(() => this.tell(listener, packet))
   }
 
   private tell(listener: PacketListener, packet: SeenPacket): void {

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
-import { Once, pause, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, sleep, type Runtime } from '../../runtime/index.js'
 import * as codec from '../../wire/index.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -71,7 +71,7 @@ interface TreeParts {
  */
 export class BroadcastTree {
   private readonly parts: TreeParts
-  private readonly flushing: Once
+  private readonly flushing: CoalescingTimer
   private peers: readonly TreePeer[] = []
   private peersOf = -1
   private queue: codec.Broadcast[] = []
@@ -84,7 +84,7 @@ export class BroadcastTree {
 
   constructor(parts: TreeParts) {
     this.parts = parts
-    this.flushing = new Once({ runtime: parts.runtime, job: () => this.flush() })
+    this.flushing = new CoalescingTimer({ runtime: parts.runtime, job: () => this.flush() })
     parts.messenger.handlers.addInternal(TREE, (body) => this.answer(body))
   }
 
@@ -99,7 +99,7 @@ export class BroadcastTree {
   send(broadcast: codec.Broadcast): Promise<void> {
     this.queue.push(broadcast)
     this.queuedBytes += codec.broadcastBytes(broadcast)
-    this.flushing.after(0)
+    this.flushing.schedule(0)
     if (!this.isFull(this.queuedBytes, this.queue.length)) return Promise.resolve()
     return new Promise((resolve) => this.waiting.push(resolve))
   }
@@ -140,7 +140,7 @@ export class BroadcastTree {
     await this.divide(batch, HASHES, BRANCH_MS)
     this.aheadBytes -= bytes
     this.ahead -= batch.length
-    this.flushing.after(0)
+    this.flushing.schedule(0)
   }
 
   /** Lets callers go on that wait for room. */
@@ -156,7 +156,7 @@ export class BroadcastTree {
     // Their origin may have joined a moment ago.
     const isNew = ({ origin }: codec.Broadcast): boolean => !this.parts.roster.isKnown(origin)
     for (let looks = 0; looks < POLLS && broadcasts.some(isNew); looks++) {
-      await pause(this.parts.runtime, POLL_MS)
+      await sleep(this.parts.runtime, POLL_MS)
     }
     for (const broadcast of broadcasts) this.parts.takeIn(broadcast)
     await further
@@ -239,7 +239,7 @@ export class BroadcastTree {
       return roster.isLive(id) && roster.seen(id).runAt <= batch.since
     }
     for (let tries = 0; tries < TRIES; tries++) {
-      await pause(runtime, AGAIN_MS * 2 ** tries)
+      await sleep(runtime, AGAIN_MS * 2 ** tries)
       if (!isThere() || (await this.isTaken(id, batch.encoded, BRANCH_MS))) return
     }
     batch.broadcasts.forEach(this.parts.missed)

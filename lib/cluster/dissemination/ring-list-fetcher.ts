@@ -1,4 +1,4 @@
-import { atMost, pause, type Runtime, type Notifier } from '../../runtime/index.js'
+import { waitAtMost, sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { RingLists } from '../members/traits.js'
 import type { Roster } from '../members/roster.js'
@@ -18,7 +18,7 @@ interface RingInquiryParts {
   readonly roster: Roster
   readonly lists: RingLists
   readonly driver: Pick<Driver, 'loop'>
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /** Asks members for the lists of their rings, where these do not fit into their traits. */
@@ -44,7 +44,7 @@ export class RingInquiry {
   /** Resolves once no list is missing, or after `atMostMs`. */
   async whole(atMostMs: number): Promise<void> {
     if (this.asking.size === 0) return
-    await atMost(this.parts.runtime, atMostMs, Promise.all(this.asking.values()))
+    await waitAtMost(this.parts.runtime, atMostMs, Promise.all(this.asking.values()))
   }
 
   stop(): void {
@@ -63,7 +63,7 @@ export class RingInquiry {
       // It may have gone meanwhile.
       if (bytes !== undefined && this.lacks(id) && lists.take(id, bytes)) this.came(id)
       // The hash and the list may come in any order.
-      if (this.lacks(id)) await pause(runtime, pauseMs)
+      if (this.lacks(id)) await sleep(runtime, pauseMs)
     }
   }
 
@@ -71,7 +71,7 @@ export class RingInquiry {
   private came(id: string): void {
     const { roster, notifier, driver } = this.parts
     const member = roster.updateRings(id)
-    notifier.later(() => notifier.tell('member', member, member.state))
+    notifier.enqueue(() => notifier.emit('member', member, member.state))
     driver.loop.input(() => Infinity)
   }
 }

@@ -1,5 +1,5 @@
 import * as codec from '../../wire/index.js'
-import { Once, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Facts, StateStore } from '../../state/index.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -36,7 +36,7 @@ export class StateSync {
   private changedAt = -Infinity
   /** Whether our hash over all states differed at the last comparison. */
   private different = false
-  private readonly jobs: Readonly<Record<'page' | 'hash' | 'fetch', Once>>
+  private readonly jobs: Readonly<Record<'page' | 'hash' | 'fetch', CoalescingTimer>>
   /** The member from which the next page is to be fetched; undefined: none. */
   private fetchFrom: string | undefined
   /** Whether a page is on its way. */
@@ -46,15 +46,15 @@ export class StateSync {
     this.parts = parts
     const { runtime, messenger } = parts
     this.jobs = {
-      page: new Once({ runtime, job: () => this.fillGap() }),
-      hash: new Once({ runtime, job: () => this.tellHash() }),
-      fetch: new Once({ runtime, job: () => this.fetchNext() }),
+      page: new CoalescingTimer({ runtime, job: () => this.fillGap() }),
+      hash: new CoalescingTimer({ runtime, job: () => this.tellHash() }),
+      fetch: new CoalescingTimer({ runtime, job: () => this.fetchNext() }),
     }
     messenger.handlers.addInternal(STATE, (page) => this.answerState(page))
   }
 
   start(): void {
-    this.jobs.hash.after(BUSY_HASH_MS)
+    this.jobs.hash.schedule(BUSY_HASH_MS)
     // The comparison of hashes would bring the states of others too, but a joiner should not have to
     // wait for it.
     for (const to of this.parts.roster.sample(1)) this.fetchFirst(to)
@@ -81,7 +81,7 @@ export class StateSync {
   }
 
   private wake(): void {
-    if (this.gaps.size > 0 && !this.filling) this.jobs.page.after(PAGE_MS)
+    if (this.gaps.size > 0 && !this.filling) this.jobs.page.schedule(PAGE_MS)
   }
 
   private answerState(page: Uint8Array): Uint8Array {
@@ -131,7 +131,7 @@ export class StateSync {
     }
     const part = 0.5 + (this.parts.runtime.random() >>> 0) / 2 ** 32
     const isBusy = this.parts.runtime.now() - this.changedAt < STATE_HASH_MS
-    this.jobs.hash.after((isBusy ? BUSY_HASH_MS : STATE_HASH_MS) * part)
+    this.jobs.hash.schedule((isBusy ? BUSY_HASH_MS : STATE_HASH_MS) * part)
   }
 
   private hash(): [low: number, high: number] {
@@ -152,7 +152,7 @@ export class StateSync {
 
   private fetchFirst(from: string): void {
     this.fetchFrom ??= from
-    this.jobs.fetch.after(0)
+    this.jobs.fetch.schedule(0)
   }
 
   private async fetchNext(): Promise<void> {
@@ -165,7 +165,7 @@ export class StateSync {
   private async fetch(from: string): Promise<void> {
     if (await this.page(from, this.parts.states.digest(), true)) {
       this.fetchFrom ??= from
-      this.jobs.fetch.after(PAGE_MS)
+      this.jobs.fetch.schedule(PAGE_MS)
     }
     this.wake()
   }

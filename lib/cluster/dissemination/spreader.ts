@@ -6,7 +6,7 @@ import {
   type SwimNode,
   rumourBudget,
 } from '../../core/index.js'
-import { type Notifier, Once, type Runtime, pause } from '../../runtime/index.js'
+import { type EventNotifier, CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
 import { type Facts, StateStore } from '../../state/index.js'
 import { isLiveMember } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
@@ -41,7 +41,7 @@ interface SpreaderParts {
   readonly protocol: ProtocolOptions
   readonly roster: Roster
   readonly messenger: Messenger
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /**
@@ -61,7 +61,7 @@ export class Spreader {
   private readonly catchUp: StateSync
   /** Members whose state came in a page of all states: passed on only if a rumour of it follows. */
   private readonly untold = new Set<string>()
-  private readonly jobs: Readonly<Record<'round' | 'repair', Once>>
+  private readonly jobs: Readonly<Record<'round' | 'repair', CoalescingTimer>>
 
   constructor(parts: SpreaderParts) {
     this.parts = parts
@@ -71,8 +71,8 @@ export class Spreader {
     this.states = new StateStore({ id, run: incarnation })
     this.rumours = new StateRumours({ states: this.states })
     this.jobs = {
-      round: new Once({ runtime, job: () => this.round() }),
-      repair: new Once({ runtime, job: () => this.repair() }),
+      round: new CoalescingTimer({ runtime, job: () => this.round() }),
+      repair: new CoalescingTimer({ runtime, job: () => this.repair() }),
     }
     const learn = (facts: Facts, from: string, passOn: boolean): boolean => {
       const isNew = this.learn(facts, from, passOn)
@@ -146,7 +146,7 @@ export class Spreader {
     const { broadcasts, tree } = this
     const endsAt = runtime.now() + atMostMs
     while (runtime.now() < endsAt && node.liveCount > 1 && (broadcasts.left > 0 || !tree.idle)) {
-      await pause(runtime, protocol.gossipIntervalMs)
+      await sleep(runtime, protocol.gossipIntervalMs)
     }
   }
 
@@ -241,8 +241,8 @@ export class Spreader {
   /** Schedules the jobs for which there is something to do. */
   private wake(): void {
     const waiting = this.broadcasts.waiting || this.rumours.waiting
-    if (waiting) this.jobs.round.after(this.parts.protocol.gossipIntervalMs)
-    if (this.broadcasts.keeping) this.jobs.repair.after(REPAIR_MS)
+    if (waiting) this.jobs.round.schedule(this.parts.protocol.gossipIntervalMs)
+    if (this.broadcasts.keeping) this.jobs.repair.schedule(REPAIR_MS)
   }
 
   private round(): void {
@@ -299,7 +299,7 @@ export class Spreader {
     const isFetched = await this.fetchMissed(origin)
     if (this.inTurn.isNewcomer(origin) || !this.inTurn.waits(origin)) return isFetched
     // The sender withholds its latest broadcasts, which it assumes to be in flight.
-    await pause(this.parts.runtime, UNDER_WAY_MS)
+    await sleep(this.parts.runtime, UNDER_WAY_MS)
     return this.fetchMissed(origin)
   }
 
@@ -342,7 +342,7 @@ export class Spreader {
     for (const change of this.states.take(facts)) {
       this.counters.stateChanges++
       const { value } = change
-      this.parts.notifier.tell('state', { ...change, value: value && Uint8Array.from(value) })
+      this.parts.notifier.emit('state', { ...change, value: value && Uint8Array.from(value) })
     }
     if (passOn) this.pass(facts)
     else this.untold.add(owner)
@@ -404,7 +404,7 @@ export class JoinOffsets {
   async ask(origin: string): Promise<void> {
     const { runtime, messenger, inTurn, recover } = this.parts
     for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {
-      if (tries > 0) await pause(runtime, AGAIN_MS)
+      if (tries > 0) await sleep(runtime, AGAIN_MS)
       const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
       if (place === undefined || !(await recover(origin))) continue

@@ -18,7 +18,7 @@ import {
   resolveOptions,
 } from '../../base/option-validation.js'
 import { utf8Length } from '../../base/utf8.js'
-import { type Logger, type Tracing, debugged, readable } from '../../runtime/index.js'
+import { type Logger, type Tracing, debugLogger, adaptConsole } from '../../runtime/index.js'
 import {
   type Key,
   KeyIdentity,
@@ -260,7 +260,7 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
 }
 
 const quiet: Logger = {
-  ...debugged,
+  ...debugLogger,
   warn: (_fields, message) => process.emitWarning(message, 'GyreWarning'),
   error: (_fields, message) => process.emitWarning(message, 'GyreWarning'),
 }
@@ -330,7 +330,7 @@ export function settingsOf(options: ClusterOptions): Settings {
     networks: options.networks && new Networks(options.networks),
     deputy: options.thread ? new Deputy(waiting.hangMs) : undefined,
     signal: options.signal,
-    logger: readable(options.logger ?? quiet),
+    logger: adaptConsole(options.logger ?? quiet),
     tracing: options.tracing,
     keyring,
     isMixed: isMixed(options),

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import type { Endpoint } from '../../core/index.js'
 import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
-import { atMost, type Runtime, type Notifier } from '../../runtime/index.js'
+import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
@@ -22,7 +22,7 @@ interface JoinerParts {
   readonly runtime: Runtime
   readonly driver: Pick<Driver, 'node' | 'syncWith' | 'transport'>
   readonly roster: Pick<Roster, 'live'>
-  readonly notifier: Pick<Notifier, 'fault'>
+  readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>
   /** The merge detector, which stops together with the joiner. */
   readonly encounters: { stop(): void }
@@ -124,7 +124,7 @@ export class Joiner {
       attempts.push(...seeds.slice(at, at + SEEDS_AT_ONCE).map(attempt))
       const done = Promise.race([entered, Promise.all(attempts)])
       const isLast = at + SEEDS_AT_ONCE >= seeds.length
-      await (isLast ? done : atMost(this.parts.runtime, NEXT_SEEDS_MS, done))
+      await (isLast ? done : waitAtMost(this.parts.runtime, NEXT_SEEDS_MS, done))
       if (isIn) return true
     }
     return refusals

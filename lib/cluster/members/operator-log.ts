@@ -1,5 +1,5 @@
 import type { StateName } from '../../core/index.js'
-import type { LogFields, Runtime, Notifier } from '../../runtime/index.js'
+import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
 
 /** Most lines a second about single members: if half of a large cluster goes, one line tells of the rest. */
@@ -15,7 +15,7 @@ interface Lot {
 
 interface LogParts {
   readonly runtime: Runtime
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /** Logs what happens to members and slots: in few lines, however much happens. */

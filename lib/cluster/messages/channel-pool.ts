@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import type { ChannelOpened } from '../../conversations/index.js'
-import { Once, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { aborted } from './message.js'
 import { Channel, type Outgoing } from './rpc-channel.js'
@@ -65,12 +65,12 @@ export class Channels {
   private readonly opened = new Map<string, Channel>()
   /** The member of every open channel, including replaced channels that still have calls in flight. */
   private readonly peers = new Map<Channel, string>()
-  private readonly closingIdle: Once
+  private readonly closingIdle: CoalescingTimer
   private stopped = false
 
   constructor(parts: ChannelsParts) {
     this.parts = parts
-    this.closingIdle = new Once({ runtime: parts.runtime, job: () => this.closeIdle() })
+    this.closingIdle = new CoalescingTimer({ runtime: parts.runtime, job: () => this.closeIdle() })
   }
 
   /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */
@@ -202,7 +202,7 @@ export class Channels {
       })
       .catch(() => {})
     void ended.then(() => this.forget(id, opening))
-    if (!this.stopped) this.closingIdle.after(IDLE_MS / 2)
+    if (!this.stopped) this.closingIdle.schedule(IDLE_MS / 2)
     return opening
   }
 
@@ -241,6 +241,6 @@ export class Channels {
       const channel = await opening.channel.catch(() => undefined)
       if (channel?.idle && now - channel.usedAt >= IDLE_MS) this.closeCurrent(id)
     }
-    if (this.channels.size > 0 && !this.stopped) this.closingIdle.after(IDLE_MS / 2)
+    if (this.channels.size > 0 && !this.stopped) this.closingIdle.schedule(IDLE_MS / 2)
   }
 }

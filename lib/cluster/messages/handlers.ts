@@ -1,7 +1,12 @@
 import * as M from './message.js'
 import { badOption } from '../../base/error.js'
 import type { Call, Reply } from '../../conversations/index.js'
-import { type Abortable, LazySignal, type Notifier, type Tracing } from '../../runtime/index.js'
+import {
+  type Abortable,
+  LazyAbortSignal,
+  type EventNotifier,
+  type Tracing,
+} from '../../runtime/index.js'
 import { KIND, KINDS } from './rpc-channel.js'
 import { RelayedError, answered, checkTopic } from './message.js'
 import { failedReply, thrownReply } from './remote-error.js'
@@ -13,7 +18,7 @@ export type InternalHandler = (body: Uint8Array, from: string) => Uint8Array | P
 
 interface HandlersParts {
   readonly counters: M.MessageCounters
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
   readonly tracing?: Tracing | undefined
 }
 
@@ -23,7 +28,7 @@ export class Handlers {
   private readonly handlers = new Map<string, M.Handler>()
   private readonly internal = new Map<string, InternalHandler>()
   /** The signals of messages that are being handled. */
-  private readonly delivering = new Set<LazySignal>()
+  private readonly delivering = new Set<LazyAbortSignal>()
 
   constructor(parts: HandlersParts) {
     this.parts = parts
@@ -63,7 +68,7 @@ export class Handlers {
     }
     this.parts.counters.messagesReceived++
     // One for each message, so that what listens to it goes with the message.
-    const ended = new LazySignal()
+    const ended = new LazyAbortSignal()
     this.delivering.add(ended)
     try {
       await handler(new M.Received({ asked: ended }, { topic, from, kind, body }))

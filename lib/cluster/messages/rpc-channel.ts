@@ -6,10 +6,10 @@ import type { Call, Reply } from '../../conversations/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import {
   type Abortable,
-  Deadlines,
-  type Due,
-  LazySignal,
-  Once,
+  DeadlineTimer,
+  type HasDeadline,
+  LazyAbortSignal,
+  CoalescingTimer,
   type Runtime,
   type TracedCall,
 } from '../../runtime/index.js'
@@ -43,7 +43,8 @@ const ALIVE = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
 /** A call that waits for its reply. */
-interface PendingCall extends Due, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
+interface PendingCall
+  extends HasDeadline, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
   /** Of its body. */
   readonly length: number
   readonly resolve: (reply: Uint8Array) => void
@@ -91,7 +92,7 @@ export class Channel {
   isSilent = false
   private heardAt: number
   private isRetired = false
-  private readonly listening: Once
+  private readonly listening: CoalescingTimer
   /** When we have asked for a sign of life. */
   private askedAt = -Infinity
   private ended: Promise<void> | undefined
@@ -100,7 +101,7 @@ export class Channel {
   private readonly peer: string
   private readonly stranded: ChannelParts['stranded']
   private readonly waiting = new IntegerMap<PendingCall>()
-  private readonly deadlines: Deadlines<PendingCall>
+  private readonly deadlines: DeadlineTimer<PendingCall>
   /** How many of them have been sent, and the bytes of their bodies. */
   private sent = 0
   private bytes = 0
@@ -120,13 +121,13 @@ export class Channel {
     this.runtime = runtime
     this.usedAt = runtime.now()
     this.heardAt = this.usedAt
-    this.listening = new Once({ runtime, job: () => this.listen() })
+    this.listening = new CoalescingTimer({ runtime, job: () => this.listen() })
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
       this.isSilent ||= this.heardAt <= endsAt - timeoutMs
       const sentence = `${peer} has not answered ${topic} within ${timeoutMs} ms`
       this.cancel(id, isSent ? new GyreError('DEADLINE', sentence) : this.busy())
     }
-    this.deadlines = new Deadlines({ runtime, underWay: this.waiting, late })
+    this.deadlines = new DeadlineTimer({ runtime, underWay: this.waiting, late })
   }
 
   get idle(): boolean {
@@ -167,7 +168,7 @@ export class Channel {
       }
       this.waiting.add(id, call)
       this.deadlines.watch(endsAt)
-      this.listening.after(QUIET_MS)
+      this.listening.schedule(QUIET_MS)
       if (abort !== undefined) signal?.addEventListener('abort', abort)
       if (isSent) this.send(id, outgoing)
       else this.enqueue({ id, outgoing, next: undefined })
@@ -278,7 +279,7 @@ export class Channel {
       this.askedAt = now
       void this.prove()
     }
-    this.listening.after(QUIET_MS)
+    this.listening.schedule(QUIET_MS)
   }
 
   private reportStranded(): void {
@@ -347,7 +348,7 @@ function isFair({ id, body }: Call, running: IntegerMap<Answering>): boolean {
 }
 
 /** A call that is being answered. */
-class Answering extends LazySignal implements Due {
+class Answering extends LazyAbortSignal implements HasDeadline {
   readonly endsAt: number
 
   constructor(endsAt: number) {
@@ -366,7 +367,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     running.get(id)?.abort()
     running.delete(id)
   }
-  const deadlines = new Deadlines({ runtime, underWay: running, late: cancel })
+  const deadlines = new DeadlineTimer({ runtime, underWay: running, late: cancel })
   const begin = async (call: Call): Promise<void> => {
     const { id, timeoutMs } = call
     const answering = new Answering(runtime.now() + Math.max(1, timeoutMs))

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { RingMessage, VoterMemory } from '../../ownership/index.js'
-import { broken, pause } from '../../runtime/index.js'
+import { internalError, sleep } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { OwnTraits, RingPart } from '../members/traits.js'
 import type { Reachability } from '../connectivity/own-reachability.js'
@@ -160,7 +160,7 @@ export class Rings {
     const { runtime, notifier, leaveMs } = this.parts
     const { ring } = opened
     // `leaving` is set once this has returned.
-    await pause(runtime, 0)
+    await sleep(runtime, 0)
     this.announce()
     this.warnOfLostVoters(name, ring.voters, opened.config.settings.takeAfterMs)
     const hasHeirs = (): boolean => {
@@ -220,7 +220,8 @@ export class Rings {
     const { other, ours } = holding({ member: self, since, ...config }, others)
     if (other !== undefined) throw mismatch(name, ours, other)
     this.refused.delete(name)
-    const failed = (error: unknown): void => this.refuse(name, broken(`the ring ${name}`, error))
+    const failed = (error: unknown): void =>
+      this.refuse(name, internalError(`the ring ${name}`, error))
     const leave = (): Promise<void> => this.leave(name, opened)
     const votersChanged = (): void => this.announce()
     const parts = { ...this.parts, failed, votersChanged, leave }
@@ -289,7 +290,7 @@ export class Rings {
     try {
       await ring.replace(next.settings, next.wireName)
     } catch (error) {
-      return this.refuse(name, broken(`the ring ${name}`, error))
+      return this.refuse(name, internalError(`the ring ${name}`, error))
     }
     if (ring.isClosed) return
     Object.assign(opened, { config: next, next: undefined, isEnding: false, isWaiting: true })

@@ -2,7 +2,7 @@ import * as envelope from '../../../wire/index.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
 import { type RingKey, hashKey } from '../../../ring/index.js'
-import { pause } from '../../../runtime/index.js'
+import { sleep } from '../../../runtime/index.js'
 import {
   CALL_NAMES,
   type CallOptions,
@@ -242,7 +242,7 @@ export class Router {
     const done = first.finally(() => (state.over = true))
     const suspected = (async (): Promise<T> => {
       const { roster, runtime } = this.parts
-      while (!state.over && roster.get(to)?.state === 'alive') await pause(runtime, POLL_MS)
+      while (!state.over && roster.get(to)?.state === 'alive') await sleep(runtime, POLL_MS)
       return state.over ? first : second()
     })()
     return Promise.any([done, suspected]).catch(() => first)

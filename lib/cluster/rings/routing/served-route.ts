@@ -1,7 +1,7 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type OptionSpecs, resolveOptions } from '../../../base/option-validation.js'
 import type { RingKey } from '../../../ring/index.js'
-import { type Abortable, type Notifier, WithSignal } from '../../../runtime/index.js'
+import { type Abortable, type EventNotifier, AbortSignalHolder } from '../../../runtime/index.js'
 import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
 import { propertyOf } from '../../messages/remote-error.js'
 import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
@@ -18,7 +18,7 @@ interface RouteCall {
 interface ServedRouteParts {
   readonly handler: RouteHandler<HedgedRequest>
   readonly locks: KeyLocks
-  readonly notifier: Notifier
+  readonly notifier: EventNotifier
 }
 
 /** A route that this member handles. At most `inFlightMax` calls of its handler run at a time. */
@@ -167,7 +167,7 @@ export const ROUTE_ROWS: OptionSpecs<keyof RouteOptions> = {
 }
 
 /** A `RoutedRequest` whose body is bytes or a value. `asked`: aborted when the answer is no longer needed. */
-export class Routed<B> extends WithSignal implements Omit<RoutedRequest, 'body'> {
+export class Routed<B> extends AbortSignalHolder implements Omit<RoutedRequest, 'body'> {
   readonly key: RingKey
   readonly body: B
   readonly from: string

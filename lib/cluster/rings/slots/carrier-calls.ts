@@ -1,4 +1,4 @@
-import { type InContext, type Runtime, contextOf, pause } from '../../../runtime/index.js'
+import { type RunInContext, type Runtime, captureContext, sleep } from '../../../runtime/index.js'
 import { badOption, checkBody } from '../../messages/message.js'
 import { HookCalls, type HookResult } from './hook-calls.js'
 import type { Own, OwnSlot } from './own-slot-handle.js'
@@ -40,7 +40,7 @@ export interface Carrier {
 /** A carrier, with the async context in which it was registered. */
 export interface RegisteredCarrier {
   readonly carrier: Carrier
-  readonly inContext: InContext
+  readonly inContext: RunInContext
 }
 
 /** The first delay before a hook is retried. It doubles up to the maximum. */
@@ -71,7 +71,7 @@ export class CarrierCalls {
     if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
       throw badOption('carry: expected an object with the functions release and acquire')
     }
-    return { carrier, inContext: contextOf(this.parts.runtime) }
+    return { carrier, inContext: captureContext(this.parts.runtime) }
   }
 
   release(of: RegisteredCarrier, own: OwnSlot): Promise<HookResult<Uint8Array | undefined>> {
@@ -123,7 +123,7 @@ export class CarrierCalls {
     const endsAt = runtime.now() + this.drainMs
     let delayMs = FIRST_RETRY_MS
     while (result.status === 'threw' && runtime.now() < endsAt && mayRetry()) {
-      await pause(runtime, Math.min(delayMs, endsAt - runtime.now()))
+      await sleep(runtime, Math.min(delayMs, endsAt - runtime.now()))
       delayMs = Math.min(MAX_RETRY_MS, 2 * delayMs)
       result = await attempt()
     }

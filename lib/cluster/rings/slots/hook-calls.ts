@@ -1,5 +1,5 @@
 import { errorMessage } from '../../../base/error.js'
-import { type Runtime, atMost } from '../../../runtime/index.js'
+import { type Runtime, waitAtMost } from '../../../runtime/index.js'
 
 /** The outcome of one call of a user's hook. `problem` completes a sentence that starts with the hook. */
 export type HookResult<T> =
@@ -32,7 +32,7 @@ export class HookCalls {
   async call<T>(slot: number, hook: () => T): Promise<HookResult<Awaited<T>>> {
     const { runtime, drainMs, running } = this
     const earlier = running.get(slot)
-    if (earlier !== undefined) await atMost(runtime, drainMs, earlier)
+    if (earlier !== undefined) await waitAtMost(runtime, drainMs, earlier)
     if (running.has(slot)) {
       const skipped = 'was skipped, because an earlier call is still running'
       return { status: 'overdue', problem: skipped, blockedBy: earlier as Promise<void> }
@@ -47,7 +47,7 @@ export class HookCalls {
     }
     const call = invoke().then(() => void running.delete(slot))
     running.set(slot, call)
-    await atMost(runtime, drainMs, call)
+    await waitAtMost(runtime, drainMs, call)
     const problem = `did not finish within drainMs (${drainMs} ms)`
     return result ?? { status: 'overdue', problem, finished: call }
   }

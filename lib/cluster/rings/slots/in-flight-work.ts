@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { IntegerMap } from '../../../base/integer-map.js'
-import { type Abortable, atMost, type Runtime } from '../../../runtime/index.js'
+import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
 import { RUNS_MAX } from '../../../wire/index.js'
 
 /** Ids of the runs that the current call is nested in, on any member, outermost first. */
@@ -181,7 +181,7 @@ export class SlotRuns {
     const finish = async (): Promise<void> => {
       while (this.any) await this.change()
     }
-    await atMost(this.parts.runtime, limitMs, finish())
+    await waitAtMost(this.parts.runtime, limitMs, finish())
   }
 
   /** Holds up all new runs: the state of the slot is being packed. */
@@ -206,7 +206,7 @@ export class SlotRuns {
     while (!isDone() && !this.over) {
       const leftMs = until - this.parts.runtime.now()
       if (leftMs <= 0) return
-      await atMost(this.parts.runtime, leftMs, this.change())
+      await waitAtMost(this.parts.runtime, leftMs, this.change())
     }
   }
 

@@ -1,5 +1,10 @@
 import type { Ownership, Reason, Term } from '../../../ownership/index.js'
-import { EitherSignal, LazySignal, type Abortable, type Runtime } from '../../../runtime/index.js'
+import {
+  CombinedAbortSignal,
+  LazyAbortSignal,
+  type Abortable,
+  type Runtime,
+} from '../../../runtime/index.js'
 import type { SlotRuns } from './in-flight-work.js'
 
 /** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
@@ -51,8 +56,8 @@ export class OwnSlot implements Own {
   isGone = false
   /** Same slot before a hand-off that was called off: work that runs since then must hear of the end, too. */
   private readonly before: OwnSlot | undefined
-  private readonly ending = new LazySignal()
-  private readonly leaving = new LazySignal()
+  private readonly ending = new LazyAbortSignal()
+  private readonly leaving = new LazyAbortSignal()
   private current: OwnTerm | undefined
   private readonly parts: OwnSlotParts
 
@@ -142,10 +147,10 @@ export class OwnTerm implements Own {
   readonly slot: number
   private readonly own: OwnSlot
   private readonly leaving: Abortable
-  private readonly outbid = new LazySignal()
+  private readonly outbid = new LazyAbortSignal()
   // Made when they are first read: a ring can have 65,536 slots.
-  private either: EitherSignal | undefined
-  private eitherMoving: EitherSignal | undefined
+  private either: CombinedAbortSignal | undefined
+  private eitherMoving: CombinedAbortSignal | undefined
   /** Term that it had when another owner was outbid; undefined: none was. */
   private last: Term | undefined
 
@@ -164,12 +169,14 @@ export class OwnTerm implements Own {
   }
 
   get signal(): AbortSignal {
-    return (this.either ??= new EitherSignal({ one: this.own, other: this.outbid })).signal
+    return (this.either ??= new CombinedAbortSignal({ one: this.own, other: this.outbid })).signal
   }
 
   get moving(): AbortSignal {
-    return (this.eitherMoving ??= new EitherSignal({ one: this.leaving, other: this.outbid }))
-      .signal
+    return (this.eitherMoving ??= new CombinedAbortSignal({
+      one: this.leaving,
+      other: this.outbid,
+    })).signal
   }
 
   readonly check = (): boolean => this.last === undefined && this.own.check()
@@ -198,11 +205,11 @@ export class OwnTerm implements Own {
 /** Slot of ours, for work that must end before the slot is lost. */
 class OwnUntil implements Own {
   private readonly own: OwnTerm
-  private readonly either: EitherSignal
+  private readonly either: CombinedAbortSignal
 
   constructor({ own, given }: { readonly own: OwnTerm; readonly given: Abortable }) {
     this.own = own
-    this.either = new EitherSignal({ one: own, other: given })
+    this.either = new CombinedAbortSignal({ one: own, other: given })
   }
 
   stop(): void {

@@ -9,7 +9,7 @@ import type {
   Term,
 } from '../../../ownership/index.js'
 import type { Ring } from '../../../ring/index.js'
-import { type Emitter, atMost, pause } from '../../../runtime/index.js'
+import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
 import { OwnSlots } from './own-slots.js'
 import {
   type OwnershipDriverOptions,
@@ -184,7 +184,7 @@ export class RingGeneration implements SlotWork {
 
   conflict(conflict: Conflict): void {
     this.parts.ringTally.contest(conflict.won)
-    this.parts.notifier.tellOf(this.parts.emitter, 'conflict', termsAsText({ ...conflict }))
+    this.parts.notifier.emitOn(this.parts.emitter, 'conflict', termsAsText({ ...conflict }))
   }
 
   /**
@@ -237,14 +237,14 @@ export class RingGeneration implements SlotWork {
       } else {
         const owns = ownSlots.of(ownSlots.slots)
         if (!drainer.hasHooks) {
-          await atMost(runtime, endsAt - runtime.now(), drainer.shutDown(owns))
+          await waitAtMost(runtime, endsAt - runtime.now(), drainer.shutDown(owns))
           return 0
         }
         // A slot in a handoff is shut down once the handoff has been called off and its state is restored.
         void drainer.shutDown(owns.filter(({ isTold }) => !isTold))
         if (!isAwaited && owns.every((own) => drainer.isShutDown(own))) return 0
       }
-      await pause(runtime, POLL_MS)
+      await sleep(runtime, POLL_MS)
       if (ownSlots.size < left) [left, movedAt] = [ownSlots.size, runtime.now()]
     }
     return hasHeirs() ? ownSlots.size : 0
@@ -276,7 +276,7 @@ export class RingGeneration implements SlotWork {
   private tellChange(change: Partial<RingChange>): void {
     const members = this.ring.size
     const whole = { gained: [], lost: [], moves: [], members, ...change }
-    this.parts.notifier.tellOf(this.parts.emitter, 'change', whole)
+    this.parts.notifier.emitOn(this.parts.emitter, 'change', whole)
   }
 }
 

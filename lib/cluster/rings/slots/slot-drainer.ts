@@ -1,5 +1,5 @@
 import type { Reason } from '../../../ownership/index.js'
-import { type Emitter, atMost } from '../../../runtime/index.js'
+import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import type { OwnSlot } from './own-slot-handle.js'
 import type { OwnSlots } from './own-slots.js'
 import { type RingParts, type Share, shareOf } from './ring-events.js'
@@ -83,8 +83,8 @@ export class SlotDrainer {
   async callListeners<T extends Pick<Share, 'slots'>>(event: string, detail: T): Promise<void> {
     const { runtime, notifier, emitter, faults } = this.parts
     let isDone = false
-    const done = notifier.askOf(emitter, event, detail).then(() => void (isDone = true))
-    await atMost(runtime, this.drainMs, done)
+    const done = notifier.emitAndWait(emitter, event, detail).then(() => void (isDone = true))
+    await waitAtMost(runtime, this.drainMs, done)
     if (!isDone) faults.userCodeFailed(`a listener of "${event}"`, detail.slots, this.overdue)
   }
 
@@ -119,7 +119,7 @@ export class SlotDrainer {
     const earlierRuns = own.runs.outlast(endsAt)
     if (listeners !== undefined || ownSlots.loops.has(own)) {
       const stopped = Promise.all([listeners, ownSlots.loops.ended(own)])
-      await atMost(runtime, Math.max(0, endsAt - runtime.now()), stopped)
+      await waitAtMost(runtime, Math.max(0, endsAt - runtime.now()), stopped)
     }
     if (!this.hasHooks) {
       await own.runs.park(endsAt)

@@ -1,15 +1,15 @@
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
-import type { Notifier } from '../../../runtime/index.js'
+import type { EventNotifier } from '../../../runtime/index.js'
 
 /** The number of slots that a message lists. The `slots` field of the error lists all of them. */
 const MAX_LISTED_SLOTS = 8
 
 /** Reports faults that name a ring and some of its slots. */
 export class SlotFaults {
-  private readonly notifier: Notifier
+  private readonly notifier: EventNotifier
   private readonly ring: string
 
-  constructor({ notifier }: { readonly notifier: Notifier }, ring: string) {
+  constructor({ notifier }: { readonly notifier: EventNotifier }, ring: string) {
     this.notifier = notifier
     this.ring = ring
   }

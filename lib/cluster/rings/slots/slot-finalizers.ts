@@ -1,4 +1,4 @@
-import { type InContext, type Runtime, contextOf } from '../../../runtime/index.js'
+import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import { HookCalls } from './hook-calls.js'
 import type { Own, OwnSlot } from './own-slot-handle.js'
@@ -22,7 +22,7 @@ export type Finalizer = (own: Own, finalization: Finalization) => unknown
 
 interface RegisteredFinalizer {
   readonly hook: Finalizer
-  readonly inContext: InContext
+  readonly inContext: RunInContext
   readonly calls: HookCalls
 }
 
@@ -59,7 +59,7 @@ export class SlotFinalizers {
     if (typeof hook !== 'function')
       throw badOption(`finalize: expected a function, got ${typeof hook}`)
     const calls = new HookCalls(this.parts, this.drainMs)
-    const registration = { hook, calls, inContext: contextOf(this.parts.runtime) }
+    const registration = { hook, calls, inContext: captureContext(this.parts.runtime) }
     this.registrations.add(registration)
     return () => void this.registrations.delete(registration)
   }

@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { Ownership } from '../../../ownership/index.js'
-import { type Abortable, LazySignal, soonOrAfter } from '../../../runtime/index.js'
+import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotRuns } from './in-flight-work.js'
@@ -280,7 +280,7 @@ interface LimitOptions extends Pick<RunOptions, 'timeoutMs' | 'signal'> {
 class RunLimit implements Abortable {
   /** Whether the work has begun. */
   hasBegun = false
-  private readonly control = new LazySignal()
+  private readonly control = new LazyAbortSignal()
   /** Rejects when the wait ends. */
   readonly over: Promise<never>
   private giveUp!: (error: GyreError) => void

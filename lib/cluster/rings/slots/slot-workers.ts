@@ -1,5 +1,5 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
-import { type InContext, contextOf } from '../../../runtime/index.js'
+import { type RunInContext, captureContext } from '../../../runtime/index.js'
 import type { Own, OwnSlot, OwnTerm } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
 
@@ -16,7 +16,7 @@ const MAX_LISTED_SLOTS = 8
 interface Registration {
   readonly worker: EachSlot
   /** Runs code in the async context in which `each` was called. */
-  readonly inContext: InContext
+  readonly inContext: RunInContext
   /** For each slot, a promise that resolves when its latest worker has stopped or is overdue. */
   readonly ends: Map<number, Promise<void>>
   /** Acquisitions for which a worker was started. A slot that leaves and returns is a new acquisition. */
@@ -56,7 +56,7 @@ export class Loops {
 
   /** Starts a worker for each slot, ours now or later. Returns a function that stops further starts. */
   add(worker: EachSlot, ours: Iterable<OwnSlot>): () => void {
-    const inContext = contextOf(this.parts.runtime)
+    const inContext = captureContext(this.parts.runtime)
     const registration: Registration = { worker, inContext, ends: new Map(), owns: new WeakSet() }
     this.registrations.add(registration)
     for (const own of ours) this.start(registration, own)

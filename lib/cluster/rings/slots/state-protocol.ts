@@ -4,7 +4,7 @@ import {
   decodeSlotStateReply,
   encodeStateNotice,
 } from '../../../wire/index.js'
-import { pause } from '../../../runtime/index.js'
+import { sleep } from '../../../runtime/index.js'
 import type { RingParts } from './ring-events.js'
 
 /** The maximum size of the state of one slot. */
@@ -62,7 +62,7 @@ export class StateProtocol {
       } catch (error) {
         if (isUnhandled(error)) return
       }
-      await pause(runtime, STATE_RETRY_MS)
+      await sleep(runtime, STATE_RETRY_MS)
     } while (runtime.now() < endsAt && roster.isLive(to) && !this.isClosed)
   }
 

@@ -1,4 +1,4 @@
-import { Once, atMost } from '../../../runtime/index.js'
+import { CoalescingTimer, waitAtMost } from '../../../runtime/index.js'
 import { NOTICE, type SlotState, type StateNotice } from '../../../wire/index.js'
 import type { RingParts } from './ring-events.js'
 import { Semaphore } from './semaphore.js'
@@ -53,14 +53,14 @@ export class StateReceiver {
   private readonly drainMs: number
   private readonly capacity = new Semaphore(MAX_UNPACKING)
   private readonly incoming = new Map<number, IncomingTransfer>()
-  private readonly expiry: Once
+  private readonly expiry: CoalescingTimer
   private incomingBytes = 0
   private receiptsInFlight = 0
 
   constructor(parts: StateReceiverParts, drainMs: number) {
     this.parts = parts
     this.drainMs = drainMs
-    this.expiry = new Once({ runtime: parts.runtime, job: () => this.expire() })
+    this.expiry = new CoalescingTimer({ runtime: parts.runtime, job: () => this.expire() })
   }
 
   /** The number of transfers that occupy memory or capacity. */
@@ -84,7 +84,7 @@ export class StateReceiver {
       incoming.isGranted = true
       return free
     })
-    await atMost(this.parts.runtime, RESERVE_WAIT_MS, incoming.reservation)
+    await waitAtMost(this.parts.runtime, RESERVE_WAIT_MS, incoming.reservation)
     return incoming.isGranted === true && this.incoming.get(slot) === incoming
   }
 
@@ -189,7 +189,7 @@ export class StateReceiver {
     this.drop(slot)
     const incoming = { from, number, heardAt: runtime.now() }
     this.incoming.set(slot, incoming)
-    this.expiry.after(STATE_EXPIRY_POLL_MS)
+    this.expiry.schedule(STATE_EXPIRY_POLL_MS)
     return incoming
   }
 
@@ -210,7 +210,7 @@ export class StateReceiver {
       if (isComplete(incoming) && isClaimed(slot)) continue
       if (incoming.heardAt < silentSince || !roster.isLive(incoming.from)) this.drop(slot)
     }
-    if (this.incoming.size > 0) this.expiry.after(STATE_EXPIRY_POLL_MS)
+    if (this.incoming.size > 0) this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }
 }
 

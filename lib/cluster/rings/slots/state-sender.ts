@@ -1,4 +1,4 @@
-import { Once, pause } from '../../../runtime/index.js'
+import { CoalescingTimer, sleep } from '../../../runtime/index.js'
 import { NOTICE, encodeSlotState } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import type { RingParts } from './ring-events.js'
@@ -60,13 +60,13 @@ export class StateSender {
   private readonly reserving = new Map<string, { readonly turns: Semaphore; users: number }>()
   /** The transfers of slots that have moved, until their receipt arrives. */
   private readonly unconfirmed = new Map<number, { transfer: OutgoingTransfer; dueAt: number }>()
-  private readonly expiry: Once
+  private readonly expiry: CoalescingTimer
   private transfers = 0
 
   constructor(parts: StateSenderParts, settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>) {
     this.parts = parts
     this.settings = settings
-    this.expiry = new Once({ runtime: parts.runtime, job: () => this.expire() })
+    this.expiry = new CoalescingTimer({ runtime: parts.runtime, job: () => this.expire() })
   }
 
   get unconfirmedCount(): number {
@@ -109,7 +109,7 @@ export class StateSender {
       if (isUnhandled(transfer.cause) && runtime.now() >= transfer.carrierDueAt) break
       // On a slow link, a part spends most of its time behind the other parts.
       if ((transfer.cause as { code?: string } | undefined)?.code === 'DEADLINE') timeoutMs *= 2
-      await pause(runtime, STATE_RETRY_MS)
+      await sleep(runtime, STATE_RETRY_MS)
     }
     // There is nothing to lose if the slot has no state.
     return transfer.state === undefined
@@ -126,7 +126,7 @@ export class StateSender {
     // If the lease expired during the handoff, the new owner must win a new lease before it owns the slot.
     const dueAt = this.parts.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
     this.unconfirmed.set(transfer.slot, { transfer, dueAt })
-    this.expiry.after(STATE_EXPIRY_POLL_MS)
+    this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }
 
   /** Handles a receipt. */
@@ -172,7 +172,7 @@ export class StateSender {
       } catch (error) {
         if (isUnhandled(error) || runtime.now() >= heardAt + this.settings.drainMs) return
       }
-      await pause(runtime, STATE_RETRY_MS)
+      await sleep(runtime, STATE_RETRY_MS)
     }
   }
 
@@ -226,7 +226,7 @@ export class StateSender {
       return runtime.now() >= dueAt || !roster.isLive(transfer.to)
     })
     this.giveUp(expired.map(([slot]) => slot))
-    if (this.unconfirmed.size > 0) this.expiry.after(STATE_EXPIRY_POLL_MS)
+    if (this.unconfirmed.size > 0) this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }
 
   private giveUp(slots: readonly number[]): void {

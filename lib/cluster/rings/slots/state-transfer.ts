@@ -1,5 +1,5 @@
 import type { Reason } from '../../../ownership/index.js'
-import { type Runtime, pause } from '../../../runtime/index.js'
+import { type Runtime, sleep } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
 import { type Carrier, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
@@ -270,7 +270,7 @@ export class StateTransfer {
     // The carrier may have been removed for a moment, in order to be replaced.
     const endsAt = runtime.now() + this.options.settings.drainMs
     while (!this.hasCarrier && isNeeded() && runtime.now() < endsAt)
-      await pause(runtime, STATE_RETRY_MS)
+      await sleep(runtime, STATE_RETRY_MS)
     const { carrier } = this
     if (carrier === undefined) {
       return faults.stateLost([own.slot], 'the carrier was removed before the state was unpacked')
