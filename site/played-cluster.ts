@@ -1,12 +1,12 @@
 import { OwnerLookup } from '../lib/cluster/rings/slots/ring-status.js'
 import { isLive } from '../lib/core/index.js'
-import { unrest } from '../sim/checks/rings/ring-rest.js'
+import { unrest } from '../sim/checks/rings/ring-convergence.js'
 import { partition } from '../sim/network/partitions.js'
 import { DEFAULT_RING } from '../sim/plans/ring-plan.js'
 import { isLeaving } from '../sim/world/leaving.js'
-import { isOpened } from '../sim/world/rings/detour.js'
-import { Owners } from '../sim/world/rings/owners.js'
-import type { RingNode } from '../sim/world/rings/ring-node.js'
+import { isOpened } from '../sim/world/rings/fallback-path.js'
+import { Owners } from '../sim/world/rings/simulated-ring.js'
+import type { RingNode } from '../sim/world/rings/simulated-ring-member.js'
 import { World } from '../sim/world/world.js'
 
 // The cluster of the playground: members run the code of real processes, on the simulator's network and clock.

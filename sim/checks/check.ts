@@ -1,5 +1,5 @@
 import type { Observer } from '../world/observer.js'
-import type { Wire } from './wire.js'
+import type { Wire } from './datagram-decoder.js'
 import type { World } from '../world/world.js'
 
 /**

@@ -1,10 +1,10 @@
-import { amplification, bounded, harmless, orderless, silent, sizes } from './bounds.js'
+import { amplification, bounded, harmless, orderless, silent, sizes } from './robustness-checks.js'
 import type { Check } from './check.js'
-import { counting } from './counting.js'
-import { buddy, health, probing, rounds } from './probes.js'
-import { deadlines, denial, suspicionTime } from './verdicts.js'
-import { touch } from './touch.js'
-import * as Words from './words.js'
+import { counting } from './counter-check.js'
+import { buddy, health, probing, rounds } from './probe-checks.js'
+import { deadlines, denial, suspicionTime } from './suspicion-checks.js'
+import { touch } from './disturbance-tracker.js'
+import * as Words from './view-checks.js'
 
 /**
  * The safety checks that run along with a world. S21, S23 and S24 compare whole runs: see

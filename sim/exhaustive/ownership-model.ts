@@ -8,7 +8,7 @@ import {
 import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
-import { Surroundings } from './surroundings.js'
+import { Surroundings } from './model-environment.js'
 
 /** Steps until `a` owns the slot and is about to hand it over to `b`, with nothing going wrong. */
 const WARM_STEPS = 14

@@ -1,4 +1,4 @@
-import { GLUE_PLANTS } from './glue-plants.js'
+import { GLUE_PLANTS } from './driver-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'

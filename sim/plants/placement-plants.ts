@@ -1,5 +1,5 @@
 import { RingMembers } from '../../lib/ownership/testing.js'
-import { AVAILABLE, CALM } from './ring-worlds.js'
+import { AVAILABLE, CALM } from './ring-plans.js'
 import { replace, type Insides, type Plant } from './plant.js'
 
 // Bugs of the placement: which member should own a slot.

@@ -1,6 +1,6 @@
 import type { Rest } from '../checks/index.js'
-import type { Owners } from '../world/rings/owners.js'
-import { unrest } from '../checks/rings/ring-rest.js'
+import type { Owners } from '../world/rings/simulated-ring.js'
+import { unrest } from '../checks/rings/ring-convergence.js'
 import type { World } from '../world/world.js'
 
 /** Which conditions of rest are met now, among the nodes that are up and are not leaving. */

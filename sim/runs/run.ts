@@ -8,10 +8,10 @@ import {
   type Rest,
   type Violation,
 } from '../checks/index.js'
-import { FaultPlay } from '../scenarios/fault-play.js'
+import { FaultPlay } from '../scenarios/fault-scheduler.js'
 import { checkEngineFault } from '../scenarios/program-faults.js'
-import { Owners } from '../world/rings/owners.js'
-import { RingCheck } from '../checks/rings/ring-check.js'
+import { Owners } from '../world/rings/simulated-ring.js'
+import { RingCheck } from '../checks/rings/ring-invariant-check.js'
 import type { Plan } from '../plans/plan.js'
 import { planted } from '../plants/index.js'
 import type { Observer } from '../world/observer.js'
@@ -21,9 +21,9 @@ import { Measures, type MeasuredWorld } from './measures.js'
 import { gatesBroken, type Outcome } from './outcome.js'
 import { extrasOf, playPrelude } from './prelude-play.js'
 import type { Prelude } from '../plans/prelude.js'
-import { separation } from '../checks/separation.js'
+import { separation } from '../checks/separation-check.js'
 import { preludeUnrest, restOf } from './rest.js'
-import { unrest } from '../checks/rings/ring-rest.js'
+import { unrest } from '../checks/rings/ring-convergence.js'
 
 export interface RunOptions {
   /** Further observers of the world. */

@@ -1,5 +1,5 @@
 import { draw } from '../network/draw.js'
-import { Wheel } from '../time/wheel.js'
+import { Wheel } from '../time/timing-wheel.js'
 import { World } from '../world/world.js'
 import { Checks } from '../checks/index.js'
 

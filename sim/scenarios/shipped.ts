@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { readScenario } from './file.js'
+import { readScenario } from './scenario-file.js'
 import type { Scenario } from './scenario.js'
 
 const FILES = new URL('./files/', import.meta.url)

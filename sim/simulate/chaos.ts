@@ -1,5 +1,5 @@
 import type { Network } from '../network/network.js'
-import type { FaultyWorld } from '../scenarios/fault-play.js'
+import type { FaultyWorld } from '../scenarios/fault-scheduler.js'
 import type { Given } from '../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../scenarios/program-faults.js'
 import type { StoreTrouble } from '../world/store-trouble.js'

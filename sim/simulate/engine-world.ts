@@ -12,8 +12,8 @@ import {
   type MemberIndex,
 } from '../../lib/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
-import { Addresses, endpointAt } from '../world/addresses.js'
-import { Fabric } from '../world/fabric.js'
+import { Addresses, endpointAt } from '../world/address-table.js'
+import { Fabric } from '../world/simulation-kernel.js'
 
 /** The engine that runs in a process, and what it was made with. */
 interface Running {

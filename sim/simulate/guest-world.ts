@@ -8,7 +8,7 @@ import { SwimNode, type ProfileName, type SwimNodeOptions } from '../../lib/core
 import type { Checks } from '../checks/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import { SimError } from '../plans/sim-error.js'
-import { Machine } from '../world/machine.js'
+import { Machine } from '../world/simulated-machine.js'
 import { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
 import { EngineWorld } from './engine-world.js'

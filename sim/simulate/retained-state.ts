@@ -1,5 +1,5 @@
-import { StreamEnd } from '../world/stream-end.js'
-import { Fabric } from '../world/fabric.js'
+import { StreamEnd } from '../world/virtual-socket.js'
+import { Fabric } from '../world/simulation-kernel.js'
 import { Guest } from './guest.js'
 import { digestOf } from './slot-ledger.js'
 

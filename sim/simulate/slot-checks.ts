@@ -6,7 +6,7 @@ import type {
   OwnershipDriverOf,
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
-import type { Report } from '../checks/rings/rights-check.js'
+import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { EngineWorld } from './engine-world.js'
 import type { Guest } from './guest.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'

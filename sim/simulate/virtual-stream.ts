@@ -1,6 +1,6 @@
 import { StreamRefused, StreamUnanswered, type Stream } from '../../lib/transport/index.js'
-import type { Fabric } from '../world/fabric.js'
-import { StreamEnd, type StreamSide, type StreamUser } from '../world/stream-end.js'
+import type { Fabric } from '../world/simulation-kernel.js'
+import { StreamEnd, type StreamSide, type StreamUser } from '../world/virtual-socket.js'
 
 /** One end of a virtual stream, as a transport gives it to a cluster. */
 export class VirtualStream implements Stream, StreamUser {

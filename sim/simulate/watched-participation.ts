@@ -1,6 +1,11 @@
 import { OwnershipDriver, type Cluster, type OwnershipDriverOf } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
-import { ownedMs, RightsCheck, type Actor, type Report } from '../checks/rings/rights-check.js'
+import {
+  ownedMs,
+  RightsCheck,
+  type Actor,
+  type Report,
+} from '../checks/rings/slot-ownership-check.js'
 import type { EngineWorld } from './engine-world.js'
 import { WatchedRequests } from './watched-requests.js'
 

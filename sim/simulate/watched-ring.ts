@@ -1,6 +1,6 @@
 import type { ClusterRing, Own } from '../../lib/cluster/index.js'
 import type { Reason } from '../../lib/ownership/index.js'
-import type { Report } from '../checks/rings/rights-check.js'
+import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { Guest } from './guest.js'
 import type { AnyFunction } from './stand-ins.js'
 import { intercept, observeCall, wrapCarrier } from './interception.js'

@@ -1,5 +1,5 @@
-import { StreamEnd, type StreamSide } from '../world/stream-end.js'
-import type { Fabric } from '../world/fabric.js'
+import { StreamEnd, type StreamSide } from '../world/virtual-socket.js'
+import type { Fabric } from '../world/simulation-kernel.js'
 
 /** Answers the HTTP requests to a simulated process. */
 export type WebHandler = (request: Request) => Response | Promise<Response>

@@ -1,4 +1,4 @@
-import type { Machine } from './machine.js'
+import type { Machine } from './simulated-machine.js'
 
 /**
  * The CPU time of each operation on a whole core, in microseconds. The values are a rough model of a

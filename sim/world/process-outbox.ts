@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
-import type { Process } from './process.js'
-import type { ProcessStreams } from './process-streams.js'
-import type { Processes } from './processes.js'
+import type { Process } from './engine-process.js'
+import type { ProcessStreams } from './process-connections.js'
+import type { Processes } from './process-scheduler.js'
 
 /** The world as the engines of its processes need it. */
 type Around = Pick<Processes, 'indexOf' | 'post' | 'noteChange'> & {

@@ -1,7 +1,7 @@
 import type { Runtime } from '../../lib/runtime/index.js'
 import { draw } from '../network/draw.js'
-import type { Process } from './process.js'
-import type { Processes } from './processes.js'
+import type { Process } from './engine-process.js'
+import type { Processes } from './process-scheduler.js'
 import { EPOCH_SECONDS } from './world-options.js'
 
 const PURPOSE = 0x72696e67

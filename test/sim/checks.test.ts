@@ -1,7 +1,7 @@
 import { gyre } from '#proto/gyre'
 import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../lib/core/index.js'
 import { type Aftermath, LIVENESS, SAFETY, type Scene, Sometimes } from '../../sim/checks/index.js'
-import { Wire } from '../../sim/checks/wire.js'
+import { Wire } from '../../sim/checks/datagram-decoder.js'
 import { EMPTY_PLAN, type Plan, run, World } from '../../sim/index.js'
 import { planted } from '../../sim/plants/index.js'
 import t from 'tap'

@@ -1,4 +1,4 @@
-import { StreamEnd } from '../../sim/world/stream-end.js'
+import { StreamEnd } from '../../sim/world/virtual-socket.js'
 import { type Latency, latencyUs } from '../../sim/network/latency.js'
 import { Network } from '../../sim/network/network.js'
 import { DROP, Packet, PASS, REJECT, type Rule } from '../../sim/network/packet.js'

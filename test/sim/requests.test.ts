@@ -1,5 +1,5 @@
 import t from 'tap'
-import { nowhere } from '../../sim/world/stream-end.js'
+import { nowhere } from '../../sim/world/virtual-socket.js'
 import { DROP, PASS, simulate, type SimulatedNode, type SimulatedWorld } from '../../sim/index.js'
 
 t.test('requests that reach no handler in a whole network fail the simulation', async (t) => {

@@ -1,7 +1,7 @@
-import { Clock } from '../../sim/time/clock.js'
-import { Heap } from '../../sim/time/heap.js'
+import { Clock } from '../../sim/time/machine-clock.js'
+import { Heap } from '../../sim/time/heap-scheduler.js'
 import type { Scheduler } from '../../sim/time/scheduler.js'
-import { Wheel } from '../../sim/time/wheel.js'
+import { Wheel } from '../../sim/time/timing-wheel.js'
 import fc from 'fast-check'
 import t from 'tap'
 

@@ -1,7 +1,7 @@
 import { diff, Ring, type Assignment } from '../../../lib/ring/index.js'
-import { holdsGone, type Owners } from '../../world/rings/owners.js'
-import type { Report } from './rights-check.js'
-import type { RingNode } from '../../world/rings/ring-node.js'
+import { holdsGone, type Owners } from '../../world/rings/simulated-ring.js'
+import type { Report } from './slot-ownership-check.js'
+import type { RingNode } from '../../world/rings/simulated-ring-member.js'
 
 /** The default load bound of a cluster's rings. */
 const LOAD_BOUND = 1.25

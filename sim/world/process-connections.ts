@@ -16,9 +16,9 @@ import {
 } from '../../lib/core/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { draw } from '../network/draw.js'
-import type { Process } from './process.js'
-import type { Processes } from './processes.js'
-import { nowhere, StreamEnd, type StreamSide, type StreamUser } from './stream-end.js'
+import type { Process } from './engine-process.js'
+import type { Processes } from './process-scheduler.js'
+import { nowhere, StreamEnd, type StreamSide, type StreamUser } from './virtual-socket.js'
 
 /** A process that has not joined after this time asks another member. */
 const JOIN_RETRY_US = 1_000_000

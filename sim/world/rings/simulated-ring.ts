@@ -3,9 +3,9 @@ import * as core from '../../../lib/core/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import { SECOND_CLUSTER } from '../extras.js'
 import type { World } from '../world.js'
-import { LeaseDouble } from './lease-double.js'
+import { LeaseDouble } from './fake-lease-store.js'
 import { VoterDisk } from './voter-disk.js'
-import { NAME, RingNode, type RingNodeEvents, type RingNodeParts } from './ring-node.js'
+import { NAME, RingNode, type RingNodeEvents, type RingNodeParts } from './simulated-ring-member.js'
 
 /** Hooks for changes of ownership in a simulated ring. */
 export interface RingObserver extends Partial<RingNodeEvents> {

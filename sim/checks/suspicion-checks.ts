@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld } from './check.js'
-import { Pairs } from './pairs.js'
-import { textAt, type Wire } from './wire.js'
+import { Pairs } from './node-pair-table.js'
+import { textAt, type Wire } from './datagram-decoder.js'
 
 // Checks of how suspicions begin, end, and are refuted.
 

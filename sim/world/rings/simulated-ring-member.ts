@@ -20,12 +20,12 @@ import type {
 import type { Ring } from '../../../lib/ring/index.js'
 import { decodeUserPacket } from '../../../lib/wire/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
-import type { Process } from '../process.js'
+import type { Process } from '../engine-process.js'
 import { ProcessRuntime } from '../process-runtime.js'
 import type { World } from '../world.js'
 import { isLeaving } from '../leaving.js'
-import { detour } from './detour.js'
-import type { LeaseDouble } from './lease-double.js'
+import { detour } from './fallback-path.js'
+import type { LeaseDouble } from './fake-lease-store.js'
 import { DiskWriter, type VoterDisk } from './voter-disk.js'
 
 /** What the ring nodes of a world share. */

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { Ownership } from '../../lib/ownership/index.js'
-import { RightsCheck, type Actor } from '../../sim/checks/rings/rights-check.js'
+import { RightsCheck, type Actor } from '../../sim/checks/rings/slot-ownership-check.js'
 import { World } from '../../sim/index.js'
 import * as Partitions from '../../sim/network/partitions.js'
 import * as Rules from '../../sim/network/rules.js'

@@ -4,7 +4,7 @@ import { PingOpener, SyncAnswerer, SyncOpener } from '../../lib/conversations/te
 import type { Plan } from '../plans/plan.js'
 import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'
-import { AVAILABLE, CALM, MAJORITY } from './ring-worlds.js'
+import { AVAILABLE, CALM, MAJORITY } from './ring-plans.js'
 
 // Bugs of the code that connects the engine and the ownership of slots to streams and timers. Production
 // and simulator share it.

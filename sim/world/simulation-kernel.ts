@@ -1,14 +1,14 @@
-import { Letter, Mail } from '../network/mail.js'
+import { Letter, Mail } from '../network/datagram-pool.js'
 import { Network, type NetworkOptions } from '../network/network.js'
-import { Heap } from '../time/heap.js'
+import { Heap } from '../time/heap-scheduler.js'
 import type { Scheduler } from '../time/scheduler.js'
-import { Wheel } from '../time/wheel.js'
+import { Wheel } from '../time/timing-wheel.js'
 import * as core from '../../lib/core/index.js'
 import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
 import { Truth } from './truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
-import { Observers } from './observers.js'
+import { Observers } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
 
 /** Kinds of entries in the scheduler. */

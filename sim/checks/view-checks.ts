@@ -1,8 +1,8 @@
 import * as core from '../../lib/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
-import { Delays } from './delays.js'
-import { Pairs } from './pairs.js'
+import { Delays } from './delay-tracker.js'
+import { Pairs } from './node-pair-table.js'
 
 // Checks of each change of a word (a member's incarnation and state) in a view.
 

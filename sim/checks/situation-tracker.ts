@@ -3,7 +3,7 @@ import type { Packet } from '../network/packet.js'
 import type { Datagram } from '../world/observer.js'
 import type { World } from '../world/world.js'
 import type { RunningCheck } from './check.js'
-import { Wire } from './wire.js'
+import { Wire } from './datagram-decoder.js'
 
 const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as const
 const HOW = ['lost', 'duplicated', 'reordered', 'corrupted'] as const

@@ -45,7 +45,7 @@ const NO_ADDRESS: Address = {
  * When all observers hold the same again, the subject leaves its block.
  *
  * With tables of their own, 10,000 nodes would need 600 MB and more, and each event would wait for memory.
- * test/sim/insides.test.ts makes the same random changes here and in separate tables. The directory never
+ * test/sim/shared-view-store.test.ts makes the same random changes here and in separate tables. The directory never
  * forgets an id, so a simulation must not make up new ones without end.
  */
 export class SharedViews {

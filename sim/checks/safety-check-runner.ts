@@ -1,6 +1,6 @@
 import type { Check, CheckedWorld, Cost, RunningCheck, Scene, Violation } from './check.js'
 import { SAFETY } from './safety.js'
-import { Wire } from './wire.js'
+import { Wire } from './datagram-decoder.js'
 
 /** Violations that are kept; those that follow from the first few say nothing new. */
 const KEPT = 20

@@ -1,10 +1,10 @@
 import type { RunningCheck } from '../check.js'
 import type { Conflict, HeldSlot, Reason, Term } from '../../../lib/ownership/index.js'
 import { Ring } from '../../../lib/ring/index.js'
-import { holdsGone, type Owners, type RingObserver } from '../../world/rings/owners.js'
+import { holdsGone, type Owners, type RingObserver } from '../../world/rings/simulated-ring.js'
 import { PlacementCheck } from './placement-check.js'
-import type { RingNode } from '../../world/rings/ring-node.js'
-import { ownedMs, RightsCheck, type Report } from './rights-check.js'
+import type { RingNode } from '../../world/rings/simulated-ring-member.js'
+import { ownedMs, RightsCheck, type Report } from './slot-ownership-check.js'
 
 /**
  * Checks R1 to R17 throughout a run. What holds only without failures (no gap, no overlap) is checked

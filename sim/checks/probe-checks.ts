@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld, RunningCheck } from './check.js'
-import { Pairs } from './pairs.js'
-import { textAt } from './wire.js'
+import { Pairs } from './node-pair-table.js'
+import { textAt } from './datagram-decoder.js'
 
 // Checks of how members probe each other; they look at each datagram.
 

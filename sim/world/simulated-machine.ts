@@ -1,5 +1,5 @@
 import { draw } from '../network/draw.js'
-import { Clock } from '../time/clock.js'
+import { Clock } from '../time/machine-clock.js'
 
 /** Linux's default receive buffer, and the least that it charges for a datagram; in bytes. */
 const INBOX_BYTES = 212_992

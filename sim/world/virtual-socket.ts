@@ -1,5 +1,5 @@
 import { CPU_COST_US } from './cpu-budgets.js'
-import { REJECTED, type Fabric } from './fabric.js'
+import { REJECTED, type Fabric } from './simulation-kernel.js'
 
 /**
  * The first wait before a lost segment is sent again, doubled each time (RFC 6298): for a SYN, and for

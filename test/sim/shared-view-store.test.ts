@@ -1,8 +1,8 @@
 import { Directory, type Endpoint, NO_SLOT, type MemberIndex } from '../../lib/core/index.js'
-import { endpointAt, indexAt } from '../../sim/world/addresses.js'
-import { Machine } from '../../sim/world/machine.js'
-import { SharedTable } from '../../sim/world/shared-table.js'
-import { SharedViews } from '../../sim/world/shared-views.js'
+import { endpointAt, indexAt } from '../../sim/world/address-table.js'
+import { Machine } from '../../sim/world/simulated-machine.js'
+import { SharedTable } from '../../sim/world/shared-member-table.js'
+import { SharedViews } from '../../sim/world/shared-view-store.js'
 import t from 'tap'
 
 // What a world is made of, each part by itself.

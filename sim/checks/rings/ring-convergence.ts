@@ -1,4 +1,4 @@
-import type { Owners } from '../../world/rings/owners.js'
+import type { Owners } from '../../world/rings/simulated-ring.js'
 import { canOwn } from './can-own.js'
 
 /**

@@ -7,8 +7,8 @@ import {
 } from '../../../lib/ownership/index.js'
 import type { Ring } from '../../../lib/ring/index.js'
 import type { CheckedWorld } from '../check.js'
-import { Reach } from '../reach.js'
-import { Touch } from '../touch.js'
+import { Reach } from '../connectivity-tracker.js'
+import { Touch } from '../disturbance-tracker.js'
 import { canOwn } from './can-own.js'
 
 /** Reports a violation: the check's name, the observer, the subject (−1: none), and a description. */

@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
-import type { Machine } from './machine.js'
-import type { Records } from './records.js'
+import type { Machine } from './simulated-machine.js'
+import type { Records } from './member-record-cache.js'
 import { EPOCH_SECONDS, type Memory } from './world-options.js'
 
 /** What a process has saved on disk: its own incarnation, and the members that it knew. */

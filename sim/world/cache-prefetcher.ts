@@ -1,5 +1,5 @@
 import type { Directory, SwimNode, MemberIndex } from '../../lib/core/index.js'
-import type { Process } from './process.js'
+import type { Process } from './engine-process.js'
 
 /** Smaller worlds do without it: their data fits into the caches of a processor anyway. */
 export const LARGE = 2_000

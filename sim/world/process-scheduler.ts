@@ -1,9 +1,9 @@
 import * as core from '../../lib/core/index.js'
-import { Addresses } from './addresses.js'
-import { Fabric, type FabricOptions } from './fabric.js'
-import { Foresight, LARGE } from './foresight.js'
-import { Machine } from './machine.js'
-import type { Process } from './process.js'
+import { Addresses } from './address-table.js'
+import { Fabric, type FabricOptions } from './simulation-kernel.js'
+import { Foresight, LARGE } from './cache-prefetcher.js'
+import { Machine } from './simulated-machine.js'
+import type { Process } from './engine-process.js'
 import type { Datagram } from './observer.js'
 
 export interface ProcessesOptions extends FabricOptions {

@@ -9,7 +9,7 @@ import {
   type MemberIndex,
   type Word,
 } from '../../lib/core/index.js'
-import type { SharedViews } from './shared-views.js'
+import type { SharedViews } from './shared-view-store.js'
 
 /** The member table of one engine: its part of the `SharedViews` of all engines. */
 export class SharedTable implements MemberTable {

@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld, RunningCheck } from './check.js'
-import { Pairs } from './pairs.js'
+import { Pairs } from './node-pair-table.js'
 
 /**
  * How long a disturbance may have an effect, in ms: after it, accusations that were raised during it are
