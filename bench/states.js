@@ -7,7 +7,7 @@
 // The members run the real code, except that they share one copy of each entry's bytes: a thousand
 // members with copies of their own would need 64 GB.
 import { simulate } from 'gyre/sim'
-import { MemberState } from '../lib/state/index.js'
+import { SharedStateReplica } from '../lib/state/index.js'
 import { cpuSeconds, median, percentile, table } from './report.js'
 
 const ENTRIES = 16
@@ -20,15 +20,15 @@ const EVERY_MS = 8_000
 
 /** Makes all members share one copy of each entry; returns a function that ends that. */
 function shareCopies() {
-  const { put } = MemberState.prototype
+  const { put } = SharedStateReplica.prototype
   const known = new Map()
-  MemberState.prototype.put = function (fact) {
+  SharedStateReplica.prototype.put = function (fact) {
     const name = `${this.owner} ${this.run} ${fact.version}`
     if (!known.has(name)) known.set(name, { ...fact, value: Uint8Array.from(fact.value) })
     put.call(this, known.get(name))
   }
   return () => {
-    MemberState.prototype.put = put
+    SharedStateReplica.prototype.put = put
   }
 }
 

@@ -11,10 +11,10 @@ import {
 } from '../core/index.js'
 import {
   type Conversation,
-  type Dialler,
-  type Line,
-  MESSAGE_MS,
-  type Opener,
+  type Dialer,
+  type Connection,
+  MESSAGE_TIMEOUT_MS,
+  type Initiator,
   type StreamMessage,
 } from './messages.js'
 
@@ -22,14 +22,14 @@ import {
  * Keeps an idle stream open to a member. When the member's process is killed, its operating system ends
  * the stream, long before a probe would notice.
  */
-class WatchOpener implements Opener {
-  readonly openMs: number = MESSAGE_MS
-  waitMs: number = MESSAGE_MS
+class WatchInitiator implements Initiator {
+  readonly connectTimeoutMs: number = MESSAGE_TIMEOUT_MS
+  receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   /** Whether the member has accepted the watch. */
   open = false
-  over = false
+  isDone = false
   private wanted = true
-  private line: Line | undefined
+  private connection: Connection | undefined
   private readonly node: SwimNode
   private readonly id: string
 
@@ -38,25 +38,25 @@ class WatchOpener implements Opener {
     this.id = id
   }
 
-  begin(_now: number, line: Line): void {
-    this.line = line
-    if (!this.wanted) return line.close()
-    line.say({ watch: { target: utf8Bytes(this.id) } })
+  begin(_now: number, connection: Connection): void {
+    this.connection = connection
+    if (!this.wanted) return connection.close()
+    connection.send({ watch: { target: utf8Bytes(this.id) } })
   }
 
-  receive(now: number, message: StreamMessage | undefined, line: Line): void {
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
     if (!this.open && this.wanted && message && 'watching' in message) {
       this.open = true
-      this.waitMs = Infinity
+      this.receiveTimeoutMs = Infinity
       return
     }
     // Only a stream that the other side has ended is evidence, not one that we closed, or that carried
     // an unexpected message.
     const hasEnded = this.open && this.wanted && message === undefined
-    const member = hasEnded ? liveSlot(this.node, this.id) : NO_SLOT
-    if (member !== NO_SLOT) this.node.streamReset(now, member, line.isFinished)
+    const member = hasEnded ? findLiveMember(this.node, this.id) : NO_SLOT
+    if (member !== NO_SLOT) this.node.streamReset(now, member, connection.isFinished)
     this.end()
-    line.close()
+    connection.close()
   }
 
   failed(): void {
@@ -67,45 +67,45 @@ class WatchOpener implements Opener {
   drop(): void {
     this.wanted = false
     this.end()
-    this.line?.close()
+    this.connection?.close()
   }
 
   private end(): void {
     this.open = false
-    this.over = true
+    this.isDone = true
   }
 }
 
 /** Collaborators of all conversations of a member. */
-export interface ConversationParts {
+export interface ConversationDeps {
   readonly node: SwimNode
-  readonly dialler: Dialler
+  readonly dialler: Dialer
   /** Called before a sync merges a view with another founder and no common member, with its oldest id. */
-  readonly metOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
+  readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
 
 /**
  * The streams to the members that we watch: see `watchedBy`. One that has ended is opened again within a
  * protocol period.
  */
-export class Watches {
-  private readonly parts: ConversationParts
+export class CrashWatches {
+  private readonly parts: ConversationDeps
   private readonly protocol: ProtocolOptions
   /** Watches by the member's id. */
-  private readonly openers = new Map<string, WatchOpener>()
+  private readonly initiators = new Map<string, WatchInitiator>()
   /** Time at which the members to watch are chosen anew; Infinity: they have not changed. */
   private chooseAt = Infinity
   /** Time at which streams that have ended are opened again. */
   private retryAt = Infinity
 
-  constructor(parts: ConversationParts, protocol: ProtocolOptions) {
+  constructor(parts: ConversationDeps, protocol: ProtocolOptions) {
     this.parts = parts
     this.protocol = protocol
   }
 
   /** Members that are watched now. */
   get open(): number {
-    return [...this.openers.values()].filter(({ open }) => open).length
+    return [...this.initiators.values()].filter(({ open }) => open).length
   }
 
   /**
@@ -123,13 +123,13 @@ export class Watches {
     if (now < this.chooseAt && now < this.retryAt) return
     if (now >= this.chooseAt) this.choose()
     this.retryAt = now + this.protocol.periodMs
-    for (const [id, opener] of this.openers) if (opener.over) this.dial(id)
+    for (const [id, initiator] of this.initiators) if (initiator.isDone) this.dial(id)
   }
 
   stop(): void {
     this.chooseAt = this.retryAt = Infinity
-    for (const opener of this.openers.values()) opener.drop()
-    this.openers.clear()
+    for (const initiator of this.initiators.values()) initiator.drop()
+    this.initiators.clear()
   }
 
   private choose(): void {
@@ -137,43 +137,43 @@ export class Watches {
     this.chooseAt = Infinity
     const chosen = watchedBy(node.table, node.self, this.protocol.watches)
     const ids = new Set(chosen.map((member) => node.table.id(member)))
-    for (const [id, opener] of this.openers) {
+    for (const [id, initiator] of this.initiators) {
       if (ids.has(id)) continue
-      opener.drop()
-      this.openers.delete(id)
+      initiator.drop()
+      this.initiators.delete(id)
     }
-    for (const id of ids) if (!this.openers.has(id)) this.dial(id)
+    for (const id of ids) if (!this.initiators.has(id)) this.dial(id)
   }
 
   private dial(id: string): void {
     const { node, dialler } = this.parts
-    const member = liveSlot(node, id)
+    const member = findLiveMember(node, id)
     if (member === NO_SLOT) return
-    const opener = new WatchOpener({ node }, { id })
-    this.openers.set(id, opener)
-    dialler.dial(node.table.endpoint(member), opener)
+    const initiator = new WatchInitiator({ node }, { id })
+    this.initiators.set(id, initiator)
+    dialler.dial(node.table.endpoint(member), initiator)
   }
 }
 
 /** The other side: another member watches us, until one of the two processes ends. */
-export class WatchAnswerer implements Conversation {
-  readonly waitMs: number = Infinity
+export class WatchResponder implements Conversation {
+  readonly receiveTimeoutMs: number = Infinity
   /** Called when the watch has ended. */
-  private readonly ended: () => void
+  private readonly onClosed: () => void
 
-  constructor({ ended }: { readonly ended: () => void }) {
-    this.ended = ended
+  constructor({ onClosed: ended }: { readonly onClosed: () => void }) {
+    this.onClosed = ended
   }
 
-  receive(_now: number, message: StreamMessage | undefined, line: Line): void {
-    if (message && 'watch' in message) return line.say({ watching: {} })
-    this.ended()
-    line.close()
+  receive(_now: number, message: StreamMessage | undefined, connection: Connection): void {
+    if (message && 'watch' in message) return connection.send({ watching: {} })
+    this.onClosed()
+    connection.close()
   }
 }
 
 /** A live member's slot in the member table; `NO_SLOT` if there is none. */
-function liveSlot({ table }: SwimNode, id: string): MemberIndex {
+function findLiveMember({ table }: SwimNode, id: string): MemberIndex {
   const member = table.findId(id)
   return member !== NO_SLOT && isLive(table.word(member)) ? member : NO_SLOT
 }

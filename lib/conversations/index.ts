@@ -1,7 +1,13 @@
 /** Exchanges of two members over streams; sockets, and the simulator, drive them. */
-export { MESSAGE_MS, type Conversation, type Dialler, type Line, type Opener } from './messages.js'
-export { Conversations } from './conversations.js'
-export { KeyChangeOpener, type ChangeKeys } from './conversations.js'
+export {
+  MESSAGE_TIMEOUT_MS,
+  type Conversation,
+  type Dialer,
+  type Connection,
+  type Initiator,
+} from './messages.js'
+export { ConversationManager } from './conversations.js'
+export { KeyChangeInitiator, type ChangeKeys } from './conversations.js'
 export type {
   Call,
   ChannelOpen,
@@ -12,5 +18,5 @@ export type {
   Told,
 } from './messages.js'
 export type { DialBack, PathMessage, RelayOpen, Reverse, Reversed, Standby } from './messages.js'
-export { SyncOpener } from './sync.js'
-export type { Watches } from './crash-watches.js'
+export { SyncInitiator } from './sync.js'
+export type { CrashWatches } from './crash-watches.js'

@@ -153,11 +153,11 @@ export interface Told {
 }
 
 /** Usual time-out for the other side's next message. */
-export const MESSAGE_MS = 5_000
+export const MESSAGE_TIMEOUT_MS = 5_000
 
 /** Stream as a conversation uses it, at our end. */
-export interface Line {
-  say(message: StreamMessage): void
+export interface Connection {
+  send(message: StreamMessage): void
   /** Ends the stream once everything sent so far has gone out. */
   close(): void
   /** Whether the other side's system has ended the stream in order: see `Stream.isFinished`. */
@@ -175,22 +175,22 @@ export interface Line {
  */
 export interface Conversation {
   /** Time-out for the next message. */
-  readonly waitMs: number
+  readonly receiveTimeoutMs: number
   /**
    * A message has arrived. Undefined: none came within `waitMs`, it was unreadable, or the stream has
    * ended; the conversation is then over.
    */
-  receive(now: number, message: StreamMessage | undefined, line: Line): void
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void
 }
 
 /** The side that opens the stream. */
-export interface Opener extends Conversation {
+export interface Initiator extends Conversation {
   /** Whether this is a ping: the engine uses its outcome as evidence about the target. */
   readonly isPing?: boolean
   /** Time-out for the stream to open. */
-  readonly openMs: number
+  readonly connectTimeoutMs: number
   /** The stream is open. */
-  begin(now: number, line: Line): void
+  begin(now: number, connection: Connection): void
   /**
    * The stream could not be opened; `evidence` is what the failure tells about the other host, if
    * anything.
@@ -199,7 +199,7 @@ export interface Opener extends Conversation {
 }
 
 /** Opens streams, and drives the conversations over them. */
-export interface Dialler {
+export interface Dialer {
   /** `member`: who is expected there, if that is known. */
-  dial(to: Endpoint, opener: Opener, member?: string): void
+  dial(to: Endpoint, initiator: Initiator, member?: string): void
 }

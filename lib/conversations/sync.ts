@@ -10,41 +10,41 @@ import {
   incarnationOf,
   isLive,
 } from '../core/index.js'
-import type { ConversationParts } from './crash-watches.js'
+import type { ConversationDeps } from './crash-watches.js'
 import {
   type Conversation,
-  type Line,
-  MESSAGE_MS,
-  type Opener,
+  type Connection,
+  MESSAGE_TIMEOUT_MS,
+  type Initiator,
   type StreamMessage,
 } from './messages.js'
 
 /** Maximum of pages in one sync, about 1 MiB each; the rest comes with the next sync. */
-const PAGES_MAX = 256
+const MAX_PAGES = 256
 
 /**
  * Compares our view with another member's and repairs what differs, page by page. A process also joins
  * the cluster this way. For the three messages of each page see `Sync` in lib/core.
  */
-export class SyncOpener implements Opener {
-  readonly openMs: number
-  readonly waitMs: number = MESSAGE_MS
+export class SyncInitiator implements Initiator {
+  readonly connectTimeoutMs: number
+  readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   /** Whether it has ended, well or not. */
-  over = false
+  isDone = false
   /** Whether it has succeeded: with all pages, or the first `PAGES_MAX` of them. */
-  done = false
+  hasSucceeded = false
   /** Error of the side that refused the sync: `JOIN_REFUSED` or `CLOCK_SKEW`. */
   refusal: GyreError | undefined
   private readonly node: SwimNode
   private readonly to: Endpoint
   private readonly joining: boolean
-  private readonly metOtherCluster: ConversationParts['metOtherCluster']
+  private readonly onOtherCluster: ConversationDeps['onOtherCluster']
   /** Undefined for a seed, and once the peer has been verified. */
   private expectedIds: readonly string[] | undefined
   private pages = 0
 
   constructor(
-    { node, metOtherCluster }: Omit<ConversationParts, 'dialler'>,
+    { node, onOtherCluster: metOtherCluster }: Omit<ConversationDeps, 'dialler'>,
     of: {
       readonly to: Endpoint
       /** Whether we are no member yet, and want to be let in. */
@@ -60,39 +60,39 @@ export class SyncOpener implements Opener {
     this.node = node
     this.to = of.to
     this.joining = of.joining
-    this.openMs = of.openMs
+    this.connectTimeoutMs = of.openMs
     this.expectedIds = of.expectedIds
-    this.metOtherCluster = metOtherCluster
+    this.onOtherCluster = metOtherCluster
   }
 
-  begin(_now: number, line: Line): void {
+  begin(_now: number, connection: Connection): void {
     const offer = this.node.syncOffer(this.joining)
     // A stranger without a genesis would adopt ours, and then pass the next verification.
-    line.say({ offer: this.expectedIds === undefined ? offer : { ...offer, genesis: 0 } })
+    connection.send({ offer: this.expectedIds === undefined ? offer : { ...offer, genesis: 0 } })
   }
 
-  receive(now: number, message: StreamMessage | undefined, line: Line): void {
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
     const answer = message && 'answer' in message ? message.answer : undefined
     this.refusal = answer && this.refusalOf(now, answer)
     const { node } = this
     const isOver = answer === undefined || this.refusal !== undefined
     // A seed may lead back to ourselves, by another address than we know.
-    if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(line)
+    if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
     const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
     this.expectedIds = undefined
     this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    line.say({ close: node.syncClose(now, answer) })
-    const isLast = !(answer.more || owesGenesis) || ++this.pages === PAGES_MAX
-    if (!isLast) return this.begin(now, line)
+    connection.send({ close: node.syncClose(now, answer) })
+    const isLast = !(answer.more || owesGenesis) || ++this.pages === MAX_PAGES
+    if (!isLast) return this.begin(now, connection)
     // A joiner announces itself only now, when it knows the other members.
     if (!node.started) node.start(now)
-    this.done = true
-    this.end(line)
+    this.hasSucceeded = true
+    this.end(connection)
   }
 
   failed(_now: number, _evidence: Evidence | undefined): void {
-    this.over = true
+    this.isDone = true
   }
 
   /** Whether a process of another cluster has answered at a remembered address. */
@@ -125,12 +125,12 @@ export class SyncOpener implements Opener {
       )
         return
     }
-    if (oldest !== undefined) this.metOtherCluster?.(this.to, idOf(oldest))
+    if (oldest !== undefined) this.onOtherCluster?.(this.to, idOf(oldest))
   }
 
-  private end(line: Line): void {
-    this.over = true
-    line.close()
+  private end(connection: Connection): void {
+    this.isDone = true
+    connection.close()
   }
 
   private refusalOf(now: number, answer: SyncAnswer): GyreError | undefined {
@@ -156,8 +156,8 @@ function idOf({ id }: MemberRecord): string {
 }
 
 /** Answers the offers of a sync, each with a page. */
-export class SyncAnswerer implements Conversation {
-  readonly waitMs: number = MESSAGE_MS
+export class SyncResponder implements Conversation {
+  readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   private readonly node: SwimNode
   private pages = 0
 
@@ -165,12 +165,12 @@ export class SyncAnswerer implements Conversation {
     this.node = node
   }
 
-  receive(now: number, message: StreamMessage | undefined, line: Line): void {
-    if (message && 'offer' in message && this.pages++ < PAGES_MAX) {
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
+    if (message && 'offer' in message && this.pages++ < MAX_PAGES) {
       const answer = this.node.syncAnswer(now, message.offer)
-      line.say({ answer })
-      if (answer.refusal !== '') line.close()
+      connection.send({ answer })
+      if (answer.refusal !== '') connection.close()
     } else if (message && 'close' in message) this.node.syncFinish(now, message.close)
-    else line.close()
+    else connection.close()
   }
 }

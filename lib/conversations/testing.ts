@@ -1,3 +1,3 @@
 /** The inner parts of conversations, for the simulator's planted bugs only. Not exported from the package. */
-export { PingOpener } from './conversations.js'
-export { SyncAnswerer, SyncOpener } from './sync.js'
+export { PingInitiator } from './conversations.js'
+export { SyncResponder, SyncInitiator } from './sync.js'

@@ -1,16 +1,16 @@
-import { ViewAgreement } from './sync/view-comparison.js'
+import { ViewComparator } from './sync/view-comparison.js'
 import type { Counters } from './telemetry/counters.js'
-import type { Detector } from './probing/detector.js'
+import type { FailureDetector } from './probing/detector.js'
 import { NO_SLOT, type MemberIndex } from './view/member-ids.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { utf8Equals } from '../base/utf8.js'
-import { HEARD, type Membership } from './membership/membership.js'
+import { FROM_GOSSIP, type Membership } from './membership/membership.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import type { Outbox } from './seam/agenda.js'
 import { PACKET, PacketReader } from './packets/packet-reader.js'
-import type { Relayer } from './probing/relayer.js'
-import type { IdConflict } from './probing/id-conflict.js'
-import type { Sender, SendingParts } from './probing/packet-sender.js'
+import type { ProbeRelay } from './probing/relayer.js'
+import type { IdConflictResolver } from './probing/id-conflict.js'
+import type { PacketSender, SendingParts } from './probing/packet-sender.js'
 import type { MemberTable } from './view/member-table.js'
 import { isLive } from './view/incarnation-word.js'
 
@@ -42,7 +42,7 @@ const request = {
  * Handles incoming datagrams: checks the whole packet, merges its updates one by one, then passes its
  * body (a ping, an ack, …) to the part that deals with it.
  */
-export class Inbox {
+export class PacketHandler {
   private readonly reader = sharedReader
   private readonly options: ProtocolOptions
   /** Packets with another label belong to another cluster, and are dropped. */
@@ -50,19 +50,19 @@ export class Inbox {
   private readonly self: MemberIndex
   private readonly table: MemberTable
   private readonly membership: Membership
-  private readonly detector: Detector
-  private readonly relayer: Relayer
-  private readonly sender: Sender
-  private readonly idConflict: IdConflict
+  private readonly detector: FailureDetector
+  private readonly relayer: ProbeRelay
+  private readonly sender: PacketSender
+  private readonly idConflict: IdConflictResolver
   private readonly outbox: Outbox
   private readonly counters: Counters
-  readonly agreement: ViewAgreement
+  readonly comparator: ViewComparator
 
   constructor(
     parts: SendingParts & {
-      readonly detector: Detector
-      readonly relayer: Relayer
-      readonly idConflict: IdConflict
+      readonly detector: FailureDetector
+      readonly relayer: ProbeRelay
+      readonly idConflict: IdConflictResolver
     },
     { label }: { readonly label: number },
   ) {
@@ -77,7 +77,7 @@ export class Inbox {
     this.idConflict = parts.idConflict
     this.outbox = parts.outbox
     this.counters = parts.counters
-    this.agreement = new ViewAgreement(parts.options)
+    this.comparator = new ViewComparator(parts.options)
   }
 
   /** Handles a datagram, lent for the call. A malformed one is counted and changes nothing. */
@@ -89,33 +89,38 @@ export class Inbox {
   }
 
   /** See `SwimNode.told`. */
-  told(now: number, member: MemberIndex, { viewLow = 0, viewHigh = 0, word = 0 }: ToldView): void {
+  receivePeerView(
+    now: number,
+    member: MemberIndex,
+    { viewLow = 0, viewHigh = 0, word = 0 }: ToldView,
+  ): void {
     if (member === NO_SLOT || !isLive(this.table.word(member))) return
     // No datagram of ours may get through: a sync tells it better, and has the others learn it.
-    if (this.membership.own.told(now, word | 0) && this.options.sync) this.outbox.sync(member)
+    if (this.membership.own.refuteIfAccused(now, word | 0) && this.options.sync)
+      this.outbox.sync(member)
     else this.compareViews(now, member, viewLow | 0, viewHigh | 0)
   }
 
   /** See `SwimNode.warm`. */
   warm(): number {
-    return this.label ^ (this.agreement.agreed ? 1 : 0)
+    return this.label ^ (this.comparator.agreed ? 1 : 0)
   }
 
   private apply(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { counters, reader, membership } = this
     const sender = this.senderOf(bytes)
-    if (sender === this.self) this.meetRival(now, from, bytes)
+    if (sender === this.self) this.handleOwnId(now, from, bytes)
     else if (reader.kind === PACKET.ping && !this.isForUs(bytes)) counters.droppedTarget++
     else if (sender === NO_SLOT && this.isMisdelivered) counters.droppedTarget++
     else {
       if (reader.updatesRefused > 0) counters.refusedBounds += reader.updatesRefused
       for (let i = 0; i < reader.updateCount; i++) {
-        membership.merge(now, reader.updates[i], bytes, HEARD)
+        membership.merge(now, reader.updates[i], bytes, FROM_GOSSIP)
       }
-      if (membership.own.accused) this.refute(sender)
+      if (membership.own.isAccusedInPacket) this.refute(sender)
       // A sender that was unknown before this packet may have a forged address: its ack carries no rumours.
       if (reader.kind === PACKET.ping) this.sender.ack(from, sender, reader.sequence)
-      this.answer(now, from, bytes, sender === NO_SLOT ? this.senderOf(bytes) : sender)
+      this.handleBody(now, from, bytes, sender === NO_SLOT ? this.senderOf(bytes) : sender)
     }
   }
 
@@ -123,7 +128,7 @@ export class Inbox {
    * A packet in our own name. Two processes with one id ask each other whether they are there; anything else
    * is our own packet that comes back.
    */
-  private meetRival(now: number, from: Endpoint, bytes: Uint8Array): void {
+  private handleOwnId(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { reader, idConflict, sender } = this
     const { kind, sequence } = reader
     if (kind === PACKET.ack && idConflict.ack(now, sequence)) return
@@ -133,7 +138,7 @@ export class Inbox {
   }
 
   private refute(accuser: MemberIndex): void {
-    this.membership.own.accused = false
+    this.membership.own.isAccusedInPacket = false
     if (accuser === NO_SLOT || !this.options.challenge) return
     // The answer to a ping can carry it.
     if (this.reader.kind === PACKET.ping) this.sender.refuting = true
@@ -141,26 +146,26 @@ export class Inbox {
   }
 
   /** Deals with the body of a packet, and compares view hashes with its sender. */
-  private answer(now: number, from: Endpoint, bytes: Uint8Array, sender: MemberIndex): void {
+  private handleBody(now: number, from: Endpoint, bytes: Uint8Array, sender: MemberIndex): void {
     const { counters, reader } = this
     if (reader.kind === PACKET.ping) this.detector.pinged(now, sender)
     else if (reader.kind === PACKET.pingReq) this.relay(now, from, bytes, sender)
     else if (reader.kind === PACKET.ack) {
       const ours = this.detector.ack(now, reader.sequence, sender)
-      if (!ours) this.relayer.passOn(reader.sequence, sender)
+      if (!ours) this.relayer.forwardAck(reader.sequence, sender)
     } else if (reader.kind === PACKET.nack) {
       if (!this.detector.nack(now, reader.sequence, sender)) counters.staleAnswers++
-    } else if (reader.kind === PACKET.message) this.hand(bytes, sender)
+    } else if (reader.kind === PACKET.message) this.deliverMessage(bytes, sender)
     if (sender === NO_SLOT || !isLive(this.table.word(sender))) return
     this.compareViews(now, sender, reader.viewLow, reader.viewHigh)
   }
 
   /** Hands a user's message to the outbox if it is for this run of our process, and from a live member. */
-  private hand(bytes: Uint8Array, sender: MemberIndex): void {
+  private deliverMessage(bytes: Uint8Array, sender: MemberIndex): void {
     const { messageOffset, messageLength, receiver, receiverIncarnation } = this.reader
     const isOurs = (this.table.hash(this.self) ^ receiver) === 0
     // One for an earlier run of our process comes late, or was recorded and sent again.
-    const isNow = receiverIncarnation >= this.membership.own.bornAt
+    const isNow = receiverIncarnation >= this.membership.own.startIncarnation
     const isLiveSender = sender !== NO_SLOT && isLive(this.table.word(sender))
     if (!isLiveSender || !isOurs || !isNow) this.counters.droppedMessages++
     else this.outbox.message?.(sender, bytes.subarray(messageOffset, messageOffset + messageLength))
@@ -197,7 +202,7 @@ export class Inbox {
     const { view } = membership
     const equal = low === view.low && high === view.high
     const pair = equal ? 0 : (Math.imul(low, 0x9e3779b1) ^ view.low) | 1
-    const repair = this.agreement.observe(now, pair, membership, peer)
+    const repair = this.comparator.observe(now, pair, membership, peer)
     if (repair && this.options.sync) this.outbox.sync(peer)
   }
 }

@@ -1,24 +1,24 @@
 import * as W from './view/incarnation-word.js'
-import { DUE, type Outbox, newAgenda, nextDue } from './seam/agenda.js'
+import { TIMER, type Outbox, createTimers, nextDeadline } from './seam/agenda.js'
 import type { Evidence } from './suspicion/evidence.js'
 import { type Counters, type Inside, newCounters } from './telemetry/counters.js'
-import { Detector, Slowness } from './probing/detector.js'
+import { FailureDetector, LagMonitor } from './probing/detector.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { Gossip } from './gossip/gossip.js'
-import { type Difference, Healer } from './sync/view-comparison.js'
-import { Inbox, type ToldView } from './packet-handler.js'
+import { GossipScheduler } from './gossip/gossip.js'
+import { type Difference, Reconnector } from './sync/view-comparison.js'
+import { PacketHandler, type ToldView } from './packet-handler.js'
 import type { Journal } from './telemetry/journal.js'
-import { type KnownView, Membership, SYNCED } from './membership/membership.js'
+import { type KnownView, Membership, FROM_SYNC } from './membership/membership.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
-import { type Identity, Proofs, checkId, checkMeta } from './membership/signed-records.js'
-import { Relayer } from './probing/relayer.js'
-import { IdConflict } from './probing/id-conflict.js'
+import { type Identity, SignedRecords, checkId, checkMeta } from './membership/signed-records.js'
+import { ProbeRelay } from './probing/relayer.js'
+import { IdConflictResolver } from './probing/id-conflict.js'
 import { Rng } from '../base/hash.js'
-import { Sender, type SendingParts } from './probing/packet-sender.js'
+import { PacketSender, type SendingParts } from './probing/packet-sender.js'
 import {
   type MemberRecord,
-  Sync,
+  AntiEntropy,
   type SyncAnswer,
   type SyncClose,
   type SyncOffer,
@@ -27,7 +27,7 @@ import { Directory, type MemberIndex, NO_SLOT } from './view/member-ids.js'
 import { DenseTable, type MemberTable } from './view/member-table.js'
 import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/wire-constants.js'
 import type { NodeParts } from './membership/node-parts.js'
-import { Turns } from './view/probe-order.js'
+import { ProbeOrder } from './view/probe-order.js'
 import { SKEW_SECONDS_MAX, SUSPECT, stateOf } from './view/incarnation-word.js'
 
 /** Between two searches for tombstones to forget, at most. */
@@ -46,25 +46,25 @@ export class SwimNode {
   readonly counters: Counters = newCounters()
   readonly self: MemberIndex
   private readonly protocol: ProtocolOptions
-  private readonly relayer: Relayer
-  private readonly gossip: Gossip
+  private readonly relayer: ProbeRelay
+  private readonly gossip: GossipScheduler
   private readonly membership: Membership
   /** See `SuspectNotices`. */
   private readonly accused: MemberIndex[]
-  private readonly sender: Sender
-  private readonly detector: Detector
-  private readonly idConflict: IdConflict
-  private readonly inbox: Inbox
+  private readonly sender: PacketSender
+  private readonly detector: FailureDetector
+  private readonly idConflict: IdConflictResolver
+  private readonly handler: PacketHandler
   private readonly label: number
-  private readonly sync: Sync
-  private readonly healer: Healer
+  private readonly sync: AntiEntropy
+  private readonly reconnector: Reconnector
   private readonly journal: Journal | undefined
   private running = false
   private hasLeft = false
   private readonly isSigned: boolean
-  private readonly agenda = newAgenda()
-  private readonly rounds: Rounds
-  private readonly slowness: Slowness
+  private readonly agenda = createTimers()
+  private readonly rounds: GossipRounds
+  private readonly lagMonitor: LagMonitor
 
   constructor(options: SwimNodeOptions) {
     const { counters, agenda } = this
@@ -77,16 +77,16 @@ export class SwimNode {
     this.journal = parts.journal
     this.gossip = parts.gossip
     this.membership = parts.membership
-    this.accused = parts.membership.notices.accused
+    this.accused = parts.membership.notifier.accused
     this.sender = parts.sender
     this.detector = parts.detector
-    this.slowness = parts.slowness
+    this.lagMonitor = parts.slowness
     this.relayer = parts.relayer
     this.idConflict = parts.idConflict
     this.rounds = parts.rounds
-    this.healer = parts.healer
+    this.reconnector = parts.healer
     this.sync = parts.sync
-    this.inbox = parts.inbox
+    this.handler = parts.inbox
   }
 
   /** State of this member; `left` as soon as `leave` has been called. */
@@ -130,12 +130,12 @@ export class SwimNode {
 
   /** Whether the last peer that we heard from has the same view as we do. */
   get agreed(): boolean {
-    return this.inbox.agreement.agreed
+    return this.handler.comparator.agreed
   }
 
   /** The last peer whose view differs from ours though neither changes; undefined: there is none of late. */
   difference(now: number): Difference | undefined {
-    return this.inbox.agreement.difference(now, this.membership)
+    return this.handler.comparator.difference(now, this.membership)
   }
 
   /** The random number that the founder of our cluster drew and all others took over; 0: unknown. */
@@ -148,7 +148,7 @@ export class SwimNode {
     if (this.sync.genesis !== 0) return
     this.sync.genesis = genesis >>> 0
     if (this.protocol.foreignGenesis === 'merge') return
-    this.inbox.label = this.sender.label = this.label ^ genesis
+    this.handler.label = this.sender.label = this.label ^ genesis
   }
 
   /** Whether members with this genesis are refused for ever: see the option `foreignGenesis`. */
@@ -166,7 +166,7 @@ export class SwimNode {
   start(now: number, announce: boolean = true): number {
     this.running = true
     this.detector.start(now)
-    this.agenda[DUE.forget] = now + this.forgetIntervalMs
+    this.agenda[TIMER.forget] = now + this.forgetIntervalMs
     this.membership.own.announce(now, announce)
     return this.schedule(now)
   }
@@ -177,8 +177,8 @@ export class SwimNode {
     counters.datagramsReceived++
     counters.bytesReceived += length
     if (!this.running) return Infinity
-    this.inbox.receive(now, from, bytes, length)
-    if (this.accused.length > 0) this.tellAccused()
+    this.handler.receive(now, from, bytes, length)
+    if (this.accused.length > 0) this.notifyAccused()
     return this.schedule(now)
   }
 
@@ -186,21 +186,21 @@ export class SwimNode {
   tick(now: number): number {
     if (!this.running) return Infinity
     const { agenda } = this
-    const lateMs = now - agenda[DUE.expectedTick]
+    const lateMs = now - agenda[TIMER.expectedTick]
     this.journal?.lateMs.add(Math.max(0, lateMs))
-    this.slowness.ticked(now, lateMs)
-    if (now >= agenda[DUE.relayed]) this.relayer.tick(now)
+    this.lagMonitor.ticked(now, lateMs)
+    if (now >= agenda[TIMER.relayed]) this.relayer.tick(now)
     this.detector.tick(now)
-    if (now >= agenda[DUE.lastCall]) this.membership.notices.lastCall()
-    if (this.accused.length > 0) this.tellAccused()
-    this.judge(now)
-    if (now >= agenda[DUE.gossip]) this.rounds.next(now)
-    if (now >= agenda[DUE.reconnect]) this.healer.tryOne(now)
-    this.slowness.show(now)
-    if (now >= agenda[DUE.rival]) this.idConflict.tick(now)
-    if (now >= agenda[DUE.forget]) {
-      this.membership.forget(now)
-      agenda[DUE.forget] = now + this.forgetIntervalMs
+    if (now >= agenda[TIMER.lastCall]) this.membership.notifier.sendFinalNotice()
+    if (this.accused.length > 0) this.notifyAccused()
+    this.expireSuspicions(now)
+    if (now >= agenda[TIMER.gossip]) this.rounds.next(now)
+    if (now >= agenda[TIMER.reconnect]) this.reconnector.attempt(now)
+    this.lagMonitor.updateDegraded(now)
+    if (now >= agenda[TIMER.rival]) this.idConflict.tick(now)
+    if (now >= agenda[TIMER.forget]) {
+      this.membership.expireTombstones(now)
+      agenda[TIMER.forget] = now + this.forgetIntervalMs
     }
     return this.schedule(now)
   }
@@ -229,7 +229,7 @@ export class SwimNode {
 
   /** Takes in what a member tells us over a stream: that our views differ, or that it holds us suspect. */
   told(now: number, member: MemberIndex, told: ToldView): number {
-    if (this.running) this.inbox.told(now, member, told)
+    if (this.running) this.handler.receivePeerView(now, member, told)
     return this.schedule(now)
   }
 
@@ -239,13 +239,13 @@ export class SwimNode {
    * not.
    */
   streamReset(now: number, member: MemberIndex, isFinished: boolean = false): number {
-    if (this.running) this.detector.reset(now, member, isFinished)
+    if (this.running) this.detector.watchClosed(now, member, isFinished)
     return this.schedule(now)
   }
 
   /** The event loop was blocked for `delayMs`. */
   delayed(now: number, delayMs: number): number {
-    if (this.running) this.slowness.delayed(now, delayMs)
+    if (this.running) this.lagMonitor.delayed(now, delayMs)
     return this.schedule(now)
   }
 
@@ -259,7 +259,7 @@ export class SwimNode {
   setMeta(now: number, meta: Uint8Array): number {
     checkMeta(meta, this.table.id(this.self), this.protocol.mtuBytes, this.isSigned)
     const own = W.incarnationOf(this.table.word(this.self))
-    if (own > this.membership.clock.ceiling(now) - SKEW_SECONDS_MAX / 2) {
+    if (own > this.membership.clock.maxIncarnation(now) - SKEW_SECONDS_MAX / 2) {
       throw new GyreError('META_TOO_OFTEN', 'expected metadata to change at most once a second')
     }
     this.membership.own.setMeta(now, meta)
@@ -298,7 +298,7 @@ export class SwimNode {
   /** Announces our leave. Keep ticking until `rumourCount` is 0, or as long as you can; then `stop`. */
   leave(now: number): number {
     this.hasLeft = true
-    this.detector.excuse()
+    this.detector.cancelProbe()
     this.membership.own.leave(now)
     return this.schedule(now)
   }
@@ -310,8 +310,8 @@ export class SwimNode {
 
   /** Merges records that are known from elsewhere. As after a sync, they are not gossiped on. */
   learn(now: number, records: Iterable<MemberRecord>): number {
-    for (const record of records) this.sync.merge(now, record, SYNCED)
-    this.tellAccused()
+    for (const record of records) this.sync.merge(now, record, FROM_SYNC)
+    this.notifyAccused()
     return this.schedule(now)
   }
 
@@ -335,12 +335,12 @@ export class SwimNode {
 
   /** Seconds since 2026-01-01 UTC by the wall clock; one that was set back is ignored. */
   epochSeconds(now: number): number {
-    return this.membership.clock.ceiling(now) - SKEW_SECONDS_MAX
+    return this.membership.clock.maxIncarnation(now) - SKEW_SECONDS_MAX
   }
 
   /** Seconds by which a record is further ahead of our clock than the day that we allow; ≤ 0: fine. */
   secondsAhead(now: number, record: MemberRecord): number {
-    return W.incarnationOf(record.word) - this.membership.clock.ceiling(now)
+    return W.incarnationOf(record.word) - this.membership.clock.maxIncarnation(now)
   }
 
   /** Whether a record is our own present one: then we are talking to ourselves. */
@@ -364,27 +364,27 @@ export class SwimNode {
   /** Merges an answer that does not refuse. Call `schedule` afterwards for the deadline. */
   syncClose(now: number, answer: SyncAnswer): SyncClose {
     const close = this.sync.close(now, answer)
-    this.tellAccused()
+    this.notifyAccused()
     return close
   }
 
   syncFinish(now: number, close: SyncClose): number {
     this.sync.finish(now, close)
-    this.tellAccused()
+    this.notifyAccused()
     return this.schedule(now)
   }
 
   /** Returns when `tick` must be called next, as the inputs do. */
   schedule(now: number): number {
     const { agenda } = this
-    if (agenda[DUE.superseded] <= now) this.running = false
-    if (!this.running) return (agenda[DUE.expectedTick] = Infinity)
+    if (agenda[TIMER.superseded] <= now) this.running = false
+    if (!this.running) return (agenda[TIMER.expectedTick] = Infinity)
     if (this.hasLeft) {
       // Nobody gossips to a member that has left, so its view is stale and it must not probe or judge.
-      agenda[DUE.nextProbe] = agenda[DUE.reconnect] = Infinity
-      agenda[DUE.lastCall] = agenda[DUE.verdicts] = Infinity
+      agenda[TIMER.nextProbe] = agenda[TIMER.reconnect] = Infinity
+      agenda[TIMER.lastCall] = agenda[TIMER.verdicts] = Infinity
     }
-    return (agenda[DUE.expectedTick] = nextDue(agenda, now))
+    return (agenda[TIMER.expectedTick] = nextDeadline(agenda, now))
   }
 
   /**
@@ -393,10 +393,10 @@ export class SwimNode {
    * The result has no meaning; it keeps the reads from being optimised away.
    */
   warm(): number {
-    const { agenda, counters, table, slowness } = this
-    const times = agenda[DUE.probeStage] < agenda[DUE.superseded] ? 1 : 0
+    const { agenda, counters, table, lagMonitor: slowness } = this
+    const times = agenda[TIMER.probeStage] < agenda[TIMER.superseded] ? 1 : 0
     const few = this.label ^ counters.bytesReceived ^ table.bound ^ slowness.warm()
-    return few ^ times ^ this.detector.warm() ^ this.inbox.warm() ^ this.sender.warm()
+    return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
   }
 
   /** The same for the memory behind that: to be called after `warm`. */
@@ -408,15 +408,15 @@ export class SwimNode {
     return Math.min(FORGET_INTERVAL_MS, this.protocol.tombstoneMs)
   }
 
-  private judge(now: number): void {
-    if (now < this.agenda[DUE.verdicts] || this.agenda[DUE.suspicion] > now) return
+  private expireSuspicions(now: number): void {
+    if (now < this.agenda[TIMER.verdicts] || this.agenda[TIMER.suspicion] > now) return
     const { membership } = this
-    while (this.agenda[DUE.suspicion] <= now)
-      membership.condemn(now, membership.suspicions.nextMember)
+    while (this.agenda[TIMER.suspicion] <= now)
+      membership.declareFaulty(now, membership.suspicions.nextMember)
   }
 
   /** Tells members that a sync reported as suspect or faulty, so that they can refute. */
-  private tellAccused(): void {
+  private notifyAccused(): void {
     for (const member of this.accused) {
       // It may have been forgotten already, if there were too many tombstones.
       if (this.table.has(member)) this.sender.rumours(member)
@@ -434,9 +434,9 @@ function partsOf(of: SwimNodeOptions, made: Pick<NodeParts, 'counters' | 'agenda
   const { directory = new Directory() } = of
   const { table = new DenseTable(options.membersMax, directory) } = of
   const self = directory.enterId(id)
-  const proofs = identity && new Proofs({ table, self, identity }, { cluster })
+  const proofs = identity && new SignedRecords({ table, self, identity }, { cluster })
   if (proofs !== undefined) table.proofs = proofs
-  const gossip = new Gossip({ ...made, options, table })
+  const gossip = new GossipScheduler({ ...made, options, table })
   const { outbox, journal } = of
   const rng = new Rng(...of.seed)
   const shared = { ...made, options, self, directory, table, proofs, gossip, outbox, rng, journal }
@@ -444,23 +444,31 @@ function partsOf(of: SwimNodeOptions, made: Pick<NodeParts, 'counters' | 'agenda
   // Who is a member, as far as we know.
   const { endpoint, incarnation, epochSeconds, known } = of
   const membership = new Membership(shared, { endpoint, meta, incarnation, epochSeconds, known })
-  const sender = new Sender({ ...shared, membership }, { label })
+  const sender = new PacketSender({ ...shared, membership }, { label })
   const sending = { ...shared, membership, sender }
 
   // Which members are gone, and whether it is us who are slow.
-  const detector = new Detector(sending)
-  const slowness = new Slowness({ ...sending, detector })
-  const relayer = new Relayer({ ...sending, detector })
-  const idConflict = new IdConflict(sending)
+  const detector = new FailureDetector(sending)
+  const lagMonitor = new LagMonitor({ ...sending, detector })
+  const relayer = new ProbeRelay({ ...sending, detector })
+  const idConflict = new IdConflictResolver(sending)
 
   // Whether all know the same.
-  const rounds = new Rounds(sending)
-  const healer = new Healer(sending)
-  const sync = new Sync(sending, { label, cluster, versions: of.versions ?? WIRE_VERSIONS })
+  const rounds = new GossipRounds(sending)
+  const reconnector = new Reconnector(sending)
+  const sync = new AntiEntropy(sending, { label, cluster, versions: of.versions ?? WIRE_VERSIONS })
 
   const probing = { ...sending, detector, relayer, idConflict }
-  const inbox = new Inbox(probing, { label })
-  return { ...probing, label, slowness, rounds, healer, sync, inbox }
+  const handler = new PacketHandler(probing, { label })
+  return {
+    ...probing,
+    label,
+    slowness: lagMonitor,
+    rounds,
+    healer: reconnector,
+    sync,
+    inbox: handler,
+  }
 }
 
 /** Options of a `SwimNode`. */
@@ -517,37 +525,37 @@ export interface SwimNodeOptions {
 }
 
 /** Sends rounds of gossip: rumours in packets of their own, to a few members each time. */
-class Rounds {
-  private readonly turns: Turns
+class GossipRounds {
+  private readonly order: ProbeOrder
   private readonly parts: SendingParts
 
   constructor(parts: SendingParts) {
     this.parts = parts
-    this.turns = new Turns(parts, { shuffled: false })
+    this.order = new ProbeOrder(parts, { shuffled: false })
   }
 
   next(now: number): void {
     const { options, membership, gossip, rng, sender } = this.parts
     const { fanout, gossipOrder } = options
-    const { living } = membership
+    const { liveMembers: living } = membership
     const inTurn = gossipOrder === 'round-robin'
     const count = inTurn ? Math.min(fanout, living.size) : living.sample(fanout, rng)
     for (let i = 0; i < count && gossip.rumours.size > 0; i++) {
-      sender.rumours(inTurn ? this.listener() : (living.picked[i] as MemberIndex))
+      sender.rumours(inTurn ? this.nextRecipient() : (living.picked[i] as MemberIndex))
     }
-    gossip.roundDone(now, count)
+    gossip.finishRound(now, count)
   }
 
   /**
    * The member whose turn it is. Where most are suspected, as after a failure of many, those are passed
    * over: they hardly listen, and the others would hear too little of each other to agree.
    */
-  private listener(): MemberIndex {
-    const { living, suspicions } = this.parts.membership
-    let member = this.turns.next()
+  private nextRecipient(): MemberIndex {
+    const { liveMembers: living, suspicions } = this.parts.membership
+    let member = this.order.next()
     if (2 * suspicions.size <= living.size) return member
     for (let i = 0; i < living.size && stateOf(this.parts.table.word(member)) === SUSPECT; i++) {
-      member = this.turns.next()
+      member = this.order.next()
     }
     return member
   }

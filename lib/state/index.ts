@@ -3,8 +3,8 @@ import { utf8Length } from '../base/utf8.js'
 import { hash32String } from '../base/hash.js'
 
 /** Upper bound of one member's state in bytes, counted by `factBytes`. */
-export const STATE_BYTES_MAX = 65_536
-const KEY_BYTES_MAX = 256
+export const MAX_STATE_BYTES = 65_536
+const MAX_KEY_BYTES = 256
 
 /** A change of one entry of a member's state. `value` is undefined if the entry was deleted. */
 export interface StateChange {
@@ -21,18 +21,18 @@ const NOTHING = { run: 0, upto: 0 }
  * The states of all members, as this member knows them. Only the owner changes its state; versions tell
  * which of two copies is newer, and which entries a copy lacks.
  */
-export class StateStore {
-  private readonly own: MemberState
-  private readonly members = new Map<string, MemberState>()
+export class SharedStateStore {
+  private readonly own: SharedStateReplica
+  private readonly members = new Map<string, SharedStateReplica>()
 
   /** `run`: the incarnation with which the member `id`, which is this one, has started. */
   constructor({ id, run }: { readonly id: string; readonly run: number }) {
-    this.own = new MemberState({ owner: id, run })
+    this.own = new SharedStateReplica({ owner: id, run })
     this.members.set(id, this.own)
   }
 
   /** A member's state; undefined if nothing is known of it. */
-  of(owner: string): MemberState | undefined {
+  of(owner: string): SharedStateReplica | undefined {
     return this.members.get(owner)
   }
 
@@ -53,8 +53,8 @@ export class StateStore {
     if (old !== undefined && sameBytes(old, value)) return false
     const freed = old === undefined ? 0 : factBytes({ key, value: old })
     const bytes = this.own.bytes - freed + factBytes({ key, value })
-    if (bytes > STATE_BYTES_MAX) {
-      const most = `${STATE_BYTES_MAX} bytes of state per member`
+    if (bytes > MAX_STATE_BYTES) {
+      const most = `${MAX_STATE_BYTES} bytes of state per member`
       throw new GyreError('STATE_FULL', `expected at most ${most}, got ${bytes} with ${key}`)
     }
     this.own.put({ key, version: this.own.upto + 1, value: new Uint8Array(value), deleted: false })
@@ -74,7 +74,7 @@ export class StateStore {
    * it up, or it is of an earlier run whose clock was ahead. Returns whether ours must be told anew, as that
    * of a later run.
    */
-  outrun({ run, upto }: Pick<Facts, 'run' | 'upto'>): boolean {
+  supersedeForeignCopy({ run, upto }: Pick<Facts, 'run' | 'upto'>): boolean {
     const { own } = this
     if (run < own.run || (run === own.run && upto <= own.upto)) return false
     own.run = run + 1
@@ -86,26 +86,26 @@ export class StateStore {
    * entries are missing in between, or were only announced, and must be asked for; `wrong`: their owner
    * cannot have said that.
    */
-  judge(news: Facts): 'old' | 'fits' | 'gap' | 'wrong' {
-    const { owner, run, since, upto, facts } = news
+  classify(update: Facts): 'old' | 'fits' | 'gap' | 'wrong' {
+    const { owner, run, since, upto, facts } = update
     if (owner === this.own.owner) return 'old'
     const held = this.members.get(owner)
     const renewed = held !== undefined && held.run < run
     const known = held === undefined || renewed ? 0 : held.upto
     if ((held !== undefined && held.run > run) || (upto <= known && !renewed)) return 'old'
     if (since > known || (facts.length === 0 && upto > since)) return 'gap'
-    return isFair(news, since === 0 ? undefined : held) ? 'fits' : 'wrong'
+    return isWithinLimits(update, since === 0 ? undefined : held) ? 'fits' : 'wrong'
   }
 
   /** Merges facts that `judge` found to fit. Returns what has changed. */
-  take(news: Facts): StateChange[] {
-    const { owner, run } = news
+  merge(update: Facts): StateChange[] {
+    const { owner, run } = update
     let held = this.members.get(owner)
-    if (held === undefined) this.members.set(owner, (held = new MemberState({ owner, run })))
+    if (held === undefined) this.members.set(owner, (held = new SharedStateReplica({ owner, run })))
     const renewed = held.run < run ? [...held.entries()] : []
     if (held.run < run) held.clear(run)
     /** The values before, of all keys that may have another now. */
-    const before = new Map([...held.take(news), ...renewed])
+    const before = new Map([...held.merge(update), ...renewed])
     return [...before.keys()]
       .map((key) => ({ owner, key, value: held.get(key) }))
       .filter(({ key, value }) => {
@@ -135,7 +135,7 @@ export class StateStore {
    * The facts that the sender of `digest` lacks: about `bytesMax` bytes at most, but of at least one
    * member. Members that the digest does not name are included only if `others` accepts them.
    */
-  missing(digest: readonly Facts[], others: (owner: string) => boolean, bytesMax: number): Facts[] {
+  missing(digest: readonly Facts[], others: (owner: string) => boolean, maxBytes: number): Facts[] {
     const theirs = new Map(digest.map((known) => [known.owner, known]))
     const page: Facts[] = []
     let bytes = 0
@@ -149,7 +149,7 @@ export class StateStore {
       const since = run === held.run ? upto : 0
       const facts = held.after(since)
       bytes += facts.facts.reduce((sum, fact) => sum + factBytes(fact), 0)
-      if (bytes > bytesMax && page.length > 0) break
+      if (bytes > maxBytes && page.length > 0) break
       page.push(facts)
     }
     return page
@@ -170,7 +170,10 @@ export class StateStore {
  * Whether news keeps to what `StateStore.set` and `delete` allow the owner. `held`: our copy, if the news
  * adds to that.
  */
-function isFair({ since, upto, facts }: Facts, held: MemberState | undefined): boolean {
+function isWithinLimits(
+  { since, upto, facts }: Facts,
+  held: SharedStateReplica | undefined,
+): boolean {
   let bytes = held?.bytes ?? 0
   let deletions = 0
   for (const { key, value, version, deleted } of facts) {
@@ -181,17 +184,17 @@ function isFair({ since, upto, facts }: Facts, held: MemberState | undefined): b
     else bytes += factBytes({ key, value })
   }
   const isOnce = new Set(facts.map(({ key }) => key)).size === facts.length
-  return isOnce && bytes <= STATE_BYTES_MAX && deletions <= TOMBSTONES_MAX
+  return isOnce && bytes <= MAX_STATE_BYTES && deletions <= MAX_TOMBSTONES
 }
 
 function isKey(key: unknown): boolean {
   const length = typeof key === 'string' ? utf8Length(key) : -1
-  return length >= 1 && length <= KEY_BYTES_MAX
+  return length >= 1 && length <= MAX_KEY_BYTES
 }
 
 function checkKey(key: unknown): void {
   if (isKey(key)) return
-  throw badOption(`state: expected a key of 1…${KEY_BYTES_MAX} bytes of UTF-8, got ${String(key)}`)
+  throw badOption(`state: expected a key of 1…${MAX_KEY_BYTES} bytes of UTF-8, got ${String(key)}`)
 }
 
 function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
@@ -199,10 +202,10 @@ function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /** Deletions remembered per member. A copy too old to learn of a forgotten one is sent everything. */
-const TOMBSTONES_MAX = 256
+const MAX_TOMBSTONES = 256
 
 /** The state of one member: our own, or a copy of another member's. */
-export class MemberState {
+export class SharedStateReplica {
   readonly owner: string
   run: number
   /** The owner's version up to which this copy is complete. */
@@ -238,7 +241,7 @@ export class MemberState {
     this.facts.set(fact.key, fact)
     this.count(fact, 1)
     this.upto = Math.max(this.upto, fact.version)
-    if (this.tombstones > TOMBSTONES_MAX) this.dropTombstone()
+    if (this.tombstones > MAX_TOMBSTONES) this.dropTombstone()
   }
 
   /** Removes all entries, and starts over for `run`. */
@@ -252,7 +255,7 @@ export class MemberState {
    * Merges received entries; their `since` must be at most our `upto`. Returns the changed keys with
    * their old values.
    */
-  take({ since, upto, facts }: Facts): Map<string, Uint8Array | undefined> {
+  merge({ since, upto, facts }: Facts): Map<string, Uint8Array | undefined> {
     const changed = new Map<string, Uint8Array | undefined>()
     const named = new Set(facts.map(({ key }) => key))
     if (since === 0) {

@@ -1,5 +1,5 @@
 import { gyre } from '#proto/gyre'
-import { decoded } from './user-packet-codec.js'
+import { safeDecode } from './user-packet-codec.js'
 
 // The messages that transfer the state of a slot. proto/gyre.proto describes their fields.
 
@@ -32,7 +32,7 @@ export function encodeSlotState(state: SlotState): Uint8Array {
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeSlotState(bytes: Uint8Array): Required<SlotState> | undefined {
-  return decoded(bytes, gyre.SlotState.decode, false) as Required<SlotState> | undefined
+  return safeDecode(bytes, gyre.SlotState.decode, false) as Required<SlotState> | undefined
 }
 
 export function encodeSlotStateReply(reply: StateReply): Uint8Array {
@@ -41,7 +41,7 @@ export function encodeSlotStateReply(reply: StateReply): Uint8Array {
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeSlotStateReply(bytes: Uint8Array): StateReply | undefined {
-  return decoded(bytes, gyre.SlotStateReply.decode, false) as StateReply | undefined
+  return safeDecode(bytes, gyre.SlotStateReply.decode, false) as StateReply | undefined
 }
 
 export function encodeStateNotice({ kind, slots, transfer }: StateNotice): Uint8Array {
@@ -50,5 +50,5 @@ export function encodeStateNotice({ kind, slots, transfer }: StateNotice): Uint8
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeStateNotice(bytes: Uint8Array): StateNotice | undefined {
-  return decoded(bytes, gyre.StateNotice.decode, false) as StateNotice | undefined
+  return safeDecode(bytes, gyre.StateNotice.decode, false) as StateNotice | undefined
 }

@@ -2,7 +2,7 @@ import { gyre } from '#proto/gyre'
 import type { RingKey } from '../ring/index.js'
 import { utf8Length, utf8Write } from '../base/utf8.js'
 import type { Call, Reply, StreamMessage } from '../conversations/index.js'
-import { decoded } from './user-packet-codec.js'
+import { safeDecode } from './user-packet-codec.js'
 
 /** A request on its way to the owner of its key: `Forwarded` of proto/gyre.proto. */
 export interface Forwarded {
@@ -15,8 +15,8 @@ export interface Forwarded {
 }
 
 /** Maximum of runs that a request names, and the longest name of one. */
-export const RUNS_MAX = 8
-const RUN_CHARS_MAX = 32
+export const MAX_RUNS = 8
+const MAX_RUN_CHARS = 32
 
 /**
  * Outcome of a forwarded request: `ForwardReply` of proto/gyre.proto. While slots move, asking the wrong
@@ -62,12 +62,12 @@ export function decodeForwarded(bytes: Uint8Array): Forwarded | undefined {
 }
 
 function decodeAnyForwarded(bytes: Uint8Array): Forwarded | undefined {
-  const wire = decoded(bytes, gyre.Forwarded.decode, false)
+  const wire = safeDecode(bytes, gyre.Forwarded.decode, false)
   if (wire?.key === undefined) return undefined
   const key = wire[wire.key] as RingKey
   if (typeof key === 'number' && !Number.isSafeInteger(key)) return undefined
   const runs = wire.runs as string[]
-  if (runs.length > RUNS_MAX || runs.some((run) => run.length > RUN_CHARS_MAX)) return undefined
+  if (runs.length > MAX_RUNS || runs.some((run) => run.length > MAX_RUN_CHARS)) return undefined
   return { key, body: wire.body as Uint8Array, hedged: wire.hedged as boolean, runs }
 }
 
@@ -84,7 +84,7 @@ export function decodeForwardReply(bytes: Uint8Array): ForwardReply | undefined 
   const fields = new FieldReader(bytes)
   const handled = fields.raw(TAG.handled)
   if (bytes[0] === TAG.handled && fields.isDone) return { handled }
-  const wire = decoded(bytes, gyre.ForwardReply.decode, false)
+  const wire = safeDecode(bytes, gyre.ForwardReply.decode, false)
   if (wire?.outcome === 'handled') return { handled: wire.handled as Uint8Array }
   return wire?.outcome === 'refused' ? { refused: wire.refused as string } : undefined
 }
@@ -100,16 +100,16 @@ export function encodeStream(message: StreamMessage): Uint8Array {
 export function decodeStream(bytes: Uint8Array): StreamMessage | undefined {
   const quick = decodeCallOrReply(bytes)
   if (quick !== undefined) return quick
-  const message = decoded(bytes, gyre.StreamMessage.decode)
+  const message = safeDecode(bytes, gyre.StreamMessage.decode)
   if (message === undefined) return undefined
   const { offer, answer, body } = message
   if (offer && !offer.from) return undefined
-  if (answer && !validAnswer(answer)) return undefined
+  if (answer && !isValidAnswer(answer)) return undefined
   // `body` is undefined if only a later version knows the message.
   return body && ({ [body]: message[body] } as unknown as StreamMessage)
 }
 
-function validAnswer(answer: gyre.SyncAnswer.$Properties): boolean {
+function isValidAnswer(answer: gyre.SyncAnswer.$Properties): boolean {
   return Boolean(answer.from) && (answer.refusal !== '' || answer.differing?.length === 32)
 }
 
@@ -161,7 +161,7 @@ function decodeCallOrReply(bytes: Uint8Array): StreamMessage | undefined {
   const [tag] = bytes
   if (tag !== TAG.call && tag !== TAG.reply) return undefined
   const fields = new FieldReader(bytes)
-  if (fields.number(tag) !== fields.left) return undefined
+  if (fields.number(tag) !== fields.remaining) return undefined
   const id = fields.number(TAG.id)
   if (tag === TAG.reply) {
     const reply = { id, failure: '', reason: '', body: fields.raw(TAG.body) }
@@ -239,7 +239,7 @@ class FieldReader {
     this.bytes = bytes
   }
 
-  get left(): number {
+  get remaining(): number {
     return this.bytes.length - this.at
   }
 
@@ -267,7 +267,7 @@ class FieldReader {
   raw(tag: number): Uint8Array {
     const from = this.at
     const length = this.number(tag)
-    if (length > this.left) this.at = from
+    if (length > this.remaining) this.at = from
     if (length === 0 || this.at === from) return NO_BYTES
     this.at += length
     return this.bytes.subarray(this.at - length, this.at)

@@ -37,12 +37,12 @@ export interface FactsPage {
   readonly all: boolean
 }
 
-const TOPIC_BYTES_MAX = 128
+const MAX_TOPIC_BYTES = 128
 
 /** Whether a text can be the name of a topic: 1…128 bytes. */
-export function validTopic(topic: unknown): topic is string {
+export function isValidTopic(topic: unknown): topic is string {
   if (typeof topic !== 'string' || topic.length === 0) return false
-  return Buffer.byteLength(topic) <= TOPIC_BYTES_MAX
+  return Buffer.byteLength(topic) <= MAX_TOPIC_BYTES
 }
 
 export function encodeUserPacket(packet: UserPacket): Uint8Array {
@@ -50,27 +50,27 @@ export function encodeUserPacket(packet: UserPacket): Uint8Array {
   const { ring, reverse } = packet
   return gyre.UserPacket.encode({
     datagram,
-    broadcasts: broadcasts.map(wireBroadcast),
-    facts: facts.map(wireFacts),
+    broadcasts: broadcasts.map(toWireBroadcast),
+    facts: facts.map(toWireFacts),
     stateLow: stateLow >>> 0,
     stateHigh: stateHigh >>> 0,
-    ring: ring && wireRing(ring),
+    ring: ring && toWireRing(ring),
     reverse,
   }).finish()
 }
 
 /** Undefined for an invalid user packet. */
 export function decodeUserPacket(bytes: Uint8Array): ReceivedPacket | undefined {
-  const packet = decoded(bytes, gyre.UserPacket.decode)
-  if (!packet?.facts.every((one) => areSane(one as WireFacts))) return undefined
+  const packet = safeDecode(bytes, gyre.UserPacket.decode)
+  if (!packet?.facts.every((one) => hasValidVersions(one as WireFacts))) return undefined
   const { datagram, broadcasts, facts, stateLow, stateHigh, ring, reverse } = packet
   return {
     datagram: (datagram ?? NO_DATAGRAM) as typeof NO_DATAGRAM,
-    broadcasts: broadcasts.map((one) => ownBroadcast(one as WireBroadcast)),
-    facts: facts.map((one) => ownFacts(one as WireFacts)),
+    broadcasts: broadcasts.map((one) => fromWireBroadcast(one as WireBroadcast)),
+    facts: facts.map((one) => fromWireFacts(one as WireFacts)),
     stateLow: stateLow | 0,
     stateHigh: stateHigh | 0,
-    ring: ring ? ownRing(ring) : undefined,
+    ring: ring ? fromWireRing(ring) : undefined,
     reverse: (reverse ?? undefined) as ReceivedPacket['reverse'],
   }
 }
@@ -87,16 +87,16 @@ export function encodePosted(posted: Posted): Uint8Array {
 
 /** Undefined for an invalid one. */
 export function decodePosted(bytes: Uint8Array): Posted | undefined {
-  return decoded(bytes, gyre.Posted.decode, false) as Posted | undefined
+  return safeDecode(bytes, gyre.Posted.decode, false) as Posted | undefined
 }
 
 export function encodeBroadcasts(broadcasts: readonly Broadcast[]): Uint8Array {
-  return gyre.Broadcasts.encode({ broadcasts: broadcasts.map(wireBroadcast) }).finish()
+  return gyre.Broadcasts.encode({ broadcasts: broadcasts.map(toWireBroadcast) }).finish()
 }
 
 export function decodeBroadcasts(bytes: Uint8Array): Broadcast[] {
-  const { broadcasts } = decoded(bytes, gyre.Broadcasts.decode) ?? NOTHING
-  return broadcasts.map((one) => ownBroadcast(one as WireBroadcast))
+  const { broadcasts } = safeDecode(bytes, gyre.Broadcasts.decode) ?? NOTHING
+  return broadcasts.map((one) => fromWireBroadcast(one as WireBroadcast))
 }
 
 /** Broadcasts on their way down a tree, with the members that are to get them from the receiver. */
@@ -121,18 +121,22 @@ export function encodeBranch(
 }
 
 export function decodeBranch(bytes: Uint8Array): Branch {
-  const { broadcasts, low, high, budgetMs } = decoded(bytes, gyre.Broadcasts.decode) ?? NO_BRANCH
+  const { broadcasts, low, high, budgetMs } = safeDecode(bytes, gyre.Broadcasts.decode) ?? NO_BRANCH
   const part = budgetMs === 0 ? NO_PART : ([low, high] as const)
-  return { broadcasts: broadcasts.map((one) => ownBroadcast(one as WireBroadcast)), part, budgetMs }
+  return {
+    broadcasts: broadcasts.map((one) => fromWireBroadcast(one as WireBroadcast)),
+    part,
+    budgetMs,
+  }
 }
 
 export function encodeFactsPage({ facts, all }: FactsPage): Uint8Array {
-  return gyre.FactsPage.encode({ facts: facts.map(wireFacts), all }).finish()
+  return gyre.FactsPage.encode({ facts: facts.map(toWireFacts), all }).finish()
 }
 
 export function decodeFactsPage(bytes: Uint8Array): FactsPage {
-  const { facts, all } = decoded(bytes, gyre.FactsPage.decode) ?? NOTHING
-  const own = (facts as WireFacts[]).filter(areSane).map(ownFacts)
+  const { facts, all } = safeDecode(bytes, gyre.FactsPage.decode) ?? NOTHING
+  const own = (facts as WireFacts[]).filter(hasValidVersions).map(fromWireFacts)
   return { facts: own, all }
 }
 
@@ -154,24 +158,31 @@ const NOTHING = { broadcasts: [], facts: [], all: false }
 type WireBroadcast = Omit<Broadcast, 'origin'> & { readonly origin: Uint8Array }
 type WireFacts = Omit<Facts, 'owner'> & { readonly owner: Uint8Array; readonly facts: Fact[] }
 
-function wireBroadcast({ origin, ...rest }: Broadcast): gyre.Broadcast.$Properties {
+function toWireBroadcast({ origin, ...rest }: Broadcast): gyre.Broadcast.$Properties {
   return { origin: Buffer.from(origin), ...rest }
 }
 
-function ownBroadcast({ origin, run, sequence, after, topic, body }: WireBroadcast): Broadcast {
+function fromWireBroadcast({
+  origin,
+  run,
+  sequence,
+  after,
+  topic,
+  body,
+}: WireBroadcast): Broadcast {
   return { origin: Buffer.from(origin).toString(), run, sequence, after, topic, body }
 }
 
-function wireFacts({ owner, ...rest }: Facts): gyre.Facts.$Properties {
+function toWireFacts({ owner, ...rest }: Facts): gyre.Facts.$Properties {
   return { owner: Buffer.from(owner), ...rest, facts: [...rest.facts] }
 }
 
 /** Versions of one member's entries rise from 1 to `upto`. */
-function areSane({ since, upto, facts }: WireFacts): boolean {
+function hasValidVersions({ since, upto, facts }: WireFacts): boolean {
   return since <= upto && facts.every(({ version }) => version >= 1 && version <= upto)
 }
 
-function ownFacts({ owner, run, since, upto, facts }: WireFacts): Facts {
+function fromWireFacts({ owner, run, since, upto, facts }: WireFacts): Facts {
   return { owner: Buffer.from(owner).toString(), run, since, upto, facts }
 }
 
@@ -179,12 +190,12 @@ function ownFacts({ owner, run, since, upto, facts }: WireFacts): Facts {
  * Runs a decoder on bytes from a peer; undefined if they are malformed, or made to be slow to decode.
  * `nested`: whether the message's fields are messages, not bytes of users.
  */
-export function decoded<T>(
+export function safeDecode<T>(
   bytes: Uint8Array,
   decode: (bytes: Uint8Array) => T,
   nested: boolean = true,
 ): T | undefined {
-  if (hasTooManyParts(bytes, nested)) return undefined
+  if (hasTooManyFields(bytes, nested)) return undefined
   try {
     return decode(bytes)
   } catch {
@@ -193,19 +204,19 @@ export function decoded<T>(
 }
 
 /** Parts that a message may always have; beyond that, one for each `BYTES_EACH` bytes. */
-const PARTS_FREE = 1_000
-const BYTES_EACH = 6
+const BASE_FIELD_ALLOWANCE = 1_000
+const BYTES_PER_FIELD = 6
 /** Parts that a number counts as. */
-const NUMBER_PART = 0.25
+const NUMERIC_FIELD_WEIGHT = 0.25
 
 /**
  * Whether a protobuf message has far more parts than one that a member would send. Empty parts take two bytes
  * each, and become objects when they are decoded: 16 MiB of them would stop the process for seconds. Counts
  * the fields of the message; if it is `nested`, also those of the messages in it.
  */
-function hasTooManyParts(bytes: Uint8Array, nested: boolean): boolean {
-  const most = PARTS_FREE + bytes.length / BYTES_EACH
-  let parts = 0
+function hasTooManyFields(bytes: Uint8Array, nested: boolean): boolean {
+  const most = BASE_FIELD_ALLOWANCE + bytes.length / BYTES_PER_FIELD
+  let fields = 0
   // Each level is read where it stands: [from, to) of the fields inside the outer ones.
   const walk = (from: number, to: number, isOuter: boolean): void => {
     let at = from
@@ -218,10 +229,10 @@ function hasTooManyParts(bytes: Uint8Array, nested: boolean): boolean {
       }
       return value
     }
-    while (at < to && parts <= most) {
+    while (at < to && fields <= most) {
       const type = varint() & 7
       // Numbers become no objects: the message for which that counts has many of them.
-      parts += type === 2 ? 1 : NUMBER_PART
+      fields += type === 2 ? 1 : NUMERIC_FIELD_WEIGHT
       if (type === 0) varint()
       else if (type === 1) at += 8
       else if (type === 5) at += 4
@@ -233,7 +244,7 @@ function hasTooManyParts(bytes: Uint8Array, nested: boolean): boolean {
     }
   }
   walk(0, bytes.length, nested)
-  return parts > most
+  return fields > most
 }
 
 /** A message of one ring, as `RingPacket` of proto/gyre.proto has it. */
@@ -244,7 +255,7 @@ interface RingPacket {
 
 /** Stands for `Infinity` on the wire: the giver's right does not end. */
 const FOREVER = 0xffffffff
-const SLOTS_MAX = 65_536
+const MAX_SLOTS = 65_536
 
 interface WireTerm {
   readonly termHigh: number
@@ -252,7 +263,7 @@ interface WireTerm {
 }
 
 /** A decoded packet: fields that were left out have their default values. */
-interface Wire {
+interface WireRingPacket {
   readonly name: string
   readonly claims?: { readonly claims: (WireTerm & { holder: Uint8Array; slots: number[] })[] }
   readonly digest?: {
@@ -315,10 +326,10 @@ interface WireBallot {
  * Returns a packet as the generated code takes it; declared without its types, which old compilers do
  * not find.
  */
-function wireRing({ name, message }: RingPacket): object {
+function toWireRing({ name, message }: RingPacket): object {
   switch (message.kind) {
     case 'claims':
-      return { name, claims: { claims: message.claims.map(wireClaim) } }
+      return { name, claims: { claims: message.claims.map(toWireClaim) } }
     case 'digest': {
       const { informed, asks, parts, voters, silent = [], termSeconds = 0 } = message
       const hashes = { parts: parts.map((part) => part >>> 0), voters: voters >>> 0 }
@@ -326,7 +337,7 @@ function wireRing({ name, message }: RingPacket): object {
     }
     case 'prepare': {
       const { move, slots, term = NO_TERM } = message
-      return { name, prepare: { move, slots: [...slots], ...wireTerm(term) } }
+      return { name, prepare: { move, slots: [...slots], ...toWireTerm(term) } }
     }
     case 'refused':
       return { name, refused: message.move }
@@ -335,51 +346,51 @@ function wireRing({ name, message }: RingPacket): object {
     case 'flip': {
       const { slots, term, remainingMs, ...rest } = message
       const left = Math.min(FOREVER, Math.max(0, Math.floor(remainingMs)))
-      return { name, flip: { ...rest, slots: [...slots], ...wireTerm(term), remainingMs: left } }
+      return { name, flip: { ...rest, slots: [...slots], ...toWireTerm(term), remainingMs: left } }
     }
     case 'taken':
       return { name, taken: message.move }
     case 'ask': {
       const { round, asker, giver, voters } = message
-      const wants = message.wants.map((one) => ({ ...wireTerm(one.term), slots: [...one.slots] }))
+      const wants = message.wants.map((one) => ({ ...toWireTerm(one.term), slots: [...one.slots] }))
       return { name, ask: { round, wants, asker, giver, voters: voters >>> 0 } }
     }
     case 'grant': {
       const { round, slots, seen } = message
-      const { termHigh: seenHigh, termLow: seenLow } = wireTerm(seen)
+      const { termHigh: seenHigh, termLow: seenLow } = toWireTerm(seen)
       return { name, grant: { round, slots: [...slots], seenHigh, seenLow } }
     }
     case 'voters': {
       const { epoch, ids, next, asks, isKept: kept } = message
-      const { termHigh: seenHigh, termLow: seenLow } = wireTerm(message.seen)
+      const { termHigh: seenHigh, termLow: seenLow } = toWireTerm(message.seen)
       const lists = { ids: [...ids], next: [...next] }
       return { name, voters: { epoch, ...lists, asks, kept, seenHigh, seenLow } }
     }
     case 'propose': {
       const { epoch, next } = message
-      return { name, propose: { epoch, next: [...next], ...wireBallot(message.ballot) } }
+      return { name, propose: { epoch, next: [...next], ...toWireBallot(message.ballot) } }
     }
     case 'vote': {
       const { epoch, isKept: kept, accepted } = message
-      const { termHigh: acceptedHigh, termLow: acceptedLow } = wireTerm(accepted.ballot)
+      const { termHigh: acceptedHigh, termLow: acceptedLow } = toWireTerm(accepted.ballot)
       const last = { acceptedHigh, acceptedLow, next: [...accepted.next] }
-      return { name, vote: { epoch, kept, ...wireBallot(message.ballot), ...last } }
+      return { name, vote: { epoch, kept, ...toWireBallot(message.ballot), ...last } }
     }
   }
 }
 
 /** Undefined if it holds no known message, or a slot beyond the 65,536 that a ring may have. */
-function ownRing(wire: object): RingPacket | undefined {
-  const packet = wire as Wire
+function fromWireRing(wire: object): RingPacket | undefined {
+  const packet = wire as WireRingPacket
   const message = messageOf(packet)
   if (message === undefined) return undefined
-  return fits(message, SLOTS_MAX) ? { name: packet.name, message } : undefined
+  return fits(message, MAX_SLOTS) ? { name: packet.name, message } : undefined
 }
 
-function messageOf(packet: Wire): RingMessage | undefined {
+function messageOf(packet: WireRingPacket): RingMessage | undefined {
   const { claims, digest, prepare, ready, flip, taken, ask, grant } = packet
   const { voters, propose, vote, refused } = packet
-  if (claims) return { kind: 'claims', claims: claims.claims.map(ownClaim) }
+  if (claims) return { kind: 'claims', claims: claims.claims.map(fromWireClaim) }
   if (digest) {
     const { informed, asks, parts, silent, termSeconds } = digest
     const hashes = { parts: parts.map((part) => part | 0), voters: digest.voters | 0 }
@@ -389,68 +400,72 @@ function messageOf(packet: Wire): RingMessage | undefined {
   }
   if (prepare) {
     const { move, slots } = prepare
-    const term = ownTerm(prepare)
+    const term = fromWireTerm(prepare)
     return { kind: 'prepare', move, slots, ...(term !== NO_TERM && { term }) }
   }
   if (flip) {
     const { move, prepared, slots, remainingMs, giver } = flip
     const left = remainingMs === FOREVER ? Infinity : remainingMs
-    const gift = { slots, term: ownTerm(flip), remainingMs: left, giver }
+    const gift = { slots, term: fromWireTerm(flip), remainingMs: left, giver }
     return { kind: 'flip', move, prepared, ...gift }
   }
   if (ask) {
     const { round, asker, giver } = ask
     const hash = ask.voters | 0
-    const wants = ask.wants.map((one) => ({ term: ownTerm(one), slots: one.slots }))
+    const wants = ask.wants.map((one) => ({ term: fromWireTerm(one), slots: one.slots }))
     return { kind: 'ask', round, wants, asker, giver, voters: hash }
   }
   if (grant) {
     const { round, slots, seenHigh: termHigh, seenLow: termLow } = grant
-    return { kind: 'grant', round, slots, seen: ownTerm({ termHigh, termLow }) }
+    return { kind: 'grant', round, slots, seen: fromWireTerm({ termHigh, termLow }) }
   }
   if (voters) {
     const { epoch, ids, next, asks, kept: isKept, seenHigh: termHigh, seenLow: termLow } = voters
-    const seen = ownTerm({ termHigh, termLow })
+    const seen = fromWireTerm({ termHigh, termLow })
     return { kind: 'voters', epoch, ids, next, asks, seen, isKept }
   }
   if (propose) {
     const { epoch, next } = propose
-    return { kind: 'propose', epoch, ballot: ownBallot(propose), next }
+    return { kind: 'propose', epoch, ballot: fromWireBallot(propose), next }
   }
   if (vote) {
     const { epoch, next, kept: isKept, acceptedHigh: termHigh, acceptedLow: termLow } = vote
-    const accepted = { ballot: ownTerm({ termHigh, termLow }), next }
-    return { kind: 'vote', epoch, ballot: ownBallot(vote), accepted, isKept }
+    const accepted = { ballot: fromWireTerm({ termHigh, termLow }), next }
+    return { kind: 'vote', epoch, ballot: fromWireBallot(vote), accepted, isKept }
   }
   if (ready) return { kind: 'ready', move: ready }
   if (refused) return { kind: 'refused', move: refused }
   return taken ? { kind: 'taken', move: taken } : undefined
 }
 
-function wireTerm(term: Term): WireTerm {
+function toWireTerm(term: Term): WireTerm {
   return { termHigh: Number(term >> 32n), termLow: Number(BigInt.asUintN(32, term)) }
 }
 
-function ownTerm({ termHigh, termLow }: WireTerm): Term {
+function fromWireTerm({ termHigh, termLow }: WireTerm): Term {
   return (BigInt(termHigh & 0x7fffffff) << 32n) | BigInt(termLow)
 }
 
-function wireBallot(ballot: Term): Omit<WireBallot, 'epoch'> {
-  const { termHigh: ballotHigh, termLow: ballotLow } = wireTerm(ballot)
+function toWireBallot(ballot: Term): Omit<WireBallot, 'epoch'> {
+  const { termHigh: ballotHigh, termLow: ballotLow } = toWireTerm(ballot)
   return { ballotHigh, ballotLow }
 }
 
-function ownBallot({ ballotHigh: termHigh, ballotLow: termLow }: WireBallot): Term {
-  return ownTerm({ termHigh, termLow })
+function fromWireBallot({ ballotHigh: termHigh, ballotLow: termLow }: WireBallot): Term {
+  return fromWireTerm({ termHigh, termLow })
 }
 
-function wireClaim({ holder, term, slots }: Claim): gyre.RingClaim.$Properties {
-  return { holder: Buffer.from(holder ?? ''), ...wireTerm(term), slots: [...slots] }
+function toWireClaim({ holder, term, slots }: Claim): gyre.RingClaim.$Properties {
+  return { holder: Buffer.from(holder ?? ''), ...toWireTerm(term), slots: [...slots] }
 }
 
-function ownClaim(claim: WireTerm & { holder: Uint8Array; slots: number[] }): Claim {
+function fromWireClaim(claim: WireTerm & { holder: Uint8Array; slots: number[] }): Claim {
   const holder = Buffer.from(claim.holder).toString()
-  return { holder: holder === '' ? undefined : holder, term: ownTerm(claim), slots: claim.slots }
+  return {
+    holder: holder === '' ? undefined : holder,
+    term: fromWireTerm(claim),
+    slots: claim.slots,
+  }
 }
 
 /** Contents of a datagram, for people. */
@@ -473,7 +488,7 @@ export interface PacketDigest {
 
 /** Reads a datagram of the membership protocol, as it was before it was encrypted. */
 export function digestOf(bytes: Uint8Array): PacketDigest {
-  const packet = decoded(bytes, gyre.Packet.decode)
+  const packet = safeDecode(bytes, gyre.Packet.decode)
   if (packet === undefined) return { kind: 'broken', news: [] }
   const news = packet.updates.map(({ id, word }) => {
     return {

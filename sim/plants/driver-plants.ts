@@ -1,6 +1,6 @@
 import { OwnershipDriver } from '../../lib/cluster/index.js'
 import { Baseline, Ownership, VoterConfig } from '../../lib/ownership/testing.js'
-import { PingOpener, SyncAnswerer, SyncOpener } from '../../lib/conversations/testing.js'
+import { PingInitiator, SyncResponder, SyncInitiator } from '../../lib/conversations/testing.js'
 import type { Plan } from '../plans/plan.js'
 import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'
@@ -32,7 +32,7 @@ export const GLUE_PLANTS: readonly Plant[] = [
     finds: ['L1', 'L3', 'L4'],
     where: { faults: [{ kind: 'crash', atMs: 5_000, nodes: [3] }] },
     plant: () => {
-      return replace(PingOpener, 'failed', () => {
+      return replace(PingInitiator, 'failed', () => {
         return function (now) {
           this.over = true
           this.node.streamAck(now, this.ping.sequence)
@@ -45,7 +45,7 @@ export const GLUE_PLANTS: readonly Plant[] = [
     says: 'a member syncs with any process that answers at the address of a dead member',
     finds: ['S27'],
     where: { prelude: { restarts: 0, replacements: 2, leaves: 0, reuses: 2 } },
-    plant: () => replace(SyncOpener, 'isStranger', () => () => false),
+    plant: () => replace(SyncInitiator, 'isStranger', () => () => false),
   },
   {
     name: 'counts-the-dead',
@@ -64,7 +64,7 @@ export const GLUE_PLANTS: readonly Plant[] = [
     says: 'a sync that could not be opened counts as under way for ever',
     finds: ['L4'],
     where: SPLIT,
-    plant: () => replace(SyncOpener, 'failed', () => () => {}),
+    plant: () => replace(SyncInitiator, 'failed', () => () => {}),
   },
   {
     name: 'never-lets-in',
@@ -72,7 +72,7 @@ export const GLUE_PLANTS: readonly Plant[] = [
     finds: ['L4', 'L5'],
     where: { start: 'empty', faults: [{ kind: 'join', atMs: 1_000, nodes: [1, 2, 3] }] },
     plant: () => {
-      return replace(SyncAnswerer, 'receive', () => {
+      return replace(SyncResponder, 'receive', () => {
         return function (_now, _message, line) {
           line.close()
         }

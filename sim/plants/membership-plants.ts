@@ -1,10 +1,10 @@
 import * as core from '../../lib/core/index.js'
 import {
   DeadlineHeap,
-  Inbox,
+  PacketHandler,
   Membership,
   OwnRecord,
-  Suspicions,
+  SuspicionTracker,
   SwimNode,
 } from '../../lib/core/testing.js'
 import type { Plan } from '../plans/plan.js'
@@ -120,7 +120,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'the first accuser counts as a confirmation too',
     finds: ['S7'],
     plant: () => {
-      return replace(Suspicions, 'isKnown', (isKnown) => {
+      return replace(SuspicionTracker, 'isKnown', (isKnown) => {
         return function (at, known, accuser) {
           // Only from the second accuser on.
           return known > 1 && isKnown.call(this, at, known, accuser)
@@ -133,7 +133,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'each confirmation sets the clock of a suspicion back',
     finds: ['S7'],
     plant: () => {
-      return replace(Suspicions, 'shorten', (shorten) => {
+      return replace(SuspicionTracker, 'shorten', (shorten) => {
         return function (entry, confirmed, confirmations) {
           shorten.call(this, entry, confirmed, confirmations)
           const { deadlines } = this
@@ -162,7 +162,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     name: 'suspicion-outlives',
     says: 'a suspicion goes on after it was refuted',
     finds: ['S7', 'S6', 'S17'],
-    plant: () => replace(Suspicions, 'stop', () => () => {}),
+    plant: () => replace(SuspicionTracker, 'stop', () => () => {}),
   },
   {
     name: 'forgets-early',
@@ -231,7 +231,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a node that hears from a suspect declares it alive in a new incarnation',
     finds: ['S4', 'S1'],
     plant: () => {
-      return replace(Inbox, 'answer', (answer) => {
+      return replace(PacketHandler, 'answer', (answer) => {
         return function (now, from, bytes, sender) {
           if (this.membership.suspicions.of(sender) !== undefined) {
             this.membership.become(now, sender, this.table.word(sender) + 3, 0, 0)
@@ -279,7 +279,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a node raises its incarnation whenever it is answered',
     finds: ['S5'],
     plant: () => {
-      return replace(Inbox, 'answer', (answer) => {
+      return replace(PacketHandler, 'answer', (answer) => {
         return function (now, from, bytes, sender) {
           if (this.reader.kind === core.PACKET.ack) this.membership.own.raise(now, 0)
           answer.call(this, now, from, bytes, sender)

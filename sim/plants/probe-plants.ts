@@ -1,13 +1,13 @@
 import * as core from '../../lib/core/index.js'
 import {
-  Detector,
-  Gossip,
-  Living,
-  Relayer,
-  Healer,
-  Inbox,
-  Rumours,
-  Sender,
+  FailureDetector,
+  GossipScheduler,
+  LiveMembers,
+  ProbeRelay,
+  Reconnector,
+  PacketHandler,
+  RumourQueue,
+  PacketSender,
 } from '../../lib/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
@@ -19,7 +19,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'the target itself may be asked to relay',
     finds: ['S8'],
     plant: () => {
-      return replace(Living, 'sample', (sample) => {
+      return replace(LiveMembers, 'sample', (sample) => {
         return function (k, rng) {
           return sample.call(this, k, rng)
         }
@@ -31,7 +31,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'any ack ends the pending probe',
     finds: ['S8'],
     plant: () => {
-      return replace(Detector, 'ack', () => {
+      return replace(FailureDetector, 'ack', () => {
         return function () {
           const { pending } = this
           if (pending) this.succeed()
@@ -45,7 +45,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'a nack goes to the one that did not answer',
     finds: ['S8'],
     plant: () => {
-      return replace(Relayer, 'tick', (tick) => {
+      return replace(ProbeRelay, 'tick', (tick) => {
         return function (now) {
           for (const relayed of this.probes.pool) {
             if (relayed.sequence !== 0) relayed.asker = this.parts.table.endpoint(relayed.target)
@@ -60,7 +60,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'half of the members are never probed',
     finds: ['S9', 'L1', 'L4'],
     plant: () => {
-      return replace(Detector, 'nextTarget', (next) => {
+      return replace(FailureDetector, 'nextTarget', (next) => {
         return function () {
           const slot = next.call(this)
           return slot % 2 === 1 ? core.NO_SLOT : slot
@@ -72,14 +72,14 @@ export const PROBE_PLANTS: readonly Plant[] = [
     name: 'silent-accusation',
     says: 'a suspect is pinged without being told',
     finds: ['S12'],
-    plant: () => replace(Gossip, 'tell', () => () => {}),
+    plant: () => replace(GossipScheduler, 'tell', () => () => {}),
   },
   {
     name: 'health-without-end',
     says: 'local health has no upper bound',
     finds: ['S10'],
     plant: () => {
-      return replace(Detector, 'charge', () => {
+      return replace(FailureDetector, 'charge', () => {
         return function (points) {
           this.health = Math.max(0, this.health + 3 * points)
         }
@@ -91,7 +91,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'local health never gets better',
     finds: ['L9'],
     plant: () => {
-      return replace(Detector, 'charge', (charge) => {
+      return replace(FailureDetector, 'charge', (charge) => {
         return function (points) {
           if (points > 0) charge.call(this, points)
         }
@@ -103,7 +103,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'a rumour is never dropped',
     finds: ['L8', 'L14', 'S11'],
     plant: () => {
-      return replace(Rumours, 'sent', (sent) => {
+      return replace(RumourQueue, 'sent', (sent) => {
         return function (rumour) {
           // `Rumours` has lists for fewer than 64 sends.
           if (this.sendsOf(this.memberOf(rumour)) < 60) sent.call(this, rumour, Infinity)
@@ -116,7 +116,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'packets are filled beyond the mtu',
     finds: ['S11', 'S17'],
     plant: () => {
-      return replace(Sender, 'begin', () => {
+      return replace(PacketSender, 'begin', () => {
         return function () {
           const { view } = this.membership
           const { label, from } = this
@@ -133,7 +133,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     // A flipped bit changes the id of a sender, which makes it a stranger.
     where: { faults: [{ kind: 'corrupt', atMs: 1_000, with: { rate: 0.3, checksum: 'none' } }] },
     plant: () => {
-      return replace(Sender, 'ack', (ack) => {
+      return replace(PacketSender, 'ack', (ack) => {
         return function (to, receiver, sequence) {
           const times = receiver === core.NO_SLOT ? 5 : 1
           for (let i = 0; i < times; i++) ack.call(this, to, receiver, sequence)
@@ -161,7 +161,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     },
     plant: () =>
       replace(
-        Healer,
+        Reconnector,
         'tryOne',
         () =>
           function (now) {
@@ -175,7 +175,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'after a stall the probe timer is gone',
     finds: ['L11', 'S9'],
     plant: () => {
-      return replace(Detector, 'late', (late) => {
+      return replace(FailureDetector, 'late', (late) => {
         return function () {
           late.call(this)
           this.agenda[1] = Infinity
@@ -197,7 +197,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
       ],
     },
     plant: () => {
-      return replace(Inbox, 'receive', (receive) => {
+      return replace(PacketHandler, 'receive', (receive) => {
         return function (now, from, bytes, length) {
           const own = this.label
           this.label = bytes[1] | (bytes[2] << 8) | (bytes[3] << 16) | (bytes[4] << 24)
@@ -215,7 +215,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     finds: ['S21'],
     plant: () => {
       let state = performance.now() | 1
-      return replace(Living, 'sample', (sample) => {
+      return replace(LiveMembers, 'sample', (sample) => {
         return function (k, rng, except) {
           state = Math.imul(state, 48_271) | 1
           const skips = (state >>> 8) % 3

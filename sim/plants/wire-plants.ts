@@ -1,4 +1,4 @@
-import { Sender, SwimNode } from '../../lib/core/testing.js'
+import { PacketSender, SwimNode } from '../../lib/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
 // Bugs of what comes in and goes out.
@@ -25,7 +25,7 @@ export const WIRE_PLANTS: readonly Plant[] = [
     says: 'a node does not count the bytes of its answers',
     finds: ['S26'],
     plant: () => {
-      return replace(Sender, 'ack', (ack) => {
+      return replace(PacketSender, 'ack', (ack) => {
         return function (...of) {
           const before = this.counters.bytesSent
           ack.apply(this, of)

@@ -1,10 +1,10 @@
 import {
-  Conversations,
-  SyncOpener,
+  ConversationManager,
+  SyncInitiator,
   type Conversation,
-  type Dialler,
-  type Line,
-  type Opener,
+  type Dialer,
+  type Connection,
+  type Initiator,
   type StreamMessage,
 } from '../../lib/conversations/index.js'
 import {
@@ -28,12 +28,12 @@ const SEEDS = 0x73656564
  * The streams of one process: runs the production code of `lib/conversations` on virtual streams instead
  * of sockets.
  */
-export class ProcessStreams implements StreamSide, Dialler {
+export class ProcessStreams implements StreamSide, Dialer {
   readonly ends: Set<StreamEnd> = new Set()
   /** Whether its host, or a firewall, refuses streams. */
   refuses = false
   /** The conversations of the current life of the process; made when they are first needed. */
-  private current: Conversations | undefined
+  private current: ConversationManager | undefined
   /** Streams that were open when the host disappeared; see `StreamEnd.revive`. */
   private abandoned: StreamEnd[] = []
   private readonly process: Process
@@ -51,9 +51,9 @@ export class ProcessStreams implements StreamSide, Dialler {
     return this.process.index
   }
 
-  get conversations(): Conversations {
+  get conversations(): ConversationManager {
     const { process, processes } = this
-    return (this.current ??= new Conversations(
+    return (this.current ??= new ConversationManager(
       { node: process.running, dialler: this },
       processes.protocol,
     ))
@@ -105,7 +105,7 @@ export class ProcessStreams implements StreamSide, Dialler {
     end.user = new ProcessLine(this, end)
   }
 
-  dial(to: Endpoint, opener: Opener): void {
+  dial(to: Endpoint, opener: Initiator): void {
     const { process, processes } = this
     const hidden = processes.hiddenAt(to)
     const target = hidden < 0 ? processes.indexOf(to) : hidden
@@ -117,7 +117,7 @@ export class ProcessStreams implements StreamSide, Dialler {
       }
       opener.failed(this.now, evidence)
     }
-    StreamEnd.open(processes, this, other, opener.openMs, {
+    StreamEnd.open(processes, this, other, opener.connectTimeoutMs, {
       opened: (end) => {
         const line = new ProcessLine(this, end)
         end.user = line
@@ -140,7 +140,7 @@ export class ProcessStreams implements StreamSide, Dialler {
       return processes.input(process, 0, (now) => process.running.start(now))
     }
     const openMs = 2 * processes.protocol.periodMs
-    this.dial(to, new SyncOpener({ node: process.engine }, { to, joining: true, openMs }))
+    this.dial(to, new SyncInitiator({ node: process.engine }, { to, joining: true, openMs }))
     const others = processes.peersOf(process.index)
     const next = others.length === 0 ? seed : others[(seed + 1) % others.length]
     processes.after(JOIN_RETRY_US, () => this.join(next, boot, true))
@@ -173,7 +173,7 @@ export class ProcessStreams implements StreamSide, Dialler {
     const part = draw(processes.seed, SEEDS, process.index, 0, Math.floor(processes.now))
     const to = processes.endpointOf(missing[Math.floor(part * missing.length)])
     const openMs = 2 * processes.protocol.periodMs
-    this.dial(to, new SyncOpener({ node: process.running }, { to, joining: false, openMs }))
+    this.dial(to, new SyncInitiator({ node: process.running }, { to, joining: false, openMs }))
   }
 
   get now(): number {
@@ -187,7 +187,7 @@ export class ProcessStreams implements StreamSide, Dialler {
 }
 
 /** A conversation on a virtual stream. */
-class ProcessLine implements Line, StreamUser {
+class ProcessLine implements Connection, StreamUser {
   private readonly streams: ProcessStreams
   private readonly end: StreamEnd
   private conversation: Conversation | undefined
@@ -203,13 +203,13 @@ class ProcessLine implements Line, StreamUser {
     return this.end.isFinished
   }
 
-  open(opener: Opener): void {
+  open(opener: Initiator): void {
     this.conversation = opener
     opener.begin(this.streams.now, this)
     this.wait()
   }
 
-  say(message: StreamMessage): void {
+  send(message: StreamMessage): void {
     this.end.send(encodeStream(message))
   }
 
@@ -223,7 +223,7 @@ class ProcessLine implements Line, StreamUser {
     if (this.closed) return
     const message = decodeStream(bytes) as StreamMessage
     // Simulated datagrams and streams are not encrypted, so there are no keys to change.
-    this.conversation ??= this.streams.conversations.answerer(message, () => {})
+    this.conversation ??= this.streams.conversations.createResponder(message, () => {})
     if (this.conversation === undefined) return this.close()
     this.conversation.receive(this.streams.now, message, this)
     this.wait()
@@ -236,7 +236,7 @@ class ProcessLine implements Line, StreamUser {
 
   private wait(): void {
     this.cancelWait()
-    const { waitMs } = this.conversation as Conversation
+    const { receiveTimeoutMs: waitMs } = this.conversation as Conversation
     if (this.closed || waitMs === Infinity) return
     this.cancelWait = this.streams.after(waitMs, () => this.ended())
   }

@@ -1,4 +1,4 @@
-import type { Watches } from '../../lib/conversations/index.js'
+import type { CrashWatches } from '../../lib/conversations/index.js'
 import * as core from '../../lib/core/index.js'
 import { endpointAt, endpointOn } from './address-table.js'
 import { SECOND_CLUSTER, withoutExtras } from './extras.js'
@@ -267,7 +267,7 @@ export class World extends Processes implements FaultableEngines {
 
   /** Members keep silent streams open to each other, as in production. */
   private watchEachOther(): void {
-    const watches = (index: number): Watches => this.streamsOf(index).conversations.watches
+    const watches = (index: number): CrashWatches => this.streamsOf(index).conversations.watches
     this.observeAll({
       changed: (observer) => watches(observer).changed(this.clockOf(observer)),
       booted: (index) => watches(index).changed(this.clockOf(index)),

@@ -1,23 +1,27 @@
 import t from 'tap'
-import { Conversations, KeyChangeOpener, SyncOpener } from '../../lib/conversations/index.js'
+import {
+  ConversationManager,
+  KeyChangeInitiator,
+  SyncInitiator,
+} from '../../lib/conversations/index.js'
 import type {
   ChangeKeys,
   Conversation,
-  Dialler,
+  Dialer,
   KeyChange,
-  Line,
-  Opener,
+  Connection,
+  Initiator,
   StreamMessage,
 } from '../../lib/conversations/index.js'
 import { EVIDENCE, PROFILES, type Endpoint } from '../../lib/core/index.js'
 import { dead, endpointOfName, nameOf, Rig } from '../core/rig.js'
 
 /** A line whose other end is the test. */
-class HandLine implements Line {
+class HandLine implements Connection {
   said: StreamMessage[] = []
   closed = false
 
-  say(message: StreamMessage): void {
+  send(message: StreamMessage): void {
     this.said.push(message)
   }
 
@@ -32,15 +36,15 @@ class HandLine implements Line {
 }
 
 /** Opens no stream by itself: the test says what becomes of each. */
-class HandDialler implements Dialler {
-  readonly dialled: { to: string; opener: Opener; line: HandLine }[] = []
+class HandDialler implements Dialer {
+  readonly dialled: { to: string; opener: Initiator; line: HandLine }[] = []
 
-  dial(to: Endpoint, opener: Opener): void {
+  dial(to: Endpoint, opener: Initiator): void {
     this.dialled.push({ to: nameOf(to), opener, line: new HandLine() })
   }
 
   /** The last stream to a member has opened. */
-  open(name: string): { opener: Opener; line: HandLine } {
+  open(name: string): { opener: Initiator; line: HandLine } {
     const last = this.dialled.findLast(({ to }) => to === name)!
     last.opener.begin(0, last.line)
     return last
@@ -58,13 +62,13 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
   rig.node.streamReset = (_now, slot, isFinished) => {
     return heard.push(isFinished ? [rig.node.table.id(slot)] : rig.node.table.id(slot))
   }
-  const conversations = new Conversations(
+  const conversations = new ConversationManager(
     { node: rig.node, dialler },
     { ...PROFILES.lan, ...protocol },
   )
   const slotOf = (name: string) => rig.node.table.findId(name)
   const answer = (first: StreamMessage, line: HandLine): Conversation | undefined => {
-    const answerer = conversations.answerer(first, noKeys)
+    const answerer = conversations.createResponder(first, noKeys)
     answerer?.receive(0, first, line)
     return answerer
   }
@@ -72,7 +76,7 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
 }
 
 /** Has an opener and an answerer talk until one of them closes the line; what was said, in order. */
-function talk(opener: Opener, answererOf: (first: StreamMessage) => Conversation): string[] {
+function talk(opener: Initiator, answererOf: (first: StreamMessage) => Conversation): string[] {
   const [near, far] = [new HandLine(), new HandLine()]
   const said: string[] = []
   let answerer: Conversation | undefined
@@ -160,9 +164,9 @@ t.test('a sync goes on, page by page, until all is known', async (t) => {
   })
   teacher.rig.node.learn(0, records)
   const joiner = new Rig({ id: 'z', endpoint: endpointOfName('z') })
-  const opener = new SyncOpener(joiner, { to: endpointOfName('a'), joining: true, openMs: 1 })
-  const said = talk(opener, (first) => teacher.conversations.answerer(first, noKeys)!)
-  t.ok(opener.done && joiner.node.started)
+  const opener = new SyncInitiator(joiner, { to: endpointOfName('a'), joining: true, openMs: 1 })
+  const said = talk(opener, (first) => teacher.conversations.createResponder(first, noKeys)!)
+  t.ok(opener.hasSucceeded && joiner.node.started)
   t.equal(joiner.node.liveCount, 3_005)
   t.equal(said.filter((kind) => kind === 'answer').length, 3, said.join())
   t.equal(teacher.rig.standing('z'), 0, 'the last page shows who has joined')
@@ -171,11 +175,11 @@ t.test('a sync goes on, page by page, until all is known', async (t) => {
 t.test('a sync is refused by either side', async (t) => {
   const { conversations, answer } = setUp()
   const other = new Rig({ id: 'z', cluster: 'other' })
-  const sync = (): SyncOpener => {
-    return new SyncOpener(other, { to: endpointOfName('a'), joining: true, openMs: 1 })
+  const sync = (): SyncInitiator => {
+    return new SyncInitiator(other, { to: endpointOfName('a'), joining: true, openMs: 1 })
   }
   const refused = sync()
-  talk(refused, (first) => conversations.answerer(first, noKeys)!)
+  talk(refused, (first) => conversations.createResponder(first, noKeys)!)
   t.match(refused, { done: false, over: true, refusal: { code: 'JOIN_REFUSED' } })
   t.match(refused.refusal?.message, /refused us \(CLUSTER_MISMATCH\): expected the cluster "test"/)
   const ahead = new Rig({ id: 'z', incarnation: 200 * 86_400 })
@@ -215,9 +219,9 @@ t.test('a stream that ends without a goodbye is told, and opened again', async (
   t.equal(dialler.dialled.length, 2)
   const { opener, line } = dialler.open(first)
   t.same(line.take(), ['watch'])
-  t.equal(opener.waitMs, 5_000)
+  t.equal(opener.receiveTimeoutMs, 5_000)
   opener.receive(1_200, { watching: {} }, line)
-  t.same([opener.waitMs, watches.open], [Infinity, 1])
+  t.same([opener.receiveTimeoutMs, watches.open], [Infinity, 1])
   opener.receive(2_000, undefined, line)
   t.same([heard, watches.open], [[first], 0])
   // One that never let itself be watched has nothing to tell.
@@ -310,14 +314,14 @@ t.test('a change of keys is asked for in two steps, and each may fail', async (t
     [[done(''), done('too many')], 'too many'],
     [[{ ack: { sequence: 1 } }], 'it sent an unexpected answer'],
   ] as const) {
-    const opener = new KeyChangeOpener({ change: rotate, timeoutMs: 9 })
+    const opener = new KeyChangeInitiator({ change: rotate, timeoutMs: 9 })
     const line = new HandLine()
     opener.begin(0, line)
     for (const reply of replies) opener.receive(0, reply, line)
     t.equal(opener.refusal, expected)
     t.ok(line.closed)
   }
-  const unreached = new KeyChangeOpener({ change: rotate, timeoutMs: 9 })
+  const unreached = new KeyChangeInitiator({ change: rotate, timeoutMs: 9 })
   unreached.failed(0, undefined)
   t.equal(unreached.refusal, 'it cannot be reached')
 })
@@ -328,7 +332,7 @@ t.test('and answered in two', async (t) => {
   const change: ChangeKeys = ({ op }, done) => done((asked.push(op), ''))
   const tell = (...messages: (StreamMessage | undefined)[]): HandLine => {
     const line = new HandLine()
-    const answerer = conversations.answerer(messages[0]!, change)!
+    const answerer = conversations.createResponder(messages[0]!, change)!
     for (const message of messages) if (!line.closed) answerer.receive(0, message, line)
     return line
   }
@@ -349,9 +353,9 @@ t.test('and answered in two', async (t) => {
   t.same(asked, ['rotate', 'use'])
   // A change may take its time; what is said meanwhile ends the line.
   const line = new HandLine()
-  const slow = conversations.answerer(say('hello'), () => {})!
+  const slow = conversations.createResponder(say('hello'), () => {})!
   for (const message of [say('hello'), say('rotate')]) slow.receive(0, message, line)
-  t.equal(slow.waitMs, 120_000)
+  t.equal(slow.receiveTimeoutMs, 120_000)
   t.notOk(line.closed)
   slow.receive(0, say('rotate'), line)
   t.ok(line.closed)
@@ -373,6 +377,6 @@ t.test('a stream ping that is ended without an answer is sent once more', async 
   t.equal(dialler.dialled.length, 4, 'but not for ever')
   conversations.ping(slotOf('b'), 9)
   const late = dialler.open('b')
-  late.opener.receive(late.opener.waitMs, undefined, late.line)
+  late.opener.receive(late.opener.receiveTimeoutMs, undefined, late.line)
   t.equal(dialler.dialled.length, 5, 'nor after its time-out')
 })

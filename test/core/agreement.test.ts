@@ -1,4 +1,4 @@
-import { ViewAgreement } from '../../lib/core/sync/view-comparison.js'
+import { ViewComparator } from '../../lib/core/sync/view-comparison.js'
 import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from './rig.js'
@@ -46,7 +46,7 @@ t.test('Agreement', async (t) => {
   })
 
   t.test('three parts that talk all the time, each of one mind, find each other', async (t) => {
-    const agreement = new ViewAgreement(PROFILES.lan)
+    const agreement = new ViewComparator(PROFILES.lan)
     const repairs: number[] = []
     // Equal views, and those of the two other parts, by turns: 30 a second.
     for (let now = 1_000; now < 4_000; now += 100) {
@@ -232,7 +232,7 @@ t.test('large views are synchronised page by page', async (t) => {
 })
 
 t.test('views that stay unequal for longer than a rumour takes ask for a sync', async (t) => {
-  const agreement = new ViewAgreement(PROFILES.lan)
+  const agreement = new ViewComparator(PROFILES.lan)
   // n = 8: the budget is 7 sends, 3 rounds of 100 ms, and 2 more.
   t.notOk(agreement.observe(0, 7, EIGHT, peer))
   t.notOk(agreement.observe(499, 8, EIGHT, peer))
@@ -244,7 +244,7 @@ t.test('views that stay unequal for longer than a rumour takes ask for a sync', 
 })
 
 t.test('two parts that agree among themselves find that they differ', async (t) => {
-  const agreement = new ViewAgreement(PROFILES.lan)
+  const agreement = new ViewComparator(PROFILES.lan)
   for (let now = 0; now < 500; now += 10) {
     t.notOk(agreement.observe(now, 0, EIGHT, peer), 'one of our own part')
     t.notOk(agreement.observe(now + 5, 77, EIGHT, peer), 'one of the other')

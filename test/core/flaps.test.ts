@@ -1,5 +1,5 @@
 import * as core from '../../lib/core/index.js'
-import { Flaps } from '../../lib/core/suspicion/suspicion-timeout.js'
+import { FlapDamper } from '../../lib/core/suspicion/suspicion-timeout.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import { accuser, dead, alive, claim, Rig } from './rig.js'
 import t from 'tap'
@@ -19,25 +19,25 @@ t.test(
       unheardMs: 50,
       evidenceNeeded: 3,
     }
-    const flaps = new Flaps()
-    const least = (now: number): number => flaps.stretched(span, now, slot(1)).minMs
-    flaps.doubted(0, slot(1))
+    const flaps = new FlapDamper()
+    const least = (now: number): number => flaps.stretch(span, now, slot(1)).minMs
+    flaps.recordSuspicionEnd(0, slot(1))
     t.equal(least(0), 100)
-    flaps.note(0, slot(1))
+    flaps.recordReturn(0, slot(1))
     t.equal(least(1), 100, 'once is no flapping')
-    flaps.note(1_000, slot(1))
+    flaps.recordReturn(1_000, slot(1))
     t.equal(least(1_000), 400)
-    flaps.note(2_000, slot(1))
+    flaps.recordReturn(2_000, slot(1))
     t.equal(least(2_000), 800)
-    t.equal(flaps.stretched(span, 2_000, slot(1)).maxMs, 800)
-    flaps.doubted(600_000, slot(1))
+    t.equal(flaps.stretch(span, 2_000, slot(1)).maxMs, 800)
+    flaps.recordSuspicionEnd(600_000, slot(1))
     t.equal(least(1_199_999), 800, 'doubted meanwhile')
     t.equal(least(1_200_000), 100)
-    flaps.doubted(1_300_000, slot(1))
+    flaps.recordSuspicionEnd(1_300_000, slot(1))
     t.equal(least(1_300_000), 100)
-    flaps.note(1_300_000, slot(1))
+    flaps.recordReturn(1_300_000, slot(1))
     t.equal(least(1_300_000), 100, 'it begins anew')
-    flaps.note(1_300_000, slot(1))
+    flaps.recordReturn(1_300_000, slot(1))
     flaps.forget(slot(1))
     t.equal(least(1_300_000), 100)
   },

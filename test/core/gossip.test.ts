@@ -1,4 +1,4 @@
-import { rumourBudget, Rumours } from '../../lib/core/gossip/rumours.js'
+import { rumourBudget, RumourQueue } from '../../lib/core/gossip/rumours.js'
 import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
@@ -99,7 +99,7 @@ t.test('the rumour queue is what a naive list would be', async () => {
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const rumours = new Rumours()
+      const rumours = new RumourQueue()
       let naive: { slot: number; sends: number }[] = []
       for (const { what, slot: n, sends } of steps) {
         const known = naive.find((one) => one.slot === n)
@@ -110,7 +110,7 @@ t.test('the rumour queue is what a naive list would be', async () => {
         else naive = [{ slot: n, sends: known.sends + 1 }, ...rest]
         if (what === 'queue') rumours.queue(slot(n), 0, sends)
         else if (what === 'drop') rumours.drop(slot(n))
-        else if (known !== undefined) rumours.sent(rumours.find(slot(n)), BUDGET)
+        else if (known !== undefined) rumours.recordSend(rumours.find(slot(n)), BUDGET)
       }
       const expected = naive.toSorted((a, b) => a.sends - b.sends).map((one) => one.slot)
       const got: number[] = []

@@ -1,8 +1,8 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
-import type { Line } from '../../lib/conversations/index.js'
-import { SyncAnswerer, SyncOpener } from '../../lib/conversations/testing.js'
+import type { Connection } from '../../lib/conversations/index.js'
+import { SyncResponder, SyncInitiator } from '../../lib/conversations/testing.js'
 import * as core from '../../lib/core/index.js'
 import { accuser, alive, claim, dead, endpointOfName, Rig } from './rig.js'
 
@@ -150,9 +150,9 @@ t.test('a sync with a remembered address continues only within the cluster', asy
     us.node.adoptGenesis(7)
     peer.node.adoptGenesis(genesis)
     const options = { to: endpointOfName('b'), joining, openMs: 1, expectedIds: ['b'] }
-    const [opener, answerer] = [new SyncOpener(us, options), new SyncAnswerer(peer)]
-    const back: Line = { say: (message) => opener.receive(0, message, forth), close() {} }
-    const forth: Line = { say: (message) => answerer.receive(0, message, back), close() {} }
+    const [opener, answerer] = [new SyncInitiator(us, options), new SyncResponder(peer)]
+    const back: Connection = { send: (message) => opener.receive(0, message, forth), close() {} }
+    const forth: Connection = { send: (message) => answerer.receive(0, message, back), close() {} }
     opener.begin(0, forth)
     return [us.standing(id), peer.node.genesis]
   }

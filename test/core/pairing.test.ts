@@ -1,7 +1,7 @@
 import { Rng } from '../../lib/base/hash.js'
 import { Directory, type MemberIndex } from '../../lib/core/view/member-ids.js'
 import { DenseTable } from '../../lib/core/view/member-table.js'
-import { Pairing, Turns } from '../../lib/core/view/probe-order.js'
+import { ProbePairing, ProbeOrder } from '../../lib/core/view/probe-order.js'
 import { ViewHash } from '../../lib/core/view/view-hash.js'
 import * as W from '../../lib/core/view/incarnation-word.js'
 import t from 'tap'
@@ -23,7 +23,7 @@ t.test('pairs are the same for all who hold the same view, whatever its indexes'
     view.low = n
     const clock = new W.WallClock(1_000.25)
     const parts = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
-    const pairing = new Pairing(parts, { periodMs: PERIOD_MS })
+    const pairing = new ProbePairing(parts, { periodMs: PERIOD_MS })
     return { pairing, view, clock, partner: () => Number(directory.id(pairing.partner).slice(2)) }
   }
   for (const n of [3, 4, 5, 8, 33]) {
@@ -31,7 +31,7 @@ t.test('pairs are the same for all who hold the same view, whatever its indexes'
       const { pairing, partner } = pairingOf(n, self)
       return Array.from({ length: 4 * n }, () => {
         pairing.next(pairing.at, n)
-        return { at: pairing.at, partner: partner(), isOurs: pairing.isOurs }
+        return { at: pairing.at, partner: partner(), isOurs: pairing.isOurTurn }
       })
     })
     const isMutual = meetings.every((own, self) => {
@@ -67,7 +67,7 @@ t.test('a wish is granted once a pass, and all others have their turn too', asyn
     table.add(directory.enterId(`m-${i}`))
     table.setWord(slot(i), W.wordOf(5, W.ALIVE))
   }
-  const turns = new Turns({ table, self: slot(0), rng: new Rng(9) }, { shuffled: true })
+  const turns = new ProbeOrder({ table, self: slot(0), rng: new Rng(9) }, { shuffled: true })
   for (let pass = 0; pass < 3; pass++) {
     const wishes = Array.from({ length: 99 }, (_, i) => slot(i % 3 === 0 ? 7 : i))
     const served = wishes.map((wish) => turns.next(wish))

@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 
-import { HEALTH_MAX, healthAfter } from '../../lib/core/probing/detector.js'
-import { RelayedProbes } from '../../lib/core/probing/relayer.js'
+import { MAX_HEALTH, healthAfter } from '../../lib/core/probing/detector.js'
+import { RelayedProbePool } from '../../lib/core/probing/relayer.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import { World } from '../../sim/index.js'
 import { alive, claim, nameOf, Rig } from './rig.js'
@@ -325,11 +325,11 @@ t.test('Being slow', async (t) => {
 t.test('local health stays in 0…8', async (t) => {
   t.equal(healthAfter(0, -3), 0)
   t.equal(healthAfter(3, 2), 5)
-  t.equal(healthAfter(3, 20), HEALTH_MAX)
+  t.equal(healthAfter(3, 20), MAX_HEALTH)
 })
 
 t.test('relays are bounded, answer once, and end', async (t) => {
-  const relays = new RelayedProbes()
+  const relays = new RelayedProbePool()
   t.equal(relays.nextDeadline, Infinity)
   t.equal(relays.due(0), undefined)
   t.equal(relays.close(1, slot(1)), undefined)

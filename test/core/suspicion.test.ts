@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import { suspicionTimeoutMs } from '../../lib/core/suspicion/suspicion-timeout.js'
-import { Suspicions } from '../../lib/core/suspicion/suspicions.js'
+import { SuspicionTracker } from '../../lib/core/suspicion/suspicions.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import { accuser, dead, alive, claim, endpointOfName, Rig } from './rig.js'
 import fc from 'fast-check'
@@ -342,7 +342,7 @@ t.test('suspicions end in the order of their deadlines, which only move earlier'
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
-      const suspicions = new Suspicions()
+      const suspicions = new SuspicionTracker()
       const naive = new Map<number, { start: number; accusers: Set<number> }>()
       const span = {
         minMs: 100,

@@ -1,11 +1,11 @@
 import { readEndpoint } from '../../lib/base/endpoint.js'
 import { Rng } from '../../lib/base/hash.js'
-import { Rumours } from '../../lib/core/gossip/rumours.js'
+import { RumourQueue } from '../../lib/core/gossip/rumours.js'
 import { labelOf } from '../../lib/core/packets/wire-constants.js'
 import { Directory, NO_SLOT, type MemberIndex } from '../../lib/core/view/member-ids.js'
-import { Living } from '../../lib/core/view/live-members.js'
+import { LiveMembers } from '../../lib/core/view/live-members.js'
 import { DenseTable } from '../../lib/core/view/member-table.js'
-import { Permutation, Turns } from '../../lib/core/view/probe-order.js'
+import { Permutation, ProbeOrder } from '../../lib/core/view/probe-order.js'
 import { bucketHashes, ViewHash } from '../../lib/core/view/view-hash.js'
 import * as W from '../../lib/core/view/incarnation-word.js'
 import { endpoint, endpointBytes } from './rig.js'
@@ -22,12 +22,12 @@ t.test('of two words the one with the greater incarnation, then state, outranks'
     W.wordOf(1, LEFT),
     W.wordOf(2, ALIVE),
     W.wordOf(2 ** 29, ALIVE),
-    W.wordOf(W.INCARNATION_MAX, LEFT),
+    W.wordOf(W.MAX_INCARNATION, LEFT),
   ]
   ordered.forEach((word, i) =>
     ordered.forEach((other, j) => t.equal(W.outranks(word, other), i > j, `${i} over ${j}`)),
   )
-  t.equal(W.incarnationOf(W.wordOf(W.INCARNATION_MAX, LEFT)), W.INCARNATION_MAX)
+  t.equal(W.incarnationOf(W.wordOf(W.MAX_INCARNATION, LEFT)), W.MAX_INCARNATION)
   t.same(
     [ALIVE, SUSPECT, FAULTY, LEFT].map((state) => W.isLive(state)),
     [true, true, false, false],
@@ -77,15 +77,15 @@ t.test('turns come to each live member once a pass', async (t) => {
   }
   enter(0, 20)
   const parts = { table, self: slot(7), rng: new Rng(9) }
-  const pass = (turns: Turns, length: number): number[] =>
+  const pass = (turns: ProbeOrder, length: number): number[] =>
     Array.from({ length }, () => turns.next())
   const live = [0, 1, 2, 3, 5, 6, 8, 10, 11, 12, 13, 15, 16, 17, 18].toSorted()
-  const shuffled = new Turns(parts, { shuffled: true })
+  const shuffled = new ProbeOrder(parts, { shuffled: true })
   const [first, second] = [pass(shuffled, 15), pass(shuffled, 15)]
   t.same(first.toSorted(), live)
   t.same(second.toSorted(), live)
   t.not(first.join(), second.join(), 'each pass in an order of its own')
-  const kept = new Turns(parts, { shuffled: false })
+  const kept = new ProbeOrder(parts, { shuffled: false })
   const before = pass(kept, 15)
   t.same(before.toSorted(), live)
   t.same(pass(kept, 15), before, 'or in the same one')
@@ -107,7 +107,7 @@ t.test(
         }
       }
       enter(33)
-      const turns = new Turns({ table, self: slot(0), rng: new Rng(seed) }, { shuffled: true })
+      const turns = new ProbeOrder({ table, self: slot(0), rng: new Rng(seed) }, { shuffled: true })
       const order = Array.from({ length: 16 }, () => turns.next())
       enter(2)
       order.push(...Array.from({ length: 18 }, () => turns.next()))
@@ -129,7 +129,7 @@ t.test(
 t.test('a sample is exact: distinct, never the excepted, all equally likely', async (t) => {
   const directory = new Directory()
   const table = new DenseTable(10_000, directory)
-  const living = new Living({ table, self: slot(7) })
+  const living = new LiveMembers({ table, self: slot(7) })
   const rng = new Rng(9)
   t.equal(living.sample(3, rng), 0, 'nobody to draw')
   for (let i = 0; i < 40; i++) {
@@ -172,7 +172,7 @@ t.test('a sample is exact: distinct, never the excepted, all equally likely', as
 t.test(
   'rumours go least sent first, the newest of those first, and end at their budget',
   async (t) => {
-    const rumours = new Rumours()
+    const rumours = new RumourQueue()
     const order = (): number[] => {
       const slots: number[] = []
       for (let at = rumours.first(); at >= 0; at = rumours.after(at))
@@ -186,7 +186,7 @@ t.test(
     t.same(order(), [20, 5, 3])
     t.equal(rumours.accuserOf(slot(5)), 77)
     t.equal(rumours.accuserOf(slot(500)), 0)
-    const send = (n: number): void => rumours.sent(rumours.find(slot(n)), 3)
+    const send = (n: number): void => rumours.recordSend(rumours.find(slot(n)), 3)
     send(20)
     t.same(order(), [5, 3, 20])
     send(20)

@@ -1,20 +1,21 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { StateRumours } from '../../lib/cluster/dissemination/shared-state-sync.js'
-import { STATE_BYTES_MAX, StateStore, type Facts } from '../../lib/state/index.js'
+import { MAX_STATE_BYTES, SharedStateStore, type Facts } from '../../lib/state/index.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
-const shown = (states: StateStore, owner: string): Record<string, string> => {
+const shown = (states: SharedStateStore, owner: string): Record<string, string> => {
   const entries = [...(states.of(owner)?.entries() ?? [])]
   return Object.fromEntries(
     entries.map(([key, value]) => [key, Buffer.from(value).toString()]).toSorted(),
   )
 }
 /** What one has of an owner, as another that knows it up to a version would be sent it. */
-const news = (states: StateStore, owner: string, since = 0): Facts => states.of(owner)!.after(since)
+const news = (states: SharedStateStore, owner: string, since = 0): Facts =>
+  states.of(owner)!.after(since)
 
 t.test('an entry is set, changed and deleted by its owner', async (t) => {
-  const states = new StateStore({ id: 'a', run: 5 })
+  const states = new SharedStateStore({ id: 'a', run: 5 })
   t.ok(states.empty)
   t.ok(states.set('k', bytes('1')))
   t.notOk(states.set('k', bytes('1')), 'nothing has changed')
@@ -30,13 +31,13 @@ t.test('an entry is set, changed and deleted by its owner', async (t) => {
 })
 
 t.test('what is no key or value, and what is too much, is told at once', async (t) => {
-  const states = new StateStore({ id: 'a', run: 5 })
+  const states = new SharedStateStore({ id: 'a', run: 5 })
   for (const key of ['', 'x'.repeat(257), '\ud800', 7 as never]) {
     t.throws(() => states.set(key, bytes('1')), { code: 'BAD_OPTION' })
     t.throws(() => states.delete(key), { code: 'BAD_OPTION' })
   }
   t.throws(() => states.set('k', 'text' as never), { code: 'BAD_OPTION' })
-  states.set('k', new Uint8Array(STATE_BYTES_MAX - 100))
+  states.set('k', new Uint8Array(MAX_STATE_BYTES - 100))
   t.throws(() => states.set('l', new Uint8Array(100)), { code: 'STATE_FULL' })
   t.equal(states.of('a')?.get('l'), undefined)
   states.set('k', new Uint8Array(10))
@@ -44,22 +45,25 @@ t.test('what is no key or value, and what is too much, is told at once', async (
 })
 
 t.test('copies take what fits, ask for what is missing, and ignore what is old', async (t) => {
-  const [a, b] = [new StateStore({ id: 'a', run: 5 }), new StateStore({ id: 'b', run: 5 })]
-  t.equal(b.judge(news(a, 'a')), 'old', 'nothing to say yet')
+  const [a, b] = [
+    new SharedStateStore({ id: 'a', run: 5 }),
+    new SharedStateStore({ id: 'b', run: 5 }),
+  ]
+  t.equal(b.classify(news(a, 'a')), 'old', 'nothing to say yet')
   a.set('k', bytes('1'))
   const first = news(a, 'a')
-  t.equal(a.judge(first), 'old', 'our own')
-  t.equal(b.judge(first), 'fits')
-  t.same(b.take(first), [{ owner: 'a', key: 'k', value: bytes('1') }])
-  t.equal(b.judge(first), 'old')
+  t.equal(a.classify(first), 'old', 'our own')
+  t.equal(b.classify(first), 'fits')
+  t.same(b.merge(first), [{ owner: 'a', key: 'k', value: bytes('1') }])
+  t.equal(b.classify(first), 'old')
   a.set('l', bytes('2'))
   a.set('m', bytes('3'))
-  t.equal(b.judge(news(a, 'a', 2)), 'gap')
-  t.equal(b.judge({ ...a.known('a'), since: 2 }), 'gap', 'only named')
-  t.equal(b.judge(news(a, 'a', 1)), 'fits')
-  t.same(b.take(news(a, 'a', 0)).length, 2, 'what was there is no change')
+  t.equal(b.classify(news(a, 'a', 2)), 'gap')
+  t.equal(b.classify({ ...a.known('a'), since: 2 }), 'gap', 'only named')
+  t.equal(b.classify(news(a, 'a', 1)), 'fits')
+  t.same(b.merge(news(a, 'a', 0)).length, 2, 'what was there is no change')
   a.delete('k')
-  t.same(b.take(news(a, 'a', 3)), [{ owner: 'a', key: 'k', value: undefined }])
+  t.same(b.merge(news(a, 'a', 3)), [{ owner: 'a', key: 'k', value: undefined }])
   t.same(shown(b, 'a'), { l: '2', m: '3' })
   t.equal(a.hash(['a', 'b', 'z'], 1), b.hash(['a', 'b', 'z'], 1))
   a.set('n', bytes('4'))
@@ -67,18 +71,18 @@ t.test('copies take what fits, ask for what is missing, and ignore what is old',
 })
 
 t.test('what its owner cannot have said is not taken from others', async (t) => {
-  const b = new StateStore({ id: 'b', run: 5 })
+  const b = new SharedStateStore({ id: 'b', run: 5 })
   const fact = { key: 'k', version: 2, value: bytes('1'), deleted: false }
   const said = { owner: 'a', run: 5, since: 0, upto: 2, facts: [fact] }
-  t.equal(b.judge(said), 'fits')
-  b.take(said)
+  t.equal(b.classify(said), 'fits')
+  b.merge(said)
   const more = { ...said, since: 2, upto: 600 }
-  const large = { ...fact, version: 3, value: new Uint8Array(STATE_BYTES_MAX - 19) }
-  t.equal(b.judge({ ...more, facts: [large] }), 'fits', 'in place of what was there')
+  const large = { ...fact, version: 3, value: new Uint8Array(MAX_STATE_BYTES - 19) }
+  t.equal(b.classify({ ...more, facts: [large] }), 'fits', 'in place of what was there')
   const gone = Array.from({ length: 257 }, (_, i) => {
     return { key: `${i}`, version: 3 + i, value: bytes(''), deleted: true }
   })
-  t.equal(b.judge({ ...more, facts: gone.slice(1) }), 'fits')
+  t.equal(b.classify({ ...more, facts: gone.slice(1) }), 'fits')
   for (const facts of [
     [{ ...large, key: 'l' }],
     [{ ...fact, version: 3, key: '' }],
@@ -88,23 +92,26 @@ t.test('what its owner cannot have said is not taken from others', async (t) => 
     [large, { ...large, version: 4 }],
     gone,
   ]) {
-    t.equal(b.judge({ ...more, facts }), 'wrong')
+    t.equal(b.classify({ ...more, facts }), 'wrong')
   }
 })
 
 t.test('another run of the owner replaces what the one before said', async (t) => {
-  const [a, b] = [new StateStore({ id: 'a', run: 5 }), new StateStore({ id: 'b', run: 5 })]
+  const [a, b] = [
+    new SharedStateStore({ id: 'a', run: 5 }),
+    new SharedStateStore({ id: 'b', run: 5 }),
+  ]
   a.set('k', bytes('1'))
   a.set('l', bytes('2'))
-  b.take(news(a, 'a'))
-  const again = new StateStore({ id: 'a', run: 6 })
-  t.equal(b.judge(news(again, 'a')), 'fits', 'it says nothing, and that is news')
+  b.merge(news(a, 'a'))
+  const again = new SharedStateStore({ id: 'a', run: 6 })
+  t.equal(b.classify(news(again, 'a')), 'fits', 'it says nothing, and that is news')
   again.set('k', bytes('1'))
-  t.same(b.take(news(again, 'a')), [{ owner: 'a', key: 'l', value: undefined }])
+  t.same(b.merge(news(again, 'a')), [{ owner: 'a', key: 'l', value: undefined }])
   t.same(shown(b, 'a'), { k: '1' })
-  t.equal(b.judge(news(a, 'a')), 'old', 'the earlier run is over')
-  const silent = new StateStore({ id: 'a', run: 7 })
-  t.same(b.take(news(silent, 'a')), [{ owner: 'a', key: 'k', value: undefined }])
+  t.equal(b.classify(news(a, 'a')), 'old', 'the earlier run is over')
+  const silent = new SharedStateStore({ id: 'a', run: 7 })
+  t.same(b.merge(news(silent, 'a')), [{ owner: 'a', key: 'k', value: undefined }])
   b.forget('a')
   t.equal(b.of('a'), undefined)
   b.forget('b')
@@ -112,14 +119,14 @@ t.test('another run of the owner replaces what the one before said', async (t) =
 })
 
 t.test('pages hold what somebody lacks, one member at the least', async (t) => {
-  const all = new StateStore({ id: 'a', run: 5 })
+  const all = new SharedStateStore({ id: 'a', run: 5 })
   all.set('k', new Uint8Array(500))
   for (const name of ['b', 'c', 'd']) {
-    const other = new StateStore({ id: name, run: 5 })
+    const other = new SharedStateStore({ id: name, run: 5 })
     other.set('k', new Uint8Array(500))
-    all.take(news(other, name))
+    all.merge(news(other, name))
   }
-  all.take(news(new StateStore({ id: 'e', run: 9 }), 'e'))
+  all.merge(news(new SharedStateStore({ id: 'e', run: 9 }), 'e'))
   const owners = (digest: Facts[], every: boolean, most: number): string[] =>
     all.missing(digest, () => every, most).map(({ owner }) => owner)
   t.same(owners([], true, 10_000), ['a', 'b', 'c', 'd'])
@@ -133,11 +140,11 @@ t.test('pages hold what somebody lacks, one member at the least', async (t) => {
 })
 
 t.test('deleted entries are forgotten in the end, by all members', async (t) => {
-  const [a, b, c] = ['a', 'b', 'c'].map((id) => new StateStore({ id, run: 5 }))
+  const [a, b, c] = ['a', 'b', 'c'].map((id) => new SharedStateStore({ id, run: 5 }))
   a.set('keep', bytes('1'))
   a.set('old', bytes('1'))
-  b.take(news(a, 'a'))
-  c.take(news(a, 'a'))
+  b.merge(news(a, 'a'))
+  c.merge(news(a, 'a'))
   a.delete('old')
   for (let i = 0; i < 300; i++) {
     a.set(`k${i}`, bytes('x'))
@@ -145,7 +152,7 @@ t.test('deleted entries are forgotten in the end, by all members', async (t) => 
   }
   const late = news(a, 'a', 2)
   t.equal(late.since, 0, 'so much has been deleted that everything is sent')
-  t.same(b.take(late), [{ owner: 'a', key: 'old', value: undefined }])
+  t.same(b.merge(late), [{ owner: 'a', key: 'old', value: undefined }])
   t.same(shown(b, 'a'), { keep: '1' })
   t.equal(news(b, 'a', 2).since, 0, 'nor does a copy of it know more')
   t.equal(news(a, 'a', a.known('a').upto - 1).since, a.known('a').upto - 1)
@@ -163,8 +170,8 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
       fc.array(step, { maxLength: 10 }),
       fc.array(read, { maxLength: 20 }),
       (steps, reads) => {
-        const owner = new StateStore({ id: 'a', run: 5 })
-        const copy = new StateStore({ id: 'b', run: 5 })
+        const owner = new SharedStateStore({ id: 'a', run: 5 })
+        const copy = new SharedStateStore({ id: 'b', run: 5 })
         const told: Facts[] = [news(owner, 'a')]
         for (const { key, value } of steps) {
           const since = owner.known('a').upto
@@ -174,10 +181,10 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
         }
         for (const { from } of reads) {
           const facts = told[from % told.length]
-          if (copy.judge(facts) === 'fits') copy.take(facts)
+          if (copy.classify(facts) === 'fits') copy.merge(facts)
         }
         const lacking = owner.missing([copy.known('a')], () => true, 1e9)
-        for (const facts of lacking) copy.take(facts)
+        for (const facts of lacking) copy.merge(facts)
         return JSON.stringify(shown(owner, 'a')) === JSON.stringify(shown(copy, 'a'))
       },
     ),
@@ -188,12 +195,12 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
 t.test(
   'what is told to others: the least told first, and a packet takes only what it has room for',
   async (t) => {
-    const states = new StateStore({ id: 'own', run: 1 })
+    const states = new SharedStateStore({ id: 'own', run: 1 })
     const rumours = new StateRumours({ states })
     const owners = Array.from({ length: 500 }, (_, i) => `member-${i}`)
     for (const owner of owners) {
       const facts = [{ key: 'k', version: 1, value: new Uint8Array(300), deleted: false }]
-      states.take({ owner, run: 1, since: 0, upto: 1, facts })
+      states.merge({ owner, run: 1, since: 0, upto: 1, facts })
       rumours.queue(owner, 0)
     }
     let asked = 0
@@ -223,12 +230,15 @@ t.test(
 )
 
 t.test('a state whose entries were all deleted reaches a newcomer', async (t) => {
-  const [owner, copy] = [new StateStore({ id: 'a', run: 5 }), new StateStore({ id: 'b', run: 1 })]
+  const [owner, copy] = [
+    new SharedStateStore({ id: 'a', run: 5 }),
+    new SharedStateStore({ id: 'b', run: 1 }),
+  ]
   for (const key of ['k', 'l']) owner.set(key, bytes('1'))
   for (const key of ['k', 'l']) owner.delete(key)
   const all = news(owner, 'a')
-  t.equal(copy.judge(all), 'fits')
-  t.same(copy.take(all), [], 'it never had them')
+  t.equal(copy.classify(all), 'fits')
+  t.same(copy.merge(all), [], 'it never had them')
   t.equal(copy.known('a').upto, 4)
-  t.equal(copy.judge(all), 'old')
+  t.equal(copy.classify(all), 'old')
 })

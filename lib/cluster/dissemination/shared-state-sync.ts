@@ -1,6 +1,6 @@
 import * as codec from '../../wire/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
-import type { Facts, StateStore } from '../../state/index.js'
+import type { Facts, SharedStateStore } from '../../state/index.js'
 import type { Roster } from '../members/roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
@@ -19,7 +19,7 @@ interface CatchUpParts {
   readonly runtime: Runtime
   readonly roster: Roster
   readonly messenger: Messenger
-  readonly states: StateStore
+  readonly states: SharedStateStore
   /** Takes in facts. Returns whether they were new. */
   readonly learn: (facts: Facts, from: string, passOn: boolean) => boolean
 }
@@ -188,12 +188,12 @@ interface StateRumour {
  * few of them, however many wait: after a start there can be a thousand, with 64 KiB each.
  */
 export class StateRumours {
-  private readonly states: StateStore
+  private readonly states: SharedStateStore
   private readonly rumours = new Map<string, StateRumour>()
   /** Members by how often their changes have been sent; of those, the longest waiting first. */
   private readonly told: Set<string>[] = []
 
-  constructor({ states }: { readonly states: StateStore }) {
+  constructor({ states }: { readonly states: SharedStateStore }) {
     this.states = states
   }
 

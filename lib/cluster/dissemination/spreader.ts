@@ -7,7 +7,7 @@ import {
   rumourBudget,
 } from '../../core/index.js'
 import { type EventNotifier, CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
-import { type Facts, StateStore } from '../../state/index.js'
+import { type Facts, SharedStateStore } from '../../state/index.js'
 import { isLiveMember } from '../members/member.js'
 import type { Roster } from '../members/roster.js'
 import { type MessageCounters, checkBody, checkTopic } from '../messages/message.js'
@@ -50,7 +50,7 @@ interface SpreaderParts {
  * and datagrams of its own, so that it neither delays the membership's news nor is delayed by it.
  */
 export class Spreader {
-  readonly states: StateStore
+  readonly states: SharedStateStore
   private readonly parts: SpreaderParts
   private readonly counters: MessageCounters
   private readonly broadcasts: Broadcasts
@@ -68,7 +68,7 @@ export class Spreader {
     const { id, incarnation, runtime, messenger } = parts
     this.counters = messenger.counters
     this.broadcasts = new Broadcasts({ origin: id, run: incarnation })
-    this.states = new StateStore({ id, run: incarnation })
+    this.states = new SharedStateStore({ id, run: incarnation })
     this.rumours = new StateRumours({ states: this.states })
     this.jobs = {
       round: new CoalescingTimer({ runtime, job: () => this.round() }),
@@ -331,15 +331,15 @@ export class Spreader {
   private learn(facts: Facts, from: string, passOn: boolean = true): boolean {
     const { owner } = facts
     if (!this.parts.roster.isKnown(owner) || !this.mayBeRun(facts.run)) return false
-    if (owner === this.parts.id && this.states.outrun(facts)) this.spreadState(0)
-    const verdict = this.states.judge(facts)
+    if (owner === this.parts.id && this.states.supersedeForeignCopy(facts)) this.spreadState(0)
+    const verdict = this.states.classify(facts)
     if (verdict === 'gap') this.catchUp.lacks(owner, from)
     if (verdict === 'wrong') this.counters.messagesMalformed++
     // The state came in a page before its rumour: passed on now, as if the rumour had come first.
     if (verdict === 'old' && passOn && this.untold.delete(owner)) this.pass(facts)
     if (verdict !== 'fits') return false
     this.catchUp.changed()
-    for (const change of this.states.take(facts)) {
+    for (const change of this.states.merge(facts)) {
       this.counters.stateChanges++
       const { value } = change
       this.parts.notifier.emit('state', { ...change, value: value && Uint8Array.from(value) })

@@ -1,8 +1,8 @@
 import { GyreError } from '../../base/error.js'
 import {
-  Conversations,
-  KeyChangeOpener,
-  SyncOpener,
+  ConversationManager,
+  KeyChangeInitiator,
+  SyncInitiator,
   type KeyChange,
 } from '../../conversations/index.js'
 import {
@@ -70,7 +70,7 @@ export class Driver implements Outbox {
   readonly loop: EngineLoop
   readonly journal: Journal = new Journal(JOURNAL_NOTES)
   readonly transport: Transport
-  readonly conversations: Conversations
+  readonly conversations: ConversationManager
   /** Set by the merge detector. See `ConversationParts.metOtherCluster`. */
   onOtherCluster!: (at: Endpoint, oldest: string) => void
   private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
@@ -105,7 +105,10 @@ export class Driver implements Outbox {
     const fromStandby = (member: string) => this.listener.fromStandby(member)
     this.lines = new Lines({ loop: this.loop, transport, fromStandby })
     const { node, lines: dialler, metOtherCluster } = this
-    this.conversations = new Conversations({ node, dialler, metOtherCluster }, protocol)
+    this.conversations = new ConversationManager(
+      { node, dialler, onOtherCluster: metOtherCluster },
+      protocol,
+    )
   }
 
   /** Starts receiving datagrams and streams, and reports to the listener what they cause. */
@@ -142,7 +145,7 @@ export class Driver implements Outbox {
   async askKeyChange(endpoint: Endpoint, change: KeyChange, timeoutMs: number): Promise<string> {
     let why = ''
     for (const keyId of this.transport.keyIds as readonly string[]) {
-      const opener = new KeyChangeOpener({ change, timeoutMs })
+      const opener = new KeyChangeInitiator({ change, timeoutMs })
       const refused = await this.lines.hold(endpoint, opener, keyId)
       why = refused?.sentence ?? opener.refusal
       // A joiner may know only a key that we no longer use.
@@ -166,14 +169,17 @@ export class Driver implements Outbox {
   ): Promise<boolean> {
     const openMs = 2 * this.protocol.periodMs
     const { node, metOtherCluster } = this
-    const opener = new SyncOpener({ node, metOtherCluster }, { to, joining, openMs, expectedIds })
+    const opener = new SyncInitiator(
+      { node, onOtherCluster: metOtherCluster },
+      { to, joining, openMs, expectedIds },
+    )
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, sentence } = refused
       throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`)
     }
     if (opener.refusal !== undefined) throw opener.refusal
-    return opener.done
+    return opener.hasSucceeded
   }
 
   /** Sends a users' message to a member in a datagram; does nothing where no member has the id. */

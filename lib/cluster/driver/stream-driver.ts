@@ -3,12 +3,12 @@ import {
   type ChangeKeys,
   type ChannelOpen,
   type Conversation,
-  type Conversations,
-  type Dialler,
+  type ConversationManager,
+  type Dialer,
   type KeyChange,
-  type Line,
-  MESSAGE_MS,
-  type Opener,
+  type Connection,
+  MESSAGE_TIMEOUT_MS,
+  type Initiator,
   type PathMessage,
   type StreamMessage,
   type Told,
@@ -37,28 +37,28 @@ interface LinesParts {
 }
 
 /** Drives conversations over the streams of a transport. */
-export class Lines implements Dialler {
+export class Lines implements Dialer {
   private readonly parts: LinesParts
 
   constructor(parts: LinesParts) {
     this.parts = parts
   }
 
-  dial(to: Endpoint, opener: Opener, member?: string): void {
+  dial(to: Endpoint, opener: Initiator, member?: string): void {
     void this.hold(to, opener, undefined, member)
   }
 
   /** As `dial`, but resolves once it is over: with the reason if the two sides have no key in common. */
   async hold(
     to: Endpoint,
-    opener: Opener,
+    opener: Initiator,
     keyId?: string,
     member?: string,
   ): Promise<KeyRefusal | undefined> {
     let failure: unknown
     const { transport, fromStandby } = this.parts
     const reversed = member === undefined ? undefined : fromStandby(member)
-    const opening = reversed ?? transport.connect(to, opener.openMs, keyId)
+    const opening = reversed ?? transport.connect(to, opener.connectTimeoutMs, keyId)
     const stream = await opening.catch((error: unknown) => void (failure = error))
     if (stream) return open(stream, opener, this.input)
     this.input((now) => opener.failed(now, evidenceOf(failure)))
@@ -86,7 +86,7 @@ export class Lines implements Dialler {
 /** Holds a conversation over a stream that we have opened. Resolves once it is over, as `Lines.hold`. */
 export function open(
   stream: Stream,
-  opener: Opener,
+  opener: Initiator,
   input: Input,
 ): Promise<KeyRefusal | undefined> {
   const line = new StreamLine({ stream })
@@ -101,7 +101,7 @@ async function drive(
 ): Promise<KeyRefusal | undefined> {
   let refusal: KeyRefusal | undefined
   while (!line.closed) {
-    const bytes = await line.stream.receive(conversation.waitMs)
+    const bytes = await line.stream.receive(conversation.receiveTimeoutMs)
     if (line.closed) break
     refusal = bytes && readRefusal(bytes)
     const message = bytes && decodeStream(bytes)
@@ -111,7 +111,7 @@ async function drive(
   return refusal
 }
 
-class StreamLine implements Line {
+class StreamLine implements Connection {
   readonly stream: Stream
   closed = false
 
@@ -123,7 +123,7 @@ class StreamLine implements Line {
     return this.stream.isFinished === true
   }
 
-  say(message: StreamMessage): void {
+  send(message: StreamMessage): void {
     this.stream.send(encodeStream(message))
   }
 
@@ -159,7 +159,7 @@ export interface StreamServices {
 interface ReceptionParts {
   readonly loop: EngineLoop
   readonly lines: Lines
-  readonly conversations: Conversations
+  readonly conversations: ConversationManager
   readonly services: StreamServices
 }
 
@@ -171,7 +171,7 @@ export class Reception {
 
   /** Serves one stream, and closes it, unless we have asked for it ourselves. */
   async serve(stream: Stream): Promise<void> {
-    const first = await stream.receive(MESSAGE_MS)
+    const first = await stream.receive(MESSAGE_TIMEOUT_MS)
     if (first && isSealed(first)) stream.send(notSealed)
     const message = first && decodeStream(first)
     if (first && !message && !isSealed(first)) this.parts.loop.node.counters.streamsUnread++
@@ -195,7 +195,7 @@ export class Reception {
     const changeKeys: ChangeKeys = async (change, done) => {
       done(stream.isClear ? 'this stream is not encrypted' : await services.keyChange(change))
     }
-    const answerer = this.parts.conversations.answerer(message, changeKeys)
+    const answerer = this.parts.conversations.createResponder(message, changeKeys)
     if (answerer !== undefined) await this.parts.lines.answer(stream, answerer, message)
   }
 }

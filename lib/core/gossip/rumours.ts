@@ -1,8 +1,8 @@
 import type { MemberIndex } from '../view/member-ids.js'
-import { MemberCells } from '../view/member-hash-map.js'
+import { MemberHashMap } from '../view/member-hash-map.js'
 
 /** Upper bound of budgets: with 10⁶ members `ln` gives 24, at most doubled for loss, and `swim` 42. */
-const SENDS_MAX = 64
+const MAX_SENDS = 64
 const EMPTY = new Int32Array(0)
 
 /** The offsets of an entry's numbers in the pool. A free entry has the next free one at NEXT. */
@@ -28,7 +28,7 @@ export const NO_RUMOUR: Rumour = -1 as Rumour
  *
  * Entries are in a pool, so that memory grows with the rumours in the queue, not with the table.
  */
-export class Rumours {
+export class RumourQueue {
   size = 0
   private pool = EMPTY
   /** The first entry of each list, or −1; then a bit for each list that is not empty. */
@@ -38,7 +38,7 @@ export class Rumours {
   private free: number = NO_RUMOUR
   private used = 0
   /** The second number of a cell is the rumour. */
-  private readonly index = new MemberCells(2)
+  private readonly index = new MemberHashMap(2)
 
   /** Queues a rumour, or restarts it, as if sent `sends` times. The accuser is 0 for alive and left. */
   queue(member: MemberIndex, accuser: number, sends = 0): void {
@@ -53,7 +53,7 @@ export class Rumours {
    * Names another accuser in the rumour about a member, if there is one: the member's word has changed. The
    * accuser of an earlier word would else be taken for one of this word.
    */
-  correct(member: MemberIndex, accuser: number): void {
+  setAccuser(member: MemberIndex, accuser: number): void {
     const rumour = this.find(member)
     if (rumour !== NO_RUMOUR) this.pool[rumour + ACCUSER] = accuser
   }
@@ -70,7 +70,7 @@ export class Rumours {
   }
 
   /** Counts a send. Once the budget is reached, the rumour is dropped. */
-  sent(rumour: Rumour, budget: number): void {
+  recordSend(rumour: Rumour, budget: number): void {
     const sends = this.pool[rumour + SENDS] + 1
     if (sends >= budget) return this.release(rumour)
     this.unlink(rumour)
@@ -135,7 +135,7 @@ export class Rumours {
     pool[entry + PREVIOUS] = -1
     pool[entry + NEXT] = head
     if (head >= 0) pool[head + PREVIOUS] = entry
-    else this.mark(sends)
+    else this.toggleListBit(sends)
     heads[sends] = entry
   }
 
@@ -148,12 +148,12 @@ export class Rumours {
     else {
       const sends = pool[entry + SENDS]
       this.heads[sends] = next
-      if (next < 0) this.mark(sends)
+      if (next < 0) this.toggleListBit(sends)
     }
   }
 
   /** Flips the bit of a list that has got its first entry, or lost its last. */
-  private mark(sends: number): void {
+  private toggleListBit(sends: number): void {
     if (sends < 32) this.listsLow ^= 1 << sends
     else this.listsHigh ^= 1 << (sends - 32)
   }
@@ -174,7 +174,7 @@ export class Rumours {
   }
 
   private grow(): void {
-    if (this.heads.length === 0) this.heads = new Int32Array(SENDS_MAX).fill(-1)
+    if (this.heads.length === 0) this.heads = new Int32Array(MAX_SENDS).fill(-1)
     const larger = new Int32Array(Math.max(3 * ENTRY, 2 * this.pool.length))
     larger.set(this.pool)
     this.pool = larger

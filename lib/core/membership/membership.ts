@@ -6,19 +6,19 @@ import {
   type Evidence,
   accuserOf,
   evidenceOf,
-  isOfProcess,
+  indicatesProcessExit,
 } from '../suspicion/evidence.js'
 import { readEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import type { Gossip } from '../gossip/gossip.js'
+import type { GossipScheduler } from '../gossip/gossip.js'
 import { type Journal, NOTE } from '../telemetry/journal.js'
-import { Living } from '../view/live-members.js'
+import { LiveMembers } from '../view/live-members.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import type { Identity, Proofs } from './signed-records.js'
-import { type Beginning, OwnRecord } from './own-record.js'
+import type { Identity, SignedRecords } from './signed-records.js'
+import { type InitialRecord, OwnRecord } from './own-record.js'
 import type { UpdateView } from '../packets/packet-reader.js'
-import { Flaps, type SuspicionSpan, suspicionSpan } from '../suspicion/suspicion-timeout.js'
-import { Suspicions } from '../suspicion/suspicions.js'
+import { FlapDamper, type SuspicionSpan, suspicionSpan } from '../suspicion/suspicion-timeout.js'
+import { SuspicionTracker } from '../suspicion/suspicions.js'
 import { type Directory, type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ViewHash } from '../view/view-hash.js'
@@ -31,14 +31,14 @@ import { utf8Read } from '../../base/utf8.js'
 const RESTART_SLACK_SECONDS = 5
 
 /** A claim from gossip, or from our own probe: it is gossiped on. */
-export const HEARD = 0
+export const FROM_GOSSIP = 0
 /**
  * A claim from a sync: not gossiped on, or old news would circulate for ever. The two members' own
  * records count as `HEARD`.
  */
-export const SYNCED = 1
+export const FROM_SYNC = 1
 /** Source of a claim, which decides whether it is gossiped on. */
-export type Source = typeof HEARD | typeof SYNCED
+export type UpdateSource = typeof FROM_GOSSIP | typeof FROM_SYNC
 
 /** Totals of a `MemberTable` that is already filled: live members, this one included, and view hash. */
 export interface KnownView {
@@ -48,7 +48,7 @@ export interface KnownView {
 }
 
 /** Start of a node: its own record, the time, and totals if its table is already filled. */
-export interface OwnBeginning extends Beginning {
+export interface InitialState extends InitialRecord {
   readonly epochSeconds: number
   readonly known: KnownView | undefined
 }
@@ -71,13 +71,13 @@ export interface MembershipParts extends NodeParts {
 export class Membership {
   readonly self: MemberIndex
   readonly own: OwnRecord
-  readonly living: Living
-  readonly suspicions: Suspicions
+  readonly liveMembers: LiveMembers
+  readonly suspicions: SuspicionTracker
   readonly view: ViewHash = new ViewHash()
-  readonly notices: SuspectNotices
+  readonly notifier: SuspectNotifier
   readonly tombstones: Tombstones
   /** Created when the first faulty or left member comes back. */
-  private flaps: Flaps | undefined
+  private flapDamper: FlapDamper | undefined
   /** Cached time-outs of suspicions, valid while there are `spanMembers` live members. */
   private span: SuspicionSpan | undefined
   private spanMembers = 0
@@ -85,18 +85,18 @@ export class Membership {
   private readonly options: ProtocolOptions
   private readonly directory: Directory
   private readonly table: MemberTable
-  private readonly gossip: Gossip
+  private readonly gossip: GossipScheduler
   private readonly outbox: Outbox
   private readonly counters: Counters
   private readonly journal: Journal | undefined
   readonly clock: WallClock
   /** Undefined: records are not signed. */
-  private readonly proofs: Proofs | undefined
+  private readonly proofs: SignedRecords | undefined
 
-  constructor(parts: NodeParts, record: OwnBeginning) {
+  constructor(parts: NodeParts, record: InitialState) {
     const { options } = parts
     const { probeTimeoutMs: roundTripMs, challenge: calls } = options
-    this.suspicions = new Suspicions(parts, { roundTripMs, calls })
+    this.suspicions = new SuspicionTracker(parts, { roundTripMs, sendsFinalNotice: calls })
     this.tombstones = new Tombstones(parts)
     this.options = options
     this.directory = parts.directory
@@ -108,13 +108,13 @@ export class Membership {
     this.clock = new WallClock(record.epochSeconds)
     this.proofs = parts.proofs
     this.self = parts.self
-    this.living = new Living(parts)
-    const { living, suspicions, view } = this
-    this.notices = new SuspectNotices({ ...parts, living, suspicions })
+    this.liveMembers = new LiveMembers(parts)
+    const { liveMembers: living, suspicions, view } = this
+    this.notifier = new SuspectNotifier({ ...parts, liveMembers: living, suspicions })
     this.own = new OwnRecord({ ...parts, view })
-    if (record.known === undefined) this.own.begin(record)
+    if (record.known === undefined) this.own.initialise(record)
     else {
-      this.living.size = record.known.live - 1
+      this.liveMembers.size = record.known.live - 1
       this.view.low = record.known.viewLow
       this.view.high = record.known.viewHigh
     }
@@ -122,29 +122,29 @@ export class Membership {
 
   /** Live members, ourselves included. */
   get liveCount(): number {
-    return this.living.size + 1
+    return this.liveMembers.size + 1
   }
 
   /** Merges a claim from the network. Its lengths and formats have been checked already. */
-  merge(now: number, update: UpdateView, bytes: Uint8Array, source: Source): void {
+  merge(now: number, update: UpdateView, bytes: Uint8Array, source: UpdateSource): void {
     // An accused member needs a higher incarnation to refute, and others must accept that one too.
     const room = W.stateOf(update.word) === W.ALIVE ? 0 : 1
-    if (W.incarnationOf(update.word) + room > this.clock.ceiling(now)) {
+    if (W.incarnationOf(update.word) + room > this.clock.maxIncarnation(now)) {
       this.counters.refusedIncarnation++
       return
     }
     const member = this.table.find(bytes, update.idOffset, update.idLength)
-    if (!this.believes(member, update, bytes)) return void this.counters.refusedSignature++
-    if (member === NO_SLOT) return this.introduce(now, update, bytes, source)
-    this.proofs?.keep(member, update, bytes)
+    if (!this.isAuthentic(member, update, bytes)) return void this.counters.refusedSignature++
+    if (member === NO_SLOT) return this.addUnknown(now, update, bytes, source)
+    this.proofs?.storeProof(member, update, bytes)
     if (member === this.self) this.own.merge(now, update, bytes)
     else {
       if (update.endpointLength > 0) this.mergeAddress(now, member, update, bytes)
       const word = this.table.word(member)
       if (W.outranks(update.word, word)) {
-        const isVerdict = W.stateOf(update.word) === W.FAULTY && W.isLive(word)
-        if (isVerdict && this.options.challenge) this.challenge(now, member, update, source)
-        else this.become(now, member, update.word, update.accuser, source)
+        const isFaultyClaim = W.stateOf(update.word) === W.FAULTY && W.isLive(word)
+        if (isFaultyClaim && this.options.challenge) this.challenge(now, member, update, source)
+        else this.transition(now, member, update.word, update.accuser, source)
       } else if (update.word === word && W.stateOf(word) === W.SUSPECT) {
         this.confirm(now, member, update.accuser, source)
       }
@@ -152,8 +152,8 @@ export class Membership {
   }
 
   /** Whether a claim is signed as it needs to be (see `Proofs`); without identities: always. */
-  believes(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
-    return this.proofs === undefined || this.proofs.believes(member, update, bytes)
+  isAuthentic(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
+    return this.proofs === undefined || this.proofs.isAuthentic(member, update, bytes)
   }
 
   /** Raises a suspicion after our own probe of a member failed, or confirms the existing one. */
@@ -161,8 +161,8 @@ export class Membership {
     const word = this.table.word(member)
     const accuser = accuserOf(this.table.hash(this.self), evidence)
     this.counters.accusations++
-    if (W.stateOf(word) === W.SUSPECT) this.confirm(now, member, accuser, HEARD)
-    else this.become(now, member, word | W.SUSPECT, accuser, HEARD)
+    if (W.stateOf(word) === W.SUSPECT) this.confirm(now, member, accuser, FROM_GOSSIP)
+    else this.transition(now, member, word | W.SUSPECT, accuser, FROM_GOSSIP)
   }
 
   /** A ping that we sent for another member went unanswered: confirms the suspicion, if there is one. */
@@ -174,15 +174,15 @@ export class Membership {
   ): void {
     const suspected = this.table.word(member) === W.wordOf(incarnation, W.SUSPECT)
     const accuser = accuserOf(this.table.hash(this.self), evidence)
-    if (suspected && this.own.state !== W.LEFT) this.confirm(now, member, accuser, HEARD)
+    if (suspected && this.own.state !== W.LEFT) this.confirm(now, member, accuser, FROM_GOSSIP)
   }
 
   /** A suspicion has ended without being refuted: declares the member faulty. */
-  condemn(now: number, member: MemberIndex): void {
+  declareFaulty(now: number, member: MemberIndex): void {
     const word = W.wordOf(W.incarnationOf(this.table.word(member)), W.FAULTY)
     const evidence = this.suspicions.isGone(member) ? EVIDENCE.reset : EVIDENCE.silent
     this.counters.verdicts++
-    this.become(now, member, word, accuserOf(this.table.hash(this.self), evidence), HEARD)
+    this.transition(now, member, word, accuserOf(this.table.hash(this.self), evidence), FROM_GOSSIP)
   }
 
   /**
@@ -191,17 +191,22 @@ export class Membership {
    * side of a partition believes: the accused is told, and has a short time to refute, which further verdicts
    * do not change.
    */
-  private challenge(now: number, member: MemberIndex, update: UpdateView, source: Source): void {
+  private challenge(
+    now: number,
+    member: MemberIndex,
+    update: UpdateView,
+    source: UpdateSource,
+  ): void {
     const doubted = W.wordOf(W.incarnationOf(update.word), W.SUSPECT)
     const { probeTimeoutMs, relayBudgetMs, gossipIntervalMs } = this.options
     const usualMs = probeTimeoutMs + relayBudgetMs + 3 * gossipIntervalMs
-    if (this.table.word(member) !== doubted) this.become(now, member, doubted, 0, SYNCED)
-    const askingMs = Math.min(usualMs, this.suspicions.evidenceMsOf(member, update.accuser))
+    if (this.table.word(member) !== doubted) this.transition(now, member, doubted, 0, FROM_SYNC)
+    const graceMs = Math.min(usualMs, this.suspicions.evidenceMsOf(member, update.accuser))
     const startedAt = this.suspicions.startOf(member)
-    if (this.suspicions.accuserOf(member) !== 0 && now - startedAt >= askingMs) {
-      return this.become(now, member, update.word, update.accuser, source)
+    if (this.suspicions.accuserOf(member) !== 0 && now - startedAt >= graceMs) {
+      return this.transition(now, member, update.word, update.accuser, source)
     }
-    this.suspicions.endBy(member, Math.max(now, startedAt + askingMs))
+    this.suspicions.endBy(member, Math.max(now, startedAt + graceMs))
   }
 
   /** An operator says that a faulty member will not come back: it counts as one that has left. */
@@ -209,21 +214,33 @@ export class Membership {
     if (W.stateOf(this.table.word(member)) === W.LEFT) return this.drop(member)
     const word = W.wordOf(W.incarnationOf(this.table.word(member)), W.LEFT)
     if (operator !== undefined) this.proofs?.retire(member, word, operator)
-    this.become(now, member, word, 0, HEARD)
+    this.transition(now, member, word, 0, FROM_GOSSIP)
   }
 
   /** Forgets members that have been faulty or left for `tombstoneMs`. */
-  forget(now: number): void {
-    for (const member of this.tombstones.diedBy(now - this.options.tombstoneMs)) this.drop(member)
+  expireTombstones(now: number): void {
+    for (const member of this.tombstones.departedBy(now - this.options.tombstoneMs))
+      this.drop(member)
     this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
   /** See `SwimNode.warm`. */
   warm(): number {
-    return this.self ^ this.spanMembers ^ this.view.low ^ this.own.refuted ^ this.living.size
+    return (
+      this.self ^
+      this.spanMembers ^
+      this.view.low ^
+      this.own.pendingRefutations ^
+      this.liveMembers.size
+    )
   }
 
-  private introduce(now: number, update: UpdateView, bytes: Uint8Array, source: Source): void {
+  private addUnknown(
+    now: number,
+    update: UpdateView,
+    bytes: Uint8Array,
+    source: UpdateSource,
+  ): void {
     if (update.endpointLength === 0 || !W.isLive(update.word)) return
     if (this.tombstones.archived > 0) {
       const id = utf8Read(bytes, update.idOffset, update.idLength)
@@ -236,31 +253,31 @@ export class Membership {
     }
     const member = this.directory.enter(bytes, update.idOffset, update.idLength)
     this.table.add(member)
-    this.takeAddress(member, update, bytes)
-    this.proofs?.keep(member, update, bytes)
-    this.enter(member, update.word & ~W.SUSPECT)
-    if (source === HEARD) this.gossip.spread(now, member, 0)
+    this.storeAddress(member, update, bytes)
+    this.proofs?.storeProof(member, update, bytes)
+    this.addAlive(member, update.word & ~W.SUSPECT)
+    if (source === FROM_GOSSIP) this.gossip.spread(now, member, 0)
     if (W.stateOf(update.word) === W.SUSPECT) {
-      this.become(now, member, update.word, update.accuser, source)
+      this.transition(now, member, update.word, update.accuser, source)
     }
   }
 
   /** Adds a member that we did not know, as alive. */
-  private enter(member: MemberIndex, word: W.Word): void {
+  private addAlive(member: MemberIndex, word: W.Word): void {
     this.table.setWord(member, word)
     this.view.add(this.table.hash(member), this.table.hashHigh(member), word)
-    this.living.size++
+    this.liveMembers.size++
     this.tombstones.noteArrival()
     this.outbox.changed(member, W.ABSENT, W.ALIVE)
   }
 
   /** Changes the word of another member that we know; nothing else does. (Ours: see `OwnRecord`.) */
-  private become(
+  private transition(
     now: number,
     member: MemberIndex,
     word: W.Word,
     accuser: number,
-    source: Source,
+    source: UpdateSource,
   ): void {
     const old = this.table.word(member)
     this.journal?.changed(now, member, W.stateOf(old), W.stateOf(word), accuser)
@@ -268,40 +285,44 @@ export class Membership {
     assert(W.outranks(word, old), 'a word above the one that is held', word)
     this.view.replace(this.table.hash(member), this.table.hashHigh(member), old, word)
     this.table.setWord(member, word)
-    this.resettle(now, member, old, word)
+    this.updateLiveness(now, member, old, word)
     if (W.stateOf(word) === W.SUSPECT) {
       const span = this.suspicionSpan()
-      const stretched = this.flaps?.stretched(span, now, member) ?? span
+      const stretched = this.flapDamper?.stretch(span, now, member) ?? span
       this.suspicions.start(now, member, accuser, stretched)
     } else {
       this.suspicions.stop(member)
-      if (W.stateOf(old) === W.SUSPECT) this.flaps?.doubted(now, member)
+      if (W.stateOf(old) === W.SUSPECT) this.flapDamper?.recordSuspicionEnd(now, member)
     }
     const doubted = W.stateOf(word) === W.SUSPECT
-    if (source === HEARD) this.gossip.news(now, member, accuser, doubted, this.liveCount)
-    else this.gossip.rumours.correct(member, accuser)
-    const isSure = source === SYNCED
-    if (doubted || (isSure && W.stateOf(word) === W.FAULTY)) this.notices.accuse(member, isSure)
+    if (source === FROM_GOSSIP)
+      this.gossip.spreadChange(now, member, accuser, doubted, this.liveCount)
+    else this.gossip.rumours.setAccuser(member, accuser)
+    const isUnconditional = source === FROM_SYNC
+    if (doubted || (isUnconditional && W.stateOf(word) === W.FAULTY))
+      this.notifier.enqueue(member, isUnconditional)
     this.outbox.changed(member, W.stateOf(old), W.stateOf(word))
     const evicted = this.tombstones.evict()
     if (evicted !== NO_SLOT) this.drop(evicted)
   }
 
   /** Updates the count of live members, and the tombstones, after a change of state. */
-  private resettle(now: number, member: MemberIndex, old: W.Word, word: W.Word): void {
+  private updateLiveness(now: number, member: MemberIndex, old: W.Word, word: W.Word): void {
     const [wasLive, live] = [W.isLive(old), W.isLive(word)]
     if (wasLive && !live) {
-      this.living.size--
+      this.liveMembers.size--
       this.tombstones.add(member, now, this.liveCount + 1)
     } else if (!wasLive && live) {
-      this.living.size++
+      this.liveMembers.size++
       const isRefutation =
         W.stateOf(old) === W.FAULTY && !this.isNewProcess(word, this.tombstones.timeOf(member))
       this.tombstones.delete(member)
-      if (!isRefutation) this.flaps?.forget(member)
-      else if (this.options.flapDamping) (this.flaps ??= new Flaps()).note(now, member)
+      if (!isRefutation) this.flapDamper?.forget(member)
+      else if (this.options.flapDamping)
+        (this.flapDamper ??= new FlapDamper()).recordReturn(now, member)
     } else if (!live) this.tombstones.reclassify(member)
-    else if (this.flaps !== undefined && this.isNewProcess(word, now)) this.flaps.forget(member)
+    else if (this.flapDamper !== undefined && this.isNewProcess(word, now))
+      this.flapDamper.forget(member)
   }
 
   /**
@@ -309,7 +330,7 @@ export class Membership {
    * wall clock as its incarnation, and a refutation adds only one, so an older process lags behind the clock.
    */
   private isNewProcess(word: W.Word, since: number): boolean {
-    const seconds = this.clock.ceiling(since) - W.SKEW_SECONDS_MAX
+    const seconds = this.clock.maxIncarnation(since) - W.SKEW_SECONDS_MAX
     return W.incarnationOf(word) >= seconds - RESTART_SLACK_SECONDS
   }
 
@@ -323,10 +344,10 @@ export class Membership {
   }
 
   /** Counts another accuser of a suspected member, and gossips that if it is news. */
-  private confirm(now: number, member: MemberIndex, accuser: number, source: Source): void {
+  private confirm(now: number, member: MemberIndex, accuser: number, source: UpdateSource): void {
     const news = this.suspicions.confirm(member, accuser, now)
     if (news) this.journal?.note(now, NOTE.confirmed, member, accuser)
-    if (news && source === HEARD) this.gossip.confirm(now, member, accuser, this.liveCount)
+    if (news && source === FROM_GOSSIP) this.gossip.confirm(now, member, accuser, this.liveCount)
   }
 
   /**
@@ -345,15 +366,15 @@ export class Membership {
     const held = this.table.addressIncarnation(member)
     if (incarnation < held) return
     const { endpointOffset, endpointLength } = update
-    if (incarnation > held) this.takeAddress(member, update, bytes)
+    if (incarnation > held) this.storeAddress(member, update, bytes)
     else if (!this.table.sameEndpoint(member, bytes, endpointOffset, endpointLength)) {
       const rival = readEndpoint(bytes, endpointOffset, endpointLength)
-      if (rival > this.table.endpoint(member)) this.takeAddress(member, update, bytes)
+      if (rival > this.table.endpoint(member)) this.storeAddress(member, update, bytes)
       this.gossip.spread(now, member, this.gossip.rumours.accuserOf(member))
     }
   }
 
-  private takeAddress(member: MemberIndex, update: UpdateView, bytes: Uint8Array): void {
+  private storeAddress(member: MemberIndex, update: UpdateView, bytes: Uint8Array): void {
     this.table.setAddress(member, W.incarnationOf(update.word), update, bytes)
   }
 
@@ -363,39 +384,41 @@ export class Membership {
     this.gossip.rumours.drop(member)
     this.table.remove(member)
     this.tombstones.delete(member)
-    this.flaps?.forget(member)
+    this.flapDamper?.forget(member)
     this.proofs?.forget(member)
   }
 }
 
 /** How many members, about, tell one that it is suspected; and how many suspects one member reminds. */
-const TELLERS = 4
+const NOTIFIERS = 4
 /** How many tell it so for the last time. */
-const LAST_TELLERS = 32
-const REMINDED = 4
+const FINAL_NOTIFIERS = 32
+const MAX_REMINDERS = 4
 /** How many of our accusations are repeated at a time. */
-const REPEATED = 4
+const MAX_REPEATS = 4
 
 /**
  * Tells suspects what is said of them, so that they can refute it: their accusers may not reach them. In a
  * large cluster some members do that, by chance.
  */
-class SuspectNotices {
+class SuspectNotifier {
   /** Members that are to be told now. */
   readonly accused: MemberIndex[] = []
   private readonly parts: NodeParts
-  private readonly living: Living
-  private readonly suspicions: Suspicions
+  private readonly liveMembers: LiveMembers
+  private readonly suspicions: SuspicionTracker
 
-  constructor(parts: NodeParts & { readonly living: Living; readonly suspicions: Suspicions }) {
+  constructor(
+    parts: NodeParts & { readonly liveMembers: LiveMembers; readonly suspicions: SuspicionTracker },
+  ) {
     this.parts = parts
-    this.living = parts.living
+    this.liveMembers = parts.liveMembers
     this.suspicions = parts.suspicions
   }
 
   /** A member is suspected, or called faulty. `isSure`: it is told in any case. */
-  accuse(member: MemberIndex, isSure: boolean): void {
-    if ((isSure || this.isTeller(member)) && !this.accused.includes(member))
+  enqueue(member: MemberIndex, isUnconditional: boolean): void {
+    if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
       this.accused.push(member)
   }
 
@@ -405,16 +428,16 @@ class SuspectNotices {
    */
   remind(): void {
     const { suspicions, accused } = this
-    const few = Math.min(suspicions.size, REMINDED)
+    const few = Math.min(suspicions.size, MAX_REMINDERS)
     for (let i = 0; i < few; i++) {
-      if (this.isTeller(suspicions.slotAt(i))) accused.push(suspicions.slotAt(i))
+      if (this.shouldNotify(suspicions.slotAt(i))) accused.push(suspicions.slotAt(i))
     }
   }
 
   /** Has some of those who suspect a member tell it so for a last time, before its suspicion ends. */
-  lastCall(): void {
-    const member = this.suspicions.lastCall()
-    if (this.isTeller(member, LAST_TELLERS)) this.accused.push(member)
+  sendFinalNotice(): void {
+    const member = this.suspicions.takeFinalNotice()
+    if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
   }
 
   /**
@@ -422,26 +445,26 @@ class SuspectNotices {
    * suspicions are confirmed: most accusations were sent to members that are down, and their sends are used
    * up. Those with evidence that a process is gone are repeated in any case, also for the last few of many.
    */
-  repeat(now: number): void {
-    const { suspicions, living } = this
+  repeatAccusations(now: number): void {
+    const { suspicions, liveMembers: living } = this
     const { options, rng, gossip, table, self } = this.parts
     if (!options.challenge) return
-    const isMost = 2 * suspicions.size > living.size
-    const count = isMost ? REPEATED : Math.min(suspicions.size, REPEATED)
+    const isMajoritySuspected = 2 * suspicions.size > living.size
+    const count = isMajoritySuspected ? MAX_REPEATS : Math.min(suspicions.size, MAX_REPEATS)
     for (let i = 0; i < count; i++) {
-      const member = suspicions.slotAt(isMost ? rng.below(suspicions.size) : i)
+      const member = suspicions.slotAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
       const ours = suspicions.accusationBy(member, table.hash(self))
-      const isRepeated = isMost || isOfProcess(evidenceOf(ours))
+      const isRepeated = isMajoritySuspected || indicatesProcessExit(evidenceOf(ours))
       if (ours !== 0 && isRepeated) gossip.confirm(now, member, ours, living.size + 1)
     }
   }
 
   /** Whether we are one of those who tell a suspect. */
-  private isTeller(member: MemberIndex, tellers: number = TELLERS): boolean {
+  private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
     const { options, table, rng } = this.parts
     // One that is degraded has more than enough to do.
     if (!options.challenge || table.degraded(member)) return false
-    const live = this.living.size + 1
-    return live <= tellers || rng.below(live) < tellers
+    const live = this.liveMembers.size + 1
+    return live <= notifiers || rng.below(live) < notifiers
   }
 }

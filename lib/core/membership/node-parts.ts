@@ -1,12 +1,12 @@
-import type { Agenda, Outbox } from '../seam/agenda.js'
+import type { Timers, Outbox } from '../seam/agenda.js'
 import type { Counters } from '../telemetry/counters.js'
-import type { Gossip } from '../gossip/gossip.js'
+import type { GossipScheduler } from '../gossip/gossip.js'
 import type { Journal } from '../telemetry/journal.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Rng } from '../../base/hash.js'
 import type { Directory, MemberIndex } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
-import type { Proofs } from './signed-records.js'
+import type { SignedRecords } from './signed-records.js'
 
 /** Collaborators that all parts of a node share. */
 export interface NodeParts {
@@ -16,11 +16,11 @@ export interface NodeParts {
   readonly directory: Directory
   readonly table: MemberTable
   /** Undefined: records are not signed. */
-  readonly proofs: Proofs | undefined
-  readonly gossip: Gossip
+  readonly proofs: SignedRecords | undefined
+  readonly gossip: GossipScheduler
   readonly outbox: Outbox
   readonly counters: Counters
-  readonly agenda: Agenda
+  readonly agenda: Timers
   readonly rng: Rng
   /** Undefined: no events are recorded, so `explain` has none to show. */
   readonly journal: Journal | undefined

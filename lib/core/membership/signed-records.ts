@@ -1,7 +1,7 @@
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
-import { Directory, ID_BYTES_MAX, type MemberIndex } from '../view/member-ids.js'
+import { Directory, MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
 import type { UpdateView } from '../packets/packet-reader.js'
-import { DenseTable, META_BYTES_MAX, type MemberTable, setAddress } from '../view/member-table.js'
+import { DenseTable, MAX_META_BYTES, type MemberTable, setAddress } from '../view/member-table.js'
 import {
   ALIVE,
   LEFT,
@@ -19,7 +19,7 @@ import { PacketWriter } from '../packets/packet-writer.js'
 /** Length of a proof: a public key and a signature made with it. */
 export const PROOF_BYTES = 96
 const NO_PROOF = new Uint8Array(0)
-const HEAD = 'gyre 1 record'
+const SIGNATURE_PREFIX = 'gyre 1 record'
 
 /** Signs with this member's own key, and decides which keys of other members it accepts. */
 export interface Identity {
@@ -44,16 +44,16 @@ interface MemberProofs {
  * and with what metadata; that it has left, also the operator. Others can only accuse it, and only of an
  * incarnation that is known.
  */
-export class Proofs {
+export class SignedRecords {
   private readonly table: MemberTable
   private readonly cluster: string
   private readonly self: MemberIndex
   private readonly identity: Identity
-  private readonly kept = new Map<MemberIndex, MemberProofs>()
+  private readonly stored = new Map<MemberIndex, MemberProofs>()
   private ownWord: Word = -1
   private own: Uint8Array = NO_PROOF
   /** Whether the last claim had a signature that holds. */
-  private proven = false
+  private isLastClaimVerified = false
 
   constructor(
     parts: { readonly table: MemberTable; readonly self: MemberIndex; readonly identity: Identity },
@@ -69,18 +69,18 @@ export class Proofs {
   of(member: MemberIndex, state: State): Uint8Array {
     if (member === this.self) return this.ownProof()
     // Every other known member has a proof: without one its record would have been refused.
-    const kept = this.kept.get(member) as MemberProofs
-    return state === LEFT ? kept.left : kept.alive
+    const stored = this.stored.get(member) as MemberProofs
+    return state === LEFT ? stored.left : stored.alive
   }
 
   /** Whether to accept a claim. `member` is −1 for a member that is not known yet. */
-  believes(member: number, update: UpdateView, bytes: Uint8Array): boolean {
+  isAuthentic(member: number, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this
-    this.proven = false
-    if (member >= 0 && this.isOld(member as MemberIndex, update, bytes)) return true
+    this.isLastClaimVerified = false
+    if (member >= 0 && this.isStale(member as MemberIndex, update, bytes)) return true
     const state = stateOf(update.word)
     if (state === LEFT || update.endpointLength > 0) {
-      return (this.proven = this.isProven(update, bytes))
+      return (this.isLastClaimVerified = this.verify(update, bytes))
     }
     // Accusations are not signed. Those of strangers are ignored elsewhere; of ourselves and of others,
     // only an incarnation that was signed can be accused.
@@ -95,32 +95,32 @@ export class Proofs {
    * Keeps the proof of the claim that was checked last, to pass it on; one that was not checked is no
    * proof.
    */
-  keep(member: MemberIndex, update: UpdateView, bytes: Uint8Array): void {
-    if (!this.proven || member === this.self) return
+  storeProof(member: MemberIndex, update: UpdateView, bytes: Uint8Array): void {
+    if (!this.isLastClaimVerified || member === this.self) return
     const proof = bytes.slice(update.proofOffset, update.proofOffset + PROOF_BYTES)
     const incarnation = incarnationOf(update.word)
-    const kept = this.kept.get(member) ?? { alive: NO_PROOF, incarnation: -1, left: NO_PROOF }
-    this.kept.set(member, kept)
-    if (stateOf(update.word) === LEFT) kept.left = proof
-    else if (incarnation > kept.incarnation) {
-      kept.alive = proof
-      kept.incarnation = incarnation
+    const stored = this.stored.get(member) ?? { alive: NO_PROOF, incarnation: -1, left: NO_PROOF }
+    this.stored.set(member, stored)
+    if (stateOf(update.word) === LEFT) stored.left = proof
+    else if (incarnation > stored.incarnation) {
+      stored.alive = proof
+      stored.incarnation = incarnation
     }
   }
 
   /** Has an operator sign that a member has left. */
   retire(member: MemberIndex, word: Word, operator: Pick<Identity, 'prove'>): void {
     const id = utf8Bytes(this.table.id(member))
-    const kept = this.kept.get(member) as MemberProofs
-    kept.left = operator.prove(this.text(id, word, { ...NO_ADDRESS, degraded: false }))
+    const stored = this.stored.get(member) as MemberProofs
+    stored.left = operator.prove(this.signedBytes(id, word, { ...NO_ADDRESS, degraded: false }))
   }
 
   forget(member: MemberIndex): void {
-    this.kept.delete(member)
+    this.stored.delete(member)
   }
 
   /** Whether a claim would change nothing: then its signature is not checked, which takes 0.1 ms. */
-  private isOld(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
+  private isStale(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this
     if (outranks(update.word, table.word(member))) return false
     const { endpointOffset, endpointLength } = update
@@ -130,7 +130,7 @@ export class Proofs {
     return table.sameEndpoint(member, bytes, endpointOffset, endpointLength)
   }
 
-  private isProven(update: UpdateView, bytes: Uint8Array): boolean {
+  private verify(update: UpdateView, bytes: Uint8Array): boolean {
     if (update.proofLength !== PROOF_BYTES) return false
     const { idOffset, idLength, proofOffset } = update
     const id = bytes.subarray(idOffset, idOffset + idLength)
@@ -138,13 +138,16 @@ export class Proofs {
     // For suspect and faulty members, the proof is the one that they signed as alive.
     const word = left ? update.word : wordOf(incarnationOf(update.word), ALIVE)
     const { endpointOffset, endpointLength, metaOffset, metaLength, degraded } = update
-    const text = this.text(id, word, {
+    const signedBytes = this.signedBytes(id, word, {
       endpoint: bytes.subarray(endpointOffset, endpointOffset + endpointLength),
       meta: bytes.subarray(metaOffset, metaOffset + metaLength),
       degraded: degraded === 1,
     })
     const proof = bytes.subarray(proofOffset, proofOffset + PROOF_BYTES)
-    return this.identity.holds(id, proof, text) || (left && this.identity.isOperators(proof, text))
+    return (
+      this.identity.holds(id, proof, signedBytes) ||
+      (left && this.identity.isOperators(proof, signedBytes))
+    )
   }
 
   /** Signed again only when our word has changed: endpoint and metadata never change without it. */
@@ -156,23 +159,28 @@ export class Proofs {
     table.copyEndpoint(self, endpoint, 0)
     const id = utf8Bytes(table.id(self))
     const address = { endpoint, meta: table.meta(self), degraded: table.degraded(self) }
-    this.own = this.identity.prove(this.text(id, word, address))
+    this.own = this.identity.prove(this.signedBytes(id, word, address))
     this.ownWord = word
     return this.own
   }
 
-  private text(id: Uint8Array, word: Word, address: Address): Uint8Array {
-    return recordText(this.cluster, id, word, address)
+  private signedBytes(id: Uint8Array, word: Word, address: Address): Uint8Array {
+    return signedRecordBytes(this.cluster, id, word, address)
   }
 }
 
 /** The bytes that are signed: see `proof` in proto/gyre.proto. A leave has no address in them. */
-function recordText(cluster: string, id: Uint8Array, word: Word, address: Address): Uint8Array {
+function signedRecordBytes(
+  cluster: string,
+  id: Uint8Array,
+  word: Word,
+  address: Address,
+): Uint8Array {
   const left = stateOf(word) === LEFT
   const { endpoint, meta } = left ? NO_ADDRESS : address
-  const head = HEAD.length + utf8Length(cluster)
+  const head = SIGNATURE_PREFIX.length + utf8Length(cluster)
   const out = new Uint8Array(head + id.length + endpoint.length + meta.length + 12)
-  let at = utf8Write(HEAD, out, 0)
+  let at = utf8Write(SIGNATURE_PREFIX, out, 0)
   at = utf8Write(cluster, out, at)
   const slow = !left && address.degraded ? 1 << 24 : 0
   for (const number of [word, id.length | (endpoint.length << 8), meta.length | slow]) {
@@ -189,7 +197,7 @@ function recordText(cluster: string, id: Uint8Array, word: Word, address: Addres
  * if the member starts again, it is back.
  */
 export function leaveText(cluster: string, id: string, incarnation: number): Uint8Array {
-  return recordText(cluster, utf8Bytes(id), wordOf(incarnation, LEFT), {
+  return signedRecordBytes(cluster, utf8Bytes(id), wordOf(incarnation, LEFT), {
     ...NO_ADDRESS,
     degraded: false,
   })
@@ -222,7 +230,7 @@ export function encodeAhead(record: RecordAhead): Uint8Array {
   const member = directory.enterId(id)
   table.add(member)
   if (identity !== undefined) {
-    table.proofs = new Proofs({ table, self: member, identity }, { cluster })
+    table.proofs = new SignedRecords({ table, self: member, identity }, { cluster })
   }
   setAddress(table, member, incarnation, { endpoint, meta, degraded: true })
   table.setWord(member, wordOf(incarnation, ALIVE))
@@ -240,9 +248,9 @@ export function encodeAhead(record: RecordAhead): Uint8Array {
  */
 export function checkId(id: string): void {
   const length = utf8Length(id)
-  if (length >= 1 && length <= ID_BYTES_MAX) return
+  if (length >= 1 && length <= MAX_ID_BYTES) return
   const got = length < 0 ? 'a lone surrogate' : `${length}`
-  throw new GyreError('BAD_ID', `expected an id of 1…${ID_BYTES_MAX} bytes of UTF-8, got ${got}`)
+  throw new GyreError('BAD_ID', `expected an id of 1…${MAX_ID_BYTES} bytes of UTF-8, got ${got}`)
 }
 
 /**
@@ -252,7 +260,7 @@ export function checkId(id: string): void {
  */
 export function checkMeta(meta: Uint8Array, id: string, mtuBytes: number, isSigned: boolean): void {
   const proofBytes = isSigned ? PROOF_BYTES + 2 : 0
-  const most = Math.min(META_BYTES_MAX, mtuBytes - 64 - proofBytes - 2 * utf8Length(id))
+  const most = Math.min(MAX_META_BYTES, mtuBytes - 64 - proofBytes - 2 * utf8Length(id))
   if (meta.length <= most) return
   throw badOption(`meta: expected at most ${most} bytes, got ${meta.length}`)
 }

@@ -1,4 +1,4 @@
-import { DUE } from '../seam/agenda.js'
+import { TIMER } from '../seam/agenda.js'
 import { FAULTY, type Word, outranks, stateOf } from '../view/incarnation-word.js'
 import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 import type { NodeParts } from './node-parts.js'
@@ -50,7 +50,7 @@ export class Tombstones {
     this.maxFaulty = Math.max(this.maxFaulty, clusterSize)
     this.since.set(member, now)
     this.reclassify(member)
-    if (agenda[DUE.reconnect] === Infinity) agenda[DUE.reconnect] = now + options.reconnectMs
+    if (agenda[TIMER.reconnect] === Infinity) agenda[TIMER.reconnect] = now + options.reconnectMs
   }
 
   /** Updates `faulty` after the word of a departed member has changed. */
@@ -64,7 +64,7 @@ export class Tombstones {
   delete(member: MemberIndex): void {
     this.unlist(member)
     this.since.delete(member)
-    if (this.size === 0) this.parts.agenda[DUE.reconnect] = Infinity
+    if (this.size === 0) this.parts.agenda[TIMER.reconnect] = Infinity
   }
 
   /** A new member is assumed to replace the oldest missing member. */
@@ -91,20 +91,20 @@ export class Tombstones {
   }
 
   /** Returns the archived word that outranks a claim, or undefined if there is none. */
-  overruling(id: string, claim: Word): Word | undefined {
+  findOutranking(id: string, claim: Word): Word | undefined {
     const word = this.archive.get(id)?.word
     return word !== undefined && outranks(word, claim) ? word : undefined
   }
 
   /** Returns false for a stale claim about an archived member. A newer claim removes the archive entry. */
   admit(id: string, claim: Word): boolean {
-    if (this.overruling(id, claim) !== undefined) return false
+    if (this.findOutranking(id, claim) !== undefined) return false
     this.archive.delete(id)
     return true
   }
 
   /** Returns the members in the table that departed at or before `time`. */
-  diedBy(time: number): MemberIndex[] {
+  departedBy(time: number): MemberIndex[] {
     return [...this.since].filter(([, since]) => since <= time).map(([member]) => member)
   }
 

@@ -1,8 +1,8 @@
 import { ENDPOINT_BYTES_MAX, isValidEndpoint } from '../../base/endpoint.js'
-import { ID_BYTES_MAX } from '../view/member-ids.js'
-import { META_BYTES_MAX } from '../view/member-table.js'
+import { MAX_ID_BYTES } from '../view/member-ids.js'
+import { MAX_META_BYTES } from '../view/member-table.js'
 import { utf8Valid } from '../../base/utf8.js'
-import { DATAGRAM_BYTES_MAX, FIELD, UPDATES_MAX } from './wire-constants.js'
+import { MAX_DATAGRAM_BYTES, FIELD, MAX_UPDATES } from './wire-constants.js'
 import { ALIVE, stateOf } from '../view/incarnation-word.js'
 
 /** The kinds of packets, by their body; `gossip` has none. */
@@ -59,7 +59,7 @@ export class PacketReader {
   receiver = 0
   receiverIncarnation = 0
   /** Reused for each packet: only the first `updateCount` are valid. */
-  readonly updates: UpdateView[] = Array.from({ length: UPDATES_MAX }, emptyUpdate)
+  readonly updates: UpdateView[] = Array.from({ length: MAX_UPDATES }, emptyUpdate)
   updateCount = 0
   /** Updates left out because a value is out of bounds. The other updates of the packet still count. */
   updatesRefused = 0
@@ -67,23 +67,25 @@ export class PacketReader {
   private at = 0
   private bodies = 0
   /** True after any error in the packet, until the next packet. */
-  private broken = false
+  private isMalformed = false
 
   /** Reads and checks a datagram. False: it is malformed, and nothing of it may be used. */
   read(bytes: Uint8Array, length: number): boolean {
     this.reset(bytes)
-    if (length > DATAGRAM_BYTES_MAX) return false
-    while (this.at < length && !this.broken) this.packetField(this.tag(length), length)
+    if (length > MAX_DATAGRAM_BYTES) return false
+    while (this.at < length && !this.isMalformed) this.packetField(this.tag(length), length)
     this.bytes = NO_BYTES
     const target = this.kind === PACKET.ping || this.kind === PACKET.pingReq
-    if (target && !validId(bytes, this.targetOffset, this.targetLength)) return false
-    return !this.broken && this.bodies <= 1 && validId(bytes, this.fromOffset, this.fromLength)
+    if (target && !isValidId(bytes, this.targetOffset, this.targetLength)) return false
+    return (
+      !this.isMalformed && this.bodies <= 1 && isValidId(bytes, this.fromOffset, this.fromLength)
+    )
   }
 
   private reset(bytes: Uint8Array): void {
     this.bytes = bytes
     this.at = 0
-    this.broken = false
+    this.isMalformed = false
     this.bodies = 0
     this.kind = PACKET.gossip
     this.label = this.viewLow = this.viewHigh = 0
@@ -144,7 +146,7 @@ export class PacketReader {
     this.kind = kind
     const length = this.length(packetEnd)
     const end = this.at + length
-    while (this.at < end && !this.broken) {
+    while (this.at < end && !this.isMalformed) {
       const tag = this.tag(end)
       if (tag === FIELD.sequence) this.sequence = this.varint(end)
       else if (tag === FIELD.target) {
@@ -158,12 +160,12 @@ export class PacketReader {
   private update(packetEnd: number): void {
     const length = this.length(packetEnd)
     const end = this.at + length
-    if (this.updateCount + this.updatesRefused === UPDATES_MAX) this.broken = true
-    if (this.broken) return
+    if (this.updateCount + this.updatesRefused === MAX_UPDATES) this.isMalformed = true
+    if (this.isMalformed) return
     const update = this.updates[this.updateCount]
     clearUpdate(update)
-    while (this.at < end && !this.broken) this.updateField(update, this.tag(end), end)
-    if (validUpdate(update, this.bytes)) this.updateCount++
+    while (this.at < end && !this.isMalformed) this.updateField(update, this.tag(end), end)
+    if (isValidUpdate(update, this.bytes)) this.updateCount++
     else this.updatesRefused++
   }
 
@@ -202,12 +204,12 @@ export class PacketReader {
   /** Skips a field that this version does not know. Groups (wire types 3 and 4) are refused. */
   private skip(tag: number, end: number): void {
     const type = tag & 7
-    if (tag >>> 3 === 0) this.broken = true
+    if (tag >>> 3 === 0) this.isMalformed = true
     else if (type === 0) this.varint(end)
     else if (type === 1) this.fixedSkip(8, end)
     else if (type === 2) this.skipBytes(this.length(end))
     else if (type === 5) this.fixedSkip(4, end)
-    else this.broken = true
+    else this.isMalformed = true
   }
 
   /** The tag of the next field: at most five bytes and 32 bits, while other numbers may be longer. */
@@ -215,7 +217,7 @@ export class PacketReader {
     const start = this.at
     const tag = this.varint(end)
     const length = this.at - start
-    if (length > 5 || (length === 5 && this.bytes[this.at - 1] > 15)) this.broken = true
+    if (length > 5 || (length === 5 && this.bytes[this.at - 1] > 15)) this.isMalformed = true
     return tag
   }
 
@@ -228,27 +230,27 @@ export class PacketReader {
       if (shift < 32) value |= (byte & 127) << shift
       if (byte < 128) return value
     }
-    this.broken = true
+    this.isMalformed = true
     return 0
   }
 
   private fixed32(end: number): number {
     const { bytes, at } = this
     this.fixedSkip(4, end)
-    if (this.broken) return 0
+    if (this.isMalformed) return 0
     return bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)
   }
 
   private fixedSkip(size: number, end: number): void {
     this.at += size
-    if (this.at > end) this.broken = true
+    if (this.at > end) this.isMalformed = true
   }
 
   /** The length of what follows. If it reaches beyond `end`, the packet is broken, and this is 0. */
   private length(end: number): number {
     const length = this.varint(end)
     if (length >= 0 && length <= end - this.at) return length
-    this.broken = true
+    this.isMalformed = true
     return 0
   }
 
@@ -261,14 +263,14 @@ export class PacketReader {
 
 const NO_BYTES = new Uint8Array(0)
 
-function validId(bytes: Uint8Array, offset: number, length: number): boolean {
-  return length >= 1 && length <= ID_BYTES_MAX && utf8Valid(bytes, offset, length)
+function isValidId(bytes: Uint8Array, offset: number, length: number): boolean {
+  return length >= 1 && length <= MAX_ID_BYTES && utf8Valid(bytes, offset, length)
 }
 
 /** Whether an update is within its bounds. It may come from a datagram or from a stream. */
-export function validUpdate(update: UpdateView, bytes: Uint8Array): boolean {
-  if (!validId(bytes, update.idOffset, update.idLength)) return false
-  if (update.metaLength > META_BYTES_MAX || update.endpointLength > ENDPOINT_BYTES_MAX) return false
+export function isValidUpdate(update: UpdateView, bytes: Uint8Array): boolean {
+  if (!isValidId(bytes, update.idOffset, update.idLength)) return false
+  if (update.metaLength > MAX_META_BYTES || update.endpointLength > ENDPOINT_BYTES_MAX) return false
   if (stateOf(update.word) !== ALIVE && update.endpointLength === 0) return true
   return isValidEndpoint(bytes, update.endpointOffset, update.endpointLength)
 }

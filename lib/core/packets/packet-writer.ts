@@ -2,7 +2,7 @@ import type { MemberIndex } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { utf8Length, utf8Write } from '../../base/utf8.js'
 import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/incarnation-word.js'
-import { DATAGRAM_BYTES_MAX, EVIDENCE_BITS, FIELD, UPDATES_MAX } from './wire-constants.js'
+import { MAX_DATAGRAM_BYTES, EVIDENCE_BITS, FIELD, MAX_UPDATES } from './wire-constants.js'
 
 /** Header that all packets of one sender share, and their length. */
 export interface PacketHeader {
@@ -35,7 +35,7 @@ export class PacketWriter {
 
   private mtuBytes = 0
 
-  constructor(bytesMax: number = DATAGRAM_BYTES_MAX) {
+  constructor(bytesMax: number = MAX_DATAGRAM_BYTES) {
     this.bytes = new Uint8Array(bytesMax)
   }
 
@@ -119,7 +119,7 @@ export class PacketWriter {
     const proof = state === ALIVE || state === LEFT ? table.proofs?.of(member, state) : undefined
     if (proof !== undefined) length += bytesBytes(proof.length)
     const all = 1 + varintBytes(length) + length
-    if (this.updates === UPDATES_MAX || this.length + all > this.mtuBytes) return false
+    if (this.updates === MAX_UPDATES || this.length + all > this.mtuBytes) return false
     this.updates++
     this.head(FIELD.packetUpdates, length)
     this.fixed32(FIELD.word, word)
@@ -133,7 +133,7 @@ export class PacketWriter {
 
   /** Adds an update that is encoded already, if it fits: see `encodeAhead`. */
   add(update: Uint8Array): void {
-    if (this.updates === UPDATES_MAX || this.length + update.length > this.mtuBytes) return
+    if (this.updates === MAX_UPDATES || this.length + update.length > this.mtuBytes) return
     this.bytes.set(update, this.length)
     this.length += update.length
     this.updates++

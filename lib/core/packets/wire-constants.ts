@@ -10,10 +10,10 @@ export interface WireVersions {
 export const WIRE_VERSIONS: WireVersions = { least: 1, most: 1 }
 
 /** The most updates that a packet may have. */
-export const UPDATES_MAX = 127
+export const MAX_UPDATES = 127
 
 /** The longest datagram that can arrive: the most that UDP over IPv4 can carry. */
-export const DATAGRAM_BYTES_MAX = 65_507
+export const MAX_DATAGRAM_BYTES = 65_507
 
 /** The bits of an accuser's name that hold its evidence: see `EVIDENCE`. */
 export const EVIDENCE_BITS = 3

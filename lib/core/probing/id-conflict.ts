@@ -1,18 +1,18 @@
-import { DUE } from '../seam/agenda.js'
+import { TIMER } from '../seam/agenda.js'
 import type { SendingParts } from './packet-sender.js'
 
 /** Pings that a rival leaves unanswered before the claim counts as false. */
-const TRIES = 4
+const MAX_ATTEMPTS = 4
 
 /**
  * Asks a process that is said to have our id, before we give way to it: a claim can be forged, or about a
  * process that is gone. If nothing answers there, we outbid the claim.
  */
-export class IdConflict {
+export class IdConflictResolver {
   private readonly parts: SendingParts
   /** Sequence number of our pings to the rival; 0: there are none. */
   private sequence = 0
-  private tries = 0
+  private attempts = 0
 
   constructor(parts: SendingParts) {
     this.parts = parts
@@ -22,14 +22,14 @@ export class IdConflict {
   tick(now: number): void {
     const { agenda, membership, options, rng, sender } = this.parts
     const { own } = membership
-    if (this.tries === TRIES) {
-      this.end()
-      own.outbid(now)
+    if (this.attempts === MAX_ATTEMPTS) {
+      this.reset()
+      own.overrideRival(now)
       return
     }
-    if (this.tries === 0) this.sequence = (rng.next() & 0x7fffffff) | 1
-    this.tries++
-    agenda[DUE.rival] = now + options.probeTimeoutMs
+    if (this.attempts === 0) this.sequence = (rng.next() & 0x7fffffff) | 1
+    this.attempts++
+    agenda[TIMER.rival] = now + options.probeTimeoutMs
     if (own.rival !== undefined) sender.pingRival(own.rival.endpoint, this.sequence)
   }
 
@@ -37,8 +37,8 @@ export class IdConflict {
   ack(now: number, sequence: number): boolean {
     const { rival } = this.parts.membership.own
     if (rival === undefined || sequence >>> 0 !== this.sequence) return false
-    this.end()
-    this.parts.agenda[DUE.superseded] = now
+    this.reset()
+    this.parts.agenda[TIMER.superseded] = now
     this.parts.outbox.superseded(rival.endpoint)
     return true
   }
@@ -48,9 +48,9 @@ export class IdConflict {
     return sequence >>> 0 === this.sequence
   }
 
-  private end(): void {
-    this.parts.agenda[DUE.rival] = Infinity
+  private reset(): void {
+    this.parts.agenda[TIMER.rival] = Infinity
     this.sequence = 0
-    this.tries = 0
+    this.attempts = 0
   }
 }

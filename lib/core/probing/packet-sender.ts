@@ -1,6 +1,6 @@
 import type { Counters } from '../telemetry/counters.js'
 import type { Endpoint } from '../../base/endpoint.js'
-import type { Gossip } from '../gossip/gossip.js'
+import type { GossipScheduler } from '../gossip/gossip.js'
 import type { Membership, MembershipParts } from '../membership/membership.js'
 import type { Outbox } from '../seam/agenda.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
@@ -22,7 +22,7 @@ interface PingSource {
 
 /** Collaborators of the parts that send datagrams. */
 export interface SendingParts extends MembershipParts {
-  readonly sender: Sender
+  readonly sender: PacketSender
 }
 
 /**
@@ -30,7 +30,7 @@ export interface SendingParts extends MembershipParts {
  * alive in our view is told that first (Lifeguard's buddy system), so that it can refute. An unknown
  * sender gets only the bare answer, shorter than an ordinary ping.
  */
-export class Sender implements PacketHeader {
+export class PacketSender implements PacketHeader {
   private readonly writer = sharedWriter
   label: number
   readonly from: string
@@ -38,7 +38,7 @@ export class Sender implements PacketHeader {
   private readonly buddy: boolean
   private readonly table: MemberTable
   private readonly membership: Membership
-  private readonly gossip: Gossip
+  private readonly gossip: GossipScheduler
   private readonly outbox: Outbox
   private readonly counters: Counters
   /** Members whose pings come from another address than they advertise, which may be wrong. */
@@ -59,22 +59,22 @@ export class Sender implements PacketHeader {
   ping(to: MemberIndex, sequence: number): void {
     this.begin()
     this.writer.ping(sequence, this.table.id(to))
-    this.post(this.table.endpoint(to), to)
+    this.fillAndSend(this.table.endpoint(to), to)
   }
 
   /** Asks a process that is said to have our own id. */
   pingRival(to: Endpoint, sequence: number): void {
     this.begin()
     this.writer.ping(sequence, this.from)
-    this.hand(to)
+    this.send(to)
   }
 
   /** A ping that is hardly expected to arrive: rumours would be wasted on it. */
-  pingAlone(to: MemberIndex, sequence: number): void {
+  pingWithoutRumours(to: MemberIndex, sequence: number): void {
     this.begin()
     this.writer.ping(sequence, this.table.id(to))
-    this.tellReceiver(to)
-    this.hand(this.table.endpoint(to))
+    this.appendPriorityUpdates(to)
+    this.send(this.table.endpoint(to))
   }
 
   /**
@@ -87,9 +87,13 @@ export class Sender implements PacketHeader {
     const advertised = receiver === NO_SLOT ? to : this.table.endpoint(receiver)
     if (to !== advertised) {
       this.sources.set(receiver, { endpoint: to, advertised })
-      this.gossip.tell(this.writer, receiver, this.membership.suspicions.accuserOf(receiver))
+      this.gossip.appendUpdate(
+        this.writer,
+        receiver,
+        this.membership.suspicions.accuserOf(receiver),
+      )
     } else if (this.sources.size > 0) this.sources.delete(receiver)
-    this.post(to, receiver)
+    this.fillAndSend(to, receiver)
   }
 
   pingReq(relay: MemberIndex, sequence: number, target: MemberIndex, budgetMs: number): void {
@@ -97,15 +101,15 @@ export class Sender implements PacketHeader {
     this.writer.pingReq(sequence, this.table.id(target), budgetMs)
     this.writer.addressTo(this.table.hash(relay))
     const advertised = this.table.endpoint(relay)
-    this.post(advertised, relay)
+    this.fillAndSend(advertised, relay)
     const source = this.sources.get(relay)
-    if (source?.advertised === advertised) this.hand(source.endpoint)
+    if (source?.advertised === advertised) this.send(source.endpoint)
   }
 
   nack(to: Endpoint, sequence: number): void {
     this.begin()
     this.writer.nack(sequence)
-    this.post(to, NO_SLOT)
+    this.fillAndSend(to, NO_SLOT)
   }
 
   /** Sends rumours in a packet of their own. */
@@ -113,7 +117,7 @@ export class Sender implements PacketHeader {
     // Without our view hash: while rumours spread, views differ anyway. Pings and acks carry it.
     this.writer.begin(this, 0, 0)
     this.writer.addressTo(this.table.hash(to))
-    this.post(this.table.endpoint(to), to)
+    this.fillAndSend(this.table.endpoint(to), to)
   }
 
   /** Whether the next packet is to carry our own record, since its receiver has accused us. */
@@ -122,8 +126,8 @@ export class Sender implements PacketHeader {
   /** Sends our own record to a member that has accused us: the rumour of it may not come there. */
   refute(to: MemberIndex): void {
     this.writer.begin(this, 0, 0)
-    this.gossip.tell(this.writer, this.membership.self, 0)
-    this.hand(this.table.endpoint(to))
+    this.gossip.appendUpdate(this.writer, this.membership.self, 0)
+    this.send(this.table.endpoint(to))
   }
 
   /** See `SwimNode.warm`. */
@@ -142,7 +146,7 @@ export class Sender implements PacketHeader {
     this.writer.reserve(bytes.length)
     this.fill(to)
     this.writer.message(bytes, this.table.hash(to), incarnationOf(this.table.word(to)))
-    this.hand(this.table.endpoint(to))
+    this.send(this.table.endpoint(to))
   }
 
   /** The longest message that fits into a datagram, in bytes. */
@@ -151,16 +155,16 @@ export class Sender implements PacketHeader {
     return this.mtuBytes - this.writer.length - MESSAGE_HEAD_BYTES - RECEIVER_BYTES
   }
 
-  private post(to: Endpoint, receiver: MemberIndex): void {
+  private fillAndSend(to: Endpoint, receiver: MemberIndex): void {
     if (receiver !== NO_SLOT) this.fill(receiver)
-    this.hand(to)
+    this.send(to)
   }
 
   /** Adds news to the packet: first what concerns its receiver, then rumours. */
   private fill(receiver: MemberIndex): void {
-    const doubted = this.tellReceiver(receiver)
+    const isNotAlive = this.appendPriorityUpdates(receiver)
     if (this.gossip.rumours.size > 0) {
-      this.gossip.fill(this.writer, this.membership.liveCount, doubted ? receiver : NO_SLOT)
+      this.gossip.fill(this.writer, this.membership.liveCount, isNotAlive ? receiver : NO_SLOT)
     }
   }
 
@@ -168,16 +172,20 @@ export class Sender implements PacketHeader {
    * Adds our own record, if we are refuting; and if the receiver is not alive in our view, that news.
    * Returns whether that is so.
    */
-  private tellReceiver(receiver: MemberIndex): boolean {
-    if (this.refuting) this.gossip.tell(this.writer, this.membership.self, 0)
+  private appendPriorityUpdates(receiver: MemberIndex): boolean {
+    if (this.refuting) this.gossip.appendUpdate(this.writer, this.membership.self, 0)
     this.refuting = false
-    const doubted = this.buddy && stateOf(this.table.word(receiver)) !== ALIVE
-    if (doubted)
-      this.gossip.tell(this.writer, receiver, this.membership.suspicions.accuserOf(receiver))
-    return doubted
+    const isNotAlive = this.buddy && stateOf(this.table.word(receiver)) !== ALIVE
+    if (isNotAlive)
+      this.gossip.appendUpdate(
+        this.writer,
+        receiver,
+        this.membership.suspicions.accuserOf(receiver),
+      )
+    return isNotAlive
   }
 
-  private hand(to: Endpoint): void {
+  private send(to: Endpoint): void {
     this.counters.datagramsSent++
     this.counters.bytesSent += this.writer.length
     this.outbox.send(to, this.writer.bytes, this.writer.length)

@@ -1,6 +1,6 @@
-import { DUE } from '../seam/agenda.js'
+import { TIMER } from '../seam/agenda.js'
 import type { Endpoint } from '../../base/endpoint.js'
-import type { Detector } from './detector.js'
+import type { FailureDetector } from './detector.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { SendingParts } from './packet-sender.js'
 import type { MemberTable } from '../view/member-table.js'
@@ -8,7 +8,7 @@ import { incarnationOf, isLive } from '../view/incarnation-word.js'
 import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 
 /** A relay sends its nack after this part of the budget given by the asker. */
-const NACK_PART = 0.8
+const NACK_FRACTION = 0.8
 
 /** A ping-req: another member asks us to ping `target` for it. */
 export interface RelayRequest {
@@ -21,7 +21,7 @@ export interface RelayRequest {
 }
 
 interface RelayerParts extends SendingParts {
-  readonly detector: Pick<Detector, 'evidenceOf'>
+  readonly detector: Pick<FailureDetector, 'evidenceOf'>
 }
 
 /**
@@ -31,9 +31,9 @@ interface RelayerParts extends SendingParts {
  *           ◄──── ack ─────    ◄── ack ───             or, at 80 % of the budget, a nack
  *           ◄─ confirmation ──                         if it is then accused, and still silent
  */
-export class Relayer {
+export class ProbeRelay {
   /** Created with the first ping-req. */
-  private probes: RelayedProbes | undefined
+  private probes: RelayedProbePool | undefined
   private readonly parts: RelayerParts
 
   constructor(parts: RelayerParts) {
@@ -48,7 +48,8 @@ export class Relayer {
       counters.droppedTarget++
       return
     }
-    const relayed = asker === NO_SLOT ? undefined : (this.probes ??= new RelayedProbes()).open(now)
+    const relayed =
+      asker === NO_SLOT ? undefined : (this.probes ??= new RelayedProbePool()).open(now)
     if (relayed === undefined) {
       counters.droppedRelay++
       return
@@ -58,21 +59,21 @@ export class Relayer {
     relayed.target = target
     relayed.asker = from
     relayed.askerSequence = askerSequence
-    relayed.seen = EVIDENCE.silent
-    relayed.nackAt = now + Math.ceil(budgetMs * NACK_PART)
+    relayed.observed = EVIDENCE.silent
+    relayed.nackAt = now + Math.ceil(budgetMs * NACK_FRACTION)
     // Late enough for the asker's accusation to arrive, and for our stream ping to end.
     relayed.endsAt = Math.max(
       now + budgetMs + options.gossipIntervalMs,
       relayed.nackAt + options.relayBudgetMs,
     )
     relayed.incarnation = incarnationOf(table.word(target))
-    this.note()
+    this.updateTimer()
     sender.ping(target, sequence)
   }
 
   /** An ack that is not for our own probe may be the answer to one that we relayed. */
-  passOn(sequence: number, from: MemberIndex): void {
-    this.answer(this.probes?.close(sequence, from))
+  forwardAck(sequence: number, from: MemberIndex): void {
+    this.ackRequester(this.probes?.close(sequence, from))
   }
 
   /**
@@ -81,7 +82,7 @@ export class Relayer {
    * only when something is due.
    */
   tick(now: number): void {
-    const probes = this.probes as RelayedProbes
+    const probes = this.probes as RelayedProbePool
     const { options, sender, table, outbox, detector, membership } = this.parts
     for (let due = probes.due(now); due !== undefined; due = probes.due(now)) {
       sender.nack(due.asker, due.askerSequence)
@@ -90,16 +91,16 @@ export class Relayer {
       if (seeks) outbox.streamPing(due.target, due.sequence)
     }
     for (let end = probes.ended(now); end !== undefined; end = probes.ended(now)) {
-      const { target, incarnation, seen } = end
+      const { target, incarnation, observed: seen } = end
       const evidence = detector.evidenceOf(seen, target, incarnation)
       if (options.relaysConfirm) membership.confirmUnanswered(now, target, incarnation, evidence)
     }
-    this.note()
+    this.updateTimer()
   }
 
   /** The target has answered our stream ping: sends the asker an ack. */
   streamAck(sequence: number): void {
-    this.answer(this.probes?.answered(sequence))
+    this.ackRequester(this.probes?.answered(sequence))
   }
 
   streamFailed(sequence: number, seen: Evidence): void {
@@ -112,14 +113,14 @@ export class Relayer {
     return streamPing && (evidenceMult > 0 || unheardMult > 0)
   }
 
-  private answer(relayed: Relayed | undefined): void {
-    this.note()
+  private ackRequester(relayed: RelayedProbe | undefined): void {
+    this.updateTimer()
     if (relayed === undefined) this.parts.counters.staleAnswers++
     else this.parts.sender.ack(relayed.asker, NO_SLOT, relayed.askerSequence)
   }
 
-  private note(): void {
-    this.parts.agenda[DUE.relayed] = this.probes?.nextDeadline ?? Infinity
+  private updateTimer(): void {
+    this.parts.agenda[TIMER.relayed] = this.probes?.nextDeadline ?? Infinity
   }
 }
 
@@ -143,10 +144,10 @@ export function watchedBy(table: MemberTable, self: MemberIndex, count: number):
 }
 
 /** Maximum number of probes relayed at one time; further ping-reqs are dropped, and counted. */
-const RELAYS_MAX = 128
+const MAX_RELAYED_PROBES = 128
 
 /** A probe that we do for another member. */
-interface Relayed {
+interface RelayedProbe {
   /** The sequence number of our ping; 0: this entry is free. */
   sequence: number
   target: MemberIndex
@@ -157,7 +158,7 @@ interface Relayed {
   /** Time at which a nack is due; Infinity once it has gone. */
   nackAt: number
   /** Evidence from our stream ping to the target. */
-  seen: Evidence
+  observed: Evidence
   /**
    * Time at which the probe ends without an answer: late enough for the asker's accusation to have
    * arrived.
@@ -166,22 +167,22 @@ interface Relayed {
 }
 
 /** The probes that this node relays: a small pool, searched in order, as it is nearly always empty. */
-export class RelayedProbes {
-  private readonly pool: Relayed[] = []
+export class RelayedProbePool {
+  private readonly pool: RelayedProbe[] = []
   private active = 0
 
   /** An entry for a new probe; undefined if there are too many already. */
-  open(now: number): Relayed | undefined {
+  open(now: number): RelayedProbe | undefined {
     let entry = this.pool.find((relayed) => relayed.sequence === 0)
     if (entry === undefined) {
-      if (this.pool.length === RELAYS_MAX) return undefined
+      if (this.pool.length === MAX_RELAYED_PROBES) return undefined
       entry = {
         sequence: 0,
         target: NO_SLOT,
         incarnation: 0,
         asker: '' as Endpoint,
         askerSequence: 0,
-        seen: EVIDENCE.silent,
+        observed: EVIDENCE.silent,
         nackAt: now,
         endsAt: now,
       }
@@ -192,31 +193,31 @@ export class RelayedProbes {
   }
 
   /** The probe that this ack answers, if any; it is closed. */
-  close(sequence: number, target: MemberIndex): Relayed | undefined {
+  close(sequence: number, target: MemberIndex): RelayedProbe | undefined {
     if (this.active === 0) return undefined
     return this.release((entry) => entry.sequence === sequence && entry.target === target)
   }
 
   /** The probe whose target has answered this ping over a stream; it is closed. */
-  answered(sequence: number): Relayed | undefined {
+  answered(sequence: number): RelayedProbe | undefined {
     return this.release((entry) => entry.sequence === sequence)
   }
 
   /** The stream for this ping could not be opened. */
   streamFailed(sequence: number, seen: Evidence): void {
     const entry = this.pool.find((relayed) => relayed.sequence === sequence)
-    if (entry !== undefined) entry.seen = seen
+    if (entry !== undefined) entry.observed = seen
   }
 
   /** The next probe whose nack is due; its nack is then taken as sent. */
-  due(now: number): Relayed | undefined {
+  due(now: number): RelayedProbe | undefined {
     const entry = this.pool.find(({ sequence, nackAt }) => sequence !== 0 && nackAt <= now)
     if (entry !== undefined) entry.nackAt = Infinity
     return entry
   }
 
   /** The next probe that has ended without an ack; it is closed. */
-  ended(now: number): Relayed | undefined {
+  ended(now: number): RelayedProbe | undefined {
     return this.release(({ sequence, endsAt }) => sequence !== 0 && endsAt <= now)
   }
 
@@ -230,8 +231,8 @@ export class RelayedProbes {
   }
 
   /** Closes the first probe that is meant, if any. */
-  private release(isMeant: (entry: Relayed) => boolean): Relayed | undefined {
-    const entry = this.pool.find(isMeant)
+  private release(matches: (entry: RelayedProbe) => boolean): RelayedProbe | undefined {
+    const entry = this.pool.find(matches)
     if (entry === undefined) return undefined
     entry.sequence = 0
     this.active--

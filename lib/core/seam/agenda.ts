@@ -3,7 +3,7 @@ import type { MemberIndex } from '../view/member-ids.js'
 import type { Standing } from '../view/incarnation-word.js'
 
 /** The deadlines of a node, by their index in the agenda. */
-export const DUE = {
+export const TIMER = {
   /** The pending stage of the probe ends; Infinity while there is none. */
   probeStage: 0,
   /** The next probe starts. */
@@ -35,25 +35,25 @@ export const DUE = {
  * small array, because all are read after each input, and because V8 boxes a field that holds a double:
  * each write would allocate.
  */
-export type Agenda = Float64Array
+export type Timers = Float64Array
 
-export function newAgenda(): Agenda {
-  const agenda = new Float64Array(Object.keys(DUE).length).fill(Infinity)
-  agenda[DUE.verdicts] = -Infinity
+export function createTimers(): Timers {
+  const agenda = new Float64Array(Object.keys(TIMER).length).fill(Infinity)
+  agenda[TIMER.verdicts] = -Infinity
   return agenda
 }
 
 /** Returns when a running node has something to do next. */
-export function nextDue(agenda: Agenda, now: number): number {
+export function nextDeadline(agenda: Timers, now: number): number {
   // A probe outlasts its period if our health got worse meanwhile: then the next one waits for it.
   const probeAt =
-    agenda[DUE.probeStage] === Infinity ? agenda[DUE.nextProbe] : agenda[DUE.probeStage]
-  const verdictAt = Math.max(agenda[DUE.suspicion], agenda[DUE.verdicts])
+    agenda[TIMER.probeStage] === Infinity ? agenda[TIMER.nextProbe] : agenda[TIMER.probeStage]
+  const verdictAt = Math.max(agenda[TIMER.suspicion], agenda[TIMER.verdicts])
   // It may have been due before: a confirmation can end a suspicion at any time.
-  const callAt = Math.max(agenda[DUE.lastCall], now)
-  const probing = Math.min(probeAt, agenda[DUE.relayed], verdictAt, callAt)
-  const spreading = Math.min(agenda[DUE.gossip], agenda[DUE.reconnect], agenda[DUE.forget])
-  return Math.min(probing, spreading, agenda[DUE.rival])
+  const callAt = Math.max(agenda[TIMER.lastCall], now)
+  const probing = Math.min(probeAt, agenda[TIMER.relayed], verdictAt, callAt)
+  const spreading = Math.min(agenda[TIMER.gossip], agenda[TIMER.reconnect], agenda[TIMER.forget])
+  return Math.min(probing, spreading, agenda[TIMER.rival])
 }
 
 /**

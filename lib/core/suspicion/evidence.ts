@@ -34,7 +34,7 @@ export function evidenceOf(accuser: number): number {
 }
 
 /** Whether evidence says that the process is gone, while its host is up. */
-export function isOfProcess(evidence: number): boolean {
+export function indicatesProcessExit(evidence: number): boolean {
   return evidence === EVIDENCE.refused || evidence === EVIDENCE.reset
 }
 
@@ -48,7 +48,7 @@ export function isSameAccuser(one: number, other: number): boolean {
  * process is gone, but no proof, since middleboxes end streams too. So the member is probed at
  * once.
  */
-export class Resets {
+export class ClosedWatches {
   /** The incarnations of these members, and whether their system has ended the stream in order. */
   private readonly ended = new Map<MemberIndex, { incarnation: number; isFinished: boolean }>()
   /** Members still to be probed for it. */
@@ -58,7 +58,7 @@ export class Resets {
     return this.urgent.length > 0
   }
 
-  note(member: MemberIndex, incarnation: number, isFinished: boolean): void {
+  record(member: MemberIndex, incarnation: number, isFinished: boolean): void {
     this.ended.set(member, { incarnation, isFinished })
     if (!this.urgent.includes(member)) this.urgent.push(member)
   }

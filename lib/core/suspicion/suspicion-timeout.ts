@@ -62,9 +62,9 @@ export function suspicionSpan(
 }
 
 /** A member is flapping if it came back this often, each time within `WINDOW_MS` of the last. */
-const FLAPS_LEAST = 2
+const MIN_FLAPS = 2
 const WINDOW_MS = 600_000
-const STRETCH_MAX = 8
+const MAX_STRETCH = 8
 
 interface Flapping {
   count: number
@@ -78,28 +78,28 @@ interface Flapping {
  * Evidence that the process is gone still ends such a suspicion early; that its host is silent does
  * not.
  */
-export class Flaps {
+export class FlapDamper {
   private readonly members = new Map<MemberIndex, Flapping>()
 
   /** A faulty member is alive again. */
-  note(now: number, member: MemberIndex): void {
+  recordReturn(now: number, member: MemberIndex): void {
     const known = this.members.get(member)
     const recent = known !== undefined && now - known.at < WINDOW_MS
     this.members.set(member, { count: recent ? known.count + 1 : 1, at: now })
   }
 
   /** A suspicion of the member is over: its ten minutes without suspicion start anew. */
-  doubted(now: number, member: MemberIndex): void {
+  recordSuspicionEnd(now: number, member: MemberIndex): void {
     const known = this.members.get(member)
     if (known !== undefined && now - known.at < WINDOW_MS) known.at = now
   }
 
   /** The span of a member's suspicion that starts now: longer than `span` if the member is flapping. */
-  stretched(span: SuspicionSpan, now: number, member: MemberIndex): SuspicionSpan {
+  stretch(span: SuspicionSpan, now: number, member: MemberIndex): SuspicionSpan {
     const known = this.members.get(member)
-    if (known === undefined || known.count < FLAPS_LEAST) return span
+    if (known === undefined || known.count < MIN_FLAPS) return span
     if (now - known.at >= WINDOW_MS) return span
-    const by = Math.min(STRETCH_MAX, 2 ** known.count)
+    const by = Math.min(MAX_STRETCH, 2 ** known.count)
     const minMs = by * span.minMs
     return { ...span, minMs, maxMs: Math.max(minMs, span.maxMs), unheardMs: Infinity }
   }

@@ -1,8 +1,8 @@
-import { type Agenda, DUE, newAgenda } from '../seam/agenda.js'
-import { EVIDENCE, evidenceOf, isOfProcess, isSameAccuser } from './evidence.js'
+import { type Timers, TIMER, createTimers } from '../seam/agenda.js'
+import { EVIDENCE, evidenceOf, indicatesProcessExit, isSameAccuser } from './evidence.js'
 import type { SuspicionView } from '../telemetry/counters.js'
 import type { MemberIndex } from '../view/member-ids.js'
-import { MemberCells } from '../view/member-hash-map.js'
+import { MemberHashMap } from '../view/member-hash-map.js'
 import { type SuspicionSpan, suspicionTimeoutMs } from './suspicion-timeout.js'
 import { assert } from '../../base/error.js'
 
@@ -12,8 +12,8 @@ import { assert } from '../../base/error.js'
  */
 const DEADLINE = 0
 /** Place in the heap. */
-const PLACE = 1
-const OWN = 2
+const POSITION = 1
+const PAYLOAD = 2
 const ENTRY_SIZE = 8
 
 const NONE = -1
@@ -45,7 +45,7 @@ export class DeadlineHeap {
     const entry = this.allocate()
     this.entries[entry + DEADLINE] = deadline
     this.heap.push(entry)
-    this.up(entry, this.heap.length - 1)
+    this.siftUp(entry, this.heap.length - 1)
     return entry
   }
 
@@ -53,19 +53,19 @@ export class DeadlineHeap {
     assert(this.heap.length > 0, 'a deadline for each entry')
     const last = this.heap.pop() as number
     if (last !== entry) {
-      this.up(last, this.entries[entry + PLACE])
-      this.down(last)
+      this.siftUp(last, this.entries[entry + POSITION])
+      this.siftDown(last)
     }
     this.entries[entry + DEADLINE] = this.free
     this.free = entry
   }
 
   /** Moves a deadline earlier. False: it is not later than that. */
-  hasten(entry: number, deadline: number): boolean {
+  advance(entry: number, deadline: number): boolean {
     const { entries } = this
     if (deadline >= entries[entry + DEADLINE]) return false
     entries[entry + DEADLINE] = deadline
-    this.up(entry, entries[entry + PLACE])
+    this.siftUp(entry, entries[entry + POSITION])
     return true
   }
 
@@ -87,12 +87,12 @@ export class DeadlineHeap {
   }
 
   private put(entry: number, place: number): void {
-    this.entries[entry + PLACE] = place
+    this.entries[entry + POSITION] = place
     this.heap[place] = entry
   }
 
   /** Puts an entry into the heap at a place, or as far above it as its deadline demands. */
-  private up(entry: number, from: number): void {
+  private siftUp(entry: number, from: number): void {
     const deadline = this.entries[entry + DEADLINE]
     let place = from
     while (place > 0) {
@@ -104,10 +104,10 @@ export class DeadlineHeap {
     this.put(entry, place)
   }
 
-  private down(entry: number): void {
+  private siftDown(entry: number): void {
     const deadline = this.entries[entry + DEADLINE]
     const { heap } = this
-    let place = this.entries[entry + PLACE]
+    let place = this.entries[entry + POSITION]
     for (;;) {
       let child = 2 * place + 1
       if (child >= heap.length) break
@@ -134,23 +134,23 @@ const ENTRY = 1
 const KNOWN = 2
 const AWAITED = 3
 const ACCUSERS = 4
-const ACCUSERS_MAX = 9
+const MAX_ACCUSERS = 9
 /** How many accusers with evidence end the suspicion early; 0: evidence does not count. */
 const NEEDED = 13
 /** Whether the suspect has been told for the last time. */
-const CALLED = 14
+const NOTIFIED = 14
 /** Whether enough accusers have evidence that the process is gone. */
 const GONE = 15
 const CELL = 16
 /** Round trips that a suspicion lasts at least if it has a last call: shorter ones have evidence. */
-const SHORT = 4
+const MIN_ROUND_TRIPS_FOR_NOTICE = 4
 /** The offsets in its entry in `DeadlineHeap`. */
-const START = OWN
-const MIN_MS = OWN + 1
-const MAX_MS = OWN + 2
-const MEMBER = OWN + 3
-const EVIDENCE_MS = OWN + 4
-const UNHEARD_MS = OWN + 5
+const START = PAYLOAD
+const MIN_MS = PAYLOAD + 1
+const MAX_MS = PAYLOAD + 2
+const MEMBER = PAYLOAD + 3
+const EVIDENCE_MS = PAYLOAD + 4
+const UNHEARD_MS = PAYLOAD + 5
 
 /** The object that `of` returns, reused for each call. */
 const view = {
@@ -158,7 +158,7 @@ const view = {
   deadline: 0,
   minMs: 0,
   known: 0,
-  accusers: new Int32Array(ACCUSERS_MAX),
+  accusers: new Int32Array(MAX_ACCUSERS),
 }
 
 /**
@@ -167,26 +167,26 @@ const view = {
  * After many deaths many accusations arrive, and each looks up its suspicion: so all that it needs
  * is in one cache line.
  */
-export class Suspicions {
-  private readonly index = new MemberCells(CELL)
+export class SuspicionTracker {
+  private readonly index = new MemberHashMap(CELL)
   private readonly deadlines = new DeadlineHeap()
   /** The time of the present confirmation. */
   private now = 0
-  private readonly agenda: Agenda
+  private readonly agenda: Timers
   private readonly roundTripMs: number
-  private readonly calls: boolean
+  private readonly sendsFinalNotice: boolean
 
   constructor(
-    { agenda }: { readonly agenda: Agenda } = { agenda: newAgenda() },
+    { agenda }: { readonly agenda: Timers } = { agenda: createTimers() },
     options: {
       readonly roundTripMs?: number
       /** Whether suspects are told for a last time before their suspicions end. */
-      readonly calls?: boolean
+      readonly sendsFinalNotice?: boolean
     } = {},
   ) {
     this.agenda = agenda
     this.roundTripMs = options.roundTripMs ?? 0
-    this.calls = options.calls ?? false
+    this.sendsFinalNotice = options.sendsFinalNotice ?? false
   }
 
   get size(): number {
@@ -195,7 +195,7 @@ export class Suspicions {
 
   /** Time at which the next suspicion ends; Infinity if there is none. */
   get nextDeadline(): number {
-    return this.agenda[DUE.suspicion]
+    return this.agenda[TIMER.suspicion]
   }
 
   /** The member whose suspicion ends next. */
@@ -241,7 +241,7 @@ export class Suspicions {
     cells[at + AWAITED] = span.confirmations
     cells[at + NEEDED] = span.evidenceNeeded
     cells[at + ACCUSERS] = accuser
-    cells[at + CALLED] = 0
+    cells[at + NOTIFIED] = 0
     cells[at + GONE] = 0
     const { entries } = this.deadlines
     entries[entry + START] = now
@@ -251,15 +251,15 @@ export class Suspicions {
     entries[entry + UNHEARD_MS] = span.unheardMs
     entries[entry + MEMBER] = member
     // Among two members, the only accuser's evidence is enough.
-    if (span.evidenceNeeded === 1) this.weigh(at)
-    this.note()
+    if (span.evidenceNeeded === 1) this.applyEvidence(at)
+    this.updateTimers()
   }
 
   /** A suspect that is to be told now that it is accused: its suspicion ends a round trip later, at most. */
-  lastCall(): MemberIndex {
+  takeFinalNotice(): MemberIndex {
     const member = this.nextMember
-    this.index.cells[this.index.find(member) + CALLED] = 1
-    this.note()
+    this.index.cells[this.index.find(member) + NOTIFIED] = 1
+    this.updateTimers()
     return member
   }
 
@@ -268,7 +268,7 @@ export class Suspicions {
     if (at < 0) return
     this.deadlines.remove(this.index.cells[at + ENTRY])
     this.index.remove(at)
-    this.note()
+    this.updateTimers()
   }
 
   /**
@@ -284,14 +284,14 @@ export class Suspicions {
     const { cells } = this.index
     const known = cells[at + KNOWN]
     if (cells[at + ACCUSERS] === 0) cells[at + ACCUSERS] = accuser
-    if (this.isKnown(at, known, accuser)) return this.strengthen(at, accuser)
+    if (this.isKnown(at, known, accuser)) return this.upgradeEvidence(at, accuser)
     // Once enough accusers have confirmed, further ones matter only with evidence.
     const wanted = evidenceOf(accuser) === EVIDENCE.silent ? cells[at + AWAITED] : this.wanted(at)
     if (known > wanted) return false
     cells[at + ACCUSERS + known] = accuser
     cells[at + KNOWN] = known + 1
     this.shorten(cells[at + ENTRY], Math.min(known, cells[at + AWAITED]), cells[at + AWAITED])
-    if (evidenceOf(accuser) !== EVIDENCE.silent) this.weigh(at)
+    if (evidenceOf(accuser) !== EVIDENCE.silent) this.applyEvidence(at)
     return true
   }
 
@@ -336,7 +336,7 @@ export class Suspicions {
     const { entries } = this.deadlines
     this.now = -Infinity
     entries[entry + MIN_MS] = Math.min(entries[entry + MIN_MS], deadline - entries[entry + START])
-    this.hasten(entry, deadline)
+    this.advance(entry, deadline)
   }
 
   /** How many accusers with evidence there may be besides the first one. */
@@ -354,16 +354,16 @@ export class Suspicions {
   }
 
   /** Takes over new evidence of a known accuser. False: it has none that says more. */
-  private strengthen(at: number, accuser: number): boolean {
+  private upgradeEvidence(at: number, accuser: number): boolean {
     const { cells } = this.index
     for (let i = at + ACCUSERS; i < at + ACCUSERS + cells[at + KNOWN]; i++) {
       if (!isSameAccuser(cells[i], accuser)) continue
       const known = evidenceOf(cells[i])
-      if (!isOfProcess(evidenceOf(accuser)) || evidenceOf(accuser) === known) return false
+      if (!indicatesProcessExit(evidenceOf(accuser)) || evidenceOf(accuser) === known) return false
       if (known === EVIDENCE.reset) return false
       cells[i] = accuser
     }
-    this.weigh(at)
+    this.applyEvidence(at)
     return true
   }
 
@@ -372,12 +372,12 @@ export class Suspicions {
    * their streams, and one of them saw an open stream end. Or not a single accuser has heard from it:
    * its host is gone, or refuses all of them.
    */
-  private weigh(at: number): void {
+  private applyEvidence(at: number): void {
     const { cells } = this.index
     let [gone, unheard, reset] = [0, 0, false]
     for (let i = at + ACCUSERS; i < at + ACCUSERS + cells[at + KNOWN]; i++) {
       const evidence = evidenceOf(cells[i])
-      if (isOfProcess(evidence)) gone++
+      if (indicatesProcessExit(evidence)) gone++
       else if (evidence !== EVIDENCE.silent) unheard++
       if (evidence === EVIDENCE.reset) reset = true
     }
@@ -394,33 +394,35 @@ export class Suspicions {
     const { entries } = this.deadlines
     const leastMs = entries[entry + to]
     entries[entry + MIN_MS] = Math.min(entries[entry + MIN_MS], leastMs)
-    this.hasten(entry, entries[entry + START] + leastMs)
+    this.advance(entry, entries[entry + START] + leastMs)
   }
 
   private shorten(entry: number, confirmed: number, confirmations: number): void {
     const { entries } = this.deadlines
     const span = { minMs: entries[entry + MIN_MS], maxMs: entries[entry + MAX_MS], confirmations }
-    this.hasten(entry, entries[entry + START] + suspicionTimeoutMs(span, confirmed))
+    this.advance(entry, entries[entry + START] + suspicionTimeoutMs(span, confirmed))
   }
 
   /** Moves a deadline earlier, never later. */
-  private hasten(entry: number, wanted: number): void {
+  private advance(entry: number, wanted: number): void {
     const late = wanted < this.now - this.roundTripMs
     const deadline = late ? this.now + this.roundTripMs : Math.max(wanted, this.now)
-    if (this.deadlines.hasten(entry, deadline)) this.note()
+    if (this.deadlines.advance(entry, deadline)) this.updateTimers()
   }
 
-  private note(): void {
+  private updateTimers(): void {
     const deadline = this.deadlines.next
-    this.agenda[DUE.suspicion] = deadline
-    if (this.calls) this.agenda[DUE.lastCall] = this.callAt(deadline)
+    this.agenda[TIMER.suspicion] = deadline
+    if (this.sendsFinalNotice) this.agenda[TIMER.lastCall] = this.finalNoticeAt(deadline)
   }
 
-  private callAt(deadline: number): number {
+  private finalNoticeAt(deadline: number): number {
     if (deadline === Infinity) return Infinity
     const { deadlines } = this
     const lastsMs = deadline - deadlines.entries[deadlines.entryAt(0) + START]
-    const isCalled = this.index.cells[this.index.find(this.nextMember) + CALLED] === 1
-    return isCalled || lastsMs < SHORT * this.roundTripMs ? Infinity : deadline - this.roundTripMs
+    const isCalled = this.index.cells[this.index.find(this.nextMember) + NOTIFIED] === 1
+    return isCalled || lastsMs < MIN_ROUND_TRIPS_FOR_NOTICE * this.roundTripMs
+      ? Infinity
+      : deadline - this.roundTripMs
   }
 }

@@ -1,7 +1,12 @@
-import { HEARD, type MembershipParts, SYNCED, type Source } from '../membership/membership.js'
-import { type UpdateView, emptyUpdate, validUpdate } from '../packets/packet-reader.js'
-import { ID_BYTES_MAX, type MemberIndex } from '../view/member-ids.js'
-import { META_BYTES_MAX } from '../view/member-table.js'
+import {
+  FROM_GOSSIP,
+  type MembershipParts,
+  FROM_SYNC,
+  type UpdateSource,
+} from '../membership/membership.js'
+import { type UpdateView, emptyUpdate, isValidUpdate } from '../packets/packet-reader.js'
+import { MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
+import { MAX_META_BYTES } from '../view/member-table.js'
 import { ENDPOINT_BYTES_MAX } from '../../base/endpoint.js'
 import { utf8Bytes, utf8Read } from '../../base/utf8.js'
 import { BUCKETS, bucketHashes, bucketOf } from '../view/view-hash.js'
@@ -22,7 +27,7 @@ const PAGE_BYTES = 1_048_576
 const RECORD_BYTES = 24
 
 /** Holds the record being merged; shared by all nodes of a process, as merging is never re-entered. */
-const scratch = new Uint8Array(ID_BYTES_MAX + ENDPOINT_BYTES_MAX + META_BYTES_MAX + PROOF_BYTES)
+const scratch = new Uint8Array(MAX_ID_BYTES + ENDPOINT_BYTES_MAX + MAX_META_BYTES + PROOF_BYTES)
 const NO_BYTES = new Uint8Array(0)
 const view = emptyUpdate()
 
@@ -42,7 +47,7 @@ interface SyncOptions {
  *     close():    merges             ◄──   records of the differing buckets
  *                 what you lack, me  ──►   finish():  merges
  */
-export class Sync {
+export class AntiEntropy {
   private readonly parts: MembershipParts
   private readonly options: SyncOptions
   /** The random number of the founder of this cluster; 0: none is known yet. */
@@ -91,10 +96,10 @@ export class Sync {
   close(now: number, answer: SyncAnswer): SyncClose {
     const known = new Map<MemberIndex, Word>()
     for (const record of answer.records) {
-      this.merge(now, record, SYNCED)
+      this.merge(now, record, FROM_SYNC)
       known.set(this.find(record), record.word | 0)
     }
-    this.merge(now, answer.from, HEARD)
+    this.merge(now, answer.from, FROM_GOSSIP)
     const { membership, self, table } = this.parts
     // A joiner shows itself only once it knows all others.
     if (answer.more && !membership.own.announced) return { records: [] }
@@ -114,7 +119,9 @@ export class Sync {
   /** Merges the third message. Its last record, the opener's own, is news and is gossiped on. */
   finish(now: number, close: SyncClose): void {
     const last = close.records.length - 1
-    close.records.forEach((record, i) => this.merge(now, record, i === last ? HEARD : SYNCED))
+    close.records.forEach((record, i) =>
+      this.merge(now, record, i === last ? FROM_GOSSIP : FROM_SYNC),
+    )
   }
 
   /** A member's record, as a sync sends it. */
@@ -130,7 +137,7 @@ export class Sync {
   }
 
   /** Merges one record. One that breaks a bound is counted and ignored. */
-  merge(now: number, record: MemberRecord, source: Source): void {
+  merge(now: number, record: MemberRecord, source: UpdateSource): void {
     const update = viewOf(record)
     if (update === undefined) this.parts.counters.refusedBounds++
     else this.parts.membership.merge(now, update, scratch, source)
@@ -144,17 +151,17 @@ export class Sync {
     const { tombstones } = this.parts.membership
     if (tombstones.archived === 0) return []
     return records.flatMap((record) => {
-      const word = tombstones.overruling(utf8Read(record.id, 0, record.id.length), record.word)
+      const word = tombstones.findOutranking(utf8Read(record.id, 0, record.id.length), record.word)
       if (word === undefined || !isLive(record.word)) return []
       const verdict = wordOf(incarnationOf(word), FAULTY) >>> 0
       return [{ ...record, word: verdict, endpoint: NO_BYTES, meta: NO_BYTES, proof: NO_BYTES }]
     })
   }
 
-  private isBelieved(record: MemberRecord): boolean {
+  private isAuthentic(record: MemberRecord): boolean {
     const update = viewOf(record)
     if (update === undefined) return true
-    return this.parts.membership.believes(this.find(record), update, scratch)
+    return this.parts.membership.isAuthentic(this.find(record), update, scratch)
   }
 
   /** Whether members with this genesis must be refused, since theirs is another cluster. */
@@ -181,13 +188,13 @@ export class Sync {
     if (this.isForeign(offer.genesis)) {
       return ['FOREIGN_GENESIS', `another cluster, also named ${JSON.stringify(cluster)}`]
     }
-    if (!this.isBelieved(offer.from)) {
+    if (!this.isAuthentic(offer.from)) {
       return ['BAD_IDENTITY', 'the record is not signed, or not with the key known for its id']
     }
     if (offer.buckets.length !== 8 * BUCKETS) {
       return ['BAD_REQUEST', `expected ${8 * BUCKETS} bytes of bucket hashes`]
     }
-    const ahead = incarnationOf(offer.from.word) - membership.clock.ceiling(now)
+    const ahead = incarnationOf(offer.from.word) - membership.clock.maxIncarnation(now)
     if (ahead > 0) {
       const days = Math.ceil(1 + ahead / 86_400)
       return ['CLOCK_SKEW', `its incarnation is ${days} days ahead of our clock`]
@@ -258,13 +265,13 @@ function viewOf(record: MemberRecord): UpdateView | undefined {
   if (proof.length > 0) scratch.set(proof, view.proofOffset)
   view.accuser = record.accuser | 0
   view.degraded = record.degraded ? 1 : 0
-  return validUpdate(view, scratch) ? view : undefined
+  return isValidUpdate(view, scratch) ? view : undefined
 }
 
 /** Whether the record fits into `scratch`. */
 function fits({ id, endpoint, meta, proof }: MemberRecord): boolean {
-  const address = endpoint.length <= ENDPOINT_BYTES_MAX && meta.length <= META_BYTES_MAX
-  return address && id.length <= ID_BYTES_MAX && proof.length <= PROOF_BYTES
+  const address = endpoint.length <= ENDPOINT_BYTES_MAX && meta.length <= MAX_META_BYTES
+  return address && id.length <= MAX_ID_BYTES && proof.length <= PROOF_BYTES
 }
 
 function bytesOf({ id, endpoint, meta, proof }: MemberRecord): number {

@@ -1,15 +1,15 @@
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { rumourBudget } from '../gossip/rumours.js'
-import { DUE } from '../seam/agenda.js'
+import { TIMER } from '../seam/agenda.js'
 import type { MembershipParts } from '../membership/membership.js'
 import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
 import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1
 /** Pairs of views that are remembered: a cluster that has more parts than this hardly ever agrees. */
-const PAIRS = 8
+const MAX_PAIRS = 8
 /** A difference of views counts for so long after the last meeting with the peer, in milliseconds. */
-const MET_MS = 60_000
+const DIFFERENCE_TTL_MS = 60_000
 
 /** Our own side of a comparison. */
 interface OwnView {
@@ -34,14 +34,14 @@ export interface Difference {
  * - the same two views, a peer's and ours, have kept meeting: only this rule finds parts of a cluster
  *   that each agree among themselves.
  */
-export class ViewAgreement {
+export class ViewComparator {
   /** Time since which no peer has agreed with us; NEVER while the last one did. */
   private unequalSince = NEVER
   private syncNotBefore = 0
   /** Views that have differed from ours, each with ours at the time: their hashes, mixed. */
-  private readonly pairs = new Int32Array(PAIRS)
+  private readonly pairs = new Int32Array(MAX_PAIRS)
   /** Time at which each pair met first. */
-  private readonly metSince = new Float64Array(PAIRS)
+  private readonly firstSeenAt = new Float64Array(MAX_PAIRS)
   /** The pair that makes room for the next new one. */
   private oldest = 0
   private readonly options: ProtocolOptions
@@ -65,7 +65,7 @@ export class ViewAgreement {
    */
   difference(now: number, { view }: Pick<OwnView, 'view'>): Difference | undefined {
     const { peer: member, since, until, own } = this.last
-    const counts = member !== NO_SLOT && own === view.low && now <= until + MET_MS
+    const counts = member !== NO_SLOT && own === view.low && now <= until + DIFFERENCE_TTL_MS
     return counts ? { member, since, until } : undefined
   }
 
@@ -82,7 +82,7 @@ export class ViewAgreement {
       return false
     }
     if (this.unequalSince === NEVER) this.unequalSince = now
-    const met = this.firstMet(now, pair)
+    const met = this.firstSeen(now, pair)
     last.peer = peer
     last.since = met
     last.until = now
@@ -94,12 +94,12 @@ export class ViewAgreement {
     return true
   }
 
-  private firstMet(now: number, pair: number): number {
+  private firstSeen(now: number, pair: number): number {
     const known = this.pairs.indexOf(pair)
-    if (known >= 0) return this.metSince[known]
+    if (known >= 0) return this.firstSeenAt[known]
     this.pairs[this.oldest] = pair
-    this.metSince[this.oldest] = now
-    this.oldest = (this.oldest + 1) % PAIRS
+    this.firstSeenAt[this.oldest] = now
+    this.oldest = (this.oldest + 1) % MAX_PAIRS
     return now
   }
 
@@ -113,10 +113,10 @@ export class ViewAgreement {
 }
 
 /** A member that is cut off tries again after this part of `reconnectMs`. */
-const CUT_OFF_PART = 0.25
+const MINORITY_INTERVAL_FACTOR = 0.25
 
 /** Tries to reach faulty members again from time to time, by a sync, so that partitions heal. */
-export class Healer {
+export class Reconnector {
   private readonly parts: MembershipParts
   private isTurnOfReplaced = false
 
@@ -129,24 +129,25 @@ export class Healer {
    * failures do not delay healing. The smaller side of a partition misses more members than it has, and tries
    * four times as often.
    */
-  tryOne(now: number): void {
+  attempt(now: number): void {
     const { agenda, membership, options } = this.parts
     const { faulty, missing } = membership.tombstones
-    const intervalMs = options.reconnectMs * (missing > membership.liveCount ? CUT_OFF_PART : 1)
+    const intervalMs =
+      options.reconnectMs * (missing > membership.liveCount ? MINORITY_INTERVAL_FACTOR : 1)
     const replaced = faulty.length - missing
     const wasTurnOfReplaced = this.isTurnOfReplaced
     this.isTurnOfReplaced = !wasTurnOfReplaced && replaced > 0
     const isSplit = wasTurnOfReplaced || this.isTurnOfReplaced
-    agenda[DUE.reconnect] = now + Math.ceil(isSplit ? intervalMs / 2 : intervalMs)
-    if (wasTurnOfReplaced) this.tryAmong(replaced, replaced)
-    else this.tryAmong(faulty.length, missing)
+    agenda[TIMER.reconnect] = now + Math.ceil(isSplit ? intervalMs / 2 : intervalMs)
+    if (wasTurnOfReplaced) this.attemptAmong(replaced, replaced)
+    else this.attemptAmong(faulty.length, missing)
   }
 
   /**
    * Syncs with one of the `count` faulty members before the position `end`, preferring recent failures. The
    * probability is `count` / live members, so that the cluster's total rate does not depend on its size.
    */
-  private tryAmong(end: number, count: number): void {
+  private attemptAmong(end: number, count: number): void {
     const { membership, outbox, rng } = this.parts
     if (rng.fraction() * membership.liveCount >= count) return
     outbox.sync(membership.tombstones.faulty[end - Math.floor((count + 1) ** rng.fraction())])

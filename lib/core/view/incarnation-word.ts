@@ -21,7 +21,7 @@ export const STATE_NAMES = ['alive', 'suspect', 'faulty', 'left', 'absent'] as c
 export type StateName = (typeof STATE_NAMES)[State]
 
 /** The greatest incarnation: 30 bits. */
-export const INCARNATION_MAX: number = 2 ** 30 - 1
+export const MAX_INCARNATION: number = 2 ** 30 - 1
 
 export function wordOf(incarnation: number, state: State): Word {
   return (incarnation << 2) | state
@@ -49,7 +49,7 @@ export function isLive(word: Word): boolean {
 export const SKEW_SECONDS_MAX = 86_400
 
 /** The wall clock in milliseconds is told modulo this, about 12 days, so that it stays within int32. */
-const WALL_MS = 2 ** 30
+const WALL_MODULUS_MS = 2 ** 30
 
 /**
  * Knows the wall-clock time by the engine's clock: to refuse incarnations too far in the future, and to begin
@@ -59,7 +59,7 @@ export class WallClock {
   /** Seconds since 2026-01-01 UTC when the engine's clock stood at 0. */
   private epochSeconds: number
   /** The wall clock, modulo `WALL_MS`, when the engine's clock stood at 0. */
-  private aheadMs = 0
+  private offsetMs = 0
 
   constructor(epochSeconds: number) {
     this.epochSeconds = Math.floor(epochSeconds)
@@ -68,13 +68,13 @@ export class WallClock {
 
   /** The wall clock in milliseconds, modulo `WALL_MS`. It follows a clock that is set. */
   wallMs(now: number): number {
-    return (now + this.aheadMs) % WALL_MS
+    return (now + this.offsetMs) % WALL_MODULUS_MS
   }
 
   /** The greatest incarnation that is accepted at this time. */
-  ceiling(now: number): number {
+  maxIncarnation(now: number): number {
     const seconds = this.epochSeconds + Math.floor(now / 1_000) + SKEW_SECONDS_MAX
-    return Math.min(INCARNATION_MAX - 1, seconds)
+    return Math.min(MAX_INCARNATION - 1, seconds)
   }
 
   /** Takes the current wall-clock time. The ceiling only rises: a clock that was set back is ignored. */
@@ -85,7 +85,7 @@ export class WallClock {
   }
 
   private align(now: number, epochSeconds: number): void {
-    const aheadMs = (Math.round(1_000 * epochSeconds) - now) % WALL_MS
-    this.aheadMs = aheadMs < 0 ? aheadMs + WALL_MS : aheadMs
+    const offsetMs = (Math.round(1_000 * epochSeconds) - now) % WALL_MODULUS_MS
+    this.offsetMs = offsetMs < 0 ? offsetMs + WALL_MODULUS_MS : offsetMs
   }
 }

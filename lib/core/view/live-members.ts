@@ -4,19 +4,19 @@ import type { MemberTable } from './member-table.js'
 import { isLive } from './incarnation-word.js'
 
 /** The largest sample. */
-export const SAMPLE_MAX = 16
+export const MAX_SAMPLE_SIZE = 16
 /** Draws without a hit, after which the whole table is scanned instead. */
-const DRAWS_MAX = 32
+const MAX_DRAWS = 32
 
 /** Scratch shared by all nodes of this process; valid until the next `sample`. */
-const picked = new Int32Array(SAMPLE_MAX)
+const picked = new Int32Array(MAX_SAMPLE_SIZE)
 
 /**
  * The live members other than this node: their number, and random samples of them, for relays,
  * probes and gossip. A sample draws indexes until one is a live member's, since lists of live members would
  * take n² memory in a simulation of n nodes. Where few members are live, the table is scanned instead.
  */
-export class Living {
+export class LiveMembers {
   size = 0
   readonly picked: Int32Array = picked
   private readonly table: MemberTable
@@ -39,7 +39,7 @@ export class Living {
   }
 
   private draw(found: number, rng: Rng, except: MemberIndex): number {
-    for (let draws = 0; draws < DRAWS_MAX; draws++) {
+    for (let draws = 0; draws < MAX_DRAWS; draws++) {
       const member = rng.below(this.table.bound)
       if (this.isEligible(member, found, except)) return member
     }

@@ -8,7 +8,7 @@ const EMPTY = new Int32Array(0)
  *
  *     cells   [member + 1, …]  [0, …]  [member + 1, …]  [0, …]      0: empty; at most half full
  */
-export class MemberCells {
+export class MemberHashMap {
   size = 0
   cells: Int32Array = EMPTY
   /** Numbers in a cell, a power of two: the first is member + 1, the others are the user's. */

@@ -11,7 +11,7 @@ export const NO_SLOT: MemberIndex = -1 as MemberIndex
 const ID_SEED = 0x67797265
 const ID_SEED_HIGH = 0x72696e67
 
-export const ID_BYTES_MAX = 128
+export const MAX_ID_BYTES = 128
 
 /** A cell of the index: member + 1, the lower hash, the length, and as much of the id as there is room. */
 const CELL = 8
@@ -72,7 +72,7 @@ export class Directory {
   /** The member with an id, by its text; NO_SLOT if it is not known, or not a valid id. */
   findId(id: string): MemberIndex {
     const length = utf8Length(id)
-    if (length < 1 || length > ID_BYTES_MAX) return NO_SLOT
+    if (length < 1 || length > MAX_ID_BYTES) return NO_SLOT
     utf8Write(id, scratch, 0)
     return this.find(scratch, 0, length)
   }
@@ -222,4 +222,4 @@ export interface KnownEndpoint {
   readonly text: Endpoint
 }
 
-const scratch = new Uint8Array(ID_BYTES_MAX)
+const scratch = new Uint8Array(MAX_ID_BYTES)

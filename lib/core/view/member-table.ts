@@ -3,7 +3,7 @@ import { assert } from '../../base/error.js'
 import { NO_SLOT, type Directory, type MemberIndex } from './member-ids.js'
 import type { State, Word } from './incarnation-word.js'
 
-export const META_BYTES_MAX = 1_024
+export const MAX_META_BYTES = 1_024
 
 /** Stands for a member that is not known. No real word equals it: no incarnation gets that high. */
 export const NO_WORD: Word = -1
@@ -93,11 +93,11 @@ export class DenseTable implements MemberTable {
   size = 0
   private capacity = 16
   private words = new Int32Array(16).fill(NO_WORD)
-  private addressed = new Int32Array(16)
+  private addressIncarnations = new Int32Array(16)
   private endpointBytes = new Uint8Array(16 * ENDPOINT_BYTES_MAX)
   private endpointLengths = new Uint8Array(16)
   /** Members that report that they are slow. */
-  private readonly slow = new Set<MemberIndex>()
+  private readonly degradedMembers = new Set<MemberIndex>()
   /** Metadata that is not empty. */
   private readonly metas = new Map<MemberIndex, Uint8Array>()
   private readonly directory: Directory
@@ -128,7 +128,7 @@ export class DenseTable implements MemberTable {
     this.bound = Math.max(this.bound, member + 1)
     this.size++
     this.words[member] = 0
-    this.addressed[member] = -1
+    this.addressIncarnations[member] = -1
     this.endpointLengths[member] = 0
   }
 
@@ -136,7 +136,7 @@ export class DenseTable implements MemberTable {
     this.words[member] = NO_WORD
     this.size--
     this.metas.delete(member)
-    this.slow.delete(member)
+    this.degradedMembers.delete(member)
     this.directory.leave(member)
   }
 
@@ -194,11 +194,11 @@ export class DenseTable implements MemberTable {
   }
 
   degraded(member: MemberIndex): boolean {
-    return this.slow.has(member)
+    return this.degradedMembers.has(member)
   }
 
   addressIncarnation(member: MemberIndex): number {
-    return this.addressed[member]
+    return this.addressIncarnations[member]
   }
 
   setAddress(
@@ -213,9 +213,9 @@ export class DenseTable implements MemberTable {
       this.endpointBytes[at + i] = bytes[endpointOffset + i]
     }
     this.endpointLengths[member] = endpointLength
-    this.addressed[member] = incarnation
-    if (address.degraded === 1) this.slow.add(member)
-    else this.slow.delete(member)
+    this.addressIncarnations[member] = incarnation
+    if (address.degraded === 1) this.degradedMembers.add(member)
+    else this.degradedMembers.delete(member)
     if (metaLength === 0) this.metas.delete(member)
     else this.metas.set(member, bytes.slice(metaOffset, metaOffset + metaLength))
   }
@@ -224,7 +224,7 @@ export class DenseTable implements MemberTable {
     const used = this.capacity
     this.capacity *= 2
     this.words = grown(this.words, new Int32Array(this.capacity)).fill(NO_WORD, used)
-    this.addressed = grown(this.addressed, new Int32Array(this.capacity))
+    this.addressIncarnations = grown(this.addressIncarnations, new Int32Array(this.capacity))
     const bytes = new Uint8Array(this.capacity * ENDPOINT_BYTES_MAX)
     this.endpointBytes = grown(this.endpointBytes, bytes)
     this.endpointLengths = grown(this.endpointLengths, new Uint8Array(this.capacity))

@@ -54,14 +54,14 @@ const order = new Permutation()
  * member that joins at a new index during a pass does not wait for the next one. One that gets the index of a
  * forgotten member has that one's turn: if it is over, the next pass reaches it.
  */
-export class Turns {
+export class ProbeOrder {
   /** Indexes in the current order. Those from `size` to `bound` joined later, and have had their turn. */
   private size = 0
   private bound = 0
   private key = 0
   private position = 0
   /** Bits of the members that have had their turn in this pass; kept only where turns are shuffled. */
-  private served = new Int32Array(0)
+  private visited = new Int32Array(0)
   private readonly table: MemberTable
   private readonly self: MemberIndex
   private readonly rng: Rng
@@ -82,23 +82,23 @@ export class Turns {
    * The next live member: `wished`, a live one, unless that has had its turn in this pass. There must be
    * one besides this node.
    */
-  next(wished: MemberIndex = NO_SLOT): MemberIndex {
+  next(preferred: MemberIndex = NO_SLOT): MemberIndex {
     const { table, self } = this
     // With more newcomers than members in the order, a new order that includes them begins.
     const grown = this.shuffled ? table.bound - this.bound > this.size : this.size !== table.bound
-    if (grown) this.begin()
-    if (wished !== NO_SLOT && this.serve(wished)) return wished
+    if (grown) this.startPass()
+    if (preferred !== NO_SLOT && this.visit(preferred)) return preferred
     order.reset(this.size, this.key)
     for (;;) {
       if (this.position === this.size && this.bound === table.bound) {
-        if (this.shuffled) this.begin()
+        if (this.shuffled) this.startPass()
         else this.position = 0
-        if (wished !== NO_SLOT && this.serve(wished)) return wished
+        if (preferred !== NO_SLOT && this.visit(preferred)) return preferred
         order.reset(this.size, this.key)
       }
       const member = this.step()
       const isMember = member !== self && table.has(member) && isLive(table.word(member))
-      if (isMember && this.serve(member)) return member
+      if (isMember && this.visit(member)) return member
     }
   }
 
@@ -109,24 +109,24 @@ export class Turns {
     for (let place = this.position; place < this.size; place++) {
       const member = order.at(place) as MemberIndex
       const isAlive = member !== self && table.has(member) && stateOf(table.word(member)) === ALIVE
-      if (isAlive && this.serve(member)) return member
+      if (isAlive && this.visit(member)) return member
     }
     return NO_SLOT
   }
 
   /** Notes a member's turn. False: it has had one in this pass. */
-  private serve(member: MemberIndex): boolean {
+  private visit(member: MemberIndex): boolean {
     if (!this.shuffled) return true
-    if (member >> 5 >= this.served.length) this.makeRoom()
-    const bits = this.served[member >> 5]
-    this.served[member >> 5] = bits | (1 << (member & 31))
-    return this.served[member >> 5] !== bits
+    if (member >> 5 >= this.visited.length) this.growVisited()
+    const bits = this.visited[member >> 5]
+    this.visited[member >> 5] = bits | (1 << (member & 31))
+    return this.visited[member >> 5] !== bits
   }
 
-  private makeRoom(): void {
+  private growVisited(): void {
     const more = new Int32Array((2 * this.table.bound + 32) >> 5)
-    more.set(this.served)
-    this.served = more
+    more.set(this.visited)
+    this.visited = more
   }
 
   /** See `SwimNode.warm`. */
@@ -142,11 +142,11 @@ export class Turns {
     return chosen ? this.bound++ : order.at(this.position++)
   }
 
-  private begin(): void {
+  private startPass(): void {
     this.size = this.bound = this.table.bound
     this.key = this.rng.next()
     this.position = 0
-    this.served.fill(0)
+    this.visited.fill(0)
   }
 }
 
@@ -154,7 +154,7 @@ export class Turns {
 const HASH_UNIT = 2 ** 21
 
 /** The live members of one view, in the order of their id hashes: members with equal views agree on it. */
-class Circle {
+class HashOrderedMembers {
   size = 0
   private low = 0
   private high = 0
@@ -178,7 +178,7 @@ class Circle {
   }
 
   /** The place of a member that is on the circle. */
-  placeOf(table: MemberTable, member: MemberIndex): number {
+  positionOf(table: MemberTable, member: MemberIndex): number {
     const key = keyOf(table, member)
     let low = 0
     let high = this.size - 1
@@ -200,8 +200,8 @@ function keyOf(table: MemberTable, member: MemberIndex): number {
 }
 
 /** Circles that are kept for each directory: while news spreads, the engines of a simulation differ. */
-const CIRCLES = 4
-const circlesOf = new WeakMap<Directory, Circle[]>()
+const MAX_CIRCLES = 4
+const circlesOf = new WeakMap<Directory, HashOrderedMembers[]>()
 
 /**
  * Pairs the members that hold the same view, anew in each period, so that one ping tests both of a pair:
@@ -213,19 +213,19 @@ const circlesOf = new WeakMap<Directory, Circle[]>()
  * So each member meets every other once before it meets one again. Periods begin by the wall clock; pairs
  * meet at different times in the first half of each. Where the number of members is odd, one of them rests.
  */
-export class Pairing {
+export class ProbePairing {
   /** The member that we meet next. */
   partner: MemberIndex = NO_SLOT
   /** Whether it is on us to ping. The two take turns at that. */
-  isOurs = true
+  isOurTurn = true
   /** Time of the meeting. */
   at = 0
   private period = 0
-  private readonly parts: PairingParts
+  private readonly parts: ProbePairingDeps
   private readonly periodMs: number
-  private readonly circles: Circle[]
+  private readonly circles: HashOrderedMembers[]
 
-  constructor(parts: PairingParts, { periodMs }: { readonly periodMs: number }) {
+  constructor(parts: ProbePairingDeps, { periodMs }: { readonly periodMs: number }) {
     this.parts = parts
     this.periodMs = periodMs
     this.circles = circlesOf.get(parts.directory) ?? []
@@ -245,7 +245,7 @@ export class Pairing {
     // The rounds of a tournament: where the number is even, the last on the circle meets who would rest.
     const last = circle.size % 2 === 0 ? circle.size - 1 : -1
     const rounds = last === -1 ? circle.size : last
-    const place = circle.placeOf(table, self)
+    const place = circle.positionOf(table, self)
     for (; ; this.period++) {
       const round = this.period % rounds
       const resting = (round * ((rounds + 1) / 2)) % rounds
@@ -258,23 +258,26 @@ export class Pairing {
       if (this.at <= now || other === -1) continue
       this.partner = circle.at(other)
       const isLower = place < other ? 1 : 0
-      this.isOurs = ((round + Math.floor(this.period / rounds) + isLower) & 1) === 0
+      this.isOurTurn = ((round + Math.floor(this.period / rounds) + isLower) & 1) === 0
       return
     }
   }
 
-  private circle(live: number): Circle {
+  private circle(live: number): HashOrderedMembers {
     const { circles } = this
     const { table, view } = this.parts
     for (let i = 0; i < circles.length; i++) if (circles[i].isOf(view)) return circles[i]
-    const circle = circles.length < CIRCLES ? new Circle() : (circles.shift() as Circle)
+    const circle =
+      circles.length < MAX_CIRCLES
+        ? new HashOrderedMembers()
+        : (circles.shift() as HashOrderedMembers)
     circle.fill(table, view, live)
     circles.push(circle)
     return circle
   }
 }
 
-interface PairingParts {
+interface ProbePairingDeps {
   readonly table: MemberTable
   readonly directory: Directory
   readonly self: MemberIndex

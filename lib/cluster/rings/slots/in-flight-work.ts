@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
-import { RUNS_MAX } from '../../../wire/index.js'
+import { MAX_RUNS } from '../../../wire/index.js'
 
 /** Ids of the runs that the current call is nested in, on any member, outermost first. */
 const within = new AsyncLocalStorage<readonly string[]>()
@@ -116,7 +116,7 @@ export class SlotRuns {
     this.active.add(run, true)
     try {
       if (isLeaf) return await work()
-      return await within.run([...runsNow(), book.nameOf(run)].slice(-RUNS_MAX), work)
+      return await within.run([...runsNow(), book.nameOf(run)].slice(-MAX_RUNS), work)
     } finally {
       book.end(run)
       this.active.delete(run)
