@@ -1,12 +1,12 @@
 import { OwnerLookup } from '../lib/cluster/rings/slots/ring-status.js'
 import { isLive } from '../lib/core/index.js'
-import { unrest } from '../sim/checks/rings/ring-convergence.js'
+import { whyNotConverged } from '../sim/checks/rings/ring-convergence.js'
 import { partition } from '../sim/network/partitions.js'
 import { DEFAULT_RING } from '../sim/plans/ring-plan.js'
 import { isLeaving } from '../sim/world/leaving.js'
-import { isOpened } from '../sim/world/rings/fallback-path.js'
-import { Owners } from '../sim/world/rings/simulated-ring.js'
-import type { RingNode } from '../sim/world/rings/simulated-ring-member.js'
+import { canConnect } from '../sim/world/rings/fallback-path.js'
+import { SimulatedRing } from '../sim/world/rings/simulated-ring.js'
+import type { SimulatedRingMember } from '../sim/world/rings/simulated-ring-member.js'
 import { World } from '../sim/world/world.js'
 
 // The cluster of the playground: members run the code of real processes, on the simulator's network and clock.
@@ -44,15 +44,15 @@ export class PlayedCluster {
   twice = 0
   /** The last owner of each slot; −1: it never had one. */
   private readonly lastHolders = [...this.holders]
-  private readonly owners: Owners
-  private readonly lookups = new WeakMap<RingNode, OwnerLookup>()
+  private readonly owners: SimulatedRing
+  private readonly lookups = new WeakMap<SimulatedRingMember, OwnerLookup>()
   /** Links that are cut, each with what mends it. */
   private cuts: { readonly link: readonly [number, number]; readonly mend: () => void }[] = []
   private secondAtMs = 1_000
 
   constructor({ seed }: { readonly seed: number }) {
     this.world = new World({ nodes: PLACES, seed, start: 'empty', idOf: nameOf })
-    this.owners = new Owners(this.world, { ...DEFAULT_RING, slots: SLOTS, drainMs: WORK_MS })
+    this.owners = new SimulatedRing(this.world, { ...DEFAULT_RING, slots: SLOTS, drainMs: WORK_MS })
     for (let i = 0; i < MEMBERS; i++) this.join(i)
   }
 
@@ -123,7 +123,7 @@ export class PlayedCluster {
 
   /** Whether a stream opens between two members, from either side. */
   isLinked(one: number, other: number): boolean {
-    return isOpened(this.world, one, other) || isOpened(this.world, other, one)
+    return canConnect(this.world, one, other) || canConnect(this.world, other, one)
   }
 
   /** Whether a member holds another one as live. */
@@ -141,7 +141,7 @@ export class PlayedCluster {
       const seen = world.everyNode.filter((other) => this.sees(index, other))
       return owners.node(index)?.isStale === false && seen.length === running.length
     })
-    return isSettled && !this.holders.includes(-1) && unrest(owners) === undefined
+    return isSettled && !this.holders.includes(-1) && whyNotConverged(owners) === undefined
   }
 
   /** Finds the way of a request for a key, as the router of the asked member does. */
@@ -173,7 +173,7 @@ export class PlayedCluster {
   }
 
   /** The look-up of a cluster, on the view of a simulated member. */
-  private lookupOf(node: RingNode): OwnerLookup {
+  private lookupOf(node: SimulatedRingMember): OwnerLookup {
     const { id, index, runtime, ring, ringMembers, ownership } = node
     const indexOf = (other: string): number => Number(other.slice(1)) - 1
     const roster = {

@@ -1,12 +1,12 @@
 import type { Observer } from '../world/observer.js'
-import type { Wire } from './datagram-decoder.js'
+import type { DatagramDecoder } from './datagram-decoder.js'
 import type { World } from '../world/world.js'
 
 /**
  * When a check runs: at each `change` of a view; at each `packet` and tick, which costs as much as the
  * protocol itself; each `second` of virtual time; once at the `end`.
  */
-export type Cost = 'change' | 'packet' | 'second' | 'end'
+export type CheckFrequency = 'change' | 'packet' | 'second' | 'end'
 
 /** A rule that was broken in a run. */
 export interface Violation {
@@ -47,10 +47,10 @@ export type CheckedWorld = Pick<
 >
 
 /** What a check sees of a run, and where it reports. */
-export interface Scene {
+export interface CheckContext {
   readonly world: CheckedWorld
   /** Decodes datagrams, each only once for all checks. */
-  readonly wire: Wire
+  readonly decoder: DatagramDecoder
   report(check: string, observer: number, subject: number, what: string): void
 }
 
@@ -64,8 +64,8 @@ export interface RunningCheck extends Observer {
 export interface Check {
   readonly name: string
   readonly says: string
-  readonly cost: Cost
+  readonly frequency: CheckFrequency
   /** Left out in worlds with more nodes than this: it would cost too much. */
-  readonly nodesMax?: number
-  begin(scene: Scene): RunningCheck
+  readonly maxNodes?: number
+  start(scene: CheckContext): RunningCheck
 }

@@ -3,7 +3,7 @@ import * as core from '../../lib/core/index.js'
 import type { CheckedWorld, RunningCheck } from './check.js'
 
 /** Faults of a process, or of the store, that hold up work while the network is whole. */
-const HINDERING: ReadonlySet<string> = new Set([
+const BLOCKING_FAULTS: ReadonlySet<string> = new Set([
   'stall',
   'suspend',
   'freeze',
@@ -14,21 +14,21 @@ const HINDERING: ReadonlySet<string> = new Set([
   'store',
 ])
 /** Beyond the interval in which clusters look for members that they miss. */
-const RECONNECTED_MS = 2_000
+const RECONNECT_MARGIN_MS = 2_000
 /** Time for the few that are left to know that most hosts are gone: no third member confirms it. */
-const MOST_GONE_MS = 40_000
+const MASS_FAILURE_DETECTION_MS = 40_000
 
 /**
  * Knows, from what really happened, since when every two members reach each other, directly or over one
  * third, and nothing has changed.
  */
-export class Reach implements RunningCheck {
+export class ConnectivityTracker implements RunningCheck {
   private readonly world: CheckedWorld
   /** When members, faults or links last changed, or did not suffice. */
   private changedMs = 0
   /** When a member last took a live one for dead, or a dead one for live. */
-  private apartMs = 0
-  private hindered = 0
+  private wrongViewMs = 0
+  private blockingFaults = 0
   /** Nodes that nobody reaches at the address that they advertise. */
   private readonly hidden = new Set<number>()
   /** The links that are broken, as a hash. */
@@ -42,8 +42,8 @@ export class Reach implements RunningCheck {
    * For how long all has been so, in milliseconds. Members first get the time to find each other, and to
    * notice who has died.
    */
-  get quietMs(): number {
-    return this.world.now - Math.max(this.changedMs, this.apartMs)
+  get stableMs(): number {
+    return this.world.now - Math.max(this.changedMs, this.wrongViewMs)
   }
 
   booted(): void {
@@ -56,7 +56,7 @@ export class Reach implements RunningCheck {
 
   fault(name: string, nodes: readonly number[], begins: boolean): void {
     this.changedMs = this.world.now
-    if (HINDERING.has(name)) this.hindered += begins ? 1 : -1
+    if (BLOCKING_FAULTS.has(name)) this.blockingFaults += begins ? 1 : -1
     if (name !== 'address') return
     for (const node of nodes) {
       if (begins) this.hidden.add(node)
@@ -72,26 +72,29 @@ export class Reach implements RunningCheck {
       const isLeaving = truth.leaving[index] === 1 || !world.engine(index).started
       return isLeaving || truth.stalledUntil[index] > world.time
     }
-    const links = this.broken(up)
-    if (links !== this.links || this.hindered > 0 || up.some(isBusy)) this.changedMs = now
+    const links = this.hashBrokenLinks(up)
+    if (links !== this.links || this.blockingFaults > 0 || up.some(isBusy)) this.changedMs = now
     if (links === -1) this.changedMs = now
     this.links = links
     const findMs = Math.max(...up.map((index) => world.protocolOf(index).reconnectMs), 0)
     const isMostGone = 2 * up.length < world.nodes
-    const knownMs = Math.max(findMs + RECONNECTED_MS, isMostGone ? MOST_GONE_MS : 0)
+    const knownMs = Math.max(
+      findMs + RECONNECT_MARGIN_MS,
+      isMostGone ? MASS_FAILURE_DETECTION_MS : 0,
+    )
     const mayBeApart = now - this.changedMs <= knownMs
-    if (mayBeApart && !this.areRight(up)) this.apartMs = now
+    if (mayBeApart && !this.areViewsCorrect(up)) this.wrongViewMs = now
     // A member that is left alone waits for others to come back.
     if (up.length < 2) this.changedMs = now
   }
 
   /** A hash over the broken links; −1: two members do not reach each other, or it is not known. */
-  private broken(up: readonly number[]): number {
+  private hashBrokenLinks(up: readonly number[]): number {
     const { network } = this.world
     const reached = new Set<number>()
     const missing: (readonly [number, number])[] = []
     for (const one of up) {
-      for (const other of up.filter((index) => index > one && this.isOurs(one, index))) {
+      for (const other of up.filter((index) => index > one && this.isSameCluster(one, index))) {
         const reaches = network.reaches(one, other)
         if (reaches === undefined) return -1
         const isFound = reaches && !(this.hidden.has(one) && this.hidden.has(other))
@@ -99,25 +102,27 @@ export class Reach implements RunningCheck {
         else missing.push([one, other])
       }
     }
-    const over = (third: number, [one, other]: readonly [number, number]): boolean => {
+    const isRelayedBy = (third: number, [one, other]: readonly [number, number]): boolean => {
       return reached.has(this.keyOf(one, third)) && reached.has(this.keyOf(third, other))
     }
-    if (missing.some((pair) => !up.some((third) => over(third, pair)))) return -1
+    if (missing.some((pair) => !up.some((third) => isRelayedBy(third, pair)))) return -1
     return missing.reduce((hash, pair) => fmix32(hash ^ this.keyOf(...pair)) >>> 0, 0)
   }
 
   /** Whether the members know who lives, and who does not. */
-  private areRight(up: readonly number[]): boolean {
+  private areViewsCorrect(up: readonly number[]): boolean {
     const { world } = this
     const isRight = (one: number, other: number): boolean => {
       const standing = world.standing(one, other)
       return (standing === core.ALIVE || standing === core.SUSPECT) === world.up(other)
     }
     const all = Array.from({ length: world.nodes }, (_, index) => index)
-    return up.every((one) => all.every((other) => !this.isOurs(one, other) || isRight(one, other)))
+    return up.every((one) =>
+      all.every((other) => !this.isSameCluster(one, other) || isRight(one, other)),
+    )
   }
 
-  private isOurs(one: number, other: number): boolean {
+  private isSameCluster(one: number, other: number): boolean {
     return this.world.clusterOf(one) === this.world.clusterOf(other)
   }
 

@@ -1,10 +1,10 @@
 import type { Check } from './check.js'
 
-export const counting: Check = {
+export const counterCheck: Check = {
   name: 'S26',
   says: 'a member counts each datagram that it sends, with its bytes',
-  cost: 'packet',
-  begin({ world, report }) {
+  frequency: 'packet',
+  start({ world, report }) {
     const datagrams = new Float64Array(world.nodes)
     const bytes = new Float64Array(world.nodes)
     return {
@@ -19,8 +19,8 @@ export const counting: Check = {
         if (counters.datagramsSent >= datagrams[source] && counters.bytesSent >= bytes[source])
           return
         const counted = `${counters.datagramsSent} datagrams with ${counters.bytesSent} bytes`
-        const really = `${datagrams[source]} with ${bytes[source]}`
-        report('S26', source, target, `counted ${counted}, and sent ${really}`)
+        const actual = `${datagrams[source]} with ${bytes[source]}`
+        report('S26', source, target, `counted ${counted}, and sent ${actual}`)
       },
     }
   },

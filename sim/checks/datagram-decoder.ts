@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
 
 /** Decodes datagrams for the checks: each only once, however many checks need it. */
-export class Wire {
+export class DatagramDecoder {
   readonly packet: core.PacketReader = new core.PacketReader()
   /** Whether the last datagram could be decoded. */
   ok = false
@@ -17,7 +17,7 @@ export class Wire {
   }
 
   /** Forgets the last datagram: the next one is another, though it may be in the same object. */
-  forget(): void {
+  reset(): void {
     this.last = undefined
   }
 

@@ -1,10 +1,10 @@
 import type { Packet } from '../network/packet.js'
-import { PARTING } from '../plans/plan.js'
+import { PARTITIONING_FAULTS } from '../plans/plan.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import type { CheckedWorld } from './check.js'
 
 /** Tracks when the network could hold a member record back, behind a partition or in a late datagram. */
-export class Delays implements Observer {
+export class DelayTracker implements Observer {
   private readonly world: CheckedWorld
   private openPartitions = 0
   /** When the last partition ended or the last delayed datagram arrives, in virtual milliseconds. */
@@ -15,7 +15,7 @@ export class Delays implements Observer {
   }
 
   fault(name: string, _nodes: readonly number[], begins: boolean): void {
-    if (!PARTING.has(name)) return
+    if (!PARTITIONING_FAULTS.has(name)) return
     this.openPartitions += begins ? 1 : -1
     this.untilMs = Math.max(this.untilMs, this.world.now)
   }

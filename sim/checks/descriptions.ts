@@ -2,7 +2,7 @@ import { LIVENESS } from './liveness.js'
 import { SAFETY } from './safety.js'
 
 /** Checks that compare whole runs (see `compareTwins`), and those of rings. */
-const OTHERS = {
+const OTHER_CHECKS = {
   S21: 'another scheduler or layout of tables gives the same run (--twins)',
   S23: 'setting a wall clock does not change the views (--twins)',
   S24: 'other ids of the members do not change the views (--twins)',
@@ -34,10 +34,10 @@ const OTHERS = {
 }
 
 /** Says for each check, by its name, what must hold: for errors, reports and `gyre sim list`. */
-export const RULES: ReadonlyMap<string, string> = new Map(
+export const CHECK_DESCRIPTIONS: ReadonlyMap<string, string> = new Map(
   [
     ...[...SAFETY, ...LIVENESS].map(({ name, says }) => [name, says] as const),
-    ...Object.entries(OTHERS),
+    ...Object.entries(OTHER_CHECKS),
   ].toSorted(([one], [other]) => orderOf(one) - orderOf(other)),
 )
 

@@ -1,6 +1,12 @@
-export type { CheckedWorld, Scene, Violation } from './check.js'
-export { isLoaded, LIVENESS, settleBoundMs, type Aftermath, type Rest } from './liveness.js'
-export { Checks } from './safety-check-runner.js'
-export { RULES } from './descriptions.js'
+export type { CheckedWorld, CheckContext, Violation } from './check.js'
+export {
+  isLoaded,
+  LIVENESS,
+  settleBoundMs,
+  type RunSummary,
+  type SettleCondition,
+} from './liveness.js'
+export { SafetyCheckRunner } from './safety-check-runner.js'
+export { CHECK_DESCRIPTIONS } from './descriptions.js'
 export { SAFETY } from './safety.js'
-export { SITUATIONS, Sometimes } from './situation-tracker.js'
+export { SITUATIONS, SituationTracker } from './situation-tracker.js'

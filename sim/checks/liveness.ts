@@ -1,14 +1,14 @@
 import * as core from '../../lib/core/index.js'
 import { nodesOf, type Plan } from '../plans/plan.js'
 import type { World } from '../world/world.js'
-import type { Scene } from './check.js'
+import type { CheckContext } from './check.js'
 
 /** What the liveness checks judge at the end of a run: the world, and what was measured. */
-export interface Aftermath {
+export interface RunSummary {
   readonly plan: Plan
   readonly world: World
   /** When each condition was met, in milliseconds after the end of all faults; −1: it was not. */
-  readonly restedMs: Readonly<Record<Rest, number>>
+  readonly restedMs: Readonly<Record<SettleCondition, number>>
   /** Why the ring is not at rest, if there is one and it is not. */
   readonly ringUnrest?: string
   readonly boundMs: number
@@ -33,21 +33,21 @@ export interface Aftermath {
  * The conditions that the running members must meet after the faults: all hold each other alive, views
  * are equal, no rumours are left, local health is 0, each slot has its owner.
  */
-export type Rest = 'alive' | 'equal' | 'quiet' | 'well' | 'owned'
+export type SettleCondition = 'alive' | 'equal' | 'quiet' | 'well' | 'owned'
 
 /** A rule that must come true once the faults are over. */
 export interface LivenessCheck {
   readonly name: string
   readonly says: string
-  judge(aftermath: Aftermath, scene: Scene): void
+  evaluate(summary: RunSummary, context: CheckContext): void
 }
 
-function only(plan: Plan, ...kinds: readonly string[]): boolean {
+function hasOnlyFaults(plan: Plan, ...kinds: readonly string[]): boolean {
   return plan.faults.every((fault) => kinds.includes(fault.kind))
 }
 
 /** Whether the links themselves lose at most this part of all packets; faults come on top. */
-function lossAtMost(plan: Plan, most: number): boolean {
+function isLossAtMost(plan: Plan, most: number): boolean {
   return (plan.network.loss ?? 0) <= most
 }
 
@@ -73,7 +73,7 @@ export function settleBoundMs(world: World): number {
   return detectionBoundMs(world) + 4 * reconnectMs + periodMs * (healthMax + 1) ** 2
 }
 
-const NAMES: Readonly<Record<Rest, readonly [check: string, says: string]>> = {
+const SETTLE_FAILURES: Readonly<Record<SettleCondition, readonly [check: string, says: string]>> = {
   alive: ['L4', 'not all that are up hold each other alive'],
   equal: ['L3', 'views differ'],
   quiet: ['L8', 'rumours are still under way'],
@@ -81,9 +81,11 @@ const NAMES: Readonly<Record<Rest, readonly [check: string, says: string]>> = {
   owned: ['L10', 'not every slot has one owner that all know'],
 }
 
-function rests(rest: Rest): (aftermath: Aftermath, scene: Scene) => void {
+function requireSettled(
+  rest: SettleCondition,
+): (summary: RunSummary, context: CheckContext) => void {
   return ({ restedMs, boundMs, ringUnrest }, { report }) => {
-    const [name, says] = NAMES[rest]
+    const [name, says] = SETTLE_FAILURES[rest]
     const why = rest === 'owned' ? `: ${ringUnrest}` : ''
     if (restedMs[rest] < 0)
       report(name, -1, -1, `${says} ${boundMs / 1_000} s after the last fault${why}`)
@@ -91,7 +93,7 @@ function rests(rest: Rest): (aftermath: Aftermath, scene: Scene) => void {
 }
 
 /** Whether nodes send much more than probing takes. */
-export function isLoaded(sent: Pick<Aftermath, 'restBytes' | 'quietBytes'>): boolean {
+export function isLoaded(sent: Pick<RunSummary, 'restBytes' | 'quietBytes'>): boolean {
   return sent.restBytes > 1.5 * sent.quietBytes
 }
 
@@ -99,8 +101,8 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L1',
     says: 'a crash is seen by all within the bounds of the protocol',
-    judge({ plan, world, crashMs }, { report }) {
-      if (!only(plan, 'crash') || !lossAtMost(plan, 0.01)) return
+    evaluate({ plan, world, crashMs }, { report }) {
+      if (!hasOnlyFaults(plan, 'crash') || !isLossAtMost(plan, 0.01)) return
       const bound = detectionBoundMs(world)
       for (const ms of crashMs) {
         if (ms < 0 || ms > bound) report('L1', -1, -1, `seen after ${ms} of ${bound} ms`)
@@ -110,19 +112,20 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L2',
     says: 'without faults, with loss up to 1 %, no member is falsely declared dead',
-    judge({ plan, falseDeaths }, { report }) {
-      const calm = only(plan, 'crash', 'leave', 'join', 'meta', 'step') && lossAtMost(plan, 0.01)
+    evaluate({ plan, falseDeaths }, { report }) {
+      const calm =
+        hasOnlyFaults(plan, 'crash', 'leave', 'join', 'meta', 'step') && isLossAtMost(plan, 0.01)
       if (calm && plan.start === 'together' && falseDeaths > 0) {
         report('L2', -1, -1, `${falseDeaths} false deaths`)
       }
     },
   },
-  { name: 'L3', says: 'views become equal, and true', judge: rests('equal') },
-  { name: 'L4', says: 'after any heal all are mutually alive', judge: rests('alive') },
+  { name: 'L3', says: 'views become equal, and true', evaluate: requireSettled('equal') },
+  { name: 'L4', says: 'after any heal all are mutually alive', evaluate: requireSettled('alive') },
   {
     name: 'L5',
     says: 'all that join become members',
-    judge({ plan, world, restedMs }, { report }) {
+    evaluate({ plan, world, restedMs }, { report }) {
       if (!plan.faults.some(({ kind }) => kind === 'join') || restedMs.alive >= 0) return
       const count = world.running().length
       report('L5', -1, -1, `${count} are up, and not all of them see ${count}`)
@@ -131,8 +134,9 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L6',
     says: 'a leave raises no suspicion, and all see it',
-    judge({ plan, world, falseSuspects }, { report }) {
-      if (!only(plan, 'leave') || !lossAtMost(plan, 0) || plan.faults.length === 0) return
+    evaluate({ plan, world, falseSuspects }, { report }) {
+      if (!hasOnlyFaults(plan, 'leave') || !isLossAtMost(plan, 0) || plan.faults.length === 0)
+        return
       if (falseSuspects > 0) report('L6', -1, -1, `${falseSuspects} suspicions`)
       for (const fault of plan.faults) {
         for (const observer of world.running()) {
@@ -145,29 +149,29 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L7',
     says: 'a falsely suspected member refutes before a suspicion of it runs out',
-    judge({ plan, falseSuspects, falseDeaths }, { report }) {
-      if (!only(plan, 'loss', 'crash') || plan.start !== 'together') return
+    evaluate({ plan, falseSuspects, falseDeaths }, { report }) {
+      if (!hasOnlyFaults(plan, 'loss', 'crash') || plan.start !== 'together') return
       const lossy = plan.faults.some(
         ({ kind, with: w }) => kind === 'loss' && Number(w?.rate ?? 1) > 0.1,
       )
-      if (lossy || !lossAtMost(plan, 0.1)) return
+      if (lossy || !isLossAtMost(plan, 0.1)) return
       // One false suspicion in a thousand may end in death.
       if (falseDeaths > Math.max(0, Math.floor(falseSuspects / 1_000))) {
         report('L7', -1, -1, `${falseDeaths} of ${falseSuspects} false suspicions ended in death`)
       }
     },
   },
-  { name: 'L8', says: 'after the last change queues are empty', judge: rests('quiet') },
-  { name: 'L9', says: 'local health returns to 0', judge: rests('well') },
+  { name: 'L8', says: 'after the last change queues are empty', evaluate: requireSettled('quiet') },
+  { name: 'L9', says: 'local health returns to 0', evaluate: requireSettled('well') },
   {
     name: 'L10',
     says: 'every slot has one live owner that knows it, and requests for it arrive',
-    judge: rests('owned'),
+    evaluate: requireSettled('owned'),
   },
   {
     name: 'L11',
     says: 'after a stall no burst, and no lost timer',
-    judge({ asleep, burst, world }, { report }) {
+    evaluate({ asleep, burst, world }, { report }) {
       for (const index of asleep) report('L11', index, -1, 'sends no more probes')
       const most = 50 * (world.protocol.fanout + world.protocol.relays + 2) + 2 * world.nodes
       if (burst > most) report('L11', -1, -1, `${burst} datagrams in 100 ms after a stall`)
@@ -176,7 +180,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L13',
     says: 'with healthy third parties, a one-way cut makes no member faulty',
-    judge({ plan, falseDeaths }, { report }) {
+    evaluate({ plan, falseDeaths }, { report }) {
       const narrow = plan.faults.every((fault) => {
         return fault.kind === 'cut' && fault.from?.length === 1 && fault.to?.length === 1
       })
@@ -188,7 +192,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L14',
     says: 'after overload the load falls back to that of probing',
-    judge({ plan, restBytes, quietBytes, restedMs }, { report }) {
+    evaluate({ plan, restBytes, quietBytes, restedMs }, { report }) {
       // In the other modes owners renew their rights to slots for ever, which takes more traffic.
       if (plan.ring !== undefined && plan.ring.mode !== 'available') return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {

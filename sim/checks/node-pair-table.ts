@@ -1,12 +1,12 @@
 /** A number for each pair of observer and subject. Only subjects that were ever written take memory. */
-export class Pairs {
+export class NodePairTable {
   private readonly columns = new Map<number, Float64Array>()
-  private readonly first: number
+  private readonly defaultValue: number
   /** For each observer: the number of subjects that were never written. */
   private readonly initial: Float64Array
 
   constructor(nodes: number, initial: number) {
-    this.first = initial
+    this.defaultValue = initial
     this.initial = new Float64Array(nodes).fill(initial)
   }
 
@@ -24,7 +24,7 @@ export class Pairs {
   }
 
   /** Sets all numbers of an observer, by default to what they were first. */
-  clear(observer: number, value: number = this.first): void {
+  clear(observer: number, value: number = this.defaultValue): void {
     this.initial[observer] = value
     for (const column of this.columns.values()) column[observer] = value
   }

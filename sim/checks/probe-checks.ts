@@ -1,22 +1,22 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld, RunningCheck } from './check.js'
-import { Pairs } from './node-pair-table.js'
+import { NodePairTable } from './node-pair-table.js'
 import { textAt } from './datagram-decoder.js'
 
 // Checks of how members probe each other; they look at each datagram.
 
 /** How many requests to relays are remembered, to check their answers. */
-const REQUESTS_MAX = 4_096
+const MAX_TRACKED_REQUESTS = 4_096
 
-export const probing: Check = {
+export const relayCheck: Check = {
   name: 'S8',
   says: 'relays are distinct, and neither prober nor target; acks and nacks answer a request',
-  cost: 'packet',
-  begin({ world, report, wire }) {
+  frequency: 'packet',
+  start({ world, report, decoder: wire }) {
     /** asker, relay, sequence → target */
     const requests = new Map<string, string>()
     let pending = false
-    const asked = (source: number, relay: number, bytes: Uint8Array): void => {
+    const recordRequest = (source: number, relay: number, bytes: Uint8Array): void => {
       const { sequence, targetOffset, targetLength } = wire.packet
       const target = textAt(bytes, targetOffset, targetLength)
       const key = `${source} ${relay} ${sequence}`
@@ -24,14 +24,15 @@ export const probing: Check = {
       if (itself) report('S8', source, relay, `asked to probe ${target}`)
       if (requests.has(key)) report('S8', source, relay, 'asked twice for one probe')
       requests.set(key, target)
-      if (requests.size > REQUESTS_MAX) requests.delete(requests.keys().next().value as string)
+      if (requests.size > MAX_TRACKED_REQUESTS)
+        requests.delete(requests.keys().next().value as string)
     }
     return {
       sent(datagram) {
         if (!wire.read(datagram)) return
         const { source, target, bytes } = datagram
         const { kind, sequence } = wire.packet
-        if (kind === core.PACKET.pingReq) asked(source, target, bytes)
+        if (kind === core.PACKET.pingReq) recordRequest(source, target, bytes)
         if (kind === core.PACKET.nack && !requests.has(`${target} ${source} ${sequence}`)) {
           report('S8', source, target, 'sent a nack without a request for it')
         }
@@ -54,23 +55,24 @@ export const probing: Check = {
   },
 }
 
-export const rounds: Check = {
+export const probeFairnessCheck: Check = {
   name: 'S9',
   says: 'between two pings from or to a member lie at most 2m − 1 probes, not counting ended streams',
-  cost: 'packet',
-  nodesMax: 64,
-  begin({ world, report, wire }) {
+  frequency: 'packet',
+  maxNodes: 64,
+  start({ world, report, decoder: wire }) {
     const probes = new Int32Array(world.nodes)
     /**
      * Probes made in turn. A member whose stream has ended is probed between two of them, which does not
      * count.
      */
-    const turns = (index: number): number => probes[index] - world.engine(index).counters.resets
+    const regularProbes = (index: number): number =>
+      probes[index] - world.engine(index).counters.resets
     /**
      * The value of `turns` when the observer last probed the subject, was pinged by it, or changed what it
      * holds of it.
      */
-    const last = new Pairs(world.nodes, 0)
+    const last = new NodePairTable(world.nodes, 0)
     let ticking = -1
     return {
       booted(index) {
@@ -78,13 +80,13 @@ export const rounds: Check = {
         last.clear(index)
       },
       changed(observer, subject) {
-        last.set(observer, subject, turns(observer))
+        last.set(observer, subject, regularProbes(observer))
       },
       fault(name, concerned, begins) {
         if (name !== 'address' || begins) return
         // Probes to an address at which it was not have not been seen.
         for (const source of world.running()) {
-          for (const index of concerned) last.set(source, index, turns(source))
+          for (const index of concerned) last.set(source, index, regularProbes(source))
         }
       },
       ticking: (index) => void (ticking = index),
@@ -92,7 +94,7 @@ export const rounds: Check = {
       arrived(datagram) {
         const { source, target } = datagram
         if (wire.read(datagram) && wire.packet.kind === core.PACKET.ping) {
-          last.set(target, source, turns(target))
+          last.set(target, source, regularProbes(target))
         }
       },
       sent(datagram) {
@@ -102,11 +104,11 @@ export const rounds: Check = {
         // The member that the probe is for: by now another one may have its address.
         const subject = world.engine(source).inside.probe.target
         probes[source]++
-        last.set(source, subject, turns(source))
+        last.set(source, subject, regularProbes(source))
         const most = 2 * Math.min(world.engine(source).table.bound, world.nodes) - 1
         for (const other of world.running()) {
-          const waits = turns(source) - last.get(source, other)
-          if (waits === most + 1 && isProbed(world, source, other)) {
+          const waits = regularProbes(source) - last.get(source, other)
+          if (waits === most + 1 && isProbeCandidate(world, source, other)) {
             report('S9', source, other, `not probed for ${waits} periods`)
           }
         }
@@ -115,21 +117,21 @@ export const rounds: Check = {
   },
 }
 
-function isProbed(world: CheckedWorld, source: number, other: number): boolean {
+function isProbeCandidate(world: CheckedWorld, source: number, other: number): boolean {
   const standing = world.standing(source, other)
   if (other === source || (standing !== core.ALIVE && standing !== core.SUSPECT)) return false
   // A ping to an address at which it is not, or no longer, is not seen here.
-  const slot = other as core.MemberIndex
+  const member = other as core.MemberIndex
   const { table } = world.engine(other)
-  const endpoint = world.engine(source).table.endpoint(slot)
-  return endpoint === table.endpoint(slot) && world.indexOf(endpoint) === other
+  const endpoint = world.engine(source).table.endpoint(member)
+  return endpoint === table.endpoint(member) && world.indexOf(endpoint) === other
 }
 
 export const health: Check = {
   name: 'S10',
   says: 'local health stays in its range, and only a tick makes it worse',
-  cost: 'packet',
-  begin({ world, report }): RunningCheck {
+  frequency: 'packet',
+  start({ world, report }): RunningCheck {
     let before = 0
     return {
       arriving: ({ target }) => void (before = world.engine(target).health),
@@ -148,11 +150,11 @@ export const health: Check = {
   },
 }
 
-export const buddy: Check = {
+export const buddySystemCheck: Check = {
   name: 'S12',
   says: 'every ping to a suspect carries the accusation',
-  cost: 'packet',
-  begin({ world, report, wire }) {
+  frequency: 'packet',
+  start({ world, report, decoder: wire }) {
     return {
       sent(datagram) {
         const { source, target, bytes } = datagram

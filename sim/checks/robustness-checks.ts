@@ -3,18 +3,21 @@ import type { Check } from './check.js'
 
 // Checks of what is sent and stored, and of what bad input may do.
 
-export const sizes: Check = {
+export const sendLimitsCheck: Check = {
   name: 'S11',
   says: 'no datagram is longer than the mtu, no rumour is sent beyond its budget',
-  cost: 'second',
-  begin({ world, report }) {
+  frequency: 'second',
+  start({ world, report }) {
     // The budget depends on the members that an engine counts. Corrupted packets can invent members, so
     // that count can exceed the number of nodes.
-    const mostMembers = new Int32Array(world.nodes).fill(world.nodes)
+    const peakMemberCounts = new Int32Array(world.nodes).fill(world.nodes)
     return {
-      booted: (index) => void (mostMembers[index] = world.nodes),
+      booted: (index) => void (peakMemberCounts[index] = world.nodes),
       changed(observer) {
-        mostMembers[observer] = Math.max(mostMembers[observer], world.engine(observer).liveCount)
+        peakMemberCounts[observer] = Math.max(
+          peakMemberCounts[observer],
+          world.engine(observer).liveCount,
+        )
       },
       sent({ source, target, length }) {
         if (length <= world.protocolOf(source).mtuBytes) return
@@ -26,10 +29,10 @@ export const sizes: Check = {
           const { rumours } = world.engine(index).inside
           // Packet loss raises the budget, at most to twice as much.
           const formula = world.protocolOf(index).rumourBudget
-          const budget = 2 * core.rumourBudget(formula, mostMembers[index])
-          for (let slot = 0; slot < world.nodes && rumours.size > 0; slot++) {
-            const sends = rumours.sendsOf(slot as core.MemberIndex)
-            if (sends >= budget) report('S11', index, slot, `a rumour was sent ${sends} times`)
+          const budget = 2 * core.rumourBudget(formula, peakMemberCounts[index])
+          for (let member = 0; member < world.nodes && rumours.size > 0; member++) {
+            const sends = rumours.sendsOf(member as core.MemberIndex)
+            if (sends >= budget) report('S11', index, member, `a rumour was sent ${sends} times`)
           }
         }
       },
@@ -37,11 +40,11 @@ export const sizes: Check = {
   },
 }
 
-export const harmless: Check = {
+export const malformedDatagramCheck: Check = {
   name: 'S17',
   says: 'a datagram that cannot be decoded changes nothing',
-  cost: 'packet',
-  begin({ world, report, wire }) {
+  frequency: 'packet',
+  start({ world, report, decoder: wire }) {
     let before = 0
     return {
       arriving: ({ target }) => void (before = world.engine(target).viewLow),
@@ -54,13 +57,13 @@ export const harmless: Check = {
   },
 }
 
-export const amplification: Check = {
+export const amplificationCheck: Check = {
   name: 'S18',
   says: 'an unknown sender gets back at most three times the bytes that it sent',
-  cost: 'packet',
-  begin({ world, report, wire }) {
-    let stranger = -1
-    let back = 0
+  frequency: 'packet',
+  start({ world, report, decoder: wire }) {
+    let unknownSender = -1
+    let responseBytes = 0
     return {
       arriving(datagram) {
         const { source, target, bytes } = datagram
@@ -68,54 +71,54 @@ export const amplification: Check = {
         const readable = wire.read(datagram)
         const { fromOffset, fromLength } = wire.packet
         const known = readable && table.find(bytes, fromOffset, fromLength) !== core.NO_SLOT
-        stranger = known ? -1 : source
-        back = 0
+        unknownSender = known ? -1 : source
+        responseBytes = 0
       },
       sent({ target, length }) {
-        if (target === stranger) back += length
+        if (target === unknownSender) responseBytes += length
       },
       arrived({ source, target, length }) {
-        if (stranger >= 0 && back > 3 * length) {
-          report('S18', target, source, `${back} bytes for ${length} from a stranger`)
+        if (unknownSender >= 0 && responseBytes > 3 * length) {
+          report('S18', target, source, `${responseBytes} bytes for ${length} from a stranger`)
         }
-        stranger = -1
+        unknownSender = -1
       },
     }
   },
 }
 
 /** The most scheduler entries per node: far more than were ever seen. */
-const ENTRIES_MAX = 1_000
+const MAX_ENTRIES_PER_NODE = 1_000
 /** How many nodes are checked each second, in turn: what grows without end is still there later. */
-const NODES_A_SECOND = 1_000
+const NODES_PER_SECOND = 1_000
 
-export const bounded: Check = {
+export const boundedQueuesCheck: Check = {
   name: 'S19',
   says: 'queues, suspicions and timers have bounds',
-  cost: 'second',
-  begin: ({ world, report }) => ({
+  frequency: 'second',
+  start: ({ world, report }) => ({
     second() {
       const second = Math.floor(world.now / 1_000)
-      for (let i = 0; i < Math.min(NODES_A_SECOND, world.nodes); i++) {
-        const index = (second * NODES_A_SECOND + i) % world.nodes
+      for (let i = 0; i < Math.min(NODES_PER_SECOND, world.nodes); i++) {
+        const index = (second * NODES_PER_SECOND + i) % world.nodes
         if (!world.up(index)) continue
         const { inside, table } = world.engine(index)
         const { rumours, suspicions } = inside
         if (rumours.size > table.size) report('S19', index, -1, `${rumours.size} rumours`)
         if (suspicions.size > table.size) report('S19', index, -1, `${suspicions.size} suspicions`)
       }
-      if (world.waiting > ENTRIES_MAX * world.nodes) {
+      if (world.waiting > MAX_ENTRIES_PER_NODE * world.nodes) {
         report('S19', -1, -1, `${world.waiting} entries wait in the scheduler`)
       }
     },
   }),
 }
 
-export const silent: Check = {
+export const stoppedProcessCheck: Check = {
   name: 'S20',
   says: 'a process that has ended, or stands still, sends nothing',
-  cost: 'packet',
-  begin: ({ world, report }) => ({
+  frequency: 'packet',
+  start: ({ world, report }) => ({
     sent({ source, target }) {
       const { up, stalledUntil } = world.truth
       if (up[source] === 0) report('S20', source, target, 'sent though it is down')
@@ -126,23 +129,23 @@ export const silent: Check = {
   }),
 }
 
-const nothing = (): void => {}
+const noop = (): void => {}
 
 /** An outbox that does nothing, for an engine that only takes records in. */
-const NOBODY: core.Outbox = {
-  send: nothing,
-  streamPing: nothing,
-  sync: nothing,
-  changed: nothing,
-  superseded: nothing,
+const NULL_OUTBOX: core.Outbox = {
+  send: noop,
+  streamPing: noop,
+  sync: noop,
+  changed: noop,
+  superseded: noop,
 }
 
-export const orderless: Check = {
+export const mergeOrderCheck: Check = {
   name: 'S16',
   says: 'the same claims in any order, and any of them twice, give the same view',
-  cost: 'end',
-  nodesMax: 64,
-  begin({ world, report }) {
+  frequency: 'end',
+  maxNodes: 64,
+  start({ world, report }) {
     let introductions: readonly core.MemberRecord[] = []
     const viewOf = (records: readonly core.MemberRecord[]): string => {
       const protocol = world.protocolOf(0)
@@ -152,7 +155,7 @@ export const orderless: Check = {
         endpoint: '10.255.0.1:7946' as core.Endpoint,
       }
       const epochSeconds = 2 ** 29
-      const fresh = { incarnation: 1, epochSeconds, seed: [1, 2] as const, outbox: NOBODY }
+      const fresh = { incarnation: 1, epochSeconds, seed: [1, 2] as const, outbox: NULL_OUTBOX }
       const reader = new core.SwimNode({ protocol, ...options, ...fresh })
       // A member that is not known yet is added only by a record in which it is alive or suspect.
       reader.learn(0, introductions)
@@ -163,8 +166,10 @@ export const orderless: Check = {
       end() {
         const records = world.running().flatMap((index) => {
           const node = world.engine(index)
-          const slots = Array.from({ length: node.table.bound }, (_, slot) => slot)
-          return slots.filter((slot) => node.table.has(slot)).map((slot) => node.recordOf(slot))
+          const members = Array.from({ length: node.table.bound }, (_, member) => member)
+          return members
+            .filter((member) => node.table.has(member))
+            .map((member) => node.recordOf(member))
         })
         introductions = introductionsOf(records)
         const forwards = viewOf(records)

@@ -1,46 +1,53 @@
-import type { Check, CheckedWorld, Cost, RunningCheck, Scene, Violation } from './check.js'
+import type {
+  Check,
+  CheckedWorld,
+  CheckFrequency,
+  RunningCheck,
+  CheckContext,
+  Violation,
+} from './check.js'
 import { SAFETY } from './safety.js'
-import { Wire } from './datagram-decoder.js'
+import { DatagramDecoder } from './datagram-decoder.js'
 
 /** Violations that are kept; those that follow from the first few say nothing new. */
-const KEPT = 20
+const MAX_VIOLATIONS = 20
 /** In worlds with more nodes than this, the checks of each `packet` are left out. */
-const PACKETS_MAX = 256
+const MAX_NODES_FOR_PACKET_CHECKS = 256
 
 /**
  * The checks that must hold even if the network forges datagrams. The others cannot: an unsealed packet
  * may say anything.
  */
-const LIARS_TOO = ['S10', 'S11', 'S17', 'S18', 'S19', 'S20']
+const FORGERY_PROOF_CHECKS = ['S10', 'S11', 'S17', 'S18', 'S19', 'S20']
 
 /** Runs the checks on a world, and keeps what they report. */
-export class Checks implements Scene {
+export class SafetyCheckRunner implements CheckContext {
   readonly world: CheckedWorld
-  readonly wire: Wire = new Wire()
+  readonly decoder: DatagramDecoder = new DatagramDecoder()
   readonly violations: Violation[] = []
   /** How many violations were reported, including those not kept. */
   count = 0
   private readonly running: RunningCheck[]
 
-  constructor(world: CheckedWorld, liars: boolean, checks: readonly Check[] = SAFETY) {
+  constructor(world: CheckedWorld, hasForgedDatagrams: boolean, checks: readonly Check[] = SAFETY) {
     this.world = world
-    const costs: readonly Cost[] =
-      world.nodes > PACKETS_MAX
+    const frequencies: readonly CheckFrequency[] =
+      world.nodes > MAX_NODES_FOR_PACKET_CHECKS
         ? ['change', 'second', 'end']
         : ['change', 'second', 'end', 'packet']
-    const fits = ({ name, cost, nodesMax = Infinity }: Check): boolean => {
-      if (liars && !LIARS_TOO.includes(name)) return false
-      return costs.includes(cost) && world.nodes <= nodesMax
+    const fits = ({ name, frequency: cost, maxNodes: nodesMax = Infinity }: Check): boolean => {
+      if (hasForgedDatagrams && !FORGERY_PROOF_CHECKS.includes(name)) return false
+      return frequencies.includes(cost) && world.nodes <= nodesMax
     }
-    this.running = checks.filter(fits).map((check) => check.begin(this))
-    const forget = (): void => this.wire.forget()
-    if (costs.includes('packet')) world.observe({ sent: forget, arriving: forget })
+    this.running = checks.filter(fits).map((check) => check.start(this))
+    const forget = (): void => this.decoder.reset()
+    if (frequencies.includes('packet')) world.observe({ sent: forget, arriving: forget })
     for (const check of this.running) world.observe(check)
   }
 
   report = (check: string, observer: number, subject: number, what: string): void => {
     this.count++
-    if (this.violations.length >= KEPT) return
+    if (this.violations.length >= MAX_VIOLATIONS) return
     this.violations.push({ check, atMs: this.world.now, observer, subject, what })
   }
 

@@ -1,9 +1,20 @@
-import { amplification, bounded, harmless, orderless, silent, sizes } from './robustness-checks.js'
+import {
+  amplificationCheck,
+  boundedQueuesCheck,
+  malformedDatagramCheck,
+  mergeOrderCheck,
+  stoppedProcessCheck,
+  sendLimitsCheck,
+} from './robustness-checks.js'
 import type { Check } from './check.js'
-import { counting } from './counter-check.js'
-import { buddy, health, probing, rounds } from './probe-checks.js'
-import { deadlines, denial, suspicionTime } from './suspicion-checks.js'
-import { touch } from './disturbance-tracker.js'
+import { counterCheck } from './counter-check.js'
+import { buddySystemCheck, health, relayCheck, probeFairnessCheck } from './probe-checks.js'
+import {
+  suspicionDeadlineCheck,
+  refutationCheck,
+  suspicionTimeoutCheck,
+} from './suspicion-checks.js'
+import { falseDeathCheck } from './disturbance-tracker.js'
 import * as Words from './view-checks.js'
 
 /**
@@ -11,27 +22,27 @@ import * as Words from './view-checks.js'
  * `compareTwins`.
  */
 export const SAFETY: readonly Check[] = [
-  Words.origin,
-  Words.rising,
-  Words.once,
-  Words.spoken,
-  denial,
-  suspicionTime,
-  deadlines,
-  probing,
-  rounds,
+  Words.incarnationBoundCheck,
+  Words.monotonicStatusCheck,
+  Words.stateOrderCheck,
+  Words.announcedIncarnationCheck,
+  refutationCheck,
+  suspicionTimeoutCheck,
+  suspicionDeadlineCheck,
+  relayCheck,
+  probeFairnessCheck,
   health,
-  sizes,
-  buddy,
-  Words.noZombie,
-  Words.leftForGood,
-  Words.story,
-  orderless,
-  harmless,
-  amplification,
-  bounded,
-  silent,
-  Words.apart,
-  touch,
-  counting,
+  sendLimitsCheck,
+  buddySystemCheck,
+  Words.resurrectionCheck,
+  Words.leaveIsFinalCheck,
+  Words.eventSequenceCheck,
+  mergeOrderCheck,
+  malformedDatagramCheck,
+  amplificationCheck,
+  boundedQueuesCheck,
+  stoppedProcessCheck,
+  Words.clusterNameCheck,
+  falseDeathCheck,
+  counterCheck,
 ]

@@ -1,9 +1,9 @@
 import type { Observer } from '../world/observer.js'
 import type { World } from '../world/world.js'
-import type { Scene } from './check.js'
+import type { CheckContext } from './check.js'
 
 /** S27: no member of one cluster ever learns of a member of another one. It must observe the extras too. */
-export function separation(world: World, report: Scene['report']): Observer {
+export function separationCheck(world: World, report: CheckContext['report']): Observer {
   return {
     changed(observer, subject) {
       // Slots beyond the processes belong to members that corrupted packets have invented.

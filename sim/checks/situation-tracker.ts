@@ -3,10 +3,10 @@ import type { Packet } from '../network/packet.js'
 import type { Datagram } from '../world/observer.js'
 import type { World } from '../world/world.js'
 import type { RunningCheck } from './check.js'
-import { Wire } from './datagram-decoder.js'
+import { DatagramDecoder } from './datagram-decoder.js'
 
-const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as const
-const HOW = ['lost', 'duplicated', 'reordered', 'corrupted'] as const
+const PACKET_KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as const
+const PACKET_FATES = ['lost', 'duplicated', 'reordered', 'corrupted'] as const
 
 /**
  * Situations, by name, that a scenario can require of a sweep: a sweep that never met them was too weak
@@ -26,20 +26,22 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
   'queue overflow': 'a stalled process lost datagrams, since its buffer was full',
   'sync repaired': 'a sync, not gossip, told of a death',
   ...Object.fromEntries(
-    KINDS.flatMap((kind) => HOW.map((how) => [`${kind} ${how}`, `a ${kind} was ${how}`])),
+    PACKET_KINDS.flatMap((kind) =>
+      PACKET_FATES.map((how) => [`${kind} ${how}`, `a ${kind} was ${how}`]),
+    ),
   ),
 }
 
 /** Notes which situations a run has met. */
-export class Sometimes implements RunningCheck {
+export class SituationTracker implements RunningCheck {
   readonly met: Set<string> = new Set<string>()
   private readonly world: World
-  private readonly wire = new Wire()
+  private readonly wire = new DatagramDecoder()
   private readonly forgotten = new Set<number>()
   /** Whether an engine is handling a datagram or a tick. */
-  private busy = false
+  private isHandlingInput = false
   /** Suspicions in all views: without any, there are none to look at. */
-  private open = 0
+  private openSuspicions = 0
 
   constructor(world: World) {
     this.world = world
@@ -47,13 +49,14 @@ export class Sometimes implements RunningCheck {
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
     const { met, world } = this
-    if (from === core.SUSPECT) this.open--
-    if (to === core.SUSPECT) this.open++
+    if (from === core.SUSPECT) this.openSuspicions--
+    if (to === core.SUSPECT) this.openSuspicions++
     if (from === core.SUSPECT && to === core.ALIVE) met.add('refuted in time')
     if (from === core.FAULTY && to === core.ALIVE) met.add('revived too late')
     if (from === core.SUSPECT && to === core.LEFT) met.add('leave races suspicion')
     if (to === core.ABSENT) this.forgotten.add(observer * world.nodes + subject)
-    if (to === core.FAULTY && !this.busy && observer !== subject) met.add('sync repaired')
+    if (to === core.FAULTY && !this.isHandlingInput && observer !== subject)
+      met.add('sync repaired')
   }
 
   booted(index: number): void {
@@ -66,18 +69,18 @@ export class Sometimes implements RunningCheck {
   }
 
   lost(datagram: Datagram): void {
-    this.note(datagram, 'lost')
+    this.recordFate(datagram, 'lost')
   }
 
   touched(datagram: Datagram, packet: Packet): void {
-    if (packet.copies.length > 0) this.note(datagram, 'duplicated')
-    if (packet.held) this.note(datagram, 'reordered')
-    if (packet.altered) this.note(datagram, 'corrupted')
+    if (packet.copies.length > 0) this.recordFate(datagram, 'duplicated')
+    if (packet.held) this.recordFate(datagram, 'reordered')
+    if (packet.altered) this.recordFate(datagram, 'corrupted')
   }
 
   arriving(datagram: Datagram): void {
-    this.busy = true
-    this.wire.forget()
+    this.isHandlingInput = true
+    this.wire.reset()
     if (this.forgotten.size === 0 || !this.wire.read(datagram)) return
     for (const key of this.forgotten) {
       if (Math.floor(key / this.world.nodes) !== datagram.target) continue
@@ -88,15 +91,15 @@ export class Sometimes implements RunningCheck {
   }
 
   arrived(): void {
-    this.busy = false
+    this.isHandlingInput = false
   }
 
   ticking(): void {
-    this.busy = true
+    this.isHandlingInput = true
   }
 
   ticked(index: number): void {
-    this.busy = false
+    this.isHandlingInput = false
     const { met, world } = this
     const { health, inside, counters } = world.engine(index)
     if (health > 0 && inside.probe.pending) met.add('health stretched')
@@ -107,7 +110,7 @@ export class Sometimes implements RunningCheck {
     const { met, world } = this
     for (const index of world.running()) {
       if (world.overflowed(index) > 0) met.add('queue overflow')
-      if (this.open === 0) continue
+      if (this.openSuspicions === 0) continue
       const { suspicions } = world.engine(index).inside
       for (let i = 0; i < suspicions.size; i++) {
         const { known } = suspicions.of(suspicions.slotAt(i)) as core.SuspicionView
@@ -119,13 +122,15 @@ export class Sometimes implements RunningCheck {
 
   /** The faults end now. */
   healed(): void {
-    const open = this.world.running().some((i) => this.world.engine(i).inside.suspicions.size > 0)
-    if (open) this.met.add('suspicion across a heal')
+    const openSuspicions = this.world
+      .running()
+      .some((i) => this.world.engine(i).inside.suspicions.size > 0)
+    if (openSuspicions) this.met.add('suspicion across a heal')
   }
 
-  private note(datagram: Datagram, how: (typeof HOW)[number]): void {
-    this.wire.forget()
-    const name = this.wire.read(datagram) ? KINDS[this.wire.packet.kind] : undefined
+  private recordFate(datagram: Datagram, how: (typeof PACKET_FATES)[number]): void {
+    this.wire.reset()
+    const name = this.wire.read(datagram) ? PACKET_KINDS[this.wire.packet.kind] : undefined
     if (name !== undefined) this.met.add(`${name} ${how}`)
   }
 }

@@ -1,15 +1,15 @@
 import * as core from '../../lib/core/index.js'
 import type { Check, CheckedWorld } from './check.js'
-import { Pairs } from './node-pair-table.js'
-import { textAt, type Wire } from './datagram-decoder.js'
+import { NodePairTable } from './node-pair-table.js'
+import { textAt, type DatagramDecoder } from './datagram-decoder.js'
 
 // Checks of how suspicions begin, end, and are refuted.
 
-export const denial: Check = {
+export const refutationCheck: Check = {
   name: 'S5',
   says: 'a member that hears itself accused raises its incarnation at once, and for no other news',
-  cost: 'packet',
-  begin({ world, report, wire }) {
+  frequency: 'packet',
+  start({ world, report, decoder: wire }) {
     let accusedIn = -1
     let before = -1
     const own = (index: number): number => {
@@ -27,7 +27,7 @@ export const denial: Check = {
         before = own(target)
         accusedIn = -1
         const named = wire.read(datagram) && wire.packet.updateCount > 0
-        const heard = named && isOurs(world, target, wire, bytes)
+        const heard = named && isAccepted(world, target, wire, bytes)
         const update = heard ? wire.updateOf(world.id(target), bytes) : undefined
         if (update === undefined) return
         const state = core.stateOf(update.word)
@@ -55,24 +55,29 @@ export const denial: Check = {
 }
 
 /** How many members must have heard nothing of a host before that ends a suspicion early. */
-const LEAST_UNHEARD = 3
+const MIN_UNANSWERED_MEMBERS = 3
 
 /**
  * Whether an engine would accept a packet: it is from its own cluster, and a ping is meant for this
  * member.
  */
-function isOurs(world: CheckedWorld, target: number, wire: Wire, bytes: Uint8Array): boolean {
+function isAccepted(
+  world: CheckedWorld,
+  target: number,
+  wire: DatagramDecoder,
+  bytes: Uint8Array,
+): boolean {
   const { kind, label, targetOffset, targetLength } = wire.packet
   if (label !== core.labelOf(world.clusterOf(target))) return false
   const id = world.id(target)
   return kind !== core.PACKET.ping || textAt(bytes, targetOffset, targetLength) === id
 }
 
-export const suspicionTime: Check = {
+export const suspicionTimeoutCheck: Check = {
   name: 'S6',
   says: 'a running member is declared faulty only after the least time of a suspicion',
-  cost: 'change',
-  begin({ world, report }) {
+  frequency: 'change',
+  start({ world, report }) {
     const verdicts = new Int32Array(world.nodes)
     // Evidence may end a suspicion early, but only if the suspected process has exited. A suspicion can
     // begin just after a restart and still concern the previous process, so incarnations are compared too.
@@ -81,18 +86,18 @@ export const suspicionTime: Check = {
       const isSameProcess = world.truth.boot[subject] === boots.get(observer, subject)
       return isSameProcess && world.truth.runsIn(subject, incarnation) && !refusing.has(subject)
     }
-    const since = new Pairs(world.nodes, -1)
-    const leastMs = new Pairs(world.nodes, 0)
+    const since = new NodePairTable(world.nodes, -1)
+    const minTimeoutMs = new NodePairTable(world.nodes, 0)
     /** Which life of the subject is suspected: how often it had been started. */
-    const boots = new Pairs(world.nodes, 0)
-    const unheard = new Unheard(world)
+    const boots = new NodePairTable(world.nodes, 0)
+    const unheard = new UnansweredPingTracker(world)
     /**
      * The number of live members when the suspicion began: how many must have heard nothing depends on
      * it.
      */
-    const live = new Pairs(world.nodes, 0)
+    const live = new NodePairTable(world.nodes, 0)
     /** Members that some other one has declared faulty, each in one incarnation: see `keyOf`. */
-    const condemned = new Set<string>()
+    const declaredFaulty = new Set<string>()
     /** Behind a firewall a process that stands still looks as if it had ended: docs/internals/protocol.md says so. */
     const refusing = new Set<number>()
     /** Firewalls on single links do the same: how many there are, and when one last was. */
@@ -100,7 +105,7 @@ export const suspicionTime: Check = {
     return {
       unheard: (source, target) => {
         // Its last streams may fail after its end.
-        if (world.up(source)) unheard.note(source, target)
+        if (world.up(source)) unheard.record(source, target)
       },
       fault(name, nodes, begins) {
         if (name === 'reject') {
@@ -124,24 +129,24 @@ export const suspicionTime: Check = {
         if (to === core.SUSPECT && from !== core.SUSPECT) {
           since.set(observer, subject, world.clockOf(observer))
           const span = core.suspicionSpan(world.protocolOf(observer), node.liveCount)
-          leastMs.set(observer, subject, Math.floor(span.minMs))
+          minTimeoutMs.set(observer, subject, Math.floor(span.minMs))
           boots.set(observer, subject, world.truth.boot[subject])
           live.set(observer, subject, node.liveCount)
         }
         if (to !== core.FAULTY) return
         const key = keyOf(world, observer, subject)
-        const isKnown = condemned.has(key)
-        condemned.add(key)
+        const isKnown = declaredFaulty.has(key)
+        declaredFaulty.add(key)
         if (!own) return
         const heldMs = world.clockOf(observer) - since.get(observer, subject)
         const options = world.protocolOf(observer)
         const { unheardMult, periodMs, probeTimeoutMs, relayBudgetMs, gossipIntervalMs } = options
         const askingMs = probeTimeoutMs + relayBudgetMs + 3 * gossipIntervalMs
         const least = Math.min(
-          leastMs.get(observer, subject),
+          minTimeoutMs.get(observer, subject),
           // It was told of the verdict, and has asked the accused.
           isKnown ? askingMs : Infinity,
-          unheard.by(observer, subject, live.get(observer, subject))
+          unheard.hasEnoughEvidence(observer, subject, live.get(observer, subject))
             ? unheardMult * periodMs
             : Infinity,
         )
@@ -157,7 +162,7 @@ export const suspicionTime: Check = {
 }
 
 /** For each member and incarnation: the members that got no answer from its host. */
-class Unheard {
+class UnansweredPingTracker {
   private readonly world: CheckedWorld
   private readonly sources = new Map<string, Set<number>>()
 
@@ -165,15 +170,15 @@ class Unheard {
     this.world = world
   }
 
-  note(source: number, subject: number): void {
+  record(source: number, subject: number): void {
     const key = keyOf(this.world, source, subject)
     const known = this.sources.get(key) ?? new Set<number>()
     this.sources.set(key, known.add(source))
   }
 
   /** Whether enough members got no answer from the subject's host to end a suspicion early. */
-  by(observer: number, subject: number, live: number): boolean {
-    const needed = Math.min(LEAST_UNHEARD, Math.max(1, live - 1))
+  hasEnoughEvidence(observer: number, subject: number, live: number): boolean {
+    const needed = Math.min(MIN_UNANSWERED_MEMBERS, Math.max(1, live - 1))
     return (this.sources.get(keyOf(this.world, observer, subject))?.size ?? 0) >= needed
   }
 }
@@ -185,21 +190,21 @@ function keyOf(world: CheckedWorld, node: number, subject: number): string {
 }
 
 /** How long after its deadline a suspicion may still stand: the node may have a lot to do. */
-const LATE_MS = 2_000
+const MAX_LATENESS_MS = 2_000
 
-export const deadlines: Check = {
+export const suspicionDeadlineCheck: Check = {
   name: 'S7',
   says: 'the deadline of a suspicion never moves later, and ends it; each accuser counts once',
-  cost: 'second',
-  begin({ world, report }) {
+  frequency: 'second',
+  start({ world, report }) {
     /** For each observer and suspect: when the suspicion started, and its deadline when last seen. */
-    const started = new Pairs(world.nodes, -1)
-    const ends = new Pairs(world.nodes, -1)
+    const started = new NodePairTable(world.nodes, -1)
+    const ends = new NodePairTable(world.nodes, -1)
     /** By how much the engine's clock of each observer is behind its process's. */
     const behindMs = new Float64Array(world.nodes)
     /** When each observer was last seen without ticks, since it had not joined yet. */
     const joiningAt = new Float64Array(world.nodes)
-    const look = (observer: number, subject: core.MemberIndex): void => {
+    const checkSuspicion = (observer: number, subject: core.MemberIndex): void => {
       const suspicion = world.engine(observer).inside.suspicions.of(subject)
       if (suspicion === undefined) return report('S7', observer, subject, 'suspect, but no timer')
       const { startedAt, deadline } = suspicion
@@ -208,8 +213,8 @@ export const deadlines: Check = {
         report('S7', observer, subject, `its end moved from ${end} to ${deadline} ms`)
       }
       const dueAt = Math.max(deadline + behindMs[observer], joiningAt[observer])
-      const isLate = world.clockOf(observer) - dueAt > LATE_MS
-      if (isLate && world.truth.stalledUntil[observer] < world.time - 1_000 * LATE_MS) {
+      const isLate = world.clockOf(observer) - dueAt > MAX_LATENESS_MS
+      if (isLate && world.truth.stalledUntil[observer] < world.time - 1_000 * MAX_LATENESS_MS) {
         report('S7', observer, subject, `its end was due at ${deadline} ms`)
       }
       started.set(observer, subject, startedAt)
@@ -217,29 +222,29 @@ export const deadlines: Check = {
       const { known, accusers } = suspicion
       const { confirmations } = world.protocolOf(observer)
       // Accusers with evidence count up to that many, too.
-      const most = Math.max(confirmations + 1, LEAST_UNHEARD)
+      const most = Math.max(confirmations + 1, MIN_UNANSWERED_MEMBERS)
       if (!areDistinct(accusers, known) || known > most) {
         const named = accusers.subarray(0, known).join(', ')
         report('S7', observer, subject, `confirmed by ${named}`)
       }
     }
     /** Observers that may have a suspicion under way. */
-    const doubting = new Set<number>()
+    const suspectingNodes = new Set<number>()
     return {
       ended(index) {
         started.clear(index)
-        doubting.delete(index)
+        suspectingNodes.delete(index)
       },
       changed(observer, subject, _from, to) {
         if (subject >= world.nodes || subject === observer) return
         const { suspicions } = world.engine(observer).inside
         if (to === core.SUSPECT) {
-          doubting.add(observer)
+          suspectingNodes.add(observer)
           // Each such change starts a suspicion, even in the millisecond in which another one began.
           started.set(observer, subject, -1)
           const startedAt = suspicions.of(subject)?.startedAt ?? 0
           behindMs[observer] = world.clockOf(observer) - startedAt
-          look(observer, subject)
+          checkSuspicion(observer, subject)
         } else {
           started.set(observer, subject, -1)
           if (to !== core.ABSENT && suspicions.of(subject) !== undefined) {
@@ -248,13 +253,13 @@ export const deadlines: Check = {
         }
       },
       second() {
-        for (const observer of doubting) {
+        for (const observer of suspectingNodes) {
           const { inside, started: hasJoined } = world.engine(observer)
           const { suspicions } = inside
           if (!hasJoined) joiningAt[observer] = world.clockOf(observer)
-          if (suspicions.size === 0) doubting.delete(observer)
+          if (suspicions.size === 0) suspectingNodes.delete(observer)
           for (let i = 0; i < suspicions.size; i++) {
-            if (suspicions.slotAt(i) < world.nodes) look(observer, suspicions.slotAt(i))
+            if (suspicions.slotAt(i) < world.nodes) checkSuspicion(observer, suspicions.slotAt(i))
           }
         }
       },

@@ -1,8 +1,8 @@
 import * as core from '../../lib/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
-import { Delays } from './delay-tracker.js'
-import { Pairs } from './node-pair-table.js'
+import { DelayTracker } from './delay-tracker.js'
+import { NodePairTable } from './node-pair-table.js'
 
 // Checks of each change of a word (a member's incarnation and state) in a view.
 
@@ -16,16 +16,16 @@ function wordIn(world: CheckedWorld, observer: number, subject: number): number 
 /**
  * The last word that each observer held of each subject, kept apart from the tables that are checked.
  */
-function history(world: CheckedWorld): Pairs {
+function createStatusHistory(world: CheckedWorld): NodePairTable {
   const first = core.wordOf(EPOCH_SECONDS, core.ALIVE) >>> 0
-  return new Pairs(world.nodes, world.startedTogether ? first : UNKNOWN)
+  return new NodePairTable(world.nodes, world.startedTogether ? first : UNKNOWN)
 }
 
-export const origin: Check = {
+export const incarnationBoundCheck: Check = {
   name: 'S1',
   says: 'no view holds a higher incarnation than the member ever had',
-  cost: 'change',
-  begin: ({ world, report }) => ({
+  frequency: 'change',
+  start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
       if (to === core.ABSENT || subject >= world.nodes) return
       const incarnation = core.incarnationOf(wordIn(world, observer, subject))
@@ -37,12 +37,12 @@ export const origin: Check = {
   }),
 }
 
-export const rising: Check = {
+export const monotonicStatusCheck: Check = {
   name: 'S2',
   says: 'an observer never goes back to older news of a member, unless it forgot the member',
-  cost: 'change',
-  begin({ world, report }) {
-    const words = history(world)
+  frequency: 'change',
+  start({ world, report }) {
+    const words = createStatusHistory(world)
     return {
       booted: (index) => words.clear(index, UNKNOWN),
       changed(observer, subject, _from, to) {
@@ -56,12 +56,12 @@ export const rising: Check = {
   },
 }
 
-export const once: Check = {
+export const stateOrderCheck: Check = {
   name: 'S3',
   says: 'in one incarnation a state only rises: alive, suspect, faulty, left',
-  cost: 'change',
-  begin({ world, report }) {
-    const words = history(world)
+  frequency: 'change',
+  start({ world, report }) {
+    const words = createStatusHistory(world)
     return {
       booted: (index) => words.clear(index, UNKNOWN),
       changed(observer, subject, from, to) {
@@ -81,11 +81,11 @@ export const once: Check = {
   },
 }
 
-export const spoken: Check = {
+export const announcedIncarnationCheck: Check = {
   name: 'S4',
   says: 'a view holds a member alive only in an incarnation in which it said so',
-  cost: 'change',
-  begin: ({ world, report }) => ({
+  frequency: 'change',
+  start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
       if (to !== core.ALIVE || subject >= world.nodes) return
       const incarnation = core.incarnationOf(wordIn(world, observer, subject))
@@ -96,25 +96,25 @@ export const spoken: Check = {
   }),
 }
 
-export const noZombie: Check = {
+export const resurrectionCheck: Check = {
   name: 'S13',
   says: 'a forgotten member comes back only if it runs, or by a newer or long-delayed record',
-  cost: 'change',
-  begin({ world, report }) {
-    const words = history(world)
-    const forgotten = new Pairs(world.nodes, UNKNOWN)
+  frequency: 'change',
+  start({ world, report }) {
+    const words = createStatusHistory(world)
+    const forgotten = new NodePairTable(world.nodes, UNKNOWN)
     /** When each tombstone was created, in virtual time and on the observer's clock. */
-    const buriedAt = new Pairs(world.nodes, 0)
-    const buriedAtLocal = new Pairs(world.nodes, 0)
-    const delays = new Delays(world)
+    const tombstoneAt = new NodePairTable(world.nodes, 0)
+    const tombstoneAtLocal = new NodePairTable(world.nodes, 0)
+    const delays = new DelayTracker(world)
     /** The incarnations that came back after a delay, which gossip then spreads like any other update. */
     const delayed = new Set<string>()
     // A tombstone protects for `tombstoneMs` only, so a fault that holds a record back for longer defeats it.
     const wasDelayed = (observer: number, subject: number, word: number): boolean => {
-      const ageMs = world.clockOf(observer) - buriedAtLocal.get(observer, subject)
+      const ageMs = world.clockOf(observer) - tombstoneAtLocal.get(observer, subject)
       if (ageMs < world.protocolOf(observer).tombstoneMs) return false
       const key = `${subject}/${core.incarnationOf(word)}`
-      if (delays.occurredSince(buriedAt.get(observer, subject))) delayed.add(key)
+      if (delays.occurredSince(tombstoneAt.get(observer, subject))) delayed.add(key)
       return delayed.has(key)
     }
     world.observe(delays)
@@ -125,8 +125,8 @@ export const noZombie: Check = {
       },
       changed(observer, subject, from, to) {
         if (from <= core.SUSPECT && to > core.SUSPECT) {
-          buriedAt.set(observer, subject, world.now)
-          buriedAtLocal.set(observer, subject, world.clockOf(observer))
+          tombstoneAt.set(observer, subject, world.now)
+          tombstoneAtLocal.set(observer, subject, world.clockOf(observer))
         }
         if (to === core.ABSENT) {
           forgotten.set(observer, subject, words.get(observer, subject))
@@ -144,13 +144,13 @@ export const noZombie: Check = {
   },
 }
 
-export const leftForGood: Check = {
+export const leaveIsFinalCheck: Check = {
   name: 'S14',
   says: 'a member known to have left gets no other state in the same incarnation',
-  cost: 'change',
-  begin({ world, report }) {
+  frequency: 'change',
+  start({ world, report }) {
     /** The incarnation in which an observer has known a member to have left. */
-    const leftIn = new Pairs(world.nodes, 0)
+    const leftIn = new NodePairTable(world.nodes, 0)
     return {
       changed(observer, subject, from, to) {
         if (to === core.ABSENT || subject >= world.nodes || subject === observer) return
@@ -166,7 +166,7 @@ export const leftForGood: Check = {
 }
 
 /** The states that may follow each state in the events about one member. */
-const FOLLOWS: readonly (readonly core.Standing[])[] = [
+const NEXT_STATES: readonly (readonly core.Standing[])[] = [
   /* alive */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],
   /* suspect */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],
   /* faulty */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT, core.ABSENT],
@@ -174,12 +174,15 @@ const FOLLOWS: readonly (readonly core.Standing[])[] = [
   /* absent */ [core.ALIVE],
 ]
 
-export const story: Check = {
+export const eventSequenceCheck: Check = {
   name: 'S15',
   says: 'each event about a member begins with the state in which the last one ended',
-  cost: 'change',
-  begin({ world, report }) {
-    const standings = new Pairs(world.nodes, world.startedTogether ? core.ALIVE : core.ABSENT)
+  frequency: 'change',
+  start({ world, report }) {
+    const standings = new NodePairTable(
+      world.nodes,
+      world.startedTogether ? core.ALIVE : core.ABSENT,
+    )
     return {
       booted(index) {
         standings.clear(index)
@@ -193,7 +196,7 @@ export const story: Check = {
         const was = standings.get(observer, subject) as core.Standing
         standings.set(observer, subject, to)
         const superseded = subject === observer && to === core.ABSENT
-        if (superseded || (was === from && FOLLOWS[from].includes(to))) return
+        if (superseded || (was === from && NEXT_STATES[from].includes(to))) return
         const [a, b, c] = [was, from, to].map((state) => core.STATE_NAMES[state])
         report('S15', observer, subject, `was ${a}, then ${b} became ${c}`)
       },
@@ -210,11 +213,11 @@ export const story: Check = {
   },
 }
 
-export const apart: Check = {
+export const clusterNameCheck: Check = {
   name: 'S22',
   says: 'clusters with different names never mix',
-  cost: 'change',
-  begin: ({ world, report }) => ({
+  frequency: 'change',
+  start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
       if (to === core.ABSENT || subject >= world.nodes) return
       if (world.clusterOf(observer) !== world.clusterOf(subject)) {

@@ -2,7 +2,7 @@ import { type Terminal, wholeNumber } from '../../lib/terminal/index.js'
 import { OwnershipModel } from '../exhaustive/ownership-model.js'
 import type { Bounds } from '../exhaustive/ownership-state.js'
 import { searchAll, type Searched } from '../exhaustive/search.js'
-import { planted } from '../plants/index.js'
+import { injectBug } from '../plants/index.js'
 import { explore, type Explored } from '../runs/explore.js'
 import type { SimFlags } from './flags.js'
 import { outcomeJson } from '../runs/outcome.js'
@@ -53,7 +53,7 @@ function searchOwnership(
   plant: string | undefined,
   limits: Parameters<typeof searchAll>[1],
 ): Searched {
-  const unplant = plant === undefined ? undefined : planted(plant)
+  const unplant = plant === undefined ? undefined : injectBug(plant)
   try {
     return searchAll(new OwnershipModel(bounds), limits)
   } finally {

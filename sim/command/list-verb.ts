@@ -1,4 +1,4 @@
-import { RULES } from '../checks/index.js'
+import { CHECK_DESCRIPTIONS } from '../checks/index.js'
 import { EXPERIMENTS } from '../experiments/index.js'
 import { PLANTS } from '../plants/index.js'
 import { shippedScenarios } from '../scenarios/shipped.js'
@@ -18,7 +18,7 @@ export function listVerb(_name: string | undefined, flags: SimFlags, terminal: T
       expected,
     })
     const experiments = EXPERIMENTS.map(entry)
-    const checks = Object.fromEntries(RULES)
+    const checks = Object.fromEntries(CHECK_DESCRIPTIONS)
     terminal.out(JSON.stringify({ scenarios: scenarios.map(entry), experiments, checks }))
     return EXIT.pass
   }
@@ -32,7 +32,7 @@ export function listVerb(_name: string | undefined, flags: SimFlags, terminal: T
   for (const one of EXPERIMENTS) show(one, terminal)
   terminal.out('')
   terminal.out('checks: S and R must hold throughout a run, L at its end')
-  for (const [name, says] of RULES) terminal.out(`  ${name.padEnd(4)} ${says}`)
+  for (const [name, says] of CHECK_DESCRIPTIONS) terminal.out(`  ${name.padEnd(4)} ${says}`)
   terminal.out('')
   terminal.out(`bugs to plant (--plant): ${PLANTS.map(({ name }) => name).join(', ')}`)
   return EXIT.pass

@@ -1,26 +1,26 @@
 import type { OwnershipHost, RingMessage, RingView, SlotWork } from '../../lib/ownership/index.js'
-import { IDS, type Chore, type Id, type State } from './ownership-state.js'
+import { IDS, type PendingHook, type Id, type State } from './ownership-state.js'
 
 /** The wall clock of `a` is a minute fast: its terms are above those of the others. */
 const SKEW_MS = 60_000
 
 /** What members of the model see of each other and of their own code, in the state that is being changed. */
-export class Surroundings {
+export class ModelEnvironment {
   state!: State
   /** Messages of a member to itself. */
   readonly toSelf: RingMessage[] = []
 
   hostOf(id: Id): OwnershipHost & SlotWork {
-    const nothing = (): void => {}
-    const chore = (what: Chore['what'], move: number, from: string): void => {
-      const { chores } = this.state
+    const noop = (): void => {}
+    const queueHook = (what: PendingHook['what'], move: number, from: string): void => {
+      const { pendingHooks: chores } = this.state
       chores.push({ who: id, what, from, move })
       chores.sort((a, b) => compare(a.who, b.who))
     }
     const send = (to: string, message: RingMessage): void => {
       if (to === id) this.toSelf.push(message)
       else {
-        const { letters, now, dueAt, cutOff } = this.state
+        const { messages: letters, now, dueAt, cutOff } = this.state
         if (cutOff === id || cutOff === to || dueAt[to as Id] < 0) return
         letters.push({ from: id, to: to as Id, message, dueAt: now })
         // What happens at two members in either order is to end in one state.
@@ -29,20 +29,20 @@ export class Surroundings {
     }
     return {
       send,
-      prepare: (from, move) => chore('prepared', move, from),
-      drain: (move, _slots, to) => chore('drained', move, to),
-      acquired: nothing,
-      raised: nothing,
-      outbid: nothing,
-      released: nothing,
-      lost: nothing,
-      conflict: nothing,
-      refused: nothing,
-      remember: nothing,
+      prepare: (from, move) => queueHook('prepared', move, from),
+      drain: (move, _slots, to) => queueHook('drained', move, to),
+      acquired: noop,
+      raised: noop,
+      outbid: noop,
+      released: noop,
+      lost: noop,
+      conflict: noop,
+      refused: noop,
+      remember: noop,
       isUnwritten: () => false,
       sendKept: send,
-      votersChanged: nothing,
-      begunWithout: nothing,
+      votersChanged: noop,
+      begunWithout: noop,
       wallMs: () => 1e6 + this.state.now + (id === 'a' ? SKEW_MS : 0),
       random: () => 1,
     }

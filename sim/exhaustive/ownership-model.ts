@@ -8,18 +8,18 @@ import {
 import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
-import { Surroundings } from './model-environment.js'
+import { ModelEnvironment } from './model-environment.js'
 
 /** Steps until `a` owns the slot and is about to hand it over to `b`, with nothing going wrong. */
-const WARM_STEPS = 14
+const WARM_UP_STEPS = 14
 /** Planned moves begin this number of steps after a change of the placement. */
-const CALM_STEPS = 3
+const PLACEMENT_DELAY_STEPS = 3
 /**
  * Kinds of messages by which no member gets the right to act for the slot. While one of these is on its
  * way, its delivery is the only possible move; trying every order of them too would take a hundred times
  * as many states.
  */
-const NEWS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
+const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 
 /**
  * Three voters and one slot, which `a` owns and which is to move to `b`, while messages are delayed, lost and
@@ -29,12 +29,12 @@ export class OwnershipModel implements Model<State> {
   readonly start: State
   private readonly shared: Shared = new WeakSet()
   private readonly hashes = new WeakMap<Ownership, number>()
-  private readonly around = new Surroundings()
+  private readonly environment = new ModelEnvironment()
   private readonly hosts: Record<Id, OwnershipHost & SlotWork>
   private readonly views: Record<Id, RingView>
 
   constructor(bounds: Bounds) {
-    const { around } = this
+    const { environment: around } = this
     this.hosts = { a: around.hostOf('a'), b: around.hostOf('b'), c: around.hostOf('c') }
     this.views = { a: around.viewOf('a'), b: around.viewOf('b'), c: around.viewOf('c') }
     for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), OPTIONS]) {
@@ -44,17 +44,17 @@ export class OwnershipModel implements Model<State> {
       now: 0,
       members: {} as Record<Id, Ownership>,
       dueAt: { a: -1, b: -1, c: -1 },
-      letters: [],
-      chores: [],
+      messages: [],
+      pendingHooks: [],
       moved: false,
       gone: '',
       cutOff: '',
-      left: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0 },
-      lives: 1,
+      remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0 },
+      boots: 1,
       lastTerm: 0n,
     }
-    this.warm(state)
-    state.left = { ...bounds }
+    this.warmUp(state)
+    state.remaining = { ...bounds }
     this.start = state
   }
 
@@ -64,9 +64,9 @@ export class OwnershipModel implements Model<State> {
       ...state,
       members: { ...state.members },
       dueAt: { ...state.dueAt },
-      letters: [...state.letters],
-      chores: [...state.chores],
-      left: { ...state.left },
+      messages: [...state.messages],
+      pendingHooks: [...state.pendingHooks],
+      remaining: { ...state.remaining },
     }
   }
 
@@ -77,8 +77,16 @@ export class OwnershipModel implements Model<State> {
 
   /** All that can happen next. */
   *moves(state: State): Generator<Move<State>> {
-    const { letters, chores, left, dueAt, gone, cutOff, now } = state
-    const news = letters.findIndex(({ message }) => NEWS.includes(message.kind))
+    const {
+      messages: letters,
+      pendingHooks: chores,
+      remaining: left,
+      dueAt,
+      gone,
+      cutOff,
+      now,
+    } = state
+    const news = letters.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
     if (news >= 0) return yield ['news arrives', (next) => this.deliver(next, news, true)]
     const first = letters.filter((one, i) => {
       return letters.findIndex(({ from, to }) => from === one.from && to === one.to) === i
@@ -94,7 +102,7 @@ export class OwnershipModel implements Model<State> {
       if (left.doubled > 0) {
         yield [
           `${name} arrives, and will again`,
-          (next) => this.double(next, letters.indexOf(letter)),
+          (next) => this.duplicate(next, letters.indexOf(letter)),
         ]
       }
     }
@@ -106,7 +114,7 @@ export class OwnershipModel implements Model<State> {
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
     if (lost && gone !== lost)
-      yield [`the others hold ${lost} to be gone`, (next) => this.mourn(next, lost)]
+      yield [`the others hold ${lost} to be gone`, (next) => this.markGone(next, lost)]
     for (const id of IDS) {
       if (dueAt[id] < 0) yield [`${id} starts again`, (next) => this.boot(next, id)]
       else if (left.disasters > 0) {
@@ -115,7 +123,8 @@ export class OwnershipModel implements Model<State> {
       }
     }
     const isWaiting = letters.some((letter) => letter.dueAt <= now)
-    if (left.steps > 0 && !isWaiting && !ticking) yield ['time passes', (next) => this.pass(next)]
+    if (left.steps > 0 && !isWaiting && !ticking)
+      yield ['time passes', (next) => this.advanceTime(next)]
   }
 
   /** R7 and R8: at most one member acts for the slot, and under no lower term than any before. */
@@ -135,28 +144,28 @@ export class OwnershipModel implements Model<State> {
   }
 
   private deliver(state: State, at: number, removes: boolean): void {
-    const { to, from, message } = state.letters[at]
-    if (removes) state.letters.splice(at, 1)
+    const { to, from, message } = state.messages[at]
+    if (removes) state.messages.splice(at, 1)
     this.input(state, to, (one) => one.receive(state.now, from, message))
   }
 
   private lose(state: State, at: number): void {
-    state.left.lost--
-    state.letters.splice(at, 1)
+    state.remaining.lost--
+    state.messages.splice(at, 1)
   }
 
   private delay(state: State, at: number): void {
-    state.left.late--
-    state.letters[at] = { ...state.letters[at], dueAt: state.now + STEP_MS }
+    state.remaining.late--
+    state.messages[at] = { ...state.messages[at], dueAt: state.now + STEP_MS }
   }
 
-  private double(state: State, at: number): void {
-    state.left.doubled--
+  private duplicate(state: State, at: number): void {
+    state.remaining.doubled--
     this.deliver(state, at, false)
   }
 
   private finish(state: State, at: number): void {
-    const [{ who, what, from, move }] = state.chores.splice(at, 1)
+    const [{ who, what, from, move }] = state.pendingHooks.splice(at, 1)
     this.input(state, who, (one) => {
       return what === 'prepared'
         ? one.prepared(state.now, from, move)
@@ -168,54 +177,54 @@ export class OwnershipModel implements Model<State> {
     this.input(state, id, (one) => one.tick(state.now))
   }
 
-  private mourn(state: State, lost: Id): void {
+  private markGone(state: State, lost: Id): void {
     state.gone = lost
-    this.tellAll(
+    this.notifyMembersChanged(
       state,
       IDS.filter((id) => id !== lost),
     )
   }
 
-  private tellAll(state: State, ids: readonly Id[]): void {
+  private notifyMembersChanged(state: State, ids: readonly Id[]): void {
     for (const id of ids) {
       if (state.dueAt[id] >= 0) this.input(state, id, (one) => one.membersChanged(state.now))
     }
   }
 
   private cut(state: State, id: Id): void {
-    state.left.disasters--
+    state.remaining.disasters--
     state.cutOff = id
     this.isolate(state, id)
   }
 
   /** What is on its way from or to a member is lost. */
   private isolate(state: State, id: Id): void {
-    state.letters = state.letters.filter(({ from, to }) => from !== id && to !== id)
+    state.messages = state.messages.filter(({ from, to }) => from !== id && to !== id)
   }
 
   private crash(state: State, id: Id): void {
-    state.left.disasters--
+    state.remaining.disasters--
     state.dueAt[id] = -1
-    state.chores = state.chores.filter(({ who }) => who !== id)
+    state.pendingHooks = state.pendingHooks.filter(({ who }) => who !== id)
     this.isolate(state, id)
   }
 
-  private pass(state: State): void {
-    state.left.steps--
+  private advanceTime(state: State): void {
+    state.remaining.steps--
     state.now += STEP_MS
   }
 
   /** A fresh process: it has forgotten what it owned, and what it promised. */
   private boot(state: State, id: Id): void {
-    state.lives++
-    this.around.state = state
-    const own = { id, incarnation: state.lives, slots: 1, options: OPTIONS }
+    state.boots++
+    this.environment.state = state
+    const own = { id, incarnation: state.boots, slots: 1, options: OPTIONS }
     const host = this.hosts[id]
     const parts = { host, work: host, view: this.views[id] }
     state.members[id] = new Ownership(parts, { ...own, now: state.now })
     state.dueAt[id] = state.now
     if (state.gone === id) state.gone = ''
-    this.tellAll(state, IDS)
+    this.notifyMembersChanged(state, IDS)
   }
 
   private hashOfMember(member: Ownership): number {
@@ -227,8 +236,8 @@ export class OwnershipModel implements Model<State> {
   }
 
   private input(state: State, id: Id, run: (one: Ownership) => number): void {
-    this.around.state = state
-    const { toSelf } = this.around
+    this.environment.state = state
+    const { toSelf } = this.environment
     const member = copyOf(state.members[id], this.shared)
     state.members[id] = member
     let dueAt = run(member)
@@ -241,16 +250,16 @@ export class OwnershipModel implements Model<State> {
   }
 
   /** Lets the members start, without faults. */
-  private warm(state: State): void {
+  private warmUp(state: State): void {
     for (const id of IDS) this.boot(state, id)
-    for (let step = 0; step < WARM_STEPS; step++) {
+    for (let step = 0; step < WARM_UP_STEPS; step++) {
       for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
-      while (state.letters.length > 0) this.deliver(state, 0, true)
-      if (step === WARM_STEPS - CALM_STEPS) {
+      while (state.messages.length > 0) this.deliver(state, 0, true)
+      if (step === WARM_UP_STEPS - PLACEMENT_DELAY_STEPS) {
         state.moved = true
-        this.tellAll(state, IDS)
+        this.notifyMembersChanged(state, IDS)
       }
-      if (step < WARM_STEPS - 1) state.now += STEP_MS
+      if (step < WARM_UP_STEPS - 1) state.now += STEP_MS
     }
   }
 }

@@ -20,7 +20,7 @@ export const OPTIONS: OwnershipOptions = {
  * A datagram on its way. Those between the same two members arrive in order, unless one is lost or
  * doubled.
  */
-export interface Letter {
+export interface InFlightMessage {
   readonly from: Id
   readonly to: Id
   readonly message: RingMessage
@@ -32,7 +32,7 @@ export interface Letter {
  * What a member's code still has to do for a move: to get ready for slots, or to finish its work for
  * them.
  */
-export interface Chore {
+export interface PendingHook {
   readonly who: Id
   readonly what: 'prepared' | 'drained'
   readonly from: string
@@ -56,16 +56,16 @@ export interface State {
   members: Record<Id, Ownership>
   /** When each member wants to be called next; −1: it has crashed. */
   dueAt: Record<Id, number>
-  letters: Letter[]
-  chores: Chore[]
+  messages: InFlightMessage[]
+  pendingHooks: PendingHook[]
   /** Whether the slot is to go to `b`. */
   moved: boolean
   /** The member that the others hold to be gone. */
   gone: Id | ''
   /** The member that no message reaches or leaves. */
   cutOff: Id | ''
-  left: { -readonly [name in keyof Bounds]: number }
-  lives: number
+  remaining: { -readonly [name in keyof Bounds]: number }
+  boots: number
   /** The highest term under which a member has acted for the slot. */
   lastTerm: Term
 }

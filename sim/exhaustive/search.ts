@@ -39,7 +39,7 @@ interface Reached<S> {
  * moves. Gives up after `most` states.
  */
 export function searchAll<S>(model: Model<S>, { most }: { readonly most: number }): Searched {
-  const search = new Search(model)
+  const search = new BreadthFirstSearch(model)
   let level: readonly Reached<S>[] = [{ state: model.start, before: -1, name: '' }]
   let depth = 0
   for (; level.length > 0; depth++) {
@@ -47,7 +47,7 @@ export function searchAll<S>(model: Model<S>, { most }: { readonly most: number 
     for (const reached of level) {
       const { states, moves } = search
       if (states >= most) return { states, moves, depth, complete: false }
-      const failure = search.goOn(reached, next)
+      const failure = search.expand(reached, next)
       if (failure === undefined) continue
       return { states, moves: search.moves, depth: depth + 1, complete: false, failure }
     }
@@ -56,7 +56,7 @@ export function searchAll<S>(model: Model<S>, { most }: { readonly most: number 
   return { states: search.states, moves: search.moves, depth: depth - 1, complete: true }
 }
 
-class Search<S> {
+class BreadthFirstSearch<S> {
   moves = 0
   private readonly model: Model<S>
   private readonly seen: Set<number>
@@ -72,13 +72,13 @@ class Search<S> {
   }
 
   /** Tries each move in a state. Adds the states that are new to `next`; returns the first failure. */
-  goOn({ state, before, name }: Reached<S>, next: Reached<S>[]): Searched['failure'] {
+  expand({ state, before, name }: Reached<S>, next: Reached<S>[]): Searched['failure'] {
     const { model, seen } = this
     const place = this.trail.push({ before, name }) - 1
     for (const [move, apply] of model.moves(state)) {
       this.moves++
       const copy = model.copy(state)
-      const what = this.wrong(copy, apply)
+      const what = this.applyAndCheck(copy, apply)
       if (what !== undefined) return { what, path: [...this.pathTo(place), move] }
       const hash = model.hash(copy)
       if (!seen.has(hash)) next.push({ state: copy, before: place, name: move })
@@ -87,7 +87,7 @@ class Search<S> {
     return undefined
   }
 
-  private wrong(state: S, apply: Move<S>[1]): string | undefined {
+  private applyAndCheck(state: S, apply: Move<S>[1]): string | undefined {
     try {
       apply(state)
     } catch (error) {

@@ -1,7 +1,7 @@
 import type { Term } from '../../lib/ownership/index.js'
-import { Owners } from '../world/rings/simulated-ring.js'
-import { RingCheck } from '../checks/rings/ring-invariant-check.js'
-import type { RingNode } from '../world/rings/simulated-ring-member.js'
+import { SimulatedRing } from '../world/rings/simulated-ring.js'
+import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
+import type { SimulatedRingMember } from '../world/rings/simulated-ring-member.js'
 import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
@@ -12,9 +12,9 @@ import * as E from './experiment.js'
 const SETTLE_MS = 5_000
 
 /** A world with a ring in which each slot has its owner. */
-function settled(nodes: number, seed: number, ring: Partial<RingPlan>, ms: number): Owners {
+function settled(nodes: number, seed: number, ring: Partial<RingPlan>, ms: number): SimulatedRing {
   const world = new World({ nodes, seed })
-  const owners = new Owners(world, { ...DEFAULT_RING, ...ring })
+  const owners = new SimulatedRing(world, { ...DEFAULT_RING, ...ring })
   world.run(ms)
   return owners
 }
@@ -64,11 +64,11 @@ function failoverOf(
   const { world } = owners
   const lost = new Set(owners.node(0)?.ownership.heldSlots.keys())
   const unowned: number[] = []
-  const judge = new RingCheck(owners, () => {}, false)
+  const judge = new RingInvariantCheck(owners, () => {}, false)
   const diedAt = world.now
   owners.observe(judge)
   owners.observe({
-    acquired(_node: RingNode, slots: readonly number[]) {
+    acquired(_node: SimulatedRingMember, slots: readonly number[]) {
       for (const slot of slots) if (lost.delete(slot)) unowned.push((world.now - diedAt) / 1_000)
     },
   })
@@ -144,7 +144,7 @@ function writesOf(seed: number, pauseMs: number): Written {
   }
   world.after(0, writeAll)
   world.after(1_000_000, () => {
-    const node = owners.node(0) as RingNode
+    const node = owners.node(0) as SimulatedRingMember
     const checked = [...node.ownership.heldSlots.values()].filter(({ slot }) => node.acts(slot))
     world.stall(0, pauseMs)
     // It wakes up where it stood: after the check, before the write.

@@ -32,12 +32,12 @@ export interface Unexplained<I, O> {
 export function unexplained<S, I, O>(
   operations: readonly Operation<I, O>[],
   model: Model<S, I, O>,
-  statesMax: number = 1_000_000,
+  maxStates: number = 1_000_000,
 ): Unexplained<I, O> | undefined {
   const keys = new Set(operations.map(({ key }) => key))
   for (const key of keys) {
     const ofKey = operations.filter((one) => one.key === key)
-    const found = new Search(ofKey, model, statesMax).run()
+    const found = new LinearizationSearch(ofKey, model, maxStates).run()
     if (found !== undefined) return { key, ...found }
   }
   return undefined
@@ -45,7 +45,7 @@ export function unexplained<S, I, O>(
 
 /** An operation that has been put in order, and how to take it back. */
 interface Step<S> {
-  readonly place: number
+  readonly index: number
   readonly before: S
 }
 
@@ -54,7 +54,7 @@ interface Step<S> {
  * have ended. Those without an answer may have happened at any time after their begin, or never: they
  * are tried last, and only the first one of equal ones.
  */
-class Search<S, I, O> {
+class LinearizationSearch<S, I, O> {
   private readonly ended: readonly Operation<I, O>[]
   /** All of them: those that have ended, then those that may never have happened. */
   private readonly all: readonly Operation<I, O>[]
@@ -66,15 +66,15 @@ class Search<S, I, O> {
   private readonly steps: Step<S>[] = []
   private best: readonly number[] = []
 
-  private readonly statesMax: number
+  private readonly maxStates: number
 
-  constructor(operations: readonly Operation<I, O>[], model: Model<S, I, O>, statesMax: number) {
+  constructor(operations: readonly Operation<I, O>[], model: Model<S, I, O>, maxStates: number) {
     const sorted = operations.toSorted((a, b) => a.begin - b.begin)
     this.ended = sorted.filter(({ end }) => end < Infinity)
     this.all = [...this.ended, ...sorted.filter(({ end }) => end === Infinity)]
     this.inputs = this.all.map(({ input }) => JSON.stringify(input))
     this.model = model
-    this.statesMax = statesMax
+    this.maxStates = maxStates
     this.done = new Uint8Array(operations.length)
   }
 
@@ -90,9 +90,9 @@ class Search<S, I, O> {
       }
       const back = this.steps.pop()
       if (back === undefined) return this.failure()
-      this.done[back.place] = 0
+      this.done[back.index] = 0
       state = back.before
-      from = back.place + 1
+      from = back.index + 1
     }
     return undefined
   }
@@ -100,37 +100,37 @@ class Search<S, I, O> {
   /** Puts the first operation from place `from` on that fits next in order; undefined: none does. */
   private advance(state: S, from: number): S | undefined {
     const { all, ended, done, model } = this
-    const firstEnd = ended.reduce((first, { end }, place) => {
-      return done[place] === 0 ? Math.min(first, end) : first
+    const firstEnd = ended.reduce((first, { end }, index) => {
+      return done[index] === 0 ? Math.min(first, end) : first
     }, Infinity)
-    for (let place = from; place < all.length; place++) {
-      if (done[place] === 1 || all[place].begin > firstEnd) continue
-      const { input, output } = all[place]
-      const isOpen = place >= ended.length
-      if (isOpen && this.isRepeated(place)) continue
+    for (let index = from; index < all.length; index++) {
+      if (done[index] === 1 || all[index].begin > firstEnd) continue
+      const { input, output } = all[index]
+      const isOpen = index >= ended.length
+      if (isOpen && this.isRepeated(index)) continue
       const next = model.step(state, input, isOpen ? undefined : output)
       // Without an answer and without an effect, it makes no difference whether it happened.
       if (next === undefined || (isOpen && model.keyOf(next) === model.keyOf(state))) continue
-      done[place] = 1
+      done[index] = 1
       const key = `${this.signature()} ${model.keyOf(next)}`
       if (this.tried.has(key)) {
-        done[place] = 0
+        done[index] = 0
         continue
       }
-      if (this.tried.size >= this.statesMax)
+      if (this.tried.size >= this.maxStates)
         throw new Error('too many orders to try: use more keys')
       this.tried.add(key)
-      this.steps.push({ place, before: state })
-      if (this.steps.length > this.best.length) this.best = this.steps.map((step) => step.place)
+      this.steps.push({ index, before: state })
+      if (this.steps.length > this.best.length) this.best = this.steps.map((step) => step.index)
       return next
     }
     return undefined
   }
 
   /** Whether an equal operation without an answer, which began earlier, can be taken instead. */
-  private isRepeated(place: number): boolean {
-    for (let other = this.ended.length; other < place; other++) {
-      if (this.done[other] === 0 && this.inputs[other] === this.inputs[place]) return true
+  private isRepeated(index: number): boolean {
+    for (let other = this.ended.length; other < index; other++) {
+      if (this.done[other] === 0 && this.inputs[other] === this.inputs[index]) return true
     }
     return false
   }
@@ -143,7 +143,7 @@ class Search<S, I, O> {
   }
 
   private failure(): Omit<Unexplained<I, O>, 'key'> {
-    const explained = this.best.map((place) => this.all[place])
+    const explained = this.best.map((index) => this.all[index])
     const rest = this.all.filter((one) => !explained.includes(one) && one.end < Infinity)
     const [odd] = rest.toSorted((a, b) => a.end - b.end)
     return { explained, odd }

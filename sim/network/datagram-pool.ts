@@ -5,14 +5,14 @@ const SOURCE = 0
 const NEXT = 0
 const TARGET = 1
 const LENGTH = 2
-const KIND = 3
+const SIZE_CLASS = 3
 const HEADER = 4
 /** The number of blocks at the start. */
-const BLOCKS = 64
+const INITIAL_BLOCKS = 64
 const NONE = -1
 
 /** A buffer for one datagram: filled before it is put into `Mail`, and when it is read from there. */
-export class Letter {
+export class DatagramBuffer {
   source = 0
   target = 0
   length = 0
@@ -22,9 +22,9 @@ export class Letter {
   /** The same bytes. */
   readonly words: Int32Array
 
-  constructor(bytesMax: number) {
-    this.words = new Int32Array((bytesMax + 3) >> 2)
-    this.bytes = new Uint8Array(this.words.buffer, 0, bytesMax)
+  constructor(maxBytes: number) {
+    this.words = new Int32Array((maxBytes + 3) >> 2)
+    this.bytes = new Uint8Array(this.words.buffer, 0, maxBytes)
   }
 }
 
@@ -33,43 +33,43 @@ export class Letter {
  * once, and an object and a buffer for each would cost more time than all that is done with them. A
  * place is a run of 1, 2, 4 … blocks; there is a list of free places for each of these sizes.
  */
-export class Mail {
-  private words = new Int32Array(BLOCKS * BLOCK)
+export class DatagramPool {
+  private words = new Int32Array(INITIAL_BLOCKS * BLOCK)
   private used = 0
   private readonly free: number[] = []
 
   /** Reserves a place for a datagram of `length` bytes. */
   allocate(length: number): number {
-    const kind = kindOf(length)
-    while (this.free.length <= kind) this.free.push(NONE)
-    const known = this.free[kind]
-    const place = known === NONE ? this.extend(BLOCK << kind) : known
-    if (known !== NONE) this.free[kind] = this.words[known * BLOCK + NEXT]
-    this.words[place * BLOCK + KIND] = kind
+    const sizeClass = sizeClassOf(length)
+    while (this.free.length <= sizeClass) this.free.push(NONE)
+    const known = this.free[sizeClass]
+    const place = known === NONE ? this.extend(BLOCK << sizeClass) : known
+    if (known !== NONE) this.free[sizeClass] = this.words[known * BLOCK + NEXT]
+    this.words[place * BLOCK + SIZE_CLASS] = sizeClass
     return place
   }
 
   /** Puts a letter, which may be shorter by now, in the place that was allocated for it. */
-  put(place: number, letter: Letter): void {
+  put(place: number, buffer: DatagramBuffer): void {
     const { words } = this
     const at = place * BLOCK
-    words[at + SOURCE] = letter.source
-    words[at + TARGET] = letter.target
-    words[at + LENGTH] = letter.length
-    const end = (letter.length + 3) >> 2
-    for (let i = 0; i < end; i++) words[at + HEADER + i] = letter.words[i]
+    words[at + SOURCE] = buffer.source
+    words[at + TARGET] = buffer.target
+    words[at + LENGTH] = buffer.length
+    const end = (buffer.length + 3) >> 2
+    for (let i = 0; i < end; i++) words[at + HEADER + i] = buffer.words[i]
   }
 
   /** Reads what lies in a place. */
-  read(place: number, letter: Letter): void {
+  read(place: number, buffer: DatagramBuffer): void {
     const { words } = this
     const at = place * BLOCK
-    letter.place = place
-    letter.source = words[at + SOURCE]
-    letter.target = words[at + TARGET]
-    letter.length = words[at + LENGTH]
-    const end = (letter.length + 3) >> 2
-    for (let i = 0; i < end; i++) letter.words[i] = words[at + HEADER + i]
+    buffer.place = place
+    buffer.source = words[at + SOURCE]
+    buffer.target = words[at + TARGET]
+    buffer.length = words[at + LENGTH]
+    const end = (buffer.length + 3) >> 2
+    for (let i = 0; i < end; i++) buffer.words[i] = words[at + HEADER + i]
   }
 
   /** The target and the source of the datagram in a place. */
@@ -83,9 +83,9 @@ export class Mail {
 
   release(place: number): void {
     const at = place * BLOCK
-    const kind = this.words[at + KIND]
-    this.words[at + NEXT] = this.free[kind]
-    this.free[kind] = place
+    const sizeClass = this.words[at + SIZE_CLASS]
+    this.words[at + NEXT] = this.free[sizeClass]
+    this.free[sizeClass] = place
   }
 
   private extend(words: number): number {
@@ -101,7 +101,7 @@ export class Mail {
 }
 
 /** The kind of place for `length` bytes: the logarithm, to base 2, of the number of its blocks. */
-function kindOf(length: number): number {
+function sizeClassOf(length: number): number {
   const blocks = Math.ceil((HEADER + (length + 3) / 4) / BLOCK)
   return 32 - Math.clz32(blocks - 1)
 }

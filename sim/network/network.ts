@@ -123,7 +123,7 @@ export class Network {
     packet.delayUs = 0
     if (packet.copies.length > 0) packet.copies.length = 0
     packet.altered = packet.held = packet.rejected = false
-    const verdict = this.rules.length === 0 ? PASS : this.ask(packet)
+    const verdict = this.rules.length === 0 ? PASS : this.applyRules(packet)
     if (verdict >= DROP || (verdict === PASS && this.isLost(packet))) {
       packet.rejected = verdict === REJECT && packet.stream
       this.dropped++
@@ -133,7 +133,7 @@ export class Network {
     return true
   }
 
-  private ask(packet: Packet): Verdict {
+  private applyRules(packet: Packet): Verdict {
     for (const rule of this.rules) {
       const verdict = rule.judge(packet)
       if (verdict !== PASS) return verdict

@@ -108,18 +108,18 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
 }
 
 /** A figure for people: `3.4 s`, `188 a second and node`, `never`. */
-export function figureSaid(name: string, value: number): string {
+export function formatFigure(name: string, value: number): string {
   const { unit } = FIGURES[name] ?? { unit: '' }
-  if (unit === 'ms') return value < 0 ? 'never' : timeSaid(value)
-  return `${numberSaid(value)} ${value === 1 ? unit.replace(/^(time|member)s$/, '$1') : unit}`.trimEnd()
+  if (unit === 'ms') return value < 0 ? 'never' : formatTime(value)
+  return `${formatNumber(value)} ${value === 1 ? unit.replace(/^(time|member)s$/, '$1') : unit}`.trimEnd()
 }
 
 /** A time for people: `0 s`, `340 ms`, `3.4 s`, `1,200 s`. */
-export function timeSaid(ms: number): string {
-  if (ms > 0 && ms < 1_000) return `${numberSaid(ms)} ms`
-  return `${numberSaid(ms / 1_000)} s`
+export function formatTime(ms: number): string {
+  if (ms > 0 && ms < 1_000) return `${formatNumber(ms)} ms`
+  return `${formatNumber(ms / 1_000)} s`
 }
 
-function numberSaid(value: number): string {
+function formatNumber(value: number): string {
   return value.toLocaleString('en', { maximumFractionDigits: 2 })
 }

@@ -58,7 +58,7 @@ export type ProgramFault = 'misbehave' | 'weight'
 export type FaultKind = ProcessFault | NetworkFault | ProgramFault
 
 /** Faults after which members may have to find each other again. */
-export const PARTING: ReadonlySet<string> = new Set<FaultKind>([
+export const PARTITIONING_FAULTS: ReadonlySet<string> = new Set<FaultKind>([
   'partition',
   'bridge',
   'majorities',

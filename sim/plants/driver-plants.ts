@@ -25,7 +25,7 @@ const SPLIT: Partial<Plan> = {
   ],
 }
 
-export const GLUE_PLANTS: readonly Plant[] = [
+export const DRIVER_PLANTS: readonly Plant[] = [
   {
     name: 'any-end-is-an-answer',
     says: 'a ping over a stream counts as answered even if it failed',

@@ -1,4 +1,4 @@
-import { GLUE_PLANTS } from './driver-plants.js'
+import { DRIVER_PLANTS } from './driver-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
@@ -15,10 +15,10 @@ export const PLANTS: readonly Plant[] = [
   ...PLACEMENT_PLANTS,
   ...RING_PLANTS,
   ...WIRE_PLANTS,
-  ...GLUE_PLANTS,
+  ...DRIVER_PLANTS,
 ]
 
 /** Plants a bug; returns a function that removes it. Callers check that the name is known. */
-export function planted(name: string): () => void {
+export function injectBug(name: string): () => void {
   return (PLANTS.find((plant) => plant.name === name) as Plant).plant()
 }

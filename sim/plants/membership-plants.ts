@@ -8,31 +8,36 @@ import {
   SwimNode,
 } from '../../lib/core/testing.js'
 import type { Plan } from '../plans/plan.js'
-import { replace, type Insides, type Plant } from './plant.js'
+import { replace, type Internals, type Plant } from './plant.js'
 
 // Bugs of the merge rule, of refuting, and of suspicions.
 
 /** Takes over the word of a claim without comparing it with the word that is held. */
-function takeOver(it: Insides, slot: core.MemberIndex, word: number): void {
-  const old = it.table.word(slot)
-  it.view.subtract(it.table.hash(slot), it.table.hashHigh(slot), old)
-  it.view.add(it.table.hash(slot), it.table.hashHigh(slot), word)
-  it.table.setWord(slot, word)
-  it.resettle(0, slot, old, word)
-  it.outbox.changed(slot, core.stateOf(old), core.stateOf(word))
+function overwriteStatus(membership: Internals, member: core.MemberIndex, word: number): void {
+  const old = membership.table.word(member)
+  membership.view.subtract(membership.table.hash(member), membership.table.hashHigh(member), old)
+  membership.view.add(membership.table.hash(member), membership.table.hashHigh(member), word)
+  membership.table.setWord(member, word)
+  membership.resettle(0, member, old, word)
+  membership.outbox.changed(member, core.stateOf(old), core.stateOf(word))
 }
 
 /**
  * Changes how updates about other known members are merged: `judge` is true if it has dealt with one.
  */
-function incoming(
-  judge: (it: Insides, slot: core.MemberIndex, word: number, held: number) => boolean,
+function interceptMerge(
+  intercept: (
+    membership: Internals,
+    member: core.MemberIndex,
+    word: number,
+    held: number,
+  ) => boolean,
 ): () => void {
   return replace(Membership, 'merge', (merge) => {
     return function (now, update, bytes, source) {
-      const slot = this.table.find(bytes, update.idOffset, update.idLength)
-      const known = slot !== core.NO_SLOT && slot !== this.self
-      if (known && judge(this, slot, update.word, this.table.word(slot))) return
+      const member = this.table.find(bytes, update.idOffset, update.idLength)
+      const known = member !== core.NO_SLOT && member !== this.self
+      if (known && intercept(this, member, update.word, this.table.word(member))) return
       merge.call(this, now, update, bytes, source)
     }
   })
@@ -60,9 +65,9 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'an alive claim of an older incarnation is accepted',
     finds: ['S2', 'S3', 'S7', 'S17'],
     plant: () => {
-      return incoming((it, slot, word, held) => {
+      return interceptMerge((membership, member, word, held) => {
         const stale = core.stateOf(word) === core.ALIVE && word >>> 0 < held >>> 0
-        if (stale) takeOver(it, slot, word)
+        if (stale) overwriteStatus(membership, member, word)
         return stale
       })
     },
@@ -72,8 +77,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'the lower of two words wins',
     finds: ['S2', 'S3', 'S7'],
     plant: () => {
-      return incoming((it, slot, word, held) => {
-        if (word >>> 0 < held >>> 0) takeOver(it, slot, word)
+      return interceptMerge((membership, member, word, held) => {
+        if (word >>> 0 < held >>> 0) overwriteStatus(membership, member, word)
         return true
       })
     },
@@ -83,9 +88,9 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'of two claims in one incarnation the one heard last wins, so that their order matters',
     finds: ['S2', 'S3', 'S7', 'S16'],
     plant: () => {
-      return incoming((it, slot, word, held) => {
+      return interceptMerge((membership, member, word, held) => {
         const same = core.incarnationOf(word) === core.incarnationOf(held) && word !== held
-        if (same) takeOver(it, slot, word)
+        if (same) overwriteStatus(membership, member, word)
         return same
       })
     },
@@ -96,8 +101,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     finds: ['S6', 'S3'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
-        return function (now, slot) {
-          this.condemn(now, slot)
+        return function (now, member) {
+          this.condemn(now, member)
         }
       })
     },
@@ -173,7 +178,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
         return function (now) {
           if (this.table.size > this.liveCount) {
             const { membership } = this
-            for (const slot of membership.tombstones.diedBy(now - 1_000)) membership.drop(slot)
+            for (const member of membership.tombstones.diedBy(now - 1_000)) membership.drop(member)
           }
           return tick.call(this, now)
         }
@@ -205,10 +210,10 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
       ],
     },
     plant: () => {
-      return incoming((it, slot, word, held) => {
+      return interceptMerge((membership, member, word, held) => {
         const stays = core.stateOf(held) === core.LEFT && core.stateOf(word) !== core.LEFT
         const same = core.incarnationOf(word) === core.incarnationOf(held)
-        if (stays && same) takeOver(it, slot, word)
+        if (stays && same) overwriteStatus(membership, member, word)
         return stays && same
       })
     },
@@ -219,9 +224,9 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     finds: ['S1', 'S4'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
-        return function (now, slot) {
-          const incarnation = core.incarnationOf(this.table.word(slot)) + 1
-          this.become(now, slot, core.wordOf(incarnation, core.SUSPECT), 1, 0)
+        return function (now, member) {
+          const incarnation = core.incarnationOf(this.table.word(member)) + 1
+          this.become(now, member, core.wordOf(incarnation, core.SUSPECT), 1, 0)
         }
       })
     },
@@ -268,8 +273,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     },
     plant: () => {
       return replace(Membership, 'challenge', () => {
-        return function (now, slot, update, source) {
-          this.become(now, slot, update.word, update.accuser, source)
+        return function (now, member, update, source) {
+          this.become(now, member, update.word, update.accuser, source)
         }
       })
     },

@@ -1,15 +1,15 @@
 import { RingMembers } from '../../lib/ownership/testing.js'
 import { AVAILABLE, CALM } from './ring-plans.js'
-import { replace, type Insides, type Plant } from './plant.js'
+import { replace, type Internals, type Plant } from './plant.js'
 
 // Bugs of the placement: which member should own a slot.
 
 /** Calls `spoil` after each change of a roll. */
-function afterChange(spoil: (ringMembers: Insides) => void): () => void {
+function afterChange(corrupt: (ringMembers: Internals) => void): () => void {
   return replace(RingMembers, 'change', (change) => {
     return function* (members) {
       yield* change.call(this, members)
-      spoil(this)
+      corrupt(this)
     }
   })
 }

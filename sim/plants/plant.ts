@@ -19,7 +19,7 @@ export type Methods = Record<string, (...args: any[]) => any>
 
 /** A part of the engine, as a planted bug sees it. */
 // oxlint-disable-next-line typescript/no-explicit-any -- as above
-export type Insides = any
+export type Internals = any
 
 /**
  * Replaces a method; `make` is given the original one. Returns a function that puts the original back.

@@ -62,8 +62,8 @@ export const PROBE_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(FailureDetector, 'nextTarget', (next) => {
         return function () {
-          const slot = next.call(this)
-          return slot % 2 === 1 ? core.NO_SLOT : slot
+          const member = next.call(this)
+          return member % 2 === 1 ? core.NO_SLOT : member
         }
       })
     },

@@ -42,10 +42,10 @@ export const OLD_VOTERS: Partial<Plan> = {
   ],
 }
 
-export const comeAndGo: Fault[] = [
+export const PLANNED_CHANGES: Fault[] = [
   { kind: 'withdraw', atMs: 3_000, nodes: [1] },
   { kind: 'withdraw', atMs: 8_000, nodes: [2, 3] },
   { kind: 'join', atMs: 15_000, nodes: [1] },
 ]
 /** Only planned changes: members leave the ring and join it. */
-export const CALM: Partial<Plan> = { ...AVAILABLE, durationMs: 25_000, faults: comeAndGo }
+export const CALM: Partial<Plan> = { ...AVAILABLE, durationMs: 25_000, faults: PLANNED_CHANGES }

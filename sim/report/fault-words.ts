@@ -1,7 +1,7 @@
 import type { Outcome } from '../runs/outcome.js'
 import { others, type Fault, type FaultKind, type Plan } from '../plans/plan.js'
 import { FAULTS } from '../scenarios/faults.js'
-import { given } from '../scenarios/fault-spec.js'
+import { withDefaults } from '../scenarios/fault-spec.js'
 import type { Band } from './recorder.js'
 
 /** Kinds of faults that are told one by one; of more, only their number and kinds are. */
@@ -134,7 +134,7 @@ function concerned({ band, fault: { kind } }: Played): readonly number[] {
 function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
   const { nodes: total, start } = plan
   const { kind, groups = [] } = fault
-  const { number, word } = given(FAULTS[kind].takes, fault)
+  const { number, word } = withDefaults(FAULTS[kind].takes, fault)
   return WORDS[kind]
     .replace('{nodes}', nodesSaid(nodes, total))
     .replace('{sides}', () => sidesSaid(groups, total))

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { figureSaid, FIGURES } from '../plans/figures.js'
+import { formatFigure, FIGURES } from '../plans/figures.js'
 import { measuredSaid, tokenOf, type Outcome } from '../runs/outcome.js'
 import { causes } from './causes.js'
 import { chartsOf } from './curves.js'
@@ -118,7 +118,7 @@ function measured(outcome: Outcome): string {
     const most = expect[name]
     const verdict = value > most ? 'above' : 'kept'
     const { label, says } = FIGURES[name]
-    const gate = most === undefined ? '' : ` (at most ${figureSaid(name, most)}: ${verdict})`
+    const gate = most === undefined ? '' : ` (at most ${formatFigure(name, most)}: ${verdict})`
     return [label, `${measuredSaid(outcome, name)}${gate}`, `${name}: ${says}`]
   })
   return tableOf(['figure', 'measured', 'what it measures'], rows)
@@ -146,7 +146,8 @@ function diff({ figures, hash, seed, virtualMs }: Outcome, other: Other): string
     row('seed', seed, other.seed, plain),
     row('virtual time', virtualMs, other.virtualMs, (ms) => (ms === undefined ? '' : seconds(ms))),
     ...names.map((name) => {
-      const said = (value?: number): string => (value === undefined ? '' : figureSaid(name, value))
+      const said = (value?: number): string =>
+        value === undefined ? '' : formatFigure(name, value)
       return row(name, figures[name], other.figures?.[name], said)
     }),
   ]

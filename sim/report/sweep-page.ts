@@ -1,4 +1,4 @@
-import { figureSaid, FIGURES } from '../plans/figures.js'
+import { formatFigure, FIGURES } from '../plans/figures.js'
 import { spentLine, type Spent } from '../runs/budget.js'
 import { placeOf, ruleOf } from '../runs/failures.js'
 import { failedOf, type Failed, type Judged, type SweepReport } from '../runs/sweep.js'
@@ -90,7 +90,7 @@ function spread(
       .filter(({ figure }) => figure === name)
       .map(({ part, most: at, ok }) => ({ part, at, ok })),
   ]
-  const said = (value: number): string => figureSaid(name, value)
+  const said = (value: number): string => formatFigure(name, value)
   const facts = [
     ...(never > 0 ? [`never in ${never} of ${never + having.length} runs`] : []),
     ...(least === most

@@ -1,4 +1,4 @@
-import { figureSaid } from '../plans/figures.js'
+import { formatFigure } from '../plans/figures.js'
 import type { Budget } from '../scenarios/scenario.js'
 
 type Part = 'mean' | 'p50' | 'p99'
@@ -42,7 +42,7 @@ function quantile(sorted: readonly number[], part: number): number {
 
 /** One line for people. */
 export function spentLine({ figure, part, most, got, ok }: Spent): string {
-  const measured = got === undefined ? 'was never measured' : figureSaid(figure, got)
-  const said = `${figure} ${part}: ${measured}, at most ${figureSaid(figure, most)}`
+  const measured = got === undefined ? 'was never measured' : formatFigure(figure, got)
+  const said = `${figure} ${part}: ${measured}, at most ${formatFigure(figure, most)}`
   return ok ? said : `${said}  ABOVE ITS BUDGET`
 }

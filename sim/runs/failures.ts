@@ -1,4 +1,4 @@
-import { RULES, type Violation } from '../checks/index.js'
+import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
 
 /** What is no check of the simulator's own, and can fail all the same. */
 const OTHERS: Readonly<Record<string, string>> = {
@@ -37,7 +37,7 @@ export function failuresOf(violations: readonly Violation[]): Failure[] {
 
 /** What a check demands, in words. */
 export function ruleOf(check: string): string {
-  return RULES.get(check) ?? OTHERS[check] ?? check
+  return CHECK_DESCRIPTIONS.get(check) ?? OTHERS[check] ?? check
 }
 
 /** When and at whom a violation was found: `at 3.4 s, node 3 about node 5`. */

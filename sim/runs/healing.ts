@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
-import { PARTING } from '../plans/plan.js'
+import { PARTITIONING_FAULTS } from '../plans/plan.js'
 
 /** Measures how long members need to see each other alive once the last fault that parted them has ended. */
 export class Healing {
@@ -16,7 +16,7 @@ export class Healing {
   }
 
   fault(name: string, begins: boolean): void {
-    if (!PARTING.has(name)) return
+    if (!PARTITIONING_FAULTS.has(name)) return
     this.open += begins ? 1 : -1
     this.endedMs = this.open === 0 ? this.world.now : undefined
     this.healedMs = undefined

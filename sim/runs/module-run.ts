@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Violation } from '../checks/index.js'
 import { EMPTY_PLAN, type Plan } from '../plans/plan.js'
-import { planted } from '../plants/index.js'
+import { injectBug } from '../plants/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { SimulatedWorld } from '../simulate/simulate.js'
 import type { Simulation } from '../simulate/simulation.js'
@@ -53,7 +53,7 @@ export async function runModule(
   const { options, main } = await simulationOf(plan.module as string)
   const { nodes, profile, network, durationMs, faults, plant } = plan
   const changed = { nodes, profile, network, durationMs, faults, swarm: undefined, seed }
-  const unplant = plant === undefined ? undefined : planted(plant)
+  const unplant = plant === undefined ? undefined : injectBug(plant)
   const putBack = virtualGlobals()
   const thrown: Violation[] = []
   const world = new SimulatedWorld({ ...options, ...changed })

@@ -1,5 +1,5 @@
 import type { Violation } from '../checks/index.js'
-import { figureSaid } from '../plans/figures.js'
+import { formatFigure } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
 import type { Measures } from './measures.js'
 import { encodeToken } from './token.js'
@@ -33,7 +33,7 @@ export interface Outcome {
 
 /** A figure of a run for people: `3.4 s`. */
 export function measuredSaid({ figures, measures }: Outcome, name: string): string {
-  const said = figureSaid(name, figures[name])
+  const said = formatFigure(name, figures[name])
   return name === 'healMs' && measures.isOpen ? `never, in ${said}` : said
 }
 
@@ -45,7 +45,7 @@ export function gatesBroken(
 ): Violation[] {
   const beyond = Object.entries(expect).filter(([name, most]) => figures[name] > most)
   return beyond.map(([name, most]) => {
-    const [bound, got] = [most, figures[name]].map((value) => figureSaid(name, value))
+    const [bound, got] = [most, figures[name]].map((value) => formatFigure(name, value))
     const what = `${name}: expected at most ${bound}, got ${got}`
     return { check: 'gate', atMs, observer: -1, subject: -1, what }
   })

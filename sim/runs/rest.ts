@@ -1,10 +1,13 @@
-import type { Rest } from '../checks/index.js'
-import type { Owners } from '../world/rings/simulated-ring.js'
-import { unrest } from '../checks/rings/ring-convergence.js'
+import type { SettleCondition } from '../checks/index.js'
+import type { SimulatedRing } from '../world/rings/simulated-ring.js'
+import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 import type { World } from '../world/world.js'
 
 /** Which conditions of rest are met now, among the nodes that are up and are not leaving. */
-export function restOf(world: World, owners: Owners | undefined): Record<Rest, boolean> {
+export function restOf(
+  world: World,
+  owners: SimulatedRing | undefined,
+): Record<SettleCondition, boolean> {
   const up = world.running().filter((index) => world.truth.leaving[index] === 0)
   const engines = up.map((index) => world.engine(index))
   const names = new Set(up.map((index) => world.clusterOf(index)))
@@ -20,12 +23,12 @@ export function restOf(world: World, owners: Owners | undefined): Record<Rest, b
     // A node that is alone has no one to send rumours to, and no probes that would improve its health.
     quiet: engines.every((one) => one.rumourCount === 0 || one.liveCount === 1),
     well: engines.every((one) => one.health === 0 || one.liveCount === 1),
-    owned: owners === undefined || unrest(owners) === undefined,
+    owned: owners === undefined || whyNotConverged(owners) === undefined,
   }
 }
 
 /** L15: what distinguishes the cluster from a new one at rest, after a prelude. */
-export function preludeUnrest(world: World, owners: Owners | undefined): string[] {
+export function preludeUnrest(world: World, owners: SimulatedRing | undefined): string[] {
   const unmet = Object.entries(restOf(world, owners)).filter(([, isMet]) => !isMet)
   const ring = owners?.all() ?? []
   // A single member cannot tell the death of its only peer from a partition.

@@ -1,19 +1,19 @@
 import {
-  Checks,
+  SafetyCheckRunner,
   isLoaded,
   LIVENESS,
   settleBoundMs,
-  Sometimes,
-  type Aftermath,
-  type Rest,
+  SituationTracker,
+  type RunSummary,
+  type SettleCondition,
   type Violation,
 } from '../checks/index.js'
-import { FaultPlay } from '../scenarios/fault-scheduler.js'
+import { FaultScheduler } from '../scenarios/fault-scheduler.js'
 import { checkEngineFault } from '../scenarios/program-faults.js'
-import { Owners } from '../world/rings/simulated-ring.js'
-import { RingCheck } from '../checks/rings/ring-invariant-check.js'
+import { SimulatedRing } from '../world/rings/simulated-ring.js'
+import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
 import type { Plan } from '../plans/plan.js'
-import { planted } from '../plants/index.js'
+import { injectBug } from '../plants/index.js'
 import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
@@ -21,9 +21,9 @@ import { Measures, type MeasuredWorld } from './measures.js'
 import { gatesBroken, type Outcome } from './outcome.js'
 import { extrasOf, playPrelude } from './prelude-play.js'
 import type { Prelude } from '../plans/prelude.js'
-import { separation } from '../checks/separation-check.js'
+import { separationCheck } from '../checks/separation-check.js'
 import { preludeUnrest, restOf } from './rest.js'
-import { unrest } from '../checks/rings/ring-convergence.js'
+import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 export interface RunOptions {
   /** Further observers of the world. */
@@ -62,7 +62,7 @@ function isCalm({ faults, start, network }: Plan): boolean {
  */
 export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome {
   for (const { kind } of plan.faults) checkEngineFault(kind)
-  const unplant = plan.plant === undefined ? undefined : planted(plan.plant)
+  const unplant = plan.plant === undefined ? undefined : injectBug(plan.plant)
   try {
     return new Run(plan, seed, options).perform()
   } finally {
@@ -74,12 +74,12 @@ class Run {
   private readonly plan: Plan
   private readonly seed: number
   private readonly world: World
-  private readonly checks: Checks
-  private readonly owners: Owners | undefined
-  private readonly ringCheck: RingCheck | undefined
+  private readonly checks: SafetyCheckRunner
+  private readonly owners: SimulatedRing | undefined
+  private readonly ringCheck: RingInvariantCheck | undefined
   private readonly measures: Measures
-  private readonly sometimes: Sometimes
-  private readonly faults: FaultPlay
+  private readonly sometimes: SituationTracker
+  private readonly faults: FaultScheduler
   /** Whether the phase of faults is over. */
   private over = false
   private readonly liveness: Violation[] = []
@@ -113,15 +113,20 @@ class Run {
       layout,
       idOf,
     })
-    this.faults = new FaultPlay(this.world, (finish) => this.awaitSettled(finish))
-    this.checks = new Checks(this.world, lies(plan))
+    this.faults = new FaultScheduler(this.world, (finish) => this.awaitSettled(finish))
+    this.checks = new SafetyCheckRunner(this.world, lies(plan))
     if (plan.ring) {
-      this.owners = new Owners(this.world, plan.ring)
-      this.ringCheck = new RingCheck(this.owners, this.checks.report, isCalm(plan), !!plan.prelude)
+      this.owners = new SimulatedRing(this.world, plan.ring)
+      this.ringCheck = new RingInvariantCheck(
+        this.owners,
+        this.checks.report,
+        isCalm(plan),
+        !!plan.prelude,
+      )
       this.owners.observe(this.ringCheck)
     }
     this.measures = new Measures(this.world)
-    this.sometimes = new Sometimes(this.world)
+    this.sometimes = new SituationTracker(this.world)
     this.observers = options.observers
   }
 
@@ -132,7 +137,7 @@ class Run {
     try {
       if (plan.prelude !== undefined) this.age(plan.prelude)
       plan.faults.forEach((fault, salt) => {
-        this.faults.arrange({ ...fault, atMs: this.startMs + fault.atMs }, salt)
+        this.faults.schedule({ ...fault, atMs: this.startMs + fault.atMs }, salt)
       })
       this.pass(plan.durationMs)
       if (this.hasFound()) return this.outcome()
@@ -155,7 +160,7 @@ class Run {
   /** Plays the prelude with the safety checks on. Figures and reports cover only what follows it. */
   private age(prelude: Prelude): void {
     const { plan, world, owners, checks } = this
-    world.observeAll(separation(world, checks.report))
+    world.observeAll(separationCheck(world, checks.report))
     this.isAgeing = true
     try {
       playPrelude(world, prelude, (ms) => this.pass(ms))
@@ -216,7 +221,7 @@ class Run {
     if (ringCheck === undefined) return world.run(ms)
     for (let left = ms; left > 0; left -= LOOK_MS) {
       world.run(Math.min(left, LOOK_MS))
-      ringCheck.look()
+      ringCheck.sample()
     }
   }
 
@@ -231,10 +236,16 @@ class Run {
     const { plan, world } = this
     const healedMs = world.now
     const boundMs = plan.settleMs > 0 ? plan.settleMs : settleBoundMs(world)
-    const restedMs: Record<Rest, number> = { alive: -1, equal: -1, quiet: -1, well: -1, owned: -1 }
+    const restedMs: Record<SettleCondition, number> = {
+      alive: -1,
+      equal: -1,
+      quiet: -1,
+      well: -1,
+      owned: -1,
+    }
     const look = (): boolean => {
       const now = restOf(world, this.owners)
-      for (const rest of Object.keys(now) as Rest[]) {
+      for (const rest of Object.keys(now) as SettleCondition[]) {
         if (!now[rest]) restedMs[rest] = -1
         else if (restedMs[rest] < 0) restedMs[rest] = world.now - healedMs
       }
@@ -247,11 +258,11 @@ class Run {
     // Members of a ring may still compare their claims after a fault that has just ended.
     for (let i = 1; i < TRIES_AT_REST && isLoaded(quiet); i++) quiet = this.quiet()
     const { falseSuspects, falseDeaths } = this.measures
-    const aftermath: Aftermath = {
+    const aftermath: RunSummary = {
       plan,
       world,
       restedMs,
-      ringUnrest: this.owners && unrest(this.owners),
+      ringUnrest: this.owners && whyNotConverged(this.owners),
       boundMs,
       crashMs,
       falseSuspects,
@@ -266,7 +277,7 @@ class Run {
     }
     if (!lies(plan))
       for (const check of LIVENESS)
-        check.judge(aftermath, { world, report, wire: this.checks.wire })
+        check.evaluate(aftermath, { world, report, decoder: this.checks.decoder })
     Object.assign(this.figures, {
       healMs: restedMs.alive,
       restMs: Math.max(...Object.values(restedMs)),
@@ -279,7 +290,7 @@ class Run {
    * Lets a few more periods pass at rest; measures their traffic, and finds the nodes that no longer
    * probe.
    */
-  private quiet(): Pick<Aftermath, 'restBytes' | 'quietBytes' | 'asleep'> {
+  private quiet(): Pick<RunSummary, 'restBytes' | 'quietBytes' | 'asleep'> {
     const { world } = this
     const up = world.running()
     const seconds = (PERIODS_AT_REST * world.protocol.periodMs) / 1_000

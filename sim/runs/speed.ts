@@ -1,7 +1,7 @@
 import { draw } from '../network/draw.js'
-import { Wheel } from '../time/timing-wheel.js'
+import { TimingWheel } from '../time/timing-wheel.js'
 import { World } from '../world/world.js'
-import { Checks } from '../checks/index.js'
+import { SafetyCheckRunner } from '../checks/index.js'
 
 /** A workload whose speed has a gate. */
 export interface Workload {
@@ -60,7 +60,7 @@ export function speedOf(workload: Workload): Speed {
   const { name, nodes, crashes, seconds } = workload
   const machine = new Averaging()
   const world = new World({ nodes, protocol: { periodMs: WORKLOAD_PERIOD_MS } })
-  const checks = new Checks(world, false)
+  const checks = new SafetyCheckRunner(world, false)
   const before = cpuSeconds()
   for (let second = 0; second < seconds; second++) {
     if (second === 2) for (let i = 0; i < crashes; i++) world.crash(i)
@@ -83,7 +83,7 @@ export function speedOf(workload: Workload): Speed {
  * exchanges its value with a random other one each cycle.
  */
 export class Averaging {
-  private readonly wheel = new Wheel()
+  private readonly wheel = new TimingWheel()
   private readonly values: Float64Array
   private state = 1
   private untilUs = 0

@@ -9,7 +9,7 @@ export type FaultyWorld = Faultable & {
 }
 
 /** Begins the faults of a plan at their times, and ends them. */
-export class FaultPlay {
+export class FaultScheduler {
   private readonly world: FaultyWorld
   private readonly awaitSettled: (finish: () => void) => void
   /** What ends each fault that has no end of its own. */
@@ -23,7 +23,7 @@ export class FaultPlay {
   }
 
   /** `salt`: tells the random draws of this fault from those of others of its kind. */
-  arrange(fault: Fault, salt: number): void {
+  schedule(fault: Fault, salt: number): void {
     const { world } = this
     const { kind, atMs, forMs } = fault
     const nodes = nodesOf(fault)

@@ -28,7 +28,7 @@ export interface FaultSpec {
   begin(world: Faultable, fault: Fault, salt: number): () => void
 }
 
-const NOTHING = (): void => {}
+const NOOP = (): void => {}
 export const rate: Argument = {
   says: 'part of the datagrams',
   least: 0,
@@ -46,12 +46,12 @@ export function count(says: string, least: number, most: number, usual: number):
 }
 
 /** A fault with its arguments; those left out have their usual values. */
-export interface Given extends Fault {
+export interface ResolvedFault extends Fault {
   number(name: string): number
   word(name: string): string
 }
 
-export function given(takes: FaultSpec['takes'], fault: Fault): Given {
+export function withDefaults(takes: FaultSpec['takes'], fault: Fault): ResolvedFault {
   return {
     ...fault,
     number: (name) => (fault.with?.[name] ?? takes[name].usual) as number,
@@ -63,7 +63,7 @@ export function given(takes: FaultSpec['takes'], fault: Fault): Given {
 export function onNodes<World extends Faultable = Faultable>(
   says: string,
   takes: FaultSpec['takes'],
-  begin: (world: World, node: number, fault: Given) => void,
+  begin: (world: World, node: number, fault: ResolvedFault) => void,
   end?: (world: World, node: number) => void,
 ): FaultSpec {
   return {
@@ -72,8 +72,8 @@ export function onNodes<World extends Faultable = Faultable>(
     about: 'nodes',
     lasts: end !== undefined,
     begin(world: World, fault) {
-      for (const node of nodesOf(fault)) begin(world, node, given(takes, fault))
-      if (end === undefined) return NOTHING
+      for (const node of nodesOf(fault)) begin(world, node, withDefaults(takes, fault))
+      if (end === undefined) return NOOP
       return () => fault.nodes?.forEach((node) => end(world, node))
     },
   }
@@ -83,10 +83,10 @@ export function onNodes<World extends Faultable = Faultable>(
 export function byRules(
   says: string,
   takes: FaultSpec['takes'],
-  rules: (world: Faultable, fault: Given) => readonly Rule[],
+  rules: (world: Faultable, fault: ResolvedFault) => readonly Rule[],
 ): FaultSpec {
   const begin: FaultSpec['begin'] = (world, fault) => {
-    const ends = rules(world, given(takes, fault)).map((rule) => world.network.add(rule))
+    const ends = rules(world, withDefaults(takes, fault)).map((rule) => world.network.add(rule))
     return () => ends.forEach((end) => end())
   }
   return { says, takes, about: 'nodes', lasts: true, begin }
@@ -96,10 +96,10 @@ export function byRules(
 export function onLinks(
   says: string,
   takes: FaultSpec['takes'],
-  rule: (fault: Given, salt: number) => Rule,
+  rule: (fault: ResolvedFault, salt: number) => Rule,
 ): FaultSpec {
   const begin: FaultSpec['begin'] = (world, fault, salt) => {
-    return world.network.add(rule(given(takes, fault), salt))
+    return world.network.add(rule(withDefaults(takes, fault), salt))
   }
   return { says, takes, about: 'links', lasts: true, begin }
 }

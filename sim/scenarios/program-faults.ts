@@ -1,7 +1,7 @@
 import { nodesOf, type ProgramFault } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'
 import type { Faultable } from '../world/faultable.js'
-import { count, given, ms, rate, type FaultSpec, type Given } from './fault-spec.js'
+import { count, withDefaults, ms, rate, type FaultSpec, type ResolvedFault } from './fault-spec.js'
 
 /** The ways in which a callback can misbehave. `mixed` picks one of the others for each call. */
 export const MISBEHAVIOURS: readonly string[] = [
@@ -30,8 +30,8 @@ export const CALLBACKS: readonly string[] = [
 
 /** A world that runs real clusters and users' code. Each method returns a function that ends the fault. */
 export interface FaultablePrograms extends Faultable {
-  misbehave(index: number, fault: Given): () => void
-  weight(index: number, fault: Given): () => void
+  misbehave(index: number, fault: ResolvedFault): () => void
+  weight(index: number, fault: ResolvedFault): () => void
 }
 
 function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes']): FaultSpec {
@@ -42,7 +42,7 @@ function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes'])
     lasts: true,
     begin(world, fault) {
       const programs = world as FaultablePrograms
-      const ends = nodesOf(fault).map((node) => programs[kind](node, given(takes, fault)))
+      const ends = nodesOf(fault).map((node) => programs[kind](node, withDefaults(takes, fault)))
       return () => ends.forEach((end) => end())
     },
   }

@@ -44,7 +44,7 @@ export interface ScenarioOptions {
 }
 
 /** The nodes that a fault concerns, how long it lasts, and its arguments. */
-export interface Befalls {
+export interface FaultOptions {
   readonly nodes?: NodeSet
   readonly from?: NodeSet
   readonly to?: NodeSet
@@ -65,16 +65,16 @@ export class ScenarioBuilder {
   }
 
   /** Adds a fault that begins at `atMs`. */
-  at(atMs: number, kind: FaultKind, befalls: Befalls = {}): this {
-    return this.add({ atMs }, kind, befalls)
+  at(atMs: number, kind: FaultKind, faultOptions: FaultOptions = {}): this {
+    return this.add({ atMs }, kind, faultOptions)
   }
 
   /**
    * Adds a fault that begins every `everyMs`, for the first time after one interval, until `untilMs`; by
    * default until the phase of faults ends.
    */
-  every(everyMs: number, kind: FaultKind, befalls: Befalls = {}, untilMs?: number): this {
-    return this.add({ atMs: everyMs, everyMs, untilMs }, kind, befalls)
+  every(everyMs: number, kind: FaultKind, faultOptions: FaultOptions = {}, untilMs?: number): this {
+    return this.add({ atMs: everyMs, everyMs, untilMs }, kind, faultOptions)
   }
 
   build(): Scenario {
@@ -95,9 +95,9 @@ export class ScenarioBuilder {
   private add(
     when: Pick<Entry, 'atMs' | 'everyMs' | 'untilMs'>,
     kind: FaultKind,
-    befalls: Befalls,
+    faultOptions: FaultOptions,
   ): this {
-    const { nodes, from, to, forMs, with: given, ...fault } = befalls
+    const { nodes, from, to, forMs, with: given, ...fault } = faultOptions
     this.entries.push({ ...when, forMs, nodes, from, to, with: given, fault: { kind, ...fault } })
     return this
   }

@@ -12,7 +12,7 @@ import { SimError } from '../plans/sim-error.js'
 import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
 import { MAX_PRELUDE_COUNT, PRELUDES, type Prelude } from '../plans/prelude.js'
 import { FIGURES } from '../plans/figures.js'
-import { entryOf, KINDS, nodeList, nodesOf } from './timeline-entries.js'
+import { readEntry, KINDS, nodeList, nodesOf } from './timeline-entries.js'
 import { EMPTY_PLAN } from '../plans/plan.js'
 import type { Budget, Scenario } from './scenario.js'
 import { USUAL_KINDS, type Swarm } from './swarm.js'
@@ -83,7 +83,7 @@ export function readScenario(text: string, file: string): Scenario {
     },
     nodesLeast: least,
     voters: voters && nodesOf(voters, { nodes: least }),
-    timeline: entries.map((entry) => entryOf(entry, { nodes: least, durationMs })),
+    timeline: entries.map((entry) => readEntry(entry, { nodes: least, durationMs })),
     swarm: swarmOf(fields.get('swarm'), durationMs),
     expect: expectOf(fields.get('expect')),
     budget: budgetOf(fields.get('budget')),

@@ -58,12 +58,12 @@ export function planOf(scenario: Scenario, seed: number): Plan {
   const { durationMs, ring } = scenario.plan
   const nodes = sizeOf(scenario, seed)
   const timed = scenario.timeline.flatMap((entry, i) => {
-    return faultsOf(entry, durationMs, new Choices(seed, i, nodes))
+    return faultsOf(entry, durationMs, new SeededChoices(seed, i, nodes))
   })
   const swarm = scenario.swarm === undefined ? [] : swarmFaults(scenario.swarm, nodes, seed)
   const faults = [...timed, ...swarm].toSorted((a, b) => a.atMs - b.atMs)
   checkNodes(scenario.name, nodes, faults)
-  const voters = new Choices(seed, -1, nodes).nodesOf(scenario.voters, 0)
+  const voters = new SeededChoices(seed, -1, nodes).nodesOf(scenario.voters, 0)
   const rings = ring && { ring: { ...ring, ...(voters && { voters }) } }
   return { ...scenario.plan, ...rings, nodes, name: scenario.name, faults }
 }
@@ -73,7 +73,7 @@ function sizeOf({ plan, nodesLeast = plan.nodes }: Scenario, seed: number): numb
 }
 
 /** What the seed decides about one entry of a timeline. */
-class Choices {
+class SeededChoices {
   private readonly seed: number
   private readonly entry: number
   private readonly nodes: number
@@ -105,7 +105,7 @@ class Choices {
 }
 
 /** The faults of one entry, each at its own time. */
-function faultsOf(entry: Entry, durationMs: number, choices: Choices): Fault[] {
+function faultsOf(entry: Entry, durationMs: number, choices: SeededChoices): Fault[] {
   const { fault, atMs, forMs, everyMs, untilMs = durationMs, each } = entry
   const turnsOf = (firstMs: number): number => {
     if (each !== undefined) return each.length

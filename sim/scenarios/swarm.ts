@@ -64,38 +64,39 @@ const PURPOSE = 0x73776172
  * Seconds by which wall clocks are set. A few in a row stay below a day: beyond it, no process that starts is
  * let in.
  */
-const STEPS: readonly number[] = [3, 600, 10_800]
+const CLOCK_STEPS_SECONDS: readonly number[] = [3, 600, 10_800]
 
 /**
  * The faults of a swarm, sorted by time. Each has random draws of its own, so that it does not depend on
  * the others.
  */
 export function swarmFaults(swarm: Swarm, nodes: number, seed: number): Fault[] {
-  const faults = Array.from({ length: swarm.faults }, (_, i) => one(swarm, nodes, seed, i))
+  const faults = Array.from({ length: swarm.faults }, (_, i) => randomFault(swarm, nodes, seed, i))
   return faults.toSorted((a, b) => a.atMs - b.atMs)
 }
 
-function one(swarm: Swarm, nodes: number, seed: number, i: number): Fault {
-  const part = (what: number): number => draw(seed, PURPOSE, i, what, 0)
-  const below = (what: number, bound: number): number => Math.floor(part(what) * bound)
+function randomFault(swarm: Swarm, nodes: number, seed: number, i: number): Fault {
+  const random = (what: number): number => draw(seed, PURPOSE, i, what, 0)
+  const below = (what: number, bound: number): number => Math.floor(random(what) * bound)
   const kind = swarm.kinds[below(0, swarm.kinds.length)]
   const atMs = swarm.fromMs + below(1, swarm.untilMs - swarm.fromMs)
   const lasts = { atMs, forMs: 500 + below(2, swarm.forMs) }
-  const some = pick(nodes, sizeOf(nodes, part(3)), part)
+  const some = pick(nodes, sizeOf(nodes, random(3)), random)
   const { about } = FAULTS[kind]
-  if (about === 'groups') return { kind, ...lasts, groups: sidesOf(nodes, some, part) }
+  if (about === 'groups') return { kind, ...lasts, groups: sidesOf(nodes, some, random) }
   if (about === 'nodes') {
     const all = kind === 'swizzle' || kind === 'majorities'
     // A wrong address is one machine's: members that are all out of reach cannot vouch for each other.
     const concerned = kind === 'address' ? some.slice(0, 1) : some
     const fault = { kind, ...lasts, nodes: all ? others(nodes, []) : concerned }
     if (kind !== 'step') return fault
-    const seconds = STEPS[below(8, STEPS.length)] * (part(9) < 0.5 ? 1 : -1)
+    const seconds =
+      CLOCK_STEPS_SECONDS[below(8, CLOCK_STEPS_SECONDS.length)] * (random(9) < 0.5 ? 1 : -1)
     return { ...fault, with: { seconds } }
   }
   const way = below(4, 4)
   if (way === 0 && !BLOCKING_KINDS.includes(kind)) return { kind, ...lasts }
-  const isBoth = FAULTS[kind].takes.ways !== undefined && part(7) < 0.5
+  const isBoth = FAULTS[kind].takes.ways !== undefined && random(7) < 0.5
   const fault = { kind, ...lasts, ...(isBoth && { with: { ways: 'both' } }) }
   if (way === 1) return { ...fault, to: some }
   if (way === 2) return { ...fault, from: some, to: [(some[0] + 1) % nodes] }
@@ -112,16 +113,16 @@ function sizeOf(nodes: number, at: number): number {
  * The sides of a partition: some nodes and all others; or three sides; or some that reach both sides, so
  * that it is partial.
  */
-function sidesOf(nodes: number, some: number[], part: (what: number) => number): number[][] {
+function sidesOf(nodes: number, some: number[], random: (what: number) => number): number[][] {
   const rest = others(nodes, some)
-  const kind = part(5)
+  const kind = random(5)
   if (kind < 0.5 || rest.length < 2) return [some, rest]
-  const cut = 1 + Math.floor(part(6) * (rest.length - 1))
+  const cut = 1 + Math.floor(random(6) * (rest.length - 1))
   return kind < 0.75 ? [some, rest.slice(0, cut), rest.slice(cut)] : [some, rest.slice(0, cut)]
 }
 
-function pick(nodes: number, count: number, part: (what: number) => number): number[] {
+function pick(nodes: number, count: number, random: (what: number) => number): number[] {
   const chosen = new Set<number>()
-  for (let i = 0; chosen.size < count; i++) chosen.add(Math.floor(part(100 + i) * nodes))
+  for (let i = 0; chosen.size < count; i++) chosen.add(Math.floor(random(100 + i) * nodes))
   return [...chosen].toSorted((a, b) => a - b)
 }

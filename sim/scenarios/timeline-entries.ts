@@ -6,7 +6,7 @@ import type { Entry, NodeSet } from './scenario.js'
 export const KINDS: readonly FaultKind[] = Object.keys(FAULTS) as FaultKind[]
 
 /** What the entries of a timeline must fit into. */
-interface Frame {
+interface TimelineLimits {
   /** Nodes are below this. */
   readonly nodes: number
   /** When all faults end, in milliseconds. */
@@ -14,7 +14,7 @@ interface Frame {
 }
 
 /** Reads one entry of a timeline. @throws SimError `USAGE` */
-export function entryOf(value: Value, frame: Frame): Entry {
+export function readEntry(value: Value, limits: TimelineLimits): Entry {
   const fields = value.fields('at', 'every', 'until', 'each', 'for', ...KINDS)
   const kinds = KINDS.filter((kind) => fields.has(kind))
   if (kinds.length !== 1) return value.fail(`one fault of ${KINDS.join(', ')}`)
@@ -31,35 +31,35 @@ export function entryOf(value: Value, frame: Frame): Entry {
     until.refuse(`${kind}: expected 'every' beside 'until'; 'for' says how long one fault lasts`)
   }
   const each = fields.get('each')
-  const eachOf = each && nodeList(each, frame)
+  const eachOf = each && nodeList(each, limits)
   const atMs = fields.get('at')?.span() ?? (each === undefined ? everyMs : undefined) ?? 0
   const lastMs = typeof atMs === 'number' ? atMs : atMs[1]
   const turns = eachOf === undefined ? 0 : eachOf.length - 1
-  if (lastMs + turns * (everyMs ?? 0) >= frame.durationMs) {
-    value.refuse(`${kind}: expected a time before the faults end, at ${frame.durationMs} ms`)
+  if (lastMs + turns * (everyMs ?? 0) >= limits.durationMs) {
+    value.refuse(`${kind}: expected a time before the faults end, at ${limits.durationMs} ms`)
   }
   if (eachOf !== undefined && FAULTS[kind].about !== 'nodes') {
     value.refuse(`${kind} is not about single nodes: it takes no 'each'`)
   }
   return {
-    ...befalls(fields.get(kind) as Value, kind, frame, eachOf !== undefined),
+    ...readTargetsAndArguments(fields.get(kind) as Value, kind, limits, eachOf !== undefined),
     atMs,
     forMs: fields.get('for')?.span(),
     everyMs,
     untilMs: settled ? undefined : until?.ms(),
     each: eachOf,
-    fault: { kind, ...(settled && { untilSettled: true }), ...groupsOf(fields, kind, frame) },
+    fault: { kind, ...(settled && { untilSettled: true }), ...groupsOf(fields, kind, limits) },
   }
 }
 
 function groupsOf(
   fields: ReadonlyMap<string, Value>,
   kind: FaultKind,
-  frame: Frame,
+  limits: TimelineLimits,
 ): { groups?: number[][] } {
   if (FAULTS[kind].about !== 'groups') return {}
   const value = fields.get(kind) as Value
-  const groups = value.list().map((group) => nodeList(group, frame))
+  const groups = value.list().map((group) => nodeList(group, limits))
   const all = groups.flat()
   const twice = all.find((node, i) => all.indexOf(node) < i)
   if (twice !== undefined) value.refuse(`${kind}: node ${twice} is on two sides`)
@@ -67,38 +67,38 @@ function groupsOf(
 }
 
 /** Reads the nodes and arguments of a fault: a mapping, or only its nodes. */
-function befalls(
+function readTargetsAndArguments(
   value: Value,
   kind: FaultKind,
-  frame: Frame,
+  limits: TimelineLimits,
   isEach: boolean,
 ): Pick<Entry, 'nodes' | 'from' | 'to' | 'with'> {
   const { about, takes } = FAULTS[kind]
   if (about === 'groups' || (isEach && value.isEmpty)) return {}
   if (!value.isMapping && about === 'nodes') {
     if (isEach) value.refuse(`${kind}: 'each' says which nodes`)
-    return { nodes: nodesOf(value, frame) }
+    return { nodes: nodesOf(value, limits) }
   }
-  const whom = about === 'links' ? ['from', 'to'] : isEach ? [] : ['nodes']
-  const fields = value.fields(...whom, ...Object.keys(takes))
+  const targetKeys = about === 'links' ? ['from', 'to'] : isEach ? [] : ['nodes']
+  const fields = value.fields(...targetKeys, ...Object.keys(takes))
   const given: Record<string, Span | string> = {}
   for (const [name, { unit, least, most }] of Object.entries(takes)) {
     const field = fields.get(name)
     if (field === undefined) continue
     if (typeof unit !== 'string') given[name] = field.oneOf(unit)
-    else if (unit === 'node') given[name] = field.number(0, frame.nodes - 1)
+    else if (unit === 'node') given[name] = field.number(0, limits.nodes - 1)
     else if (unit === 'number') given[name] = field.number(least, most)
     else given[name] = unit === 'ms' ? field.span(least, most) : field.rate()
   }
   const set = (name: string): NodeSet | undefined => {
     const field = fields.get(name)
-    return field && nodesOf(field, frame)
+    return field && nodesOf(field, limits)
   }
   return { with: given, nodes: set('nodes'), from: set('from'), to: set('to') }
 }
 
 /** `3`, `[1, 4]`, `0..7`, `all`, `random 2`. */
-export function nodesOf(value: Value, { nodes }: Pick<Frame, 'nodes'>): NodeSet {
+export function nodesOf(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): NodeSet {
   const numbers = numbersOf(value)
   if (numbers !== undefined) return inRange(value, numbers, nodes)
   const text = String(value.scalar())
@@ -109,7 +109,7 @@ export function nodesOf(value: Value, { nodes }: Pick<Frame, 'nodes'>): NodeSet 
 }
 
 /** `3`, `[1, 4]`, `0..7`. */
-export function nodeList(value: Value, { nodes }: Pick<Frame, 'nodes'>): number[] {
+export function nodeList(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): number[] {
   const numbers = numbersOf(value) ?? value.fail('nodes, as 3, [1, 4] or 0..7')
   return inRange(value, numbers, nodes)
 }

@@ -1,6 +1,6 @@
 import type { Network } from '../network/network.js'
 import type { FaultyWorld } from '../scenarios/fault-scheduler.js'
-import type { Given } from '../scenarios/fault-spec.js'
+import type { ResolvedFault } from '../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../scenarios/program-faults.js'
 import type { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
@@ -130,11 +130,11 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
     this.world.stepClock(index, seconds)
   }
 
-  misbehave(index: number, fault: Given): () => void {
+  misbehave(index: number, fault: ResolvedFault): () => void {
     return this.world.misbehaviours[index].begin(fault)
   }
 
-  weight(index: number, fault: Given): () => void {
+  weight(index: number, fault: ResolvedFault): () => void {
     const guest = this.world.guest(index)
     const { cluster } = guest
     if (cluster === undefined) return () => {}

@@ -12,8 +12,8 @@ import {
   type MemberIndex,
 } from '../../lib/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
-import { Addresses, endpointAt } from '../world/address-table.js'
-import { Fabric } from '../world/simulation-kernel.js'
+import { AddressTable, endpointAt } from '../world/address-table.js'
+import { SimulationKernel } from '../world/simulation-kernel.js'
 
 /** The engine that runs in a process, and what it was made with. */
 interface Running {
@@ -25,18 +25,18 @@ interface Running {
  * Shows the engines of the clusters in a user's test to the checks, by the index of their process, which
  * is also their slot in all tables.
  */
-export abstract class EngineWorld extends Fabric implements CheckedWorld {
+export abstract class EngineWorld extends SimulationKernel implements CheckedWorld {
   readonly startedTogether = false
   /** @internal */
   readonly directory: Directory = new Directory(true)
-  protected readonly addresses: Addresses = new Addresses(this.nodes)
+  protected readonly addresses: AddressTable = new AddressTable(this.nodes)
   /** The member id of each process that has ever joined. */
   private readonly ids: (string | undefined)[] = []
   /** The name of the cluster that each process has joined. */
   private readonly clusters: (string | undefined)[] = []
   private readonly engines: (Running | undefined)[] = []
 
-  protected constructor(options: ConstructorParameters<typeof Fabric>[0]) {
+  protected constructor(options: ConstructorParameters<typeof SimulationKernel>[0]) {
     super(options)
     for (let i = 0; i < this.nodes; i++) this.directory.enterId(`node-${i}`)
   }

@@ -5,10 +5,10 @@ import {
   type ClusterRing,
 } from '../../lib/cluster/index.js'
 import { SwimNode, type ProfileName, type SwimNodeOptions } from '../../lib/core/index.js'
-import type { Checks } from '../checks/index.js'
+import type { SafetyCheckRunner } from '../checks/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import { SimError } from '../plans/sim-error.js'
-import { Machine } from '../world/simulated-machine.js'
+import { SimulatedMachine } from '../world/simulated-machine.js'
 import { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
 import { EngineWorld } from './engine-world.js'
@@ -44,7 +44,7 @@ export abstract class GuestWorld extends EngineWorld {
   readonly misbehaviours: Misbehaviour[] = []
   protected slotChecks: SlotChecks | undefined
   protected readonly rings: WatchedRings
-  protected checks: Checks | undefined
+  protected checks: SafetyCheckRunner | undefined
   protected readonly guests: Guest[] = []
   private readonly profile: ProfileName | undefined
   private readonly shelf = new Shelf()
@@ -62,7 +62,7 @@ export abstract class GuestWorld extends EngineWorld {
     this.profile = options.profile
     this.rings = new WatchedRings(this, (...found) => this.checks?.report(...found))
     for (let i = 0; i < this.nodes; i++) {
-      const machine = new Machine()
+      const machine = new SimulatedMachine()
       const joins = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
       const before = { machine, drawn: 0, joins, whereabouts: this.addresses }
       this.guests.push(new Guest(i, this, this.guests, before))

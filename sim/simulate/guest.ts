@@ -8,11 +8,11 @@ import {
   type TransportFailures,
 } from '../../lib/transport/index.js'
 import { draw } from '../network/draw.js'
-import type { Machine } from '../world/simulated-machine.js'
+import type { SimulatedMachine } from '../world/simulated-machine.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
-import { endpointAt, type Addresses } from '../world/address-table.js'
-import type { Fabric } from '../world/simulation-kernel.js'
-import { nowhere, type StreamEnd, type StreamSide } from '../world/virtual-socket.js'
+import { endpointAt, type AddressTable } from '../world/address-table.js'
+import type { SimulationKernel } from '../world/simulation-kernel.js'
+import { unreachableHost, type VirtualSocket, type SocketHost } from '../world/virtual-socket.js'
 import { NEVER, type Store } from './store.js'
 import { runIn, type Surrounding } from './surrounding.js'
 import { VirtualStream } from './virtual-stream.js'
@@ -25,12 +25,12 @@ const PURPOSE = 0x67756573
  * cluster, and the user's own code, get there instead of the machine's. Once it has ended, nothing of it
  * runs any more.
  */
-export class Guest implements Transport, Runtime, StreamSide, Surrounding {
+export class Guest implements Transport, Runtime, SocketHost, Surrounding {
   readonly endpoint: Endpoint
   readonly failures: TransportFailures = noFailures()
   readonly index: number
-  readonly machine: Machine
-  readonly ends: Set<StreamEnd> = new Set()
+  readonly machine: SimulatedMachine
+  readonly ends: Set<VirtualSocket> = new Set()
   readonly web: Web
   /** Whether it runs. */
   alive = true
@@ -42,20 +42,20 @@ export class Guest implements Transport, Runtime, StreamSide, Surrounding {
   cluster: Cluster | undefined
   /** The database beside the cluster, once it has been asked for. */
   store: Store | undefined
-  private readonly fabric: Fabric
+  private readonly fabric: SimulationKernel
   /** The present life of each process of the world, by index. */
   private readonly guests: readonly Guest[]
   private receiver: Receiver | undefined
   /** How its code joins a cluster in the simulation. */
   readonly joins: (options: ClusterOptions) => Promise<Cluster>
   /** Which process has which address, in this world. */
-  readonly whereabouts: Addresses
+  readonly whereabouts: AddressTable
   /** How many random numbers it has drawn; a later life goes on from there. */
   drawn: number
 
   constructor(
     index: number,
-    fabric: Fabric,
+    fabric: SimulationKernel,
     guests: readonly Guest[],
     before: Pick<Guest, 'machine' | 'drawn' | 'joins' | 'whereabouts'>,
   ) {
@@ -143,7 +143,7 @@ export class Guest implements Transport, Runtime, StreamSide, Surrounding {
 
   connect(to: Endpoint, timeoutMs: number): Promise<Stream> {
     const hidden = this.whereabouts.hiddenAt(to)
-    const target = hidden < 0 ? this.peerAt(to) : nowhere(hidden)
+    const target = hidden < 0 ? this.peerAt(to) : unreachableHost(hidden)
     if (target === undefined) return Promise.reject(new Error(`no node has the endpoint ${to}`))
     return VirtualStream.open(this, target, this.fabric, timeoutMs, () => {
       for (const one of this.fabric.observers.unheard) one.unheard(this.index, target.index)
@@ -154,7 +154,7 @@ export class Guest implements Transport, Runtime, StreamSide, Surrounding {
     this.receiver = undefined
     for (const end of this.ends) {
       end.close()
-      end.user?.ended()
+      end.listener?.ended()
     }
     return Promise.resolve()
   }
@@ -188,7 +188,7 @@ export class Guest implements Transport, Runtime, StreamSide, Surrounding {
   }
 
   /** Another process has opened a stream to us. */
-  accept(end: StreamEnd): void {
+  accept(end: VirtualSocket): void {
     this.receiver?.stream(new VirtualStream(end, this.fabric))
   }
 

@@ -1,4 +1,4 @@
-import type { Given } from '../scenarios/fault-spec.js'
+import type { ResolvedFault } from '../scenarios/fault-spec.js'
 import type { Guest } from './guest.js'
 
 /** Calls a user's callback with arguments that are already bound. */
@@ -6,7 +6,7 @@ export type Call = () => unknown
 type Remover = () => void
 
 interface ActiveFault {
-  readonly fault: Given
+  readonly fault: ResolvedFault
   /** Resumes the calls that hang until the fault ends. */
   readonly resumes: (() => void)[]
 }
@@ -29,7 +29,7 @@ export class Misbehaviour {
   }
 
   /** Starts a fault, and returns a function that ends it. */
-  begin(fault: Given): () => void {
+  begin(fault: ResolvedFault): () => void {
     const active: ActiveFault = { fault, resumes: [] }
     this.active.add(active)
     const guest = this.current()

@@ -1,5 +1,5 @@
-import { StreamEnd } from '../world/virtual-socket.js'
-import { Fabric } from '../world/simulation-kernel.js'
+import { VirtualSocket } from '../world/virtual-socket.js'
+import { SimulationKernel } from '../world/simulation-kernel.js'
 import { Guest } from './guest.js'
 import { digestOf } from './slot-ledger.js'
 
@@ -41,5 +41,7 @@ function fieldsOf(object: object): [string, unknown][] {
 }
 
 function isSimulator(object: object): boolean {
-  return object instanceof Guest || object instanceof Fabric || object instanceof StreamEnd
+  return (
+    object instanceof Guest || object instanceof SimulationKernel || object instanceof VirtualSocket
+  )
 }

@@ -1,19 +1,19 @@
 import { StreamRefused, StreamUnanswered, type Stream } from '../../lib/transport/index.js'
-import type { Fabric } from '../world/simulation-kernel.js'
-import { StreamEnd, type StreamSide, type StreamUser } from '../world/virtual-socket.js'
+import type { SimulationKernel } from '../world/simulation-kernel.js'
+import { VirtualSocket, type SocketHost, type SocketListener } from '../world/virtual-socket.js'
 
 /** One end of a virtual stream, as a transport gives it to a cluster. */
-export class VirtualStream implements Stream, StreamUser {
-  private readonly end: StreamEnd
-  private readonly fabric: Fabric
+export class VirtualStream implements Stream, SocketListener {
+  private readonly end: VirtualSocket
+  private readonly fabric: SimulationKernel
   private readonly inbox: Uint8Array[] = []
   private waiting: ((message: Uint8Array | undefined) => void) | undefined
   private over = false
 
-  constructor(end: StreamEnd, fabric: Fabric) {
+  constructor(end: VirtualSocket, fabric: SimulationKernel) {
     this.end = end
     this.fabric = fabric
-    end.user = this
+    end.listener = this
   }
 
   /**
@@ -21,14 +21,14 @@ export class VirtualStream implements Stream, StreamUser {
    * in time.
    */
   static open(
-    own: StreamSide,
-    other: StreamSide,
-    fabric: Fabric,
+    own: SocketHost,
+    other: SocketHost,
+    fabric: SimulationKernel,
     timeoutMs: number,
     unanswered: () => void,
   ): Promise<Stream> {
     return new Promise((resolve, reject) => {
-      StreamEnd.open(fabric, own, other, timeoutMs, {
+      VirtualSocket.open(fabric, own, other, timeoutMs, {
         opened: (end) => resolve(new VirtualStream(end, fabric)),
         refused: () => reject(new StreamRefused('connection refused')),
         unanswered: () => {

@@ -2,8 +2,8 @@ import { OwnershipDriver, type Cluster, type OwnershipDriverOf } from '../../lib
 import type { SlotWork } from '../../lib/ownership/index.js'
 import {
   ownedMs,
-  RightsCheck,
-  type Actor,
+  SlotOwnershipCheck,
+  type CheckedMember,
   type Report,
 } from '../checks/rings/slot-ownership-check.js'
 import type { EngineWorld } from './engine-world.js'
@@ -58,7 +58,7 @@ export class WatchedRings {
     this.requests.watch(cluster, (name, slot, waitedMs) => {
       const own = [...this.rings.values()].filter((ring) => ring.name === name)
       const ring = own.find(({ actors }) => actors.get(index)?.hasClosed === false)
-      ring?.check.unfound(index, slot, waitedMs)
+      ring?.check.ownerNotFound(index, slot, waitedMs)
     })
   }
 
@@ -74,7 +74,7 @@ export class WatchedRings {
       name: of.name,
       actors,
       disputed: { slots: new Set(), atMs: 0 },
-      check: new RightsCheck(
+      check: new SlotOwnershipCheck(
         {
           world: this.world,
           slots: settings.ring.slots,
@@ -94,7 +94,7 @@ export class WatchedRings {
   }
 
   /** Has the checks hear of what a member owns, before its own work does. */
-  private watched(work: SlotWork, { check, disputed }: Ring, actor: () => Actor): SlotWork {
+  private watched(work: SlotWork, { check, disputed }: Ring, actor: () => CheckedMember): SlotWork {
     const watching: Partial<SlotWork> = {
       acquired: (slots, term, from, reason, ownedBefore) => {
         check.acquired(actor(), slots, term, from, reason)
@@ -116,7 +116,7 @@ export class WatchedRings {
   }
 
   look(): void {
-    for (const { check } of this.rings.values()) check.look()
+    for (const { check } of this.rings.values()) check.sample()
   }
 
   second(): void {
@@ -136,13 +136,13 @@ export class WatchedRings {
 interface Ring {
   readonly name: string
   readonly actors: Map<number, WatchedParticipation>
-  readonly check: RightsCheck
+  readonly check: SlotOwnershipCheck
   /** Slots that two members have owned at once, and when two such owners have last heard of each other. */
   readonly disputed: { readonly slots: Set<number>; atMs: number }
 }
 
 /** A member's part in a ring, as the checks see it. */
-class WatchedParticipation extends OwnershipDriver implements Actor {
+class WatchedParticipation extends OwnershipDriver implements CheckedMember {
   readonly index: number
   readonly id: string
   /** Whether the member has left the ring, or another ring with new options has followed. */

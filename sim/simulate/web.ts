@@ -1,5 +1,5 @@
-import { StreamEnd, type StreamSide } from '../world/virtual-socket.js'
-import type { Fabric } from '../world/simulation-kernel.js'
+import { VirtualSocket, type SocketHost } from '../world/virtual-socket.js'
+import type { SimulationKernel } from '../world/simulation-kernel.js'
 
 /** Answers the HTTP requests to a simulated process. */
 export type WebHandler = (request: Request) => Response | Promise<Response>
@@ -27,15 +27,19 @@ interface Head {
 }
 
 /** HTTP between the processes of a simulation: `fetch`, and a handler that answers it. */
-export class Web implements StreamSide {
-  readonly ends: Set<StreamEnd> = new Set()
+export class Web implements SocketHost {
+  readonly ends: Set<VirtualSocket> = new Set()
   handler: WebHandler | undefined
   private readonly guest: WebProcess
-  private readonly fabric: Fabric
+  private readonly fabric: SimulationKernel
   private readonly find: (host: string) => Web | undefined
 
   /** `find`: the process that has a host name, such as `node-2` or `10.0.0.2`. */
-  constructor(guest: WebProcess, fabric: Fabric, find: (host: string) => Web | undefined) {
+  constructor(
+    guest: WebProcess,
+    fabric: SimulationKernel,
+    find: (host: string) => Web | undefined,
+  ) {
     this.guest = guest
     this.fabric = fabric
     this.find = find
@@ -54,8 +58,8 @@ export class Web implements StreamSide {
     this.guest.when(run)
   }
 
-  accept(end: StreamEnd): void {
-    end.user = { heard: (bytes) => void this.answer(end, bytes), ended: () => {} }
+  accept(end: VirtualSocket): void {
+    end.listener = { heard: (bytes) => void this.answer(end, bytes), ended: () => {} }
   }
 
   /**
@@ -89,11 +93,11 @@ export class Web implements StreamSide {
       const abort = (): void => reject(signal.reason)
       if (signal.aborted) return abort()
       signal.addEventListener('abort', abort)
-      StreamEnd.open(this.fabric, this, other, CONNECT_MS, {
+      VirtualSocket.open(this.fabric, this, other, CONNECT_MS, {
         refused: () => reject(failed(`ECONNREFUSED ${hostname}`)),
         unanswered: () => reject(failed(`ETIMEDOUT ${hostname}`)),
         opened: (end) => {
-          end.user = {
+          end.listener = {
             heard: (bytes) => {
               const { head, body: said } = read(bytes)
               resolve(new Response(said, { status: head.status, headers: head.headers }))
@@ -107,7 +111,7 @@ export class Web implements StreamSide {
     })
   }
 
-  private async answer(end: StreamEnd, bytes: Uint8Array): Promise<void> {
+  private async answer(end: VirtualSocket, bytes: Uint8Array): Promise<void> {
     const { head, body } = read(bytes)
     const { url = '', method, headers } = head
     const request = new Request(url, { method, headers, body })

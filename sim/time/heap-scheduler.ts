@@ -4,7 +4,7 @@ import type { Scheduler } from './scheduler.js'
  * The second scheduler: a 4-ary heap on (time, order of scheduling), in typed arrays. It is slower than
  * the wheel, but so simple that the wheel is checked against it.
  */
-export class Heap implements Scheduler {
+export class HeapScheduler implements Scheduler {
   private times = new Float64Array(1_024)
   private orders = new Int32Array(1_024)
   /** value * 4 + kind */
@@ -21,16 +21,16 @@ export class Heap implements Scheduler {
 
   push(time: number, kind: number, value: number): void {
     if (this.size === this.times.length) this.grow()
-    let place = this.size++
+    let position = this.size++
     const order = (this.order = (this.order + 1) | 0)
-    while (place > 0) {
-      const parent = (place - 1) >> 2
+    while (position > 0) {
+      const parent = (position - 1) >> 2
       // An equal time was scheduled earlier, so it stays above.
       if (this.times[parent] <= time) break
-      this.move(parent, place)
-      place = parent
+      this.move(parent, position)
+      position = parent
     }
-    this.put(place, time, order, value * 4 + kind)
+    this.put(position, time, order, value * 4 + kind)
   }
 
   next(limit: number): boolean {
@@ -43,53 +43,54 @@ export class Heap implements Scheduler {
     const time = times[last]
     const order = orders[last]
     const payload = payloads[last]
-    let place = 0
+    let position = 0
     for (;;) {
-      const child = this.firstChild(place)
+      const child = this.firstChild(position)
       if (child === 0) break
-      const childFirst = times[child] < time || (times[child] === time && this.older(child, order))
+      const childFirst =
+        times[child] < time || (times[child] === time && this.isOlder(child, order))
       if (!childFirst) break
-      this.move(child, place)
-      place = child
+      this.move(child, position)
+      position = child
     }
-    this.put(place, time, order, payload)
+    this.put(position, time, order, payload)
     return true
   }
 
   /** Returns only the next entry. */
-  ahead(out: Int32Array): number {
+  peek(out: Int32Array): number {
     if (this.size === 0 || out.length === 0) return 0
     out[0] = this.payloads[0]
     return 1
   }
 
   /** The child that is due first; 0 if there is none. Four children halve the depth of two. */
-  private firstChild(place: number): number {
+  private firstChild(position: number): number {
     const { times } = this
-    const start = 4 * place + 1
+    const start = 4 * position + 1
     if (start >= this.size) return 0
     const end = Math.min(start + 4, this.size)
     let first = start
     for (let child = start + 1; child < end; child++) {
       if (times[child] > times[first]) continue
-      if (times[child] < times[first] || this.older(child, this.orders[first])) first = child
+      if (times[child] < times[first] || this.isOlder(child, this.orders[first])) first = child
     }
     return first
   }
 
   /** Orders may wrap around: what counts is their difference. */
-  private older(place: number, order: number): boolean {
-    return ((this.orders[place] - order) | 0) < 0
+  private isOlder(position: number, order: number): boolean {
+    return ((this.orders[position] - order) | 0) < 0
   }
 
   private move(from: number, to: number): void {
     this.put(to, this.times[from], this.orders[from], this.payloads[from])
   }
 
-  private put(place: number, time: number, order: number, payload: number): void {
-    this.times[place] = time
-    this.orders[place] = order
-    this.payloads[place] = payload
+  private put(position: number, time: number, order: number, payload: number): void {
+    this.times[position] = time
+    this.orders[position] = order
+    this.payloads[position] = payload
   }
 
   private grow(): void {

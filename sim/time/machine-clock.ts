@@ -6,7 +6,7 @@ import { SteadyClock } from '../../lib/base/steady-clock.js'
  *
  *     local = base + (time − since) · rate
  */
-export class Clock {
+export class MachineClock {
   private rate = 1
   private since = 0
   private base = 0

@@ -21,5 +21,5 @@ export interface Scheduler {
    * Writes the next entries to `out`, as value * 4 + kind, without taking them out: those that are quick
    * to find, at most as many as `out` has room for. Returns how many.
    */
-  ahead(out: Int32Array): number
+  peek(out: Int32Array): number
 }

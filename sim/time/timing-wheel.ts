@@ -3,12 +3,12 @@ import type { Scheduler } from './scheduler.js'
 const LEVELS = 4
 /** Each level has 2¹² places. */
 const BITS = 12
-const PLACES = 1 << BITS
-const MASK = PLACES - 1
+const BUCKETS = 1 << BITS
+const MASK = BUCKETS - 1
 /** Microseconds in a place of level 2. */
 const HIGH_US = 2 ** (2 * BITS)
 /** Words of one level's bitmap, and of the summary above it. */
-const WORDS = PLACES >> 5
+const WORDS = BUCKETS >> 5
 const SUMMARY = WORDS >> 5
 /** Offsets within an entry; offset 0 has the number of the next entry. */
 const HIGH = 1
@@ -28,7 +28,7 @@ const PAYLOAD = 3
  * window, and by then all that was scheduled earlier has been emptied into it: so entries for one
  * time stay in order.
  */
-export class Wheel implements Scheduler {
+export class TimingWheel implements Scheduler {
   time = 0
   kind = 0
   value = 0
@@ -38,8 +38,8 @@ export class Wheel implements Scheduler {
   private middle = 0
   /** Where the search in level 0 goes on. */
   private position = 0
-  private readonly heads = new Int32Array(LEVELS * PLACES).fill(-1)
-  private readonly tails = new Int32Array(LEVELS * PLACES)
+  private readonly heads = new Int32Array(LEVELS * BUCKETS).fill(-1)
+  private readonly tails = new Int32Array(LEVELS * BUCKETS)
   /** A bit for each place in use, and a bit for each word of those that is not 0. */
   private readonly maps = new Int32Array(LEVELS * WORDS)
   private readonly summaries = new Int32Array(LEVELS * SUMMARY)
@@ -54,7 +54,7 @@ export class Wheel implements Scheduler {
     this.entries[entry + HIGH] = high
     this.entries[entry + LOW] = time - high * HIGH_US
     this.entries[entry + PAYLOAD] = value * 4 + kind
-    this.place(entry)
+    this.insert(entry)
     this.length++
   }
 
@@ -62,7 +62,7 @@ export class Wheel implements Scheduler {
     for (;;) {
       const position = this.find(0, this.position)
       if (position >= 0) {
-        const time = this.high * HIGH_US + this.middle * PLACES + position
+        const time = this.high * HIGH_US + this.middle * BUCKETS + position
         if (time > limit) return false
         this.position = position
         this.take(position, time)
@@ -73,7 +73,7 @@ export class Wheel implements Scheduler {
   }
 
   /** Returns only entries in the present window of level 0. */
-  ahead(out: Int32Array): number {
+  peek(out: Int32Array): number {
     let count = 0
     for (let at = this.find(0, this.position); at >= 0; at = this.find(0, at + 1)) {
       for (let entry = this.heads[at]; entry >= 0; entry = this.entries[entry]) {
@@ -88,10 +88,10 @@ export class Wheel implements Scheduler {
   private advance(limit: number): boolean {
     const middle = this.find(1, this.middle + 1)
     if (middle >= 0) {
-      if (this.high * HIGH_US + middle * PLACES > limit) return false
+      if (this.high * HIGH_US + middle * BUCKETS > limit) return false
       this.middle = middle
       this.position = 0
-      this.empty(PLACES + middle)
+      this.cascade(BUCKETS + middle)
       return true
     }
     const low = this.find(2, (this.high & MASK) + 1)
@@ -101,7 +101,7 @@ export class Wheel implements Scheduler {
     if (high * HIGH_US > limit) return false
     this.high = high
     this.middle = this.position = 0
-    this.empty(low >= 0 ? 2 * PLACES + low : 3 * PLACES + far)
+    this.cascade(low >= 0 ? 2 * BUCKETS + low : 3 * BUCKETS + far)
     return true
   }
 
@@ -119,14 +119,14 @@ export class Wheel implements Scheduler {
   }
 
   /** Puts an entry where it belongs as seen from the present window. */
-  private place(entry: number): void {
+  private insert(entry: number): void {
     const high = this.entries[entry + HIGH]
     const low = this.entries[entry + LOW]
     if (high !== this.high) {
       const near = high >>> BITS === this.high >>> BITS
-      this.append(near ? 2 * PLACES + (high & MASK) : 3 * PLACES + (high >>> BITS), entry)
+      this.append(near ? 2 * BUCKETS + (high & MASK) : 3 * BUCKETS + (high >>> BITS), entry)
     } else if (low >>> BITS === this.middle) this.append(low & MASK, entry)
-    else this.append(PLACES + (low >>> BITS), entry)
+    else this.append(BUCKETS + (low >>> BITS), entry)
   }
 
   private append(at: number, entry: number): void {
@@ -140,13 +140,13 @@ export class Wheel implements Scheduler {
   }
 
   /** Spreads the entries of one place over the levels below it, in their order. */
-  private empty(at: number): void {
+  private cascade(at: number): void {
     let entry = this.heads[at]
     this.heads[at] = -1
     this.unmark(at)
     while (entry >= 0) {
       const next = this.entries[entry]
-      this.place(entry)
+      this.insert(entry)
       entry = next
     }
   }
@@ -158,7 +158,7 @@ export class Wheel implements Scheduler {
 
   /** The first place in use of a level, from a position on; −1 if there is none. */
   private find(level: number, position: number): number {
-    if (position >= PLACES) return -1
+    if (position >= BUCKETS) return -1
     const word = position >> 5
     const bits = this.maps[level * WORDS + word] & (-1 << (position & 31))
     if (bits !== 0) return word * 32 + lowestBit(bits)

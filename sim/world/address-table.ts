@@ -39,11 +39,11 @@ export function indexAt(endpoint: Endpoint): number {
 const HIDDEN_PORT = 9_000
 
 /** Which node has which endpoint: as `endpointAt` gives it, unless it was moved. */
-export class Addresses {
+export class AddressTable {
   /** Endpoints that were moved, each with the index of its node. */
   private readonly moved = new Map<Endpoint, number>()
   /** Endpoints that are advertised and lead nowhere, each with the index of the node that does so. */
-  private readonly wrong = new Map<Endpoint, number>()
+  private readonly unreachable = new Map<Endpoint, number>()
   /** Cache: the sender of the last datagram, so that the answer to it needs no parsing. */
   private endpoint = '' as Endpoint
   private index = -1
@@ -62,7 +62,7 @@ export class Addresses {
   }
 
   /** Notes the sender of a datagram that has arrived. */
-  heard(endpoint: Endpoint, index: number): void {
+  cacheSender(endpoint: Endpoint, index: number): void {
     // After a takeover the endpoint may belong to another node by now, so nothing is cached.
     if (this.moved.size > 0) return
     this.endpoint = endpoint
@@ -78,25 +78,25 @@ export class Addresses {
 
   /** From now on no packet reaches a node at the endpoint that it advertises. */
   hide(index: number, advertised: Endpoint): void {
-    this.wrong.set(advertised, index)
+    this.unreachable.set(advertised, index)
     this.move(advertised, -1)
     this.move(endpointOn(index, HIDDEN_PORT), index)
   }
 
   /** Ends what `hide` began. */
   show(index: number, advertised: Endpoint): void {
-    this.wrong.delete(advertised)
+    this.unreachable.delete(advertised)
     this.move(endpointOn(index, HIDDEN_PORT), -1)
     this.move(advertised, index)
   }
 
   /** The endpoint that a node's packets come from. */
   sourceOf(index: number, advertised: Endpoint): Endpoint {
-    return this.wrong.get(advertised) === index ? endpointOn(index, HIDDEN_PORT) : advertised
+    return this.unreachable.get(advertised) === index ? endpointOn(index, HIDDEN_PORT) : advertised
   }
 
   /** The node that advertises an endpoint at which it is not; −1: none. */
   hiddenAt(endpoint: Endpoint): number {
-    return this.wrong.get(endpoint) ?? -1
+    return this.unreachable.get(endpoint) ?? -1
   }
 }

@@ -1,8 +1,8 @@
 import type { Directory, SwimNode, MemberIndex } from '../../lib/core/index.js'
-import type { Process } from './engine-process.js'
+import type { EngineProcess } from './engine-process.js'
 
 /** Smaller worlds do without it: their data fits into the caches of a processor anyway. */
-export const LARGE = 2_000
+export const MIN_NODES_FOR_PREFETCH = 2_000
 /**
  * A node whose deadline is further away than this, in ms, has nothing to do when it is woken: it is
  * skipped.
@@ -16,15 +16,15 @@ const SOON_MS = 5
  *
  * `SwimNode.warm` must read what an input reads. If it falls behind, that costs speed, not correctness.
  */
-export class Foresight {
-  private readonly processes: readonly Process[]
+export class CachePrefetcher {
+  private readonly processes: readonly EngineProcess[]
   private readonly deadlines: Float64Array
   private readonly directory: Directory
   private readonly engines: SwimNode[] = []
   /** The result of all reads: it is kept so that they cannot be optimised away. */
   private sum = 0
 
-  constructor(processes: readonly Process[], deadlines: Float64Array, directory: Directory) {
+  constructor(processes: readonly EngineProcess[], deadlines: Float64Array, directory: Directory) {
     this.processes = processes
     this.deadlines = deadlines
     this.directory = directory
@@ -34,7 +34,7 @@ export class Foresight {
    * Reads ahead for the next `count` entries: `nodes[i]` receives a datagram from `sources[i]`, or is
    * woken by its timer if that is negative.
    */
-  expect(nodes: Int32Array, sources: Int32Array, count: number, now: number): void {
+  prefetch(nodes: Int32Array, sources: Int32Array, count: number, now: number): void {
     const { engines, processes, deadlines, directory } = this
     let { sum } = this
     let found = 0

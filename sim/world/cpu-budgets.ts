@@ -1,4 +1,4 @@
-import type { Machine } from './simulated-machine.js'
+import type { SimulatedMachine } from './simulated-machine.js'
 
 /**
  * The CPU time of each operation on a whole core, in microseconds. The values are a rough model of a
@@ -6,7 +6,7 @@ import type { Machine } from './simulated-machine.js'
  */
 export const CPU_COST_US = { input: 100, send: 100, connection: 1_000 } as const
 
-interface Timeline {
+interface WakeScheduler {
   readonly time: number
   thawAt(time: number, index: number): void
 }
@@ -16,18 +16,18 @@ interface Timeline {
  * what a process sends, so a process that reacts to overload with more traffic becomes slower still.
  */
 export class CpuBudgets {
-  private readonly timeline: Timeline
+  private readonly timeline: WakeScheduler
   private readonly limited = new Map<
     number,
-    { readonly machine: Machine; readonly share: number }
+    { readonly machine: SimulatedMachine; readonly share: number }
   >()
 
-  constructor(timeline: Timeline) {
+  constructor(timeline: WakeScheduler) {
     this.timeline = timeline
   }
 
   /** Sets the share of a process. Infinity removes the limit. */
-  limit(index: number, machine: Machine, share: number): void {
+  limit(index: number, machine: SimulatedMachine, share: number): void {
     machine.inputUs = Math.round(CPU_COST_US.input / share)
     if (share === Infinity) this.limited.delete(index)
     else this.limited.set(index, { machine, share })

@@ -1,27 +1,27 @@
 import * as core from '../../lib/core/index.js'
-import type { Machine } from './simulated-machine.js'
-import type { Records } from './member-record-cache.js'
+import type { SimulatedMachine } from './simulated-machine.js'
+import type { MemberRecordCache } from './member-record-cache.js'
 import { EPOCH_SECONDS, type Memory } from './world-options.js'
 
 /** What a process has saved on disk: its own incarnation, and the members that it knew. */
-export interface Saved {
+export interface SavedState {
   readonly incarnation: number
   readonly records: readonly core.MemberRecord[]
 }
 
 /** One simulated process: its engine, the machine that it runs on, and what it has saved on disk. */
-export class Process {
+export class EngineProcess {
   engine: core.SwimNode | undefined
   /** The machine that it runs on, made when a fault first concerns it; undefined: none has. */
-  machine: Machine | undefined
+  machine: SimulatedMachine | undefined
   /** How often it has been started. */
   boot = 0
   endpoint: core.Endpoint
   /** What it had saved when it was last started, and when it last ended. */
-  savedAtBoot: Saved | undefined
-  savedAtEnd: Saved | undefined
+  savedAtBoot: SavedState | undefined
+  savedAtEnd: SavedState | undefined
   /** Receives the users' messages, here those of the ring. The bytes are valid only during the call. */
-  hears: ((from: core.MemberIndex, bytes: Uint8Array, isDetoured: boolean) => void) | undefined
+  onMessage: ((from: core.MemberIndex, bytes: Uint8Array, isDetoured: boolean) => void) | undefined
   /** Disk of what runs beside its engine, here that of a voter. */
   disk: { losePower(): void } | undefined
   readonly index: number
@@ -51,7 +51,7 @@ export class Process {
   }
 
   /** What it finds on disk when it starts again; undefined: nothing. */
-  remembers(memory: Memory): Saved | undefined {
+  loadSavedState(memory: Memory): SavedState | undefined {
     const { savedAtEnd: end } = this
     if (memory === 'lost' || end === undefined) return undefined
     if (memory === 'kept') return { ...end, incarnation: end.incarnation + 1 }
@@ -59,12 +59,12 @@ export class Process {
   }
 
   /** Its own incarnation, and the records of the members that it holds alive or suspect. */
-  save(records: Records): Saved {
+  save(records: MemberRecordCache): SavedState {
     const { table, self, record } = this.running
     const live: core.MemberRecord[] = []
-    for (let slot = 0; slot < table.bound; slot++) {
-      if (slot === self || !table.has(slot) || !core.isLive(table.word(slot))) continue
-      live.push(records.of(this.running, slot))
+    for (let member = 0; member < table.bound; member++) {
+      if (member === self || !table.has(member) || !core.isLive(table.word(member))) continue
+      live.push(records.of(this.running, member))
     }
     return { incarnation: core.incarnationOf(record.word), records: live }
   }

@@ -5,18 +5,18 @@ import type * as core from '../../lib/core/index.js'
  * Shares equal records between the saved states of processes. In a large world thousands of processes
  * may end, each with a record of every member, and nearly all records of one member are equal.
  */
-export class Records {
+export class MemberRecordCache {
   private readonly last: (core.MemberRecord | undefined)[] = []
 
-  of(engine: core.SwimNode, slot: core.MemberIndex): core.MemberRecord {
-    const known = this.last[slot]
+  of(engine: core.SwimNode, member: core.MemberIndex): core.MemberRecord {
+    const known = this.last[member]
     const { table } = engine
-    if (known !== undefined && known.word === table.word(slot) >>> 0) {
+    if (known !== undefined && known.word === table.word(member) >>> 0) {
       const { endpoint, meta } = known
-      const held = table.meta(slot)
-      const same = table.sameEndpoint(slot, endpoint, 0, endpoint.length)
+      const held = table.meta(member)
+      const same = table.sameEndpoint(member, endpoint, 0, endpoint.length)
       if (same && sameBytes(held, meta, 0, meta.length)) return known
     }
-    return (this.last[slot] = engine.recordOf(slot))
+    return (this.last[member] = engine.recordOf(member))
   }
 }

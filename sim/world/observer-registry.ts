@@ -16,26 +16,26 @@ const HOOKS = [
   'fault',
 ] as const satisfies readonly (keyof Observer)[]
 
-type Seeing<K extends keyof Observer> = Observer & Required<Pick<Observer, K>>
+type ObserverWith<K extends keyof Observer> = Observer & Required<Pick<Observer, K>>
 
 /**
  * The observers of a world, one list for each hook: with millions of datagrams it matters that only
  * those which want to see them are called.
  */
-export class Observers {
-  readonly changed: Seeing<'changed'>[] = []
-  readonly booted: Seeing<'booted'>[] = []
-  readonly ended: Seeing<'ended'>[] = []
-  readonly sent: Seeing<'sent'>[] = []
-  readonly lost: Seeing<'lost'>[] = []
-  readonly touched: Seeing<'touched'>[] = []
-  readonly unheard: Seeing<'unheard'>[] = []
-  readonly streamed: Seeing<'streamed'>[] = []
-  readonly arriving: Seeing<'arriving'>[] = []
-  readonly arrived: Seeing<'arrived'>[] = []
-  readonly ticking: Seeing<'ticking'>[] = []
-  readonly ticked: Seeing<'ticked'>[] = []
-  readonly fault: Seeing<'fault'>[] = []
+export class ObserverRegistry {
+  readonly changed: ObserverWith<'changed'>[] = []
+  readonly booted: ObserverWith<'booted'>[] = []
+  readonly ended: ObserverWith<'ended'>[] = []
+  readonly sent: ObserverWith<'sent'>[] = []
+  readonly lost: ObserverWith<'lost'>[] = []
+  readonly touched: ObserverWith<'touched'>[] = []
+  readonly unheard: ObserverWith<'unheard'>[] = []
+  readonly streamed: ObserverWith<'streamed'>[] = []
+  readonly arriving: ObserverWith<'arriving'>[] = []
+  readonly arrived: ObserverWith<'arrived'>[] = []
+  readonly ticking: ObserverWith<'ticking'>[] = []
+  readonly ticked: ObserverWith<'ticked'>[] = []
+  readonly fault: ObserverWith<'fault'>[] = []
 
   add(observer: Observer): void {
     for (const hook of HOOKS) {

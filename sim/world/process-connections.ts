@@ -16,9 +16,14 @@ import {
 } from '../../lib/core/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { draw } from '../network/draw.js'
-import type { Process } from './engine-process.js'
-import type { Processes } from './process-scheduler.js'
-import { nowhere, StreamEnd, type StreamSide, type StreamUser } from './virtual-socket.js'
+import type { EngineProcess } from './engine-process.js'
+import type { ProcessScheduler } from './process-scheduler.js'
+import {
+  unreachableHost,
+  VirtualSocket,
+  type SocketHost,
+  type SocketListener,
+} from './virtual-socket.js'
 
 /** A process that has not joined after this time asks another member. */
 const JOIN_RETRY_US = 1_000_000
@@ -28,20 +33,24 @@ const SEEDS = 0x73656564
  * The streams of one process: runs the production code of `lib/conversations` on virtual streams instead
  * of sockets.
  */
-export class ProcessStreams implements StreamSide, Dialer {
-  readonly ends: Set<StreamEnd> = new Set()
+export class ProcessConnections implements SocketHost, Dialer {
+  readonly ends: Set<VirtualSocket> = new Set()
   /** Whether its host, or a firewall, refuses streams. */
   refuses = false
   /** The conversations of the current life of the process; made when they are first needed. */
   private current: ConversationManager | undefined
   /** Streams that were open when the host disappeared; see `StreamEnd.revive`. */
-  private abandoned: StreamEnd[] = []
-  private readonly process: Process
-  private readonly processes: Processes
+  private abandoned: VirtualSocket[] = []
+  private readonly process: EngineProcess
+  private readonly processes: ProcessScheduler
   /** Finds the streams of another process by its index. */
-  private readonly hostOf: (index: number) => StreamSide
+  private readonly hostOf: (index: number) => SocketHost
 
-  constructor(process: Process, processes: Processes, hostOf: (index: number) => StreamSide) {
+  constructor(
+    process: EngineProcess,
+    processes: ProcessScheduler,
+    hostOf: (index: number) => SocketHost,
+  ) {
     this.process = process
     this.processes = processes
     this.hostOf = hostOf
@@ -101,8 +110,8 @@ export class ProcessStreams implements StreamSide, Dialer {
     })
   }
 
-  accept(end: StreamEnd): void {
-    end.user = new ProcessLine(this, end)
+  accept(end: VirtualSocket): void {
+    end.listener = new ConversationSocket(this, end)
   }
 
   dial(to: Endpoint, opener: Initiator): void {
@@ -110,17 +119,17 @@ export class ProcessStreams implements StreamSide, Dialer {
     const hidden = processes.hiddenAt(to)
     const target = hidden < 0 ? processes.indexOf(to) : hidden
     if (target < 0) return
-    const other = hidden < 0 ? this.hostOf(target) : nowhere(target)
+    const other = hidden < 0 ? this.hostOf(target) : unreachableHost(target)
     const failed = (evidence: Evidence): void => {
       if (evidence === EVIDENCE.unheard && opener.isPing) {
         for (const one of processes.observers.unheard) one.unheard(process.index, target)
       }
       opener.failed(this.now, evidence)
     }
-    StreamEnd.open(processes, this, other, opener.connectTimeoutMs, {
+    VirtualSocket.open(processes, this, other, opener.connectTimeoutMs, {
       opened: (end) => {
-        const line = new ProcessLine(this, end)
-        end.user = line
+        const line = new ConversationSocket(this, end)
+        end.listener = line
         line.open(opener)
       },
       refused: () => failed(EVIDENCE.refused),
@@ -132,11 +141,11 @@ export class ProcessStreams implements StreamSide, Dialer {
    * Asks a member to let the process join; asks other members in turn until one does. Where none is left,
    * the processes that wait found a cluster.
    */
-  join(seed: number, boot: number = this.process.boot, isAgain = false): void {
+  join(seed: number, boot: number = this.process.boot, isRetry = false): void {
     const { process, processes } = this
     if (process.boot !== boot || process.engine === undefined || process.engine.started) return
     const to = processes.endpointOf(seed)
-    if (isAgain && processes.founderOf(process.index) === process.index) {
+    if (isRetry && processes.founderOf(process.index) === process.index) {
       return processes.input(process, 0, (now) => process.running.start(now))
     }
     const openMs = 2 * processes.protocol.periodMs
@@ -155,17 +164,17 @@ export class ProcessStreams implements StreamSide, Dialer {
     const { reconnectMs } = processes.protocol
     processes.after(1_000 * reconnectMs, () => {
       if (process.boot !== boot || process.engine === undefined) return
-      this.when(() => this.tryMissing())
+      this.when(() => this.syncWithMissingMember())
       this.watchSeeds(boot)
     })
   }
 
-  private tryMissing(): void {
+  private syncWithMissingMember(): void {
     const { process, processes } = this
     const { table, started } = process.running
     const isMissing = (other: number): boolean => {
-      const slot = other as MemberIndex
-      const live = table.has(slot) && isLive(table.word(slot))
+      const member = other as MemberIndex
+      const live = table.has(member) && isLive(table.word(member))
       return !live && processes.clusterOf(other) === processes.clusterOf(process.index)
     }
     const missing = processes.everyNode.filter(isMissing)
@@ -187,14 +196,14 @@ export class ProcessStreams implements StreamSide, Dialer {
 }
 
 /** A conversation on a virtual stream. */
-class ProcessLine implements Connection, StreamUser {
-  private readonly streams: ProcessStreams
-  private readonly end: StreamEnd
+class ConversationSocket implements Connection, SocketListener {
+  private readonly streams: ProcessConnections
+  private readonly end: VirtualSocket
   private conversation: Conversation | undefined
   private closed = false
   private cancelWait: () => void = () => {}
 
-  constructor(streams: ProcessStreams, end: StreamEnd) {
+  constructor(streams: ProcessConnections, end: VirtualSocket) {
     this.streams = streams
     this.end = end
   }

@@ -1,22 +1,22 @@
 import * as core from '../../lib/core/index.js'
-import type { Process } from './engine-process.js'
-import type { ProcessStreams } from './process-connections.js'
-import type { Processes } from './process-scheduler.js'
+import type { EngineProcess } from './engine-process.js'
+import type { ProcessConnections } from './process-connections.js'
+import type { ProcessScheduler } from './process-scheduler.js'
 
 /** The world as the engines of its processes need it. */
-type Around = Pick<Processes, 'indexOf' | 'post' | 'noteChange'> & {
+type OutboxWorld = Pick<ProcessScheduler, 'indexOf' | 'post' | 'noteChange'> & {
   /** Observers are not told yet. */
   readonly beginning: boolean
-  streamsOf(index: number): ProcessStreams
+  streamsOf(index: number): ProcessConnections
 }
 
 /** What leaves a process's engine goes to the world's network, streams and observers. */
 export class ProcessOutbox implements core.Outbox {
-  private readonly process: Process
-  private readonly world: Around
+  private readonly process: EngineProcess
+  private readonly world: OutboxWorld
 
   /** @internal */
-  constructor(process: Process, world: Around) {
+  constructor(process: EngineProcess, world: OutboxWorld) {
     this.process = process
     this.world = world
   }
@@ -26,21 +26,21 @@ export class ProcessOutbox implements core.Outbox {
     if (peer >= 0) this.world.post(this.process.index, peer, bytes, length)
   }
 
-  streamPing(slot: core.MemberIndex, sequence: number): void {
-    this.world.streamsOf(this.process.index).conversations.ping(slot, sequence)
+  streamPing(member: core.MemberIndex, sequence: number): void {
+    this.world.streamsOf(this.process.index).conversations.ping(member, sequence)
   }
 
-  sync(slot: core.MemberIndex): void {
-    this.world.streamsOf(this.process.index).conversations.repair(slot)
+  sync(member: core.MemberIndex): void {
+    this.world.streamsOf(this.process.index).conversations.repair(member)
   }
 
   message(from: core.MemberIndex, bytes: Uint8Array): void {
-    this.process.hears?.(from, bytes, false)
+    this.process.onMessage?.(from, bytes, false)
   }
 
-  changed(slot: core.MemberIndex, from: core.Standing, to: core.Standing): void {
+  changed(member: core.MemberIndex, from: core.Standing, to: core.Standing): void {
     if (!this.world.beginning)
-      this.world.noteChange(this.process.running, this.process.index, slot, from, to)
+      this.world.noteChange(this.process.running, this.process.index, member, from, to)
   }
 
   superseded(): void {

@@ -1,7 +1,7 @@
 import type { Runtime } from '../../lib/runtime/index.js'
 import { draw } from '../network/draw.js'
-import type { Process } from './engine-process.js'
-import type { Processes } from './process-scheduler.js'
+import type { EngineProcess } from './engine-process.js'
+import type { ProcessScheduler } from './process-scheduler.js'
 import { EPOCH_SECONDS } from './world-options.js'
 
 const PURPOSE = 0x72696e67
@@ -10,12 +10,12 @@ const EPOCH_MS = 1_767_225_600_000
 
 /** Clock, timers and randomness of one life of a process, for what runs in it beside its engine. */
 export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
-  private readonly process: Process
-  private readonly processes: Processes
+  private readonly process: EngineProcess
+  private readonly processes: ProcessScheduler
   private readonly boot: number
   private drawn = 0
 
-  constructor(process: Process, processes: Processes) {
+  constructor(process: EngineProcess, processes: ProcessScheduler) {
     this.process = process
     this.processes = processes
     this.boot = process.boot

@@ -1,12 +1,12 @@
 import * as core from '../../lib/core/index.js'
-import { Addresses } from './address-table.js'
-import { Fabric, type FabricOptions } from './simulation-kernel.js'
-import { Foresight, LARGE } from './cache-prefetcher.js'
-import { Machine } from './simulated-machine.js'
-import type { Process } from './engine-process.js'
+import { AddressTable } from './address-table.js'
+import { SimulationKernel, type KernelOptions } from './simulation-kernel.js'
+import { CachePrefetcher, MIN_NODES_FOR_PREFETCH } from './cache-prefetcher.js'
+import { SimulatedMachine } from './simulated-machine.js'
+import type { EngineProcess } from './engine-process.js'
 import type { Datagram } from './observer.js'
 
-export interface ProcessesOptions extends FabricOptions {
+export interface ProcessSchedulerOptions extends KernelOptions {
   readonly protocol: core.ProtocolOptions
   /** The name of each node's cluster. */
   readonly clusterOf: (index: number) => string
@@ -16,30 +16,30 @@ export interface ProcessesOptions extends FabricOptions {
  * Runs the processes of a world: each engine is called when a datagram arrives or its deadline is
  * reached, on its own clock and once its machine gets to it.
  */
-export abstract class Processes extends Fabric {
+export abstract class ProcessScheduler extends SimulationKernel {
   readonly protocol: core.ProtocolOptions
   /** The name of a node's cluster. */
   readonly clusterOf: (index: number) => string
-  protected readonly processes: Process[] = []
+  protected readonly processes: EngineProcess[] = []
   /** @internal The indexes of all nodes. */
   readonly everyNode: readonly number[] = Array.from({ length: this.nodes }, (_, i) => i)
   /** Shared by all nodes, so that a member has the same slot in every table: slot i is node i. */
   protected readonly directory: core.Directory = new core.Directory(true)
-  protected readonly addresses: Addresses = new Addresses(this.capacity)
+  protected readonly addresses: AddressTable = new AddressTable(this.capacity)
   /** The machines that a fault has concerned; undefined for all others. */
-  private readonly machines: (Machine | undefined)[] = Array(this.capacity).fill(undefined)
+  private readonly machines: (SimulatedMachine | undefined)[] = Array(this.capacity).fill(undefined)
   /** When each engine wants to be woken, in local milliseconds. */
   private readonly deadlines: Float64Array = new Float64Array(this.capacity).fill(Infinity)
   /** When the next scheduler entry of each node is due, in virtual microseconds. */
   private readonly wakeTimes: Float64Array = new Float64Array(this.capacity).fill(Infinity)
 
-  constructor(options: ProcessesOptions) {
+  constructor(options: ProcessSchedulerOptions) {
     super(options)
     this.protocol = options.protocol
     this.clusterOf = options.clusterOf
-    if (this.nodes < LARGE) return
-    const foresight = new Foresight(this.processes, this.deadlines, this.directory)
-    this.expect = (nodes, sources, count) => foresight.expect(nodes, sources, count, this.now)
+    if (this.nodes < MIN_NODES_FOR_PREFETCH) return
+    const prefetcher = new CachePrefetcher(this.processes, this.deadlines, this.directory)
+    this.prefetch = (nodes, sources, count) => prefetcher.prefetch(nodes, sources, count, this.now)
   }
 
   /** The engine of a node that is up. */
@@ -88,7 +88,7 @@ export abstract class Processes extends Fabric {
   }
 
   /** @internal */
-  process(index: number): Process {
+  process(index: number): EngineProcess {
     return this.processes[index]
   }
 
@@ -154,7 +154,7 @@ export abstract class Processes extends Fabric {
   }
 
   /** @internal */
-  input(process: Process, length: number, run: (now: number) => number): void {
+  input(process: EngineProcess, length: number, run: (now: number) => number): void {
     this.handle(process, length, () => {
       this.schedule(process.index, run(process.localMs(this.time)))
     })
@@ -175,7 +175,7 @@ export abstract class Processes extends Fabric {
     else this.tick(this.processes[index], now)
   }
 
-  private tick(process: Process, now: number): void {
+  private tick(process: EngineProcess, now: number): void {
     for (const one of this.observers.ticking) one.ticking(process.index)
     this.schedule(process.index, process.running.tick(now))
     for (const one of this.observers.ticked) one.ticked(process.index)
@@ -212,11 +212,11 @@ export abstract class Processes extends Fabric {
     }
   }
 
-  private receive(process: Process, datagram: Datagram): void {
+  private receive(process: EngineProcess, datagram: Datagram): void {
     const { source, bytes, length, place } = datagram
     for (const one of this.observers.arriving) one.arriving(datagram)
     const from = this.addresses.sourceOf(source, this.processes[source].endpoint)
-    this.addresses.heard(from, source)
+    this.addresses.cacheSender(from, source)
     const deadline = process.running.receive(process.localMs(this.time), from, bytes, length)
     this.schedule(process.index, deadline)
     for (const one of this.observers.arrived) one.arrived(datagram)
@@ -226,7 +226,7 @@ export abstract class Processes extends Fabric {
   /**
    * Handles an input now, or later if the machine is busy. False: its buffer is full, the input is lost.
    */
-  private handle(process: Process, length: number, run: () => void): boolean {
+  private handle(process: EngineProcess, length: number, run: () => void): boolean {
     const { machine } = process
     if (machine?.isBusy(this.time)) return machine.defer(length, run)
     machine?.spend(this.time)
@@ -251,8 +251,8 @@ export abstract class Processes extends Fabric {
   }
 
   /** The machine of a node; made when a fault first concerns it. */
-  private machine(index: number): Machine {
-    this.machines[index] ??= new Machine()
+  private machine(index: number): SimulatedMachine {
+    this.machines[index] ??= new SimulatedMachine()
     return (this.processes[index].machine = this.machines[index])
   }
 }

@@ -9,29 +9,29 @@ import {
   type MemberIndex,
   type Word,
 } from '../../lib/core/index.js'
-import type { SharedViews } from './shared-view-store.js'
+import type { SharedViewStore } from './shared-view-store.js'
 
 /** The member table of one engine: its part of the `SharedViews` of all engines. */
-export class SharedTable implements MemberTable {
+export class SharedMemberTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound: number
   size: number
-  private readonly views: SharedViews
+  private readonly views: SharedViewStore
   private readonly directory: Directory
   private readonly observer: number
-  private readonly sizeMax: number
+  private readonly maxSize: number
 
-  constructor(views: SharedViews, observer: number, known: number, sizeMax: number) {
+  constructor(views: SharedViewStore, observer: number, known: number, maxSize: number) {
     this.views = views
     this.directory = views.directory
     this.observer = observer
     this.bound = this.size = known
-    this.sizeMax = sizeMax
+    this.maxSize = maxSize
     views.admit(observer)
   }
 
   get full(): boolean {
-    return this.size >= this.sizeMax
+    return this.size >= this.maxSize
   }
 
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex {
@@ -42,83 +42,83 @@ export class SharedTable implements MemberTable {
     return this.known(this.directory.findId(id))
   }
 
-  private known(slot: MemberIndex): MemberIndex {
-    return slot !== NO_SLOT && this.has(slot) ? slot : NO_SLOT
+  private known(member: MemberIndex): MemberIndex {
+    return member !== NO_SLOT && this.has(member) ? member : NO_SLOT
   }
 
-  add(slot: MemberIndex): void {
-    this.bound = Math.max(this.bound, slot + 1)
+  add(member: MemberIndex): void {
+    this.bound = Math.max(this.bound, member + 1)
     this.size++
-    this.views.set(this.observer, slot, 0, 0)
+    this.views.set(this.observer, member, 0, 0)
   }
 
-  remove(slot: MemberIndex): void {
+  remove(member: MemberIndex): void {
     this.size--
-    this.views.set(this.observer, slot, NO_WORD, 0)
+    this.views.set(this.observer, member, NO_WORD, 0)
   }
 
-  has(slot: number): slot is MemberIndex {
-    return slot < this.bound && this.views.word(this.observer, slot) !== NO_WORD
+  has(member: number): member is MemberIndex {
+    return member < this.bound && this.views.word(this.observer, member) !== NO_WORD
   }
 
-  id(slot: MemberIndex): string {
-    return this.directory.id(slot)
+  id(member: MemberIndex): string {
+    return this.directory.id(member)
   }
 
-  hash(slot: MemberIndex): number {
-    return this.directory.hash(slot)
+  hash(member: MemberIndex): number {
+    return this.directory.hash(member)
   }
 
-  hashHigh(slot: MemberIndex): number {
-    return this.directory.hashHigh(slot)
+  hashHigh(member: MemberIndex): number {
+    return this.directory.hashHigh(member)
   }
 
-  word(slot: MemberIndex): Word {
-    return this.views.word(this.observer, slot)
+  word(member: MemberIndex): Word {
+    return this.views.word(this.observer, member)
   }
 
-  setWord(slot: MemberIndex, word: Word): void {
-    this.views.set(this.observer, slot, word, this.views.address(this.observer, slot))
+  setWord(member: MemberIndex, word: Word): void {
+    this.views.set(this.observer, member, word, this.views.address(this.observer, member))
   }
 
-  endpoint(slot: MemberIndex): Endpoint {
-    return this.views.endpoint(this.observer, slot)
+  endpoint(member: MemberIndex): Endpoint {
+    return this.views.endpoint(this.observer, member)
   }
 
-  endpointLength(slot: MemberIndex): number {
-    return this.views.addressAt(this.observer, slot).endpoint.length
+  endpointLength(member: MemberIndex): number {
+    return this.views.addressAt(this.observer, member).endpoint.length
   }
 
-  copyEndpoint(slot: MemberIndex, out: Uint8Array, at: number): number {
-    const { endpoint } = this.views.addressAt(this.observer, slot)
+  copyEndpoint(member: MemberIndex, out: Uint8Array, at: number): number {
+    const { endpoint } = this.views.addressAt(this.observer, member)
     for (let i = 0; i < endpoint.length; i++) out[at + i] = endpoint[i]
     return at + endpoint.length
   }
 
-  sameEndpoint(slot: MemberIndex, bytes: Uint8Array, offset: number, length: number): boolean {
-    return sameBytes(this.views.addressAt(this.observer, slot).endpoint, bytes, offset, length)
+  sameEndpoint(member: MemberIndex, bytes: Uint8Array, offset: number, length: number): boolean {
+    return sameBytes(this.views.addressAt(this.observer, member).endpoint, bytes, offset, length)
   }
 
-  meta(slot: MemberIndex): Uint8Array {
-    return this.views.addressAt(this.observer, slot).meta
+  meta(member: MemberIndex): Uint8Array {
+    return this.views.addressAt(this.observer, member).meta
   }
 
-  degraded(slot: MemberIndex): boolean {
-    return this.views.addressAt(this.observer, slot).degraded === 1
+  degraded(member: MemberIndex): boolean {
+    return this.views.addressAt(this.observer, member).degraded === 1
   }
 
-  addressIncarnation(slot: MemberIndex): number {
-    return this.views.addressAt(this.observer, slot).incarnation
+  addressIncarnation(member: MemberIndex): number {
+    return this.views.addressAt(this.observer, member).incarnation
   }
 
   setAddress(
-    slot: MemberIndex,
+    member: MemberIndex,
     incarnation: number,
     address: AddressView,
     bytes: Uint8Array,
   ): void {
     const { views, observer } = this
-    const index = views.intern(slot, incarnation, address, bytes)
-    views.set(observer, slot, views.word(observer, slot), index)
+    const index = views.intern(member, incarnation, address, bytes)
+    views.set(observer, member, views.word(observer, member), index)
   }
 }

@@ -48,7 +48,7 @@ const NO_ADDRESS: Address = {
  * test/sim/shared-view-store.test.ts makes the same random changes here and in separate tables. The directory never
  * forgets an id, so a simulation must not make up new ones without end.
  */
-export class SharedViews {
+export class SharedViewStore {
   readonly directory: Directory
   private readonly nodes: number
   /** Whether the table of each observer is in use, and how many are. */
@@ -96,14 +96,18 @@ export class SharedViews {
   begin(endpoints: readonly Endpoint[], word: Word): KnownView {
     const bytes = new Uint8Array(ENDPOINT_BYTES_MAX)
     const view = new ViewHash()
-    for (const [slot, endpoint] of endpoints.entries()) {
+    for (const [subject, endpoint] of endpoints.entries()) {
       const endpointLength = writeEndpoint(endpoint, bytes, 0)
       const none = { endpointOffset: 0, metaOffset: 0, metaLength: 0, degraded: 0 }
-      this.words[slot] = word
-      this.addressOf[slot] = this.intern(slot, word >>> 2, { ...none, endpointLength }, bytes)
-      this.agree(slot, this.addresses[slot][this.addressOf[slot]])
+      this.words[subject] = word
+      this.addressOf[subject] = this.intern(subject, word >>> 2, { ...none, endpointLength }, bytes)
+      this.agree(subject, this.addresses[subject][this.addressOf[subject]])
       const { directory } = this
-      view.add(directory.hash(slot as MemberIndex), directory.hashHigh(slot as MemberIndex), word)
+      view.add(
+        directory.hash(subject as MemberIndex),
+        directory.hashHigh(subject as MemberIndex),
+        word,
+      )
     }
     return { live: endpoints.length, viewLow: view.low, viewHigh: view.high }
   }
@@ -119,55 +123,57 @@ export class SharedViews {
     if (this.inUse[observer] !== 1) return
     this.inUse[observer] = 0
     this.active--
-    for (let slot = 0; slot < this.places.length; slot++) {
-      if (this.places[slot] < 0) continue
-      this.recount(slot)
-      this.settle(slot)
+    for (let subject = 0; subject < this.places.length; subject++) {
+      if (this.places[subject] < 0) continue
+      this.recount(subject)
+      this.settle(subject)
     }
   }
 
-  word(observer: number, slot: number): Word {
-    const place = this.places[slot]
-    return place < 0 ? this.words[slot] : this.blocks[place >> 4][cellOf(observer, place)]
+  word(observer: number, subject: number): Word {
+    const place = this.places[subject]
+    return place < 0 ? this.words[subject] : this.blocks[place >> 4][cellOf(observer, place)]
   }
 
-  address(observer: number, slot: number): number {
-    const place = this.places[slot]
-    if (place < 0) return this.addressOf[slot]
+  address(observer: number, subject: number): number {
+    const place = this.places[subject]
+    if (place < 0) return this.addressOf[subject]
     return this.blocks[place >> 4][cellOf(observer, place) + BLOCK]
   }
 
-  addressAt(observer: number, slot: number): Address {
-    if (this.places[slot] < 0) return this.agreed[slot]
-    return this.addresses[slot]?.[this.address(observer, slot)] ?? NO_ADDRESS
+  addressAt(observer: number, subject: number): Address {
+    if (this.places[subject] < 0) return this.agreed[subject]
+    return this.addresses[subject]?.[this.address(observer, subject)] ?? NO_ADDRESS
   }
 
-  endpoint(observer: number, slot: number): Endpoint {
-    return this.places[slot] < 0 ? this.agreedTexts[slot] : this.addressAt(observer, slot).text
+  endpoint(observer: number, subject: number): Endpoint {
+    return this.places[subject] < 0
+      ? this.agreedTexts[subject]
+      : this.addressAt(observer, subject).text
   }
 
-  private agree(slot: number, address: Address): void {
-    this.agreed[slot] = address
-    this.agreedTexts[slot] = address.text
+  private agree(subject: number, address: Address): void {
+    this.agreed[subject] = address
+    this.agreedTexts[subject] = address.text
   }
 
-  set(observer: number, slot: number, word: Word, address: number): void {
-    if (slot >= this.places.length) this.grow(slot)
-    if (this.places[slot] < 0) this.dispute(slot)
-    const place = this.places[slot]
+  set(observer: number, subject: number, word: Word, address: number): void {
+    if (subject >= this.places.length) this.grow(subject)
+    if (this.places[subject] < 0) this.dispute(subject)
+    const place = this.places[subject]
     const block = this.blocks[place >> 4]
     const cell = cellOf(observer, place)
     const old = block[cell]
     block[cell] = word
     block[cell + BLOCK] = address
-    if (old !== word) this.count(slot, old, word)
-    this.settle(slot)
+    if (old !== word) this.count(subject, old, word)
+    this.settle(subject)
   }
 
   /** The index of an address among the known addresses of the subject; adds it if it is new. */
-  intern(slot: number, incarnation: number, view: AddressView, bytes: Uint8Array): number {
+  intern(subject: number, incarnation: number, view: AddressView, bytes: Uint8Array): number {
     const { endpointOffset, endpointLength, metaOffset, metaLength, degraded } = view
-    const known = this.addresses[slot] ?? []
+    const known = this.addresses[subject] ?? []
     const held = known.findLastIndex((one) => {
       const same = sameBytes(one.endpoint, bytes, endpointOffset, endpointLength)
       return (
@@ -179,77 +185,77 @@ export class SharedViews {
     })
     if (held > 0) return held
     const where = [bytes, endpointOffset, endpointLength] as const
-    const { bytes: endpoint, text } = this.directory.knownEndpoint(slot as MemberIndex, ...where)
+    const { bytes: endpoint, text } = this.directory.knownEndpoint(subject as MemberIndex, ...where)
     const meta = metaLength === 0 ? NO_BYTES : bytes.slice(metaOffset, metaOffset + metaLength)
     const address = { incarnation, endpoint, text, meta, degraded }
     if (known.length > 0) return known.push(address) - 1
-    this.addresses[slot] = [NO_ADDRESS, address]
+    this.addresses[subject] = [NO_ADDRESS, address]
     return 1
   }
 
-  private count(slot: number, old: Word, word: Word): void {
-    if (old === NO_WORD) this.absent[slot]--
-    else if (old === this.latest[slot]) this.holders[slot]--
-    if (word === NO_WORD) this.absent[slot]++
-    else if (word === this.latest[slot]) this.holders[slot]++
-    else if (this.latest[slot] === NO_WORD || word >>> 0 > this.latest[slot] >>> 0) {
-      this.latest[slot] = word
-      this.holders[slot] = 1
+  private count(subject: number, old: Word, word: Word): void {
+    if (old === NO_WORD) this.absent[subject]--
+    else if (old === this.latest[subject]) this.holders[subject]--
+    if (word === NO_WORD) this.absent[subject]++
+    else if (word === this.latest[subject]) this.holders[subject]++
+    else if (this.latest[subject] === NO_WORD || word >>> 0 > this.latest[subject] >>> 0) {
+      this.latest[subject] = word
+      this.holders[subject] = 1
     }
   }
 
-  private recount(slot: number): void {
-    this.latest[slot] = NO_WORD
-    this.holders[slot] = this.absent[slot] = 0
+  private recount(subject: number): void {
+    this.latest[subject] = NO_WORD
+    this.holders[subject] = this.absent[subject] = 0
     for (let observer = 0; observer < this.nodes; observer++) {
       if (this.inUse[observer] === 0) continue
-      const word = this.word(observer, slot)
-      if (word === NO_WORD) this.absent[slot]++
-      else if (word === this.latest[slot]) this.holders[slot]++
-      else if (this.latest[slot] === NO_WORD || word >>> 0 > this.latest[slot] >>> 0) {
-        this.latest[slot] = word
-        this.holders[slot] = 1
+      const word = this.word(observer, subject)
+      if (word === NO_WORD) this.absent[subject]++
+      else if (word === this.latest[subject]) this.holders[subject]++
+      else if (this.latest[subject] === NO_WORD || word >>> 0 > this.latest[subject] >>> 0) {
+        this.latest[subject] = word
+        this.holders[subject] = 1
       }
     }
   }
 
-  private dispute(slot: number): void {
+  private dispute(subject: number): void {
     const place = this.free.pop() ?? this.placesUsed++
     const block = (this.blocks[place >> 4] ??= new Int32Array(2 * BLOCK * this.nodes))
     for (let observer = 0; observer < this.nodes; observer++) {
       const cell = cellOf(observer, place)
-      block[cell] = this.words[slot]
-      block[cell + BLOCK] = this.addressOf[slot]
+      block[cell] = this.words[subject]
+      block[cell + BLOCK] = this.addressOf[subject]
     }
-    this.places[slot] = place
-    this.latest[slot] = this.words[slot]
-    const known = this.words[slot] !== NO_WORD
-    this.holders[slot] = known ? this.active : 0
-    this.absent[slot] = known ? 0 : this.active
+    this.places[subject] = place
+    this.latest[subject] = this.words[subject]
+    const known = this.words[subject] !== NO_WORD
+    this.holders[subject] = known ? this.active : 0
+    this.absent[subject] = known ? 0 : this.active
   }
 
   /** Ends a dispute when all hold the same. */
-  private settle(slot: number): void {
+  private settle(subject: number): void {
     const { active } = this
-    const agreed = this.holders[slot] === active || this.absent[slot] === active
+    const agreed = this.holders[subject] === active || this.absent[subject] === active
     if (!agreed || active === 0) return
     const first = this.inUse.indexOf(1)
-    const address = this.address(first, slot)
+    const address = this.address(first, subject)
     for (let observer = first + 1; observer < this.nodes; observer++) {
-      if (this.inUse[observer] === 1 && this.address(observer, slot) !== address) return
+      if (this.inUse[observer] === 1 && this.address(observer, subject) !== address) return
     }
-    this.words[slot] = this.word(first, slot)
+    this.words[subject] = this.word(first, subject)
     // No observer holds another address any more, so the others are dropped.
-    this.agree(slot, this.addresses[slot]?.[address] ?? NO_ADDRESS)
-    this.addresses[slot] = [NO_ADDRESS, this.agreed[slot]]
-    this.addressOf[slot] = 1
-    this.free.push(this.places[slot])
-    this.places[slot] = -1
+    this.agree(subject, this.addresses[subject]?.[address] ?? NO_ADDRESS)
+    this.addresses[subject] = [NO_ADDRESS, this.agreed[subject]]
+    this.addressOf[subject] = 1
+    this.free.push(this.places[subject])
+    this.places[subject] = -1
   }
 
   /** Makes room for ids that did not exist at the start: forged ones, and those of corrupted packets. */
-  private grow(slot: number): void {
-    const capacity = Math.max(slot + 1, 2 * this.places.length)
+  private grow(subject: number): void {
+    const capacity = Math.max(subject + 1, 2 * this.places.length)
     const larger = (old: Int32Array, fill: number): Int32Array => {
       const array = new Int32Array(capacity).fill(fill, old.length)
       array.set(old)

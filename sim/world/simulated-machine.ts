@@ -1,13 +1,13 @@
 import { draw } from '../network/draw.js'
-import { Clock } from '../time/machine-clock.js'
+import { MachineClock } from '../time/machine-clock.js'
 
 /** Linux's default receive buffer, and the least that it charges for a datagram; in bytes. */
-const INBOX_BYTES = 212_992
+const RECEIVE_BUFFER_BYTES = 212_992
 const DATAGRAM_CHARGE = 768
 const LATENESS = 0x6c617465
 
 /** An input that waits until the machine gets to it. */
-interface Waiting {
+interface QueuedInput {
   readonly bytes: number
   readonly run: () => void
 }
@@ -16,8 +16,8 @@ interface Waiting {
  * What a process runs on: its clock, and whether it gets processor time. While it stands still, inputs
  * wait in a buffer of the size that a socket has; those that do not fit are lost.
  */
-export class Machine {
-  readonly clock: Clock = new Clock()
+export class SimulatedMachine {
+  readonly clock: MachineClock = new MachineClock()
   /** It does nothing before this virtual time, in microseconds. */
   frozenUntil = 0
   /** Time that it takes for each input, in microseconds. */
@@ -28,12 +28,12 @@ export class Machine {
   jitterUs = 0
   /** Inputs that were lost because the buffer was full. */
   overflowed = 0
-  private inbox: Waiting[] = []
+  private queue: QueuedInput[] = []
   private bytes = 0
 
   /** Whether inputs must wait. */
   isBusy(time: number): boolean {
-    return this.frozenUntil > time || this.inbox.length > 0
+    return this.frozenUntil > time || this.queue.length > 0
   }
 
   /** Whether an input that arrives now must wait, or takes time. */
@@ -47,19 +47,19 @@ export class Machine {
    */
   defer(length: number, run: () => void): boolean {
     const bytes = length === 0 ? 0 : Math.max(DATAGRAM_CHARGE, length)
-    if (bytes > 0 && this.bytes + bytes > INBOX_BYTES) {
+    if (bytes > 0 && this.bytes + bytes > RECEIVE_BUFFER_BYTES) {
       this.overflowed++
       return false
     }
     this.bytes += bytes
-    this.inbox.push({ bytes, run })
+    this.queue.push({ bytes, run })
     return true
   }
 
   /** Handles the inputs that wait, until the machine stands still again; true if none is left. */
   catchUp(time: number): boolean {
     while (this.frozenUntil <= time) {
-      const waiting = this.inbox.shift()
+      const waiting = this.queue.shift()
       if (waiting === undefined) return true
       this.bytes -= waiting.bytes
       this.spend(time)
@@ -82,7 +82,7 @@ export class Machine {
 
   /** The process has ended: nothing waits for it any more. */
   clear(): void {
-    this.inbox = []
+    this.queue = []
     this.bytes = 0
     this.frozenUntil = 0
   }

@@ -1,14 +1,14 @@
-import { Letter, Mail } from '../network/datagram-pool.js'
+import { DatagramBuffer, DatagramPool } from '../network/datagram-pool.js'
 import { Network, type NetworkOptions } from '../network/network.js'
-import { Heap } from '../time/heap-scheduler.js'
+import { HeapScheduler } from '../time/heap-scheduler.js'
 import type { Scheduler } from '../time/scheduler.js'
-import { Wheel } from '../time/timing-wheel.js'
+import { TimingWheel } from '../time/timing-wheel.js'
 import * as core from '../../lib/core/index.js'
 import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
 import { Truth } from './truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
-import { Observers } from './observer-registry.js'
+import { ObserverRegistry } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
 
 /** Kinds of entries in the scheduler. */
@@ -21,19 +21,19 @@ const ACTION = 3
  * Entries that may follow each other without time moving on: a base, and more for each node. Beyond that
  * the run is aborted: without latency, nodes that keep answering each other would never end.
  */
-const AT_ONCE = 50_000
-const AT_ONCE_EACH = 1_000
+const MAX_EVENTS_PER_INSTANT = 50_000
+const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
 /**
  * How many entries are announced to `expect` before they are handled: few enough that their data is
  * still in the processor's cache by then, and that hardly any new entry comes in between.
  */
-const AHEAD = 32
+const PREFETCH_EVENTS = 32
 
 /** See `Fabric.judgeStream`. */
 export const REJECTED = -2
 
-export interface FabricOptions {
+export interface KernelOptions {
   readonly nodes: number
   /** The number of processes, if there are extras besides the nodes. */
   readonly capacity?: number
@@ -51,7 +51,7 @@ export interface FabricOptions {
  *     post ─► network: rules, link ─► scheduler ─► deliver
  *     wakeAt, thawAt, at ───────────► scheduler ─► wake, thaw, the action
  */
-export abstract class Fabric {
+export abstract class SimulationKernel {
   /** A hash over all datagrams and changes of views: equal for equal runs. */
   readonly trace: Trace = new Trace()
   /** Like `trace`, but only over changes of views, not over the datagrams that caused them. */
@@ -67,36 +67,36 @@ export abstract class Fabric {
   /** Virtual microseconds. */
   time = 0
   /** @internal */
-  readonly observers: Observers = new Observers()
+  readonly observers: ObserverRegistry = new ObserverRegistry()
   /** @internal */
   readonly cpu: CpuBudgets = new CpuBudgets(this)
   private readonly scheduler: Scheduler
-  private readonly mail = new Mail()
+  private readonly datagrams = new DatagramPool()
   /** Buffers for the datagram that is being sent, and for the one that is being delivered. */
-  private readonly leaving: Letter
-  private readonly come: Letter
+  private readonly sendBuffer: DatagramBuffer
+  private readonly receiveBuffer: DatagramBuffer
   private readonly actions = new Map<number, () => void>()
   private serial = 0
   /** Entries handled since time last moved on. */
-  private atOnce = 0
+  private eventsThisInstant = 0
   /**
    * Called ahead of time with the nodes that the next entries concern, and with the source of each
    * datagram (−1: a timer).
    */
-  protected expect: ((nodes: Int32Array, sources: Int32Array, count: number) => void) | undefined
-  private readonly announced = new Int32Array(AHEAD)
-  private readonly sources = new Int32Array(AHEAD)
+  protected prefetch: ((nodes: Int32Array, sources: Int32Array, count: number) => void) | undefined
+  private readonly prefetchedNodes = new Int32Array(PREFETCH_EVENTS)
+  private readonly sources = new Int32Array(PREFETCH_EVENTS)
   /** How many of the announced entries are not handled yet. */
-  private coming = 0
+  private prefetchedCount = 0
 
-  constructor(options: FabricOptions) {
+  constructor(options: KernelOptions) {
     this.nodes = options.nodes
     this.capacity = options.capacity ?? options.nodes
     this.truth = new Truth(this.capacity, EPOCH_SECONDS)
     this.seed = options.seed
-    this.leaving = new Letter(options.datagramBytes)
-    this.come = new Letter(options.datagramBytes)
-    this.scheduler = options.scheduler === 'heap' ? new Heap() : new Wheel()
+    this.sendBuffer = new DatagramBuffer(options.datagramBytes)
+    this.receiveBuffer = new DatagramBuffer(options.datagramBytes)
+    this.scheduler = options.scheduler === 'heap' ? new HeapScheduler() : new TimingWheel()
     const { network = {} } = options
     this.network = new Network(this.capacity, options.seed, network)
     if (network.lossUntilMs !== undefined) this.at(network.lossUntilMs, () => this.network.calm())
@@ -156,16 +156,16 @@ export abstract class Fabric {
   noteChange(
     { table }: core.SwimNode,
     observer: number,
-    slot: core.MemberIndex,
+    member: core.MemberIndex,
     from: core.Standing,
     to: core.Standing,
   ): void {
-    this.trace.event(this.time, observer, slot, from * 8 + to)
-    this.story.event(this.time, observer, slot, from * 8 + to)
-    if (slot === observer && to === core.ALIVE) {
-      this.truth.spoke(observer, core.incarnationOf(table.word(slot)))
+    this.trace.event(this.time, observer, member, from * 8 + to)
+    this.story.event(this.time, observer, member, from * 8 + to)
+    if (member === observer && to === core.ALIVE) {
+      this.truth.spoke(observer, core.incarnationOf(table.word(member)))
     }
-    for (const one of this.observers.changed) one.changed(observer, slot, from, to)
+    for (const one of this.observers.changed) one.changed(observer, member, from, to)
   }
 
   /**
@@ -179,36 +179,36 @@ export abstract class Fabric {
     length: number,
     isShown: boolean = false,
   ): void {
-    const { leaving: letter, mail } = this
+    const { sendBuffer: buffer, datagrams: mail } = this
     this.cpu.charge(source, CPU_COST_US.send)
     const place = mail.allocate(length)
-    letter.place = place
-    letter.source = source
-    letter.target = target
-    letter.length = length
-    for (let i = 0; i < length; i++) letter.bytes[i] = bytes[i]
-    if (!isShown) for (const one of this.observers.sent) one.sent(letter)
+    buffer.place = place
+    buffer.source = source
+    buffer.target = target
+    buffer.length = length
+    for (let i = 0; i < length; i++) buffer.bytes[i] = bytes[i]
+    if (!isShown) for (const one of this.observers.sent) one.sent(buffer)
     const { packet } = this.network
     packet.source = source
     packet.target = target
-    packet.bytes = letter.bytes
+    packet.bytes = buffer.bytes
     packet.length = length
     packet.stream = false
     packet.time = this.time
     const passed = this.network.judge(packet)
     if (packet.altered || packet.held || packet.copies.length > 0) {
-      for (const one of this.observers.touched) one.touched(letter, packet)
+      for (const one of this.observers.touched) one.touched(buffer, packet)
     }
     if (!passed) {
-      for (const one of this.observers.lost) one.lost(letter)
+      for (const one of this.observers.lost) one.lost(buffer)
       return mail.release(place)
     }
-    letter.length = packet.length
-    mail.put(place, letter)
+    buffer.length = packet.length
+    mail.put(place, buffer)
     const arrival = this.time + packet.delayUs
     for (const extraUs of packet.copies) {
-      const copy = mail.allocate(letter.length)
-      mail.put(copy, letter)
+      const copy = mail.allocate(buffer.length)
+      mail.put(copy, buffer)
       this.scheduler.push(arrival + extraUs, DATAGRAM, copy)
     }
     this.scheduler.push(arrival, DATAGRAM, place)
@@ -239,7 +239,7 @@ export abstract class Fabric {
    * Handles the next entry if it is due by `end`; otherwise sets the time to `end` and returns false.
    */
   protected stepBy(end: number): boolean {
-    if (this.expect !== undefined && --this.coming < 0) this.announce(this.expect)
+    if (this.prefetch !== undefined && --this.prefetchedCount < 0) this.prefetchNext(this.prefetch)
     const found = this.scheduler.next(end)
     if (found) this.step()
     else this.time = end
@@ -247,11 +247,11 @@ export abstract class Fabric {
   }
 
   /** Passes the next entries to `expect`, which loads the memory that all of them need at once. */
-  private announce(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
-    const { announced, sources, mail, scheduler } = this
-    this.coming = scheduler.ahead(announced)
+  private prefetchNext(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
+    const { prefetchedNodes: announced, sources, datagrams: mail, scheduler } = this
+    this.prefetchedCount = scheduler.peek(announced)
     let count = 0
-    for (let i = 0; i < this.coming; i++) {
+    for (let i = 0; i < this.prefetchedCount; i++) {
       const kind = announced[i] & 3
       const value = announced[i] >> 2
       if (kind !== TICK && kind !== DATAGRAM) continue
@@ -263,13 +263,13 @@ export abstract class Fabric {
 
   /** Reads an arrived datagram into a shared buffer: valid until the next call. */
   protected open(place: number): Datagram {
-    this.mail.read(place, this.come)
-    return this.come
+    this.datagrams.read(place, this.receiveBuffer)
+    return this.receiveBuffer
   }
 
   /** Frees the place of a datagram that has been handled. */
   protected release(place: number): void {
-    this.mail.release(place)
+    this.datagrams.release(place)
   }
 
   protected wakeAt(time: number, index: number): void {
@@ -289,15 +289,19 @@ export abstract class Fabric {
   private step(): void {
     this.events++
     const { kind, value, time } = this.scheduler
-    this.atOnce = time === this.time ? this.atOnce + 1 : 0
-    if (this.atOnce > AT_ONCE + AT_ONCE_EACH * this.nodes) throw new Error('time stands still')
+    this.eventsThisInstant = time === this.time ? this.eventsThisInstant + 1 : 0
+    if (
+      this.eventsThisInstant >
+      MAX_EVENTS_PER_INSTANT + MAX_EVENTS_PER_INSTANT_AND_NODE * this.nodes
+    )
+      throw new Error('time stands still')
     this.time = time
     if (kind === DATAGRAM) this.deliver(value)
     else if (kind === TICK || kind === THAW) this.wake(value, kind === THAW)
-    else this.act(value)
+    else this.runAction(value)
   }
 
-  private act(serial: number): void {
+  private runAction(serial: number): void {
     const action = this.actions.get(serial)
     this.actions.delete(serial)
     action?.()

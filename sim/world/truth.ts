@@ -18,24 +18,24 @@ export class Truth {
   /** The incarnation in which it announced its leave; −1: it has not. */
   readonly leftIn: Int32Array
   /** The incarnation with which its present life began. */
-  private readonly bornIn: Int32Array
+  private readonly bootIncarnation: Int32Array
   /** The greatest incarnation that it ever had. */
   readonly incarnation: Int32Array
   /** All incarnations in which it called itself alive. */
-  private readonly spoken: (Set<number> | undefined)[] = []
+  private readonly announced: (Set<number> | undefined)[] = []
   /** The incarnation that all started with. */
-  private readonly first: number
+  private readonly initialIncarnation: number
 
-  constructor(nodes: number, first: number) {
+  constructor(nodes: number, initialIncarnation: number) {
     this.up = new Uint8Array(nodes)
     this.boot = new Int32Array(nodes)
     this.leaving = new Uint8Array(nodes)
     this.stalledUntil = new Float64Array(nodes)
     this.blindUntil = new Float64Array(nodes)
     this.leftIn = new Int32Array(nodes).fill(-1)
-    this.bornIn = new Int32Array(nodes)
+    this.bootIncarnation = new Int32Array(nodes)
     this.incarnation = new Int32Array(nodes).fill(-1)
-    this.first = first
+    this.initialIncarnation = initialIncarnation
   }
 
   booted(index: number, incarnation: number): void {
@@ -44,7 +44,7 @@ export class Truth {
     this.blindUntil[index] = 0
     this.leaving[index] = 0
     this.boot[index]++
-    this.bornIn[index] = incarnation
+    this.bootIncarnation[index] = incarnation
     this.spoke(index, incarnation)
   }
 
@@ -58,7 +58,7 @@ export class Truth {
    * life.
    */
   runsIn(index: number, incarnation: number): boolean {
-    return this.up[index] === 1 && incarnation >= this.bornIn[index]
+    return this.up[index] === 1 && incarnation >= this.bootIncarnation[index]
   }
 
   /** It announces its leave. */
@@ -69,12 +69,13 @@ export class Truth {
 
   spoke(index: number, incarnation: number): void {
     this.incarnation[index] = Math.max(this.incarnation[index], incarnation)
-    if (incarnation !== this.first) (this.spoken[index] ??= new Set()).add(incarnation)
+    if (incarnation !== this.initialIncarnation)
+      (this.announced[index] ??= new Set()).add(incarnation)
   }
 
   /** Whether the process ever called itself alive in this incarnation. */
   hasSpoken(index: number, incarnation: number): boolean {
-    if (incarnation === this.first) return this.boot[index] > 0
-    return this.spoken[index]?.has(incarnation) ?? false
+    if (incarnation === this.initialIncarnation) return this.boot[index] > 0
+    return this.announced[index]?.has(incarnation) ?? false
   }
 }

@@ -1,5 +1,5 @@
 import { CPU_COST_US } from './cpu-budgets.js'
-import { REJECTED, type Fabric } from './simulation-kernel.js'
+import { REJECTED, type SimulationKernel } from './simulation-kernel.js'
 
 /**
  * The first wait before a lost segment is sent again, doubled each time (RFC 6298): for a SYN, and for
@@ -8,7 +8,7 @@ import { REJECTED, type Fabric } from './simulation-kernel.js'
 const OPEN_RETRY_US = 1_000_000
 const DATA_RETRY_US = 200_000
 /** A segment that has not got through for this long breaks the stream. */
-const BREAK_US = 30_000_000
+const RETRANSMISSION_LIMIT_US = 30_000_000
 /**
  * After this long without traffic an operating system checks whether the other end still knows the
  * stream.
@@ -18,26 +18,26 @@ const KEEP_ALIVE_US = 30_000_000
 const RESET_US = 1_000
 
 /** The process and the host at one end of a stream. */
-export interface StreamSide {
+export interface SocketHost {
   readonly index: number
   /** How the host answers a new stream. `nothing`: the host is gone. */
   readonly answers: 'takes' | 'refuses' | 'nothing'
   /** The ends that its process has open. */
-  readonly ends: Set<StreamEnd>
+  readonly ends: Set<VirtualSocket>
   /** Another process has opened a stream: set `end.user` to receive from it. */
-  accept(end: StreamEnd): void
+  accept(end: VirtualSocket): void
   /** Has the process handle an input of `length` bytes, once it gets processor time. */
   when(run: () => void): void
 }
 
 /** The host at the address of a node that is not there: streams to it get no answer. */
-export function nowhere(index: number): StreamSide {
-  const nothing = (): void => {}
-  return { index, answers: 'nothing', ends: new Set(), accept: nothing, when: nothing }
+export function unreachableHost(index: number): SocketHost {
+  const noop = (): void => {}
+  return { index, answers: 'nothing', ends: new Set(), accept: noop, when: noop }
 }
 
 /** Receives what arrives at one end of a stream. */
-export interface StreamUser {
+export interface SocketListener {
   heard(bytes: Uint8Array): void
   /** The other end has closed it, or it is broken: nothing more comes. */
   ended(): void
@@ -59,7 +59,7 @@ interface Segment {
 
 /** The outcome of opening a stream: at most one of these is called. */
 export interface OpenEvents {
-  opened(end: StreamEnd): void
+  opened(end: VirtualSocket): void
   /** The host runs, but refuses the stream. */
   refused(): void
   /** The host has not answered in time. */
@@ -70,11 +70,11 @@ export interface OpenEvents {
  * One end of a virtual stream: messages in order, over the same network as the datagrams. Lost segments
  * are sent again, after longer and longer waits, until the stream counts as broken.
  */
-export class StreamEnd {
-  user: StreamUser | undefined
-  private peer!: StreamEnd
-  private readonly host: StreamSide
-  private readonly fabric: Fabric
+export class VirtualSocket {
+  listener: SocketListener | undefined
+  private peer!: VirtualSocket
+  private readonly host: SocketHost
+  private readonly kernel: SimulationKernel
   /** Its process has ended. */
   private gone = false
   private closed = false
@@ -87,25 +87,25 @@ export class StreamEnd {
   /** When the last segment arrives. Later segments arrive no earlier, so the order is kept. */
   private busyUntil = 0
 
-  private constructor(host: StreamSide, fabric: Fabric) {
+  private constructor(host: SocketHost, kernel: SimulationKernel) {
     this.host = host
-    this.fabric = fabric
+    this.kernel = kernel
   }
 
   /** Opens a stream with a SYN and a SYN-ACK; the first message is the third segment. */
   static open(
-    fabric: Fabric,
-    own: StreamSide,
-    other: StreamSide,
+    kernel: SimulationKernel,
+    own: SocketHost,
+    other: SocketHost,
     withinMs: number,
     events: OpenEvents,
   ): void {
-    const near = new StreamEnd(own, fabric)
-    const far = new StreamEnd(other, fabric)
+    const near = new VirtualSocket(own, kernel)
+    const far = new VirtualSocket(other, kernel)
     near.peer = far
     far.peer = near
     own.ends.add(near)
-    fabric.cpu.charge(own.index, CPU_COST_US.connection)
+    kernel.cpu.charge(own.index, CPU_COST_US.connection)
     let over = false
     const end = (tell: () => void): void => {
       if (over) return
@@ -114,7 +114,7 @@ export class StreamEnd {
       near.when(tell)
     }
     // A process that stands still is told once it goes on: what is abandoned before tells it nothing.
-    const cancel = fabric.after(withinMs * 1_000, () => {
+    const cancel = kernel.after(withinMs * 1_000, () => {
       end(() => (near.abandon(), events.unanswered()))
     })
     const refuse = (): void => end(() => (near.abandon(), events.refused()))
@@ -122,38 +122,38 @@ export class StreamEnd {
       const { answers } = other
       if (answers === 'nothing' || over) return
       if (answers === 'refuses') {
-        const delay = fabric.judgeStream(other.index, own.index, 0)
-        if (delay >= 0) fabric.after(delay, refuse)
+        const delay = kernel.judgeStream(other.index, own.index, 0)
+        if (delay >= 0) kernel.after(delay, refuse)
         return
       }
       other.ends.add(far)
       // The host accepts the stream even while the process stands still; but where its answer does not get
       // through, there is none.
       const accept = (): void => {
-        fabric.cpu.charge(other.index, CPU_COST_US.connection)
+        kernel.cpu.charge(other.index, CPU_COST_US.connection)
         other.accept(far)
       }
       const left = (): void => far.when(accept)
       const opened = (): void => end(() => events.opened(near))
-      far.carry({ length: 0, retryUs: OPEN_RETRY_US, arrived: opened, left })
+      far.enqueue({ length: 0, retryUs: OPEN_RETRY_US, arrived: opened, left })
     }
-    near.carry({ length: 0, retryUs: OPEN_RETRY_US, arrived, opens: true, rejected: refuse })
+    near.enqueue({ length: 0, retryUs: OPEN_RETRY_US, arrived, opens: true, rejected: refuse })
   }
 
   send(message: Uint8Array): void {
     const bytes = message.slice()
-    const { fabric, host, peer } = this
+    const { kernel: fabric, host, peer } = this
     fabric.cpu.charge(host.index, CPU_COST_US.send)
     for (const one of fabric.observers.streamed) one.streamed(host.index, peer.host.index, bytes)
     const arrived = (): void => this.peer.arrive(bytes)
-    this.carry({ length: bytes.length, retryUs: DATA_RETRY_US, arrived })
+    this.enqueue({ length: bytes.length, retryUs: DATA_RETRY_US, arrived })
   }
 
   close(): void {
     if (this.closed) return
     this.closed = true
     this.host.ends.delete(this)
-    this.carry({ length: 0, retryUs: DATA_RETRY_US, arrived: () => this.peer.finish() })
+    this.enqueue({ length: 0, retryUs: DATA_RETRY_US, arrived: () => this.peer.finish() })
   }
 
   /**
@@ -171,7 +171,7 @@ export class StreamEnd {
   }
 
   private tell(arrived: () => void): void {
-    const { fabric, host, peer } = this
+    const { kernel: fabric, host, peer } = this
     const delay = fabric.judgeStream(host.index, peer.host.index, 0)
     if (delay >= 0) fabric.after(delay, arrived)
   }
@@ -193,14 +193,14 @@ export class StreamEnd {
    * later.
    */
   revive(): void {
-    this.fabric.after(KEEP_ALIVE_US, () => this.peer.end())
+    this.kernel.after(KEEP_ALIVE_US, () => this.peer.end())
   }
 
   private arrive(bytes: Uint8Array): void {
-    const { fabric, host, peer } = this
+    const { kernel: fabric, host, peer } = this
     if ((this.gone || this.isForgotten) && host.answers !== 'nothing') return this.reset()
     fabric.trace.datagram(fabric.time, peer.host.index, host.index, bytes, bytes.length)
-    this.when(() => this.user?.heard(bytes))
+    this.when(() => this.listener?.heard(bytes))
   }
 
   private finish(): void {
@@ -213,7 +213,7 @@ export class StreamEnd {
       if (this.closed) return
       this.closed = true
       this.host.ends.delete(this)
-      this.user?.ended()
+      this.listener?.ended()
     })
   }
 
@@ -232,14 +232,14 @@ export class StreamEnd {
     this.revive()
   }
 
-  private carry(segment: Segment): void {
+  private enqueue(segment: Segment): void {
     this.queue.push(segment)
-    if (this.queue.length === 1) this.next()
+    if (this.queue.length === 1) this.transmitNext()
   }
 
   /** Sends the first segment until it gets through, then the next one. */
-  private next(): void {
-    const { fabric, host, peer, queue } = this
+  private transmitNext(): void {
+    const { kernel: fabric, host, peer, queue } = this
     const since = fabric.time
     const attempt = (waitUs: number): void => {
       const [{ length, arrived, opens, left, rejected = () => this.reject() }] = queue
@@ -247,13 +247,13 @@ export class StreamEnd {
       const delay = fabric.judgeStream(host.index, peer.host.index, length, opens)
       if (delay === REJECTED) return void fabric.after(RESET_US, rejected)
       if (delay < 0) {
-        if (fabric.time - since >= BREAK_US) return this.end()
+        if (fabric.time - since >= RETRANSMISSION_LIMIT_US) return this.end()
         return void fabric.after(waitUs, () => attempt(2 * waitUs))
       }
       this.busyUntil = Math.max(this.busyUntil, fabric.time + delay)
       fabric.after(this.busyUntil - fabric.time, arrived)
       queue.shift()
-      if (queue.length > 0) this.next()
+      if (queue.length > 0) this.transmitNext()
       left?.()
     }
     attempt(queue[0].retryUs)

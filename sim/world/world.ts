@@ -4,22 +4,22 @@ import { endpointAt, endpointOn } from './address-table.js'
 import { SECOND_CLUSTER, withoutExtras } from './extras.js'
 import type { Observer } from './observer.js'
 import type { FaultableEngines } from './faultable.js'
-import { Process } from './engine-process.js'
+import { EngineProcess } from './engine-process.js'
 import { ProcessOutbox } from './process-outbox.js'
-import { ProcessStreams } from './process-connections.js'
+import { ProcessConnections } from './process-connections.js'
 import { LEAVING } from './leaving.js'
 import { StoreTrouble } from './store-trouble.js'
-import { Processes } from './process-scheduler.js'
-import { Records } from './member-record-cache.js'
-import { SharedTable } from './shared-member-table.js'
-import { SharedViews } from './shared-view-store.js'
+import { ProcessScheduler } from './process-scheduler.js'
+import { MemberRecordCache } from './member-record-cache.js'
+import { SharedMemberTable } from './shared-member-table.js'
+import { SharedViewStore } from './shared-view-store.js'
 import { EPOCH_SECONDS, type Memory, type WorldOptions } from './world-options.js'
 
 /**
  * Up to this many nodes watch each other over streams. In larger worlds, to save memory, the members that
  * would have watched a node are worked out when it ends.
  */
-const WATCHING_MAX = 256
+const MAX_WATCHING_NODES = 256
 /** Ports of nodes that share hosts, and of processes that come back on another one. */
 const FIRST_PORT = 10_000
 const FRESH_PORTS = 30_000
@@ -29,8 +29,8 @@ const FRESH_PORTS = 30_000
  * simulated network. Single-threaded and deterministic: it reads no clock, and each random number is a
  * function of the seed.
  */
-export class World extends Processes implements FaultableEngines {
-  private readonly records: Records = new Records()
+export class World extends ProcessScheduler implements FaultableEngines {
+  private readonly records: MemberRecordCache = new MemberRecordCache()
   /** @internal True while nodes learn the first members, before time starts: observers are not told. */
   beginning = false
   /** The links to the store of leases, if a ring has one. */
@@ -38,11 +38,11 @@ export class World extends Processes implements FaultableEngines {
   /** Nodes that are to become the voters of the ring: see `elect`. */
   elected: readonly number[] = []
   private readonly options: WorldOptions
-  private readonly views: SharedViews
+  private readonly views: SharedViewStore
   /** How often a process has come back on another port. */
-  private moves = 0
+  private portChanges = 0
   /** The streams of each process that ever had any. */
-  private readonly streams = new Map<number, ProcessStreams>()
+  private readonly streams = new Map<number, ProcessConnections>()
 
   constructor(options: WorldOptions) {
     const protocol = core.protocolOptions(options.profile, options.protocol)
@@ -55,13 +55,13 @@ export class World extends Processes implements FaultableEngines {
     }
     super({ ...options, seed, capacity, protocol, clusterOf, datagramBytes: protocol.mtuBytes })
     this.options = options
-    this.views = new SharedViews(this.nodes, this.directory)
+    this.views = new SharedViewStore(this.nodes, this.directory)
     for (let i = 0; i < capacity; i++) {
       this.directory.enterId(this.id(i))
-      this.processes.push(new Process(i, this.firstEndpoint(i)))
+      this.processes.push(new EngineProcess(i, this.firstEndpoint(i)))
     }
     for (const observer of options.observers ?? []) this.observe(observer)
-    if (this.nodes <= WATCHING_MAX) this.watchEachOther()
+    if (this.nodes <= MAX_WATCHING_NODES) this.watchEachOther()
     if (options.start !== 'empty') this.startTogether()
   }
 
@@ -92,8 +92,8 @@ export class World extends Processes implements FaultableEngines {
   /** The state in which `observer` holds `subject`; `ABSENT`: it does not know it. */
   standing(observer: number, subject: number): core.Standing {
     const { table } = this.engine(observer)
-    const slot = subject as core.MemberIndex
-    return table.has(slot) ? core.stateOf(table.word(slot)) : core.ABSENT
+    const member = subject as core.MemberIndex
+    return table.has(member) ? core.stateOf(table.word(member)) : core.ABSENT
   }
 
   /** Whether these nodes, all that are up by default, have equal view hashes. */
@@ -110,7 +110,7 @@ export class World extends Processes implements FaultableEngines {
    */
   boot(index: number, seed?: number, memory: Memory = 'lost'): void {
     const process = this.processes[index]
-    const saved = process.remembers(memory)
+    const saved = process.loadSavedState(memory)
     this.create(process, saved?.incarnation ?? process.wallSeconds(this.time))
     process.running.learn(process.localMs(this.time), saved?.records ?? [])
     if (seed === undefined)
@@ -123,7 +123,7 @@ export class World extends Processes implements FaultableEngines {
   moveOn(index: number, seed?: number, memory?: Memory): void {
     const process = this.processes[index]
     this.addresses.move(process.endpoint, -1)
-    process.endpoint = endpointOn(this.hostOf(index), FRESH_PORTS + this.moves++)
+    process.endpoint = endpointOn(this.hostOf(index), FRESH_PORTS + this.portChanges++)
     this.addresses.move(process.endpoint, index)
     this.boot(index, seed, memory)
   }
@@ -170,13 +170,13 @@ export class World extends Processes implements FaultableEngines {
    */
   kill(index: number): void {
     this.streamsOf(index).refuses = true
-    if (this.nodes > WATCHING_MAX) this.resetWatchers(index)
+    if (this.nodes > MAX_WATCHING_NODES) this.resetWatchers(index)
     this.crash(index)
   }
 
   /** A firewall ends a node's streams, and refuses new ones. */
   refuse(index: number): void {
-    if (this.nodes > WATCHING_MAX) this.resetWatchers(index)
+    if (this.nodes > MAX_WATCHING_NODES) this.resetWatchers(index)
     this.streamsOf(index).refuse()
   }
 
@@ -196,10 +196,12 @@ export class World extends Processes implements FaultableEngines {
   }
 
   /** @internal */
-  streamsOf(index: number): ProcessStreams {
+  streamsOf(index: number): ProcessConnections {
     let streams = this.streams.get(index)
     if (streams === undefined) {
-      streams = new ProcessStreams(this.processes[index], this, (other) => this.streamsOf(other))
+      streams = new ProcessConnections(this.processes[index], this, (other) =>
+        this.streamsOf(other),
+      )
       this.streams.set(index, streams)
     }
     return streams
@@ -239,9 +241,10 @@ export class World extends Processes implements FaultableEngines {
     return endpoint
   }
 
-  private create(process: Process, incarnation: number, shared?: core.KnownView): void {
+  private create(process: EngineProcess, incarnation: number, shared?: core.KnownView): void {
     const { index, endpoint } = process
-    const table = shared && new SharedTable(this.views, index, this.nodes, this.protocol.membersMax)
+    const table =
+      shared && new SharedMemberTable(this.views, index, this.nodes, this.protocol.membersMax)
     process.begin()
     this.streams.get(index)?.begin()
     this.unschedule(index)
@@ -262,7 +265,7 @@ export class World extends Processes implements FaultableEngines {
     this.truth.booted(index, incarnation)
     for (const one of this.observers.booted) one.booted(index)
     const { seeds = true } = this.options
-    if (seeds && this.nodes <= WATCHING_MAX) this.streamsOf(index).watchSeeds()
+    if (seeds && this.nodes <= MAX_WATCHING_NODES) this.streamsOf(index).watchSeeds()
   }
 
   /** Members keep silent streams open to each other, as in production. */
@@ -289,8 +292,8 @@ export class World extends Processes implements FaultableEngines {
       if (delay < 0) continue
       this.after(delay, () => {
         if (process.engine === undefined) return
-        const slot = index as core.MemberIndex
-        this.input(process, 0, (now) => process.running.streamReset(now, slot, true))
+        const member = index as core.MemberIndex
+        this.input(process, 0, (now) => process.running.streamReset(now, member, true))
       })
     }
   }
@@ -302,7 +305,7 @@ export class World extends Processes implements FaultableEngines {
     for (const process of processes) this.schedule(process.index, process.running.start(0, false))
   }
 
-  private startDense(processes: readonly Process[]): void {
+  private startDense(processes: readonly EngineProcess[]): void {
     for (const process of processes) this.create(process, EPOCH_SECONDS)
     const records = processes.map((process) => process.running.record)
     this.beginning = true
@@ -312,7 +315,7 @@ export class World extends Processes implements FaultableEngines {
     this.beginning = false
   }
 
-  private startShared(processes: readonly Process[]): void {
+  private startShared(processes: readonly EngineProcess[]): void {
     const word = core.wordOf(EPOCH_SECONDS, core.ALIVE)
     const known = this.views.begin(
       processes.map(({ endpoint }) => endpoint),

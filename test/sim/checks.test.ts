@@ -1,9 +1,15 @@
 import { gyre } from '#proto/gyre'
 import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../lib/core/index.js'
-import { type Aftermath, LIVENESS, SAFETY, type Scene, Sometimes } from '../../sim/checks/index.js'
-import { Wire } from '../../sim/checks/datagram-decoder.js'
+import {
+  type RunSummary,
+  LIVENESS,
+  SAFETY,
+  type CheckContext,
+  SituationTracker,
+} from '../../sim/checks/index.js'
+import { DatagramDecoder } from '../../sim/checks/datagram-decoder.js'
 import { EMPTY_PLAN, type Plan, run, World } from '../../sim/index.js'
-import { planted } from '../../sim/plants/index.js'
+import { injectBug } from '../../sim/plants/index.js'
 import t from 'tap'
 
 t.test('the checks of liveness find what never comes to rest', async (t) => {
@@ -46,9 +52,10 @@ t.test('health beyond its bounds is reported at the next tick', (t) => {
   const reports: string[] = []
   const engine = { health: 8 }
   const world = { engine: () => engine, protocolOf: () => ({ healthMax: 8 }) }
-  const report: Scene['report'] = (_check, _observer, _subject, what) => void reports.push(what)
-  const scene = { world, report } as unknown as Scene
-  const check = SAFETY.find(({ name }) => name === 'S10')?.begin(scene)
+  const report: CheckContext['report'] = (_check, _observer, _subject, what) =>
+    void reports.push(what)
+  const scene = { world, report } as unknown as CheckContext
+  const check = SAFETY.find(({ name }) => name === 'S10')?.start(scene)
   for (const health of [8, 9, 0, -1]) {
     engine.health = health
     check?.ticked?.(0)
@@ -60,13 +67,13 @@ t.test('health beyond its bounds is reported at the next tick', (t) => {
 t.test('a check reports, the rest of its run says nothing new', async (t) => {
   const reports: string[] = []
   const world = new World({ nodes: 4 })
-  const scene: Scene = {
+  const scene: CheckContext = {
     world,
-    wire: new Wire(),
+    decoder: new DatagramDecoder(),
     report: (check, observer, subject, what) =>
       void reports.push(`${check} ${observer} ${subject} ${what}`),
   }
-  const running = new Map(SAFETY.map((check) => [check.name, check.begin(scene)]))
+  const running = new Map(SAFETY.map((check) => [check.name, check.start(scene)]))
   // A view that lies: the events do not say so.
   world.run(1_000)
   world.truth.up[2] = 0
@@ -89,7 +96,7 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
     const from = Buffer.from('node-1')
     const pingReq = { sequence, target: Buffer.from('node-3'), budgetMs: 100 }
     const bytes = gyre.Packet.encode({ label: 1, from, pingReq }).finish()
-    scene.wire.forget()
+    scene.decoder.reset()
     running.get('S8')?.sent?.({ source: 1, target: 2, length: bytes.length, bytes, place: 0 })
   }
   for (let sequence = 1; sequence < 4_200; sequence++) ask(sequence)
@@ -103,23 +110,25 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
     engine: { value: () => ({ inside: crowded, table: { size: 1 } }) },
   }) as World
   const bounded = SAFETY.find(({ name }) => name === 'S19')
-  bounded?.begin({ ...scene, world: full }).second?.()
+  bounded?.start({ ...scene, world: full }).second?.()
   t.equal(reports.length, 9)
   reports.length = 0
-  const burst = { plan: EMPTY_PLAN, world, burst: 1e6, asleep: [] } as unknown as Aftermath
-  LIVENESS.find(({ name }) => name === 'L11')?.judge(burst, scene)
+  const burst = { plan: EMPTY_PLAN, world, burst: 1e6, asleep: [] } as unknown as RunSummary
+  LIVENESS.find(({ name }) => name === 'L11')?.evaluate(burst, scene)
   t.match(reports, [/L11.*1000000 datagrams in 100 ms after a stall/])
   reports.length = 0
   const leave: Plan['faults'] = [{ kind: 'leave', atMs: 0, nodes: [3] }]
   const unseen = { plan: { ...EMPTY_PLAN, faults: leave }, world, falseSuspects: 1 }
-  LIVENESS.find(({ name }) => name === 'L6')?.judge(unseen as unknown as Aftermath, scene)
+  LIVENESS.find(({ name }) => name === 'L6')?.evaluate(unseen as unknown as RunSummary, scene)
   t.match(reports, [/L6 -1 -1 1 suspicions/, /L6 0 3 its leave was not seen/])
   const stalled = new World({ nodes: 2 })
   stalled.stall(0, 1_000)
   const calls: string[] = []
   const twenty = SAFETY.find(({ name }) => name === 'S20')
   const report = (check: string): void => void calls.push(check)
-  twenty?.begin({ world: stalled, wire: new Wire(), report }).sent?.({ ...datagram, source: 0 })
+  twenty
+    ?.start({ world: stalled, decoder: new DatagramDecoder(), report })
+    .sent?.({ ...datagram, source: 0 })
   t.same(calls, ['S20'])
 })
 
@@ -134,20 +143,21 @@ t.test('a merge that goes by order is found at the end', async (t) => {
   const found: string[] = []
   const report = (check: string): void => void found.push(check)
   const orderless = SAFETY.find(({ name }) => name === 'S16')
-  const judge = (): void => orderless?.begin({ world, wire: new Wire(), report }).end?.()
+  const judge = (): void =>
+    orderless?.start({ world, decoder: new DatagramDecoder(), report }).end?.()
   // Some suspect the member that has gone, others have not heard of it yet.
   world.run(1_000)
   world.crash(3)
   t.ok(world.runUntil(() => world.engine(0).viewLow !== world.engine(7).viewLow, 10_000))
   judge()
   t.same(found, [])
-  t.teardown(planted('last-writer-wins'))
+  t.teardown(injectBug('last-writer-wins'))
   judge()
   t.same(found, ['S16'])
 })
 
 t.test('a sweep sees a leave that overtakes a suspicion', async (t) => {
-  const sometimes = new Sometimes(new World({ nodes: 2 }))
+  const sometimes = new SituationTracker(new World({ nodes: 2 }))
   sometimes.changed(0, 1, SUSPECT, LEFT)
   t.ok(sometimes.met.has('leave races suspicion'))
 })

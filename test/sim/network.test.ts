@@ -1,4 +1,4 @@
-import { StreamEnd } from '../../sim/world/virtual-socket.js'
+import { VirtualSocket } from '../../sim/world/virtual-socket.js'
 import { type Latency, latencyUs } from '../../sim/network/latency.js'
 import { Network } from '../../sim/network/network.js'
 import { DROP, Packet, PASS, REJECT, type Rule } from '../../sim/network/packet.js'
@@ -167,8 +167,8 @@ t.test('Firewalls', async (t) => {
 })
 
 /** Opens a stream from node 0 to node 1; what happens to its ends is added to `heard`. */
-function streamTo(world: World, heard: string[]): StreamEnd[] {
-  const ends: StreamEnd[] = []
+function streamTo(world: World, heard: string[]): VirtualSocket[] {
+  const ends: VirtualSocket[] = []
   const far = world.streamsOf(1)
   const user = (name: string) => ({
     heard: () => void heard.push(`${name} heard`),
@@ -176,15 +176,15 @@ function streamTo(world: World, heard: string[]): StreamEnd[] {
   })
   far.accept = (end) => {
     heard.push('accepted')
-    end.user = user('far')
+    end.listener = user('far')
     ends[1] = end
   }
-  StreamEnd.open(world, world.streamsOf(0), far, 2_000, {
+  VirtualSocket.open(world, world.streamsOf(0), far, 2_000, {
     refused: () => void heard.push('refused'),
     unanswered: () => void heard.push('unanswered'),
     opened: (end) => {
       heard.push('opened')
-      end.user = user('near')
+      end.listener = user('near')
       ends[0] = end
     },
   })
@@ -297,10 +297,10 @@ t.test(
       const world = new World({ nodes: 2, protocol: { watches: 0, periodMs: 60_000 } })
       const heard: string[] = []
       const events = { refused: t.fail, unanswered: t.fail }
-      StreamEnd.open(world, world.streamsOf(0), world.streamsOf(1), 1_000, {
+      VirtualSocket.open(world, world.streamsOf(0), world.streamsOf(1), 1_000, {
         ...events,
         opened: (end) => {
-          end.user = {
+          end.listener = {
             heard: () => void heard.push('bytes'),
             ended: () => void heard.push('ended'),
           }

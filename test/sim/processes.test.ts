@@ -12,7 +12,7 @@ import {
 import { promisify } from 'node:util'
 import t from 'tap'
 import { simulate, simulation, type SimulatedNode, type SimulateOptions } from '../../sim/index.js'
-import { planted } from '../../sim/plants/index.js'
+import { injectBug } from '../../sim/plants/index.js'
 import { virtualGlobals } from '../../sim/simulate/virtual-globals.js'
 
 // What the code of a simulated process sees: its own time, timers, requests and disk.
@@ -370,7 +370,7 @@ t.test('what was waited for in vain is told with what each member sees', async (
 })
 
 t.test('a ring that breaks its promise fails the simulation', async (t) => {
-  t.teardown(planted('votes-for-all'))
+  t.teardown(injectBug('votes-for-all'))
   const cutOff = simulate({ nodes: 3, seed: 1 }, async (world) => {
     const voters = ['node-0', 'node-1', 'node-2']
     const clusters = await world.joinAll()

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { nowhere } from '../../sim/world/virtual-socket.js'
+import { unreachableHost } from '../../sim/world/virtual-socket.js'
 import { DROP, PASS, simulate, type SimulatedNode, type SimulatedWorld } from '../../sim/index.js'
 
 t.test('requests that reach no handler in a whole network fail the simulation', async (t) => {
@@ -31,7 +31,7 @@ t.test('requests that reach no handler in a whole network fail the simulation', 
 })
 
 t.test('where no host is, nothing runs', async (t) => {
-  const side = nowhere(3)
+  const side = unreachableHost(3)
   side.when(() => t.fail('nobody is there'))
   t.equal(side.answers, 'nothing')
 })

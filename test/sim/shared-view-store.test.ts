@@ -1,14 +1,14 @@
 import { Directory, type Endpoint, NO_SLOT, type MemberIndex } from '../../lib/core/index.js'
 import { endpointAt, indexAt } from '../../sim/world/address-table.js'
-import { Machine } from '../../sim/world/simulated-machine.js'
-import { SharedTable } from '../../sim/world/shared-member-table.js'
-import { SharedViews } from '../../sim/world/shared-view-store.js'
+import { SimulatedMachine } from '../../sim/world/simulated-machine.js'
+import { SharedMemberTable } from '../../sim/world/shared-member-table.js'
+import { SharedViewStore } from '../../sim/world/shared-view-store.js'
 import t from 'tap'
 
 // What a world is made of, each part by itself.
 
 t.test('a machine that stands still keeps what comes in, up to its buffer', async (t) => {
-  const machine = new Machine()
+  const machine = new SimulatedMachine()
   const done: number[] = []
   machine.frozenUntil = 100
   t.ok(machine.isBusy(50))
@@ -38,9 +38,9 @@ t.test('shared views hold what a table of one’s own would hold', async (t) => 
   const directory = new Directory(true)
   const endpoints = [0, 1, 2].map(endpointAt)
   for (const id of ['a', 'b', 'c']) directory.enterId(id)
-  const views = new SharedViews(3, directory)
+  const views = new SharedViewStore(3, directory)
   views.begin(endpoints, 40)
-  const tables = [0, 1, 2].map((observer) => new SharedTable(views, observer, 3, 4))
+  const tables = [0, 1, 2].map((observer) => new SharedMemberTable(views, observer, 3, 4))
   const [one, two, three] = tables
   const b = 1 as MemberIndex
   const place = { endpointOffset: 0, endpointLength: 6, metaOffset: 6, metaLength: 2 }

@@ -3,9 +3,9 @@ import t from 'tap'
 import { labelOf, type Endpoint, type MemberIndex } from '../../lib/core/index.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../sim/index.js'
-import type { Checks } from '../../sim/checks/index.js'
+import type { SafetyCheckRunner } from '../../sim/checks/index.js'
 import { partsOf } from '../base/parts.js'
-import { planted } from '../../sim/plants/index.js'
+import { injectBug } from '../../sim/plants/index.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {
   return clusters.every(({ members }) => members.length === count)
@@ -273,7 +273,7 @@ t.test('the safety checks look on', async (t) => {
   }
 
   t.test('and a bug of the engine fails a user’s test by the name of its check', async (t) => {
-    const unplant = planted('no-refute')
+    const unplant = injectBug('no-refute')
     t.teardown(unplant)
     await t.rejects(simulate({ nodes: 4, seed: 3 }, cutOff), {
       code: 'UNSAFE',
@@ -283,7 +283,7 @@ t.test('the safety checks look on', async (t) => {
   })
 
   t.test('at whatever members are called, in sealed clusters too', async (t) => {
-    const unplant = planted('verdict-without-suspicion')
+    const unplant = injectBug('verdict-without-suspicion')
     t.teardown(unplant)
     const keys = [Buffer.alloc(32, 1)]
     const named = simulate({ nodes: 3 }, async (world) => {
@@ -315,7 +315,7 @@ t.test('the safety checks look on', async (t) => {
     const world = new SimulatedWorld({ nodes: 2 })
     t.same(world.violations(true), [])
     t.equal(world.indexOf('10.9.9.9:7946' as Endpoint), -1)
-    const { checks } = world as unknown as { checks: Checks }
+    const { checks } = world as unknown as { checks: SafetyCheckRunner }
     checks.report('S16', -1, -1, 'so')
     await t.rejects(
       world.play(async () => {}),

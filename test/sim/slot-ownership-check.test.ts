@@ -1,12 +1,15 @@
 import t from 'tap'
 import type { Ownership } from '../../lib/ownership/index.js'
-import { RightsCheck, type Actor } from '../../sim/checks/rings/slot-ownership-check.js'
+import {
+  SlotOwnershipCheck,
+  type CheckedMember,
+} from '../../sim/checks/rings/slot-ownership-check.js'
 import { World } from '../../sim/index.js'
 import * as Partitions from '../../sim/network/partitions.js'
 import * as Rules from '../../sim/network/rules.js'
 
 /** A member of a ring that says whatever it is told to. */
-function actor(index: number, slots: readonly number[], term = 1n): Actor {
+function actor(index: number, slots: readonly number[], term = 1n): CheckedMember {
   const heldSlots = new Map(slots.map((slot) => [slot, { slot, term }]))
   const claims = { holder: () => `node-${index}` }
   const ownership = { heldSlots, claims } as unknown as Ownership
@@ -14,11 +17,11 @@ function actor(index: number, slots: readonly number[], term = 1n): Actor {
   return { index, id: `node-${index}`, ownership, ring, acts: (slot) => heldSlots.has(slot) }
 }
 
-function checked(sure: boolean, actors: readonly Actor[], nodes = 4) {
+function checked(sure: boolean, actors: readonly CheckedMember[], nodes = 4) {
   const found: string[] = []
   const world = new World({ nodes })
   const scene = { world, slots: 4, sure, calm: false, ownedMs: 10_000, actors: () => actors }
-  const check = new RightsCheck(
+  const check = new SlotOwnershipCheck(
     scene,
     (name, one, other) => void found.push(`${name} ${one} ${other}`),
   )
@@ -29,7 +32,7 @@ t.test('two that act for one slot are found while time passes, and lower terms',
   const [one, other] = [actor(0, [1], 9n), actor(2, [1, 3], 5n)]
   const { check, found } = checked(true, [one, other])
   check.acquired(one, [1], 9n, undefined, 'join')
-  check.look()
+  check.sample()
   t.same(found, ['R8 2 0', 'R7 2 -1'])
 })
 
@@ -43,14 +46,14 @@ t.test('what was never parted takes nothing by force, and owns nothing twice', a
   check.acquired(one, [1], 1n, undefined, 'join')
   check.acquired(other, [1], 2n, 'node-0', 'failure')
   t.same(found, ['R14 2 0'])
-  check.look()
+  check.sample()
   t.equal(found.length, 1, 'two claims may need a moment to meet')
   world.run(3_500)
-  check.look()
+  check.sample()
   t.same(found, ['R14 2 0', 'R15 0 2'])
   check.gone(one)
   check.acquired(one, [1], 3n, undefined, 'join')
-  check.look()
+  check.sample()
   t.equal(found.length, 2, 'its new life owns the slot since this moment only')
 })
 
@@ -62,7 +65,7 @@ t.test(
     check.acquired(one, [1], 1n, undefined, 'join')
     check.acquired(other, [1], 2n, 'node-0', 'failure')
     world.run(7_500)
-    check.look()
+    check.sample()
     t.same(found, [])
   },
 )
@@ -88,15 +91,15 @@ t.test('where all members reach each other, each slot has one owner', async (t) 
     const actors = owners.map((index) => actor(index, [1]))
     const { check, world, found } = checked(false, actors.length > 0 ? actors : [actor(0, [])])
     spoil(world)
-    check.look()
+    check.sample()
     for (const slot of [0, 2, 3]) check.acquired(actor(3, []), [slot], 1n, undefined, 'join')
     for (const one of actors) check.acquired(one, [1], 1n, undefined, 'join')
     for (let second = 0; second < 12; second++) {
       world.run(1_000)
       check.second()
     }
-    check.unfound(2, 1, 5_000)
-    check.unfound(2, 1, 1_500)
+    check.ownerNotFound(2, 1, 5_000)
+    check.ownerNotFound(2, 1, 1_500)
     return [...new Set(found)]
   }
   const links = { from: [0], to: [1], ways: 'both' } as const

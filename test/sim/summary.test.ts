@@ -1,7 +1,7 @@
 import t from 'tap'
 import { outcomeLines } from '../../sim/command/outcome-lines.js'
 import { EMPTY_PLAN, run, World, type Fault, type Outcome, type Plan } from '../../sim/index.js'
-import { figureSaid } from '../../sim/plans/figures.js'
+import { formatFigure } from '../../sim/plans/figures.js'
 import { exporters, type OutputFiles } from '../../sim/report/outputs.js'
 import { Course, type Wrong } from '../../sim/report/recorder.js'
 import { summaryOf } from '../../sim/report/summary.js'
@@ -273,12 +273,12 @@ t.test('findings of a check are told once, with their rule', async (t) => {
 })
 
 t.test('figures have units', async (t) => {
-  t.equal(figureSaid('healMs', 12_000), '12 s')
-  t.equal(figureSaid('healMs', 340), '340 ms')
-  t.equal(figureSaid('healMs', 0), '0 s')
-  t.equal(figureSaid('healMs', -1), 'never')
-  t.equal(figureSaid('bytes', 1_188), '1,188 a second and node')
-  t.equal(figureSaid('falselyDead', 1), '1 member')
-  t.equal(figureSaid('moves', 2), '2 times')
-  t.equal(figureSaid('of another build', 2), '2')
+  t.equal(formatFigure('healMs', 12_000), '12 s')
+  t.equal(formatFigure('healMs', 340), '340 ms')
+  t.equal(formatFigure('healMs', 0), '0 s')
+  t.equal(formatFigure('healMs', -1), 'never')
+  t.equal(formatFigure('bytes', 1_188), '1,188 a second and node')
+  t.equal(formatFigure('falselyDead', 1), '1 member')
+  t.equal(formatFigure('moves', 2), '2 times')
+  t.equal(formatFigure('of another build', 2), '2')
 })

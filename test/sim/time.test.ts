@@ -1,13 +1,13 @@
-import { Clock } from '../../sim/time/machine-clock.js'
-import { Heap } from '../../sim/time/heap-scheduler.js'
+import { MachineClock } from '../../sim/time/machine-clock.js'
+import { HeapScheduler } from '../../sim/time/heap-scheduler.js'
 import type { Scheduler } from '../../sim/time/scheduler.js'
-import { Wheel } from '../../sim/time/timing-wheel.js'
+import { TimingWheel } from '../../sim/time/timing-wheel.js'
 import fc from 'fast-check'
 import t from 'tap'
 
 for (const [name, make] of [
-  ['heap', () => new Heap()],
-  ['wheel', () => new Wheel()],
+  ['heap', () => new HeapScheduler()],
+  ['wheel', () => new TimingWheel()],
 ] as const) {
   t.test(`the ${name} is a list sorted by time, then by order`, async () => {
     const delay = fc.oneof(
@@ -28,7 +28,7 @@ for (const [name, make] of [
           scheduler.push(now + delay, value & 3, value)
           naive.push({ time: now + delay, value })
           naive = naive.toSorted((a, b) => a.time - b.time || a.value - b.value)
-          for (let i = scheduler.ahead(soon) - 1; i >= 0; i--) {
+          for (let i = scheduler.peek(soon) - 1; i >= 0; i--) {
             if (soon[i] !== naive[i].value * 4 + (naive[i].value & 3)) return false
           }
           const limit = take === 0 ? now + wait : Infinity
@@ -53,7 +53,7 @@ for (const [name, make] of [
   t.test(`the ${name} grows, and holds years`, async (t) => {
     const scheduler: Scheduler = make()
     t.notOk(scheduler.next(Infinity))
-    t.equal(scheduler.ahead(new Int32Array(5)), 0)
+    t.equal(scheduler.peek(new Int32Array(5)), 0)
     for (let i = 0; i < 3_000; i++) scheduler.push((i * 7_919) % 3_000, 0, i)
     for (let i = 0; i < 3_000; i++) {
       if (!scheduler.next(i) || scheduler.time !== i) t.fail(`out of order at ${i}`)
@@ -69,7 +69,7 @@ for (const [name, make] of [
 }
 
 t.test('a clock drifts against virtual time, and nothing else', async (t) => {
-  const clock = new Clock()
+  const clock = new MachineClock()
   t.equal(clock.ms(5_000_000), 5_000)
   clock.drift(10_000_000, 1_000)
   t.equal(clock.ms(10_000_000), 10_000)
@@ -83,7 +83,7 @@ t.test('a clock drifts against virtual time, and nothing else', async (t) => {
 t.test(
   'a suspended machine knows how long it was, and a paused virtual machine does not',
   async (t) => {
-    const [suspended, frozen] = [new Clock(), new Clock()]
+    const [suspended, frozen] = [new MachineClock(), new MachineClock()]
     for (const clock of [suspended, frozen]) t.equal(clock.ms(5_000_000), 5_000)
     suspended.suspend(5_000_000, 4_000_000)
     frozen.freeze(5_000_000, 4_000_000)
@@ -105,7 +105,7 @@ t.test(
 )
 
 t.test('a suspension that is too short to be seen makes a clock late', async (t) => {
-  const clock = new Clock()
+  const clock = new MachineClock()
   t.equal(clock.ms(1_000_000), 1_000)
   clock.suspend(1_000_000, 64_000)
   t.equal(clock.ms(2_000_000), 1_936)
@@ -114,7 +114,7 @@ t.test('a suspension that is too short to be seen makes a clock late', async (t)
 })
 
 t.test('a timer waits for what is left of it when its clock has stood still', async (t) => {
-  const clock = new Clock()
+  const clock = new MachineClock()
   const world = { time: 0 }
   const told: (number | string)[] = []
   const timer = (): (() => void) =>
@@ -135,7 +135,7 @@ t.test('a timer waits for what is left of it when its clock has stood still', as
 })
 
 t.test('of two sleeps at a time only the longer one counts', async (t) => {
-  const clock = new Clock()
+  const clock = new MachineClock()
   clock.suspend(0, 10_000_000)
   clock.suspend(2_000_000, 3_000_000)
   clock.freeze(4_000_000, 1_000_000)

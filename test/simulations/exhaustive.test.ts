@@ -2,7 +2,7 @@ import t from 'tap'
 import { OwnershipModel } from '../../sim/exhaustive/ownership-model.js'
 import { searchAll, type Model } from '../../sim/exhaustive/search.js'
 import { copyOf, hashOf } from '../../sim/exhaustive/snapshot.js'
-import { planted } from '../../sim/plants/index.js'
+import { injectBug } from '../../sim/plants/index.js'
 
 const CALM = { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 }
 const once = { most: 40_000 }
@@ -76,7 +76,7 @@ for (const [plant, bounds] of Object.entries({
   'takes-before-it-is-given': { ...CALM, steps: 4 },
 })) {
   t.test(`the planted bug ${plant} is found by it`, async (t) => {
-    t.teardown(planted(plant))
+    t.teardown(injectBug(plant))
     const { failure } = searchAll(new OwnershipModel(bounds), once)
     t.ok(failure, String(failure?.path.join(' · ')))
   })

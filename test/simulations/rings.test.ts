@@ -1,12 +1,12 @@
 import t from 'tap'
 import type { VoterMemory } from '../../lib/ownership/index.js'
 import { encodeUserPacket } from '../../lib/wire/index.js'
-import { Owners } from '../../sim/world/rings/simulated-ring.js'
-import { DiskWriter, VoterDisk } from '../../sim/world/rings/voter-disk.js'
+import { SimulatedRing } from '../../sim/world/rings/simulated-ring.js'
+import { VoterDiskWriter, VoterDisk } from '../../sim/world/rings/voter-disk.js'
 import { PlacementCheck } from '../../sim/checks/rings/placement-check.js'
-import { RingCheck } from '../../sim/checks/rings/ring-invariant-check.js'
+import { RingInvariantCheck } from '../../sim/checks/rings/ring-invariant-check.js'
 import { DEFAULT_RING, type RingPlan } from '../../sim/plans/ring-plan.js'
-import { unrest } from '../../sim/checks/rings/ring-convergence.js'
+import { whyNotConverged } from '../../sim/checks/rings/ring-convergence.js'
 import * as Rules from '../../sim/network/rules.js'
 import { readScenario, World } from '../../sim/index.js'
 
@@ -24,15 +24,19 @@ t.test('a ring in a file is checked', async (t) => {
   })
 })
 
-function settled(nodes: number, ring: Partial<RingPlan> = {}): Owners {
-  const owners = new Owners(new World({ nodes, seed: 5 }), { ...DEFAULT_RING, slots: 16, ...ring })
+function settled(nodes: number, ring: Partial<RingPlan> = {}): SimulatedRing {
+  const owners = new SimulatedRing(new World({ nodes, seed: 5 }), {
+    ...DEFAULT_RING,
+    slots: 16,
+    ...ring,
+  })
   owners.world.run(8_000)
   return owners
 }
 
 t.test('above 20 nodes each slot has a few voters of its own', async (t) => {
   const owners = settled(22, { mode: 'majority' })
-  t.equal(unrest(owners), undefined)
+  t.equal(whyNotConverged(owners), undefined)
   t.equal(owners.node(0)?.ownership.voterConfig?.votersOf(3)[0].length, 5)
   owners.node(0)?.receive(1, Uint8Array.of(255))
   owners.node(0)?.post('a stranger', Uint8Array.of(1))
@@ -42,12 +46,12 @@ t.test('above 20 nodes each slot has a few voters of its own', async (t) => {
   })
   owners.node(0)?.receive(1, bytes)
   owners.world.run(10)
-  t.equal(unrest(owners), undefined, 'a slot that the ring has not is ignored')
+  t.equal(whyNotConverged(owners), undefined, 'a slot that the ring has not is ignored')
 })
 
 t.test('a member need not open the ring', async (t) => {
   const owners = settled(4, { participants: [0, 1, 2] })
-  t.equal(unrest(owners), undefined)
+  t.equal(whyNotConverged(owners), undefined)
   t.equal(owners.node(3), undefined)
   t.same(owners.node(0)?.ringMembers.participants.length, 3)
   const voters = settled(3, { participants: [1, 2], mode: 'majority' })
@@ -62,7 +66,7 @@ t.test('a detour goes over a stream, or over a member that reaches both', async 
     const owners = settled(nodes)
     const { world } = owners
     let heard = 0
-    world.process(1).hears = () => void heard++
+    world.process(1).onMessage = () => void heard++
     spoil(world)
     owners.node(0)?.detour('node-1', Uint8Array.of(255))
     world.run(10)
@@ -102,12 +106,12 @@ t.test('a detour goes over a stream, or over a member that reaches both', async 
 
 // oxlint-disable-next-line typescript/no-explicit-any -- what is spoilt here is private
 const inside = (of: unknown): any => of
-const partsOf = (owner: ReturnType<Owners['node']>): any => {
+const partsOf = (owner: ReturnType<SimulatedRing['node']>): any => {
   return inside(owner?.ownership).parts
 }
 
 t.test('rest is told from unrest', async (t) => {
-  const spoil: [(owners: Owners) => void, RegExp][] = [
+  const spoil: [(owners: SimulatedRing) => void, RegExp][] = [
     [(o) => partsOf(o.node(0)).outgoing.want(first(o, 0), 'node-1'), /on their way/],
     [(o) => partsOf(o.node(0)).held.delete(first(o, 0)), /has 0 owners/],
     [(o) => o.node(1)?.ownership.claims.merge(first(o, 0), 'node-2', 2n ** 62n), /knows not/],
@@ -123,10 +127,10 @@ t.test('rest is told from unrest', async (t) => {
   ]
   for (const [how, expected] of spoil) {
     const owners = settled(3)
-    t.equal(unrest(owners), undefined)
+    t.equal(whyNotConverged(owners), undefined)
     how(owners)
     if (String(expected).includes('way')) partsOf(owners.node(0)).sender.start(1e9)
-    t.match(unrest(owners), expected)
+    t.match(whyNotConverged(owners), expected)
   }
 })
 
@@ -145,26 +149,26 @@ t.test('a member that miscounts the voters is found', async (t) => {
   t.same(found, ['R17 1'])
 })
 
-function first(owners: Owners, node: number): number {
+function first(owners: SimulatedRing, node: number): number {
   const [slot] = owners.node(node)?.ownership.heldSlots.keys() ?? []
   return slot as number
 }
 
 t.test('where most voters are dead no member owns a slot, and that is rest', async (t) => {
   const owners = settled(3, { mode: 'majority' })
-  t.equal(unrest(owners), undefined)
+  t.equal(whyNotConverged(owners), undefined)
   owners.world.kill(1)
   owners.world.kill(2)
   owners.world.run(20_000)
   t.equal(owners.node(0)?.ownership.heldSlots.size, 0)
-  t.equal(unrest(owners), undefined)
+  t.equal(whyNotConverged(owners), undefined)
   owners.world.kill(0)
-  t.equal(unrest(owners), undefined, 'nor where all are')
+  t.equal(whyNotConverged(owners), undefined, 'nor where all are')
 })
 
 t.test('the judge measures how long slots have two owners, and none', async (t) => {
   const owners = settled(6)
-  const judge = new RingCheck(owners, () => {}, false)
+  const judge = new RingInvariantCheck(owners, () => {}, false)
   owners.observe(judge)
   owners.world.kill(2)
   owners.world.run(5_000)
@@ -176,7 +180,10 @@ t.test('the judge measures how long slots have two owners, and none', async (t) 
 })
 
 t.test('a process has the ring only once it has been let in', async (t) => {
-  const owners = new Owners(new World({ nodes: 3, start: 'empty' }), { ...DEFAULT_RING, slots: 16 })
+  const owners = new SimulatedRing(new World({ nodes: 3, start: 'empty' }), {
+    ...DEFAULT_RING,
+    slots: 16,
+  })
   const { world } = owners
   world.boot(0)
   world.run(1_000)
@@ -196,7 +203,7 @@ t.test('a loss of power takes back what a voter has not synced', async (t) => {
     after: (_ms: number, step: () => void) => (steps.push(step), () => {}),
   }
   const disk = new VoterDisk()
-  const writer = new DiskWriter({ disk, runtime })
+  const writer = new VoterDiskWriter({ disk, runtime })
   const memory = (ceiling: bigint): VoterMemory => {
     const voters = { epoch: 0, ids: ['a'], next: [] }
     return { voters, ceiling, promised: 0n, accepted: { ballot: 0n, next: [] } }
@@ -214,7 +221,7 @@ t.test('a loss of power takes back what a voter has not synced', async (t) => {
   steps.shift()?.()
   t.same([disk.synced?.ceiling, kept, writer.isUnwritten], [1n, ['first'], true])
   steps.shift()?.()
-  t.equal(new DiskWriter({ disk, runtime }).isUnwritten, true, 'the next process finds more')
+  t.equal(new VoterDiskWriter({ disk, runtime }).isUnwritten, true, 'the next process finds more')
   t.equal(disk.found?.ceiling, 2n)
   disk.losePower()
   t.equal(disk.found?.ceiling, 1n)

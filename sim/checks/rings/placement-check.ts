@@ -1,13 +1,13 @@
 import { diff, Ring, type Assignment } from '../../../lib/ring/index.js'
-import { holdsGone, type Owners } from '../../world/rings/simulated-ring.js'
+import { isConsideredGone, type SimulatedRing } from '../../world/rings/simulated-ring.js'
 import type { Report } from './slot-ownership-check.js'
-import type { RingNode } from '../../world/rings/simulated-ring-member.js'
+import type { SimulatedRingMember } from '../../world/rings/simulated-ring-member.js'
 
 /** The default load bound of a cluster's rings. */
 const LOAD_BOUND = 1.25
 
 /** The ring of a node at the last check. */
-interface Seen {
+interface PlacementSnapshot {
   readonly boot: number
   readonly participants: readonly string[]
   readonly assignment: Assignment
@@ -18,30 +18,33 @@ interface Seen {
  * and against those of other nodes.
  */
 export class PlacementCheck {
-  private readonly owners: Owners
+  private readonly owners: SimulatedRing
   private readonly report: Report
-  private readonly last: (Seen | undefined)[] = []
+  private readonly last: (PlacementSnapshot | undefined)[] = []
   /** Nodes that were wrong a second ago about how many voters they see. */
   private readonly miscounts = new Set<number>()
   /** The owners in a newly made ring, by its participants. */
   private readonly fresh = new Map<string, string>()
 
-  constructor(owners: Owners, report: Report) {
+  constructor(owners: SimulatedRing, report: Report) {
     this.owners = owners
     this.report = report
   }
 
   second(): void {
-    const targets = new Map<string, { readonly node: RingNode; readonly owners: string }>()
+    const targets = new Map<
+      string,
+      { readonly node: SimulatedRingMember; readonly owners: string }
+    >()
     for (const node of this.owners.all()) {
       // Skip a ring that has not yet taken in the latest change.
       if (!this.owners.world.engine(node.index).started || node.isStale) continue
       const assignment = node.ring.assignment()
       const owners = assignment.owners.join()
-      this.sane(node)
-      this.counts(node)
-      this.pure(node, owners)
-      this.moved(node, assignment)
+      this.checkCoverageAndLoad(node)
+      this.checkMinority(node)
+      this.checkDeterminism(node, owners)
+      this.checkMinimalMovement(node, assignment)
       const known = targets.get(node.ringMembers.hash)
       if (known === undefined) targets.set(node.ringMembers.hash, { node, owners })
       else if (known.owners !== owners) {
@@ -54,12 +57,12 @@ export class PlacementCheck {
    * R2, R3, R5: each slot has an owner, no member that is gone takes part, and none exceeds the load
    * bound.
    */
-  private sane(node: RingNode): void {
+  private checkCoverageAndLoad(node: SimulatedRingMember): void {
     const { world } = this.owners
     const { participants } = node.ringMembers
     for (const id of participants) {
       const subject = world.engine(node.index).table.findId(id)
-      if (!world.up(subject) || !holdsGone(world, node.index, subject)) continue
+      if (!world.up(subject) || !isConsideredGone(world, node.index, subject)) continue
       this.report('R3', node.index, subject, `${id} is eligible, and held to be gone`)
     }
     const loads = [...node.ring.loads().values()]
@@ -67,18 +70,18 @@ export class PlacementCheck {
     if (participants.length > 0 && total !== node.ring.slots) {
       this.report('R2', node.index, -1, `${total} of ${node.ring.slots} slots have an owner`)
     }
-    const most = bound(node.ring.slots, participants.length)
+    const most = maxLoad(node.ring.slots, participants.length)
     if (Math.max(0, ...loads) > most) this.report('R5', node.index, -1, `loads ${loads}`)
   }
 
   /** R17: a member knows whether it sees too few voters to own anything. */
-  private counts({ index, id, ownership, ringMembers }: RingNode): void {
+  private checkMinority({ index, id, ownership, ringMembers }: SimulatedRingMember): void {
     const { voterConfig } = ownership
     if (voterConfig === undefined) return
     const { world } = this.owners
     const sees = (voter: string): boolean => {
       const subject = world.engine(index).table.findId(voter)
-      return voter === id || (subject >= 0 && !holdsGone(world, index, subject))
+      return voter === id || (subject >= 0 && !isConsideredGone(world, index, subject))
     }
     const { ids, next } = voterConfig.voters
     const lists = [ids, next].filter(({ length }) => length > 0)
@@ -91,7 +94,7 @@ export class PlacementCheck {
   }
 
   /** R1: the placement depends only on who takes part, not on what was before. */
-  private pure(node: RingNode, owners: string): void {
+  private checkDeterminism(node: SimulatedRingMember, owners: string): void {
     const participants = node.ringMembers.participants.toSorted()
     const key = participants.join()
     let expected = this.fresh.get(key)
@@ -108,36 +111,36 @@ export class PlacementCheck {
    * R4: if a single member joins or leaves, a slot moves between the others only if the load bound
    * forces it.
    */
-  private moved(node: RingNode, assignment: Assignment): void {
+  private checkMinimalMovement(node: SimulatedRingMember, assignment: Assignment): void {
     const { boot } = node
     const participants = [...node.ringMembers.participants]
     const before = this.last[node.index]
     this.last[node.index] = { boot, participants, assignment }
     if (before === undefined || before.boot !== boot) return
-    const came = participants.filter((id) => !before.participants.includes(id))
-    const went = before.participants.filter((id) => !participants.includes(id))
-    if (came.length + went.length !== 1) return
+    const joined = participants.filter((id) => !before.participants.includes(id))
+    const left = before.participants.filter((id) => !participants.includes(id))
+    if (joined.length + left.length !== 1) return
     const slots = assignment.owners.length
     const full = (
       owners: Assignment['owners'],
       id: string | undefined,
       members: number,
     ): boolean => {
-      return owners.filter((owner) => owner === id).length === bound(slots, members)
+      return owners.filter((owner) => owner === id).length === maxLoad(slots, members)
     }
     for (const { slot, from, to } of diff(before.assignment, assignment)) {
-      if (to === came[0] || from === went[0]) continue
+      if (to === joined[0] || from === left[0]) continue
       // The load bound forces it: its old owner is full now, or its new owner was full before.
       const forced =
         full(assignment.owners, from, participants.length) ||
         full(before.assignment.owners, to, before.participants.length)
-      const mover = [...came, ...went].join()
+      const mover = [...joined, ...left].join()
       const what = `${mover} came or went, and slot ${slot} moved from ${from} to ${to}`
       if (!forced) this.report('R4', node.index, -1, what)
     }
   }
 }
 
-function bound(slots: number, members: number): number {
+function maxLoad(slots: number, members: number): number {
   return Math.ceil((LOAD_BOUND * slots) / Math.max(1, members))
 }

@@ -1,4 +1,4 @@
-import type { Owners } from '../../world/rings/simulated-ring.js'
+import type { SimulatedRing } from '../../world/rings/simulated-ring.js'
 import { canOwn } from './can-own.js'
 
 /**
@@ -6,7 +6,7 @@ import { canOwn } from './can-own.js'
  * It is the owner by placement, and all members know it: so a request sent to any member is executed
  * within one hop (R11).
  */
-export function unrest(owners: Owners): string | undefined {
+export function whyNotConverged(owners: SimulatedRing): string | undefined {
   const { world, plan } = owners
   const up = world.running().filter((index) => world.truth.leaving[index] === 0)
   const nodes = up.map((index) => owners.node(index)).filter((node) => node !== undefined)

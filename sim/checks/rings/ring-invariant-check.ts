@@ -1,25 +1,29 @@
 import type { RunningCheck } from '../check.js'
 import type { Conflict, HeldSlot, Reason, Term } from '../../../lib/ownership/index.js'
 import { Ring } from '../../../lib/ring/index.js'
-import { holdsGone, type Owners, type RingObserver } from '../../world/rings/simulated-ring.js'
+import {
+  isConsideredGone,
+  type SimulatedRing,
+  type RingObserver,
+} from '../../world/rings/simulated-ring.js'
 import { PlacementCheck } from './placement-check.js'
-import type { RingNode } from '../../world/rings/simulated-ring-member.js'
-import { ownedMs, RightsCheck, type Report } from './slot-ownership-check.js'
+import type { SimulatedRingMember } from '../../world/rings/simulated-ring-member.js'
+import { ownedMs, SlotOwnershipCheck, type Report } from './slot-ownership-check.js'
 
 /**
  * Checks R1 to R17 throughout a run. What holds only without failures (no gap, no overlap) is checked
  * only if the plan has nothing but planned changes.
  */
-export class RingCheck implements RunningCheck, RingObserver {
-  private readonly owners: Owners
+export class RingInvariantCheck implements RunningCheck, RingObserver {
+  private readonly owners: SimulatedRing
   private readonly report: Report
   private readonly placement: PlacementCheck
-  private readonly rights: RightsCheck
+  private readonly slotOwnership: SlotOwnershipCheck
   /** The longest time until all knew the voters that were asked for. */
   private votersMs = 0
 
   /** `calm`: the plan has only planned changes. */
-  constructor(owners: Owners, report: Report, calm: boolean, isAgeing: boolean = false) {
+  constructor(owners: SimulatedRing, report: Report, calm: boolean, isAgeing: boolean = false) {
     const { world, plan } = owners
     this.owners = owners
     this.report = report
@@ -34,80 +38,80 @@ export class RingCheck implements RunningCheck, RingObserver {
       ownedMs: ownedMs(plan.takeAfterMs),
       actors: () => owners.all(),
     }
-    this.rights = new RightsCheck(scene, report)
+    this.slotOwnership = new SlotOwnershipCheck(scene, report)
   }
 
   acquired(
-    node: RingNode,
+    node: SimulatedRingMember,
     slots: readonly number[],
     term: Term,
     from: string | undefined,
     reason: Reason,
   ): void {
-    if (reason === 'failure' || reason === 'leave') this.inherited(node, slots, from as string)
-    this.rights.acquired(node, slots, term, from, reason)
+    if (reason === 'failure' || reason === 'leave') this.checkFailover(node, slots, from as string)
+    this.slotOwnership.acquired(node, slots, term, from, reason)
   }
 
   released(
-    node: RingNode,
+    node: SimulatedRingMember,
     slots: readonly HeldSlot[],
     reason: Reason,
     to: string | undefined,
   ): void {
-    this.rights.released(node, slots, reason, to)
+    this.slotOwnership.released(node, slots, reason, to)
   }
 
-  gone(node: RingNode): void {
-    this.rights.gone(node)
+  gone(node: SimulatedRingMember): void {
+    this.slotOwnership.gone(node)
   }
 
-  conflict(_node: RingNode, { slot }: Conflict): void {
-    this.rights.contested(slot)
+  conflict(_node: SimulatedRingMember, { slot }: Conflict): void {
+    this.slotOwnership.contested(slot)
   }
 
   /** See `RightsCheck.endPrelude`. */
   endPrelude(calm: boolean): void {
-    this.rights.endPrelude(calm)
+    this.slotOwnership.endPrelude(calm)
   }
 
-  look(): void {
-    this.rights.look()
+  sample(): void {
+    this.slotOwnership.sample()
   }
 
   second(): void {
     this.placement.second()
-    this.rights.second()
-    this.elected()
+    this.slotOwnership.second()
+    this.measureVoterChange()
   }
 
   get figures(): Record<string, number> {
-    return { ...this.rights.figures, votersMs: this.votersMs }
+    return { ...this.slotOwnership.figures, votersMs: this.votersMs }
   }
 
   end(): void {
-    this.rights.end()
+    this.slotOwnership.end()
   }
 
   /** Looks whether all members know the voters that were asked for. */
-  private elected(): void {
-    const { asked, world } = this.owners
+  private measureVoterChange(): void {
+    const { requestedVoters: asked, world } = this.owners
     if (asked === undefined) return
     this.votersMs = Math.max(this.votersMs, Math.round((world.time - asked.atUs) / 1_000))
     const areKnown = this.owners.all().every(({ ownership: { voterConfig } }) => {
       return String(voterConfig?.voters.ids.toSorted()) === String(asked.ids)
     })
-    if (areKnown) this.owners.asked = undefined
+    if (areKnown) this.owners.requestedVoters = undefined
   }
 
   /**
    * R9 and R10: slots are taken only from a member that is held to be gone, and only by its first
    * replica.
    */
-  private inherited(node: RingNode, slots: readonly number[], from: string): void {
+  private checkFailover(node: SimulatedRingMember, slots: readonly number[], from: string): void {
     const { world, plan } = this.owners
     const subject = world.engine(node.index).table.findId(from)
-    const lives = subject >= 0 && !holdsGone(world, node.index, subject)
-    if (lives && !node.isStale) {
+    const isAlive = subject >= 0 && !isConsideredGone(world, node.index, subject)
+    if (isAlive && !node.isStale) {
       this.report('R10', node.index, subject, `took ${slots.length} slots from ${from}, who lives`)
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })

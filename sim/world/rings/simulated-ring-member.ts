@@ -20,46 +20,51 @@ import type {
 import type { Ring } from '../../../lib/ring/index.js'
 import { decodeUserPacket } from '../../../lib/wire/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
-import type { Process } from '../engine-process.js'
+import type { EngineProcess } from '../engine-process.js'
 import { ProcessRuntime } from '../process-runtime.js'
 import type { World } from '../world.js'
 import { isLeaving } from '../leaving.js'
 import { detour } from './fallback-path.js'
-import type { LeaseDouble } from './fake-lease-store.js'
-import { DiskWriter, type VoterDisk } from './voter-disk.js'
+import type { FakeLeaseStore } from './fake-lease-store.js'
+import { VoterDiskWriter, type VoterDisk } from './voter-disk.js'
 
 /** What the ring nodes of a world share. */
-export interface RingNodeParts {
+export interface RingMemberDeps {
   readonly world: World
   readonly plan: RingPlan
   readonly settings: RingSettings
-  readonly leases: LeaseDouble
+  readonly leases: FakeLeaseStore
   readonly disks: readonly VoterDisk[]
-  readonly events: RingNodeEvents
+  readonly events: RingMemberEvents
 }
 
 /** Events about the slots of a node. */
-export interface RingNodeEvents {
+export interface RingMemberEvents {
   acquired(
-    node: RingNode,
+    node: SimulatedRingMember,
     slots: readonly number[],
     term: Term,
     from: string | undefined,
     reason: Reason,
   ): void
-  released(node: RingNode, slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void
-  conflict(node: RingNode, conflict: Conflict): void
+  released(
+    node: SimulatedRingMember,
+    slots: readonly HeldSlot[],
+    reason: Reason,
+    to: string | undefined,
+  ): void
+  conflict(node: SimulatedRingMember, conflict: Conflict): void
 }
 
 /** The ring's name; it is also the seed of its placement. */
-export const NAME = 'ring'
+export const RING_NAME = 'ring'
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
 
 /**
  * One life of one node as a member of the ring: runs the production ownership code on the view of its
  * engine, over the engine's datagrams.
  */
-export class RingNode implements RingSurroundings, SlotWork {
+export class SimulatedRingMember implements RingSurroundings, SlotWork {
   readonly index: number
   readonly boot: number
   readonly incarnation: number
@@ -68,15 +73,15 @@ export class RingNode implements RingSurroundings, SlotWork {
   readonly protocol: core.ProtocolOptions
   readonly runtime: ProcessRuntime
   private readonly ownershipDriver: OwnershipDriver
-  private readonly parts: RingNodeParts
-  private readonly process: Process
+  private readonly deps: RingMemberDeps
+  private readonly process: EngineProcess
   private refreshing = false
   private readonly disk: VoterDisk
-  private readonly writer: DiskWriter
+  private readonly writer: VoterDiskWriter
 
-  constructor(parts: RingNodeParts, index: number) {
-    const { world, settings } = parts
-    this.parts = parts
+  constructor(deps: RingMemberDeps, index: number) {
+    const { world, settings } = deps
+    this.deps = deps
     this.index = index
     this.process = world.process(index)
     const { boot, running } = this.process
@@ -84,14 +89,18 @@ export class RingNode implements RingSurroundings, SlotWork {
     this.incarnation = core.incarnationOf(running.record.word)
     this.protocol = world.protocol
     this.runtime = new ProcessRuntime(this.process, world)
-    this.disk = parts.disks[index]
-    this.writer = new DiskWriter({ disk: this.disk, runtime: this.runtime })
-    this.ownershipDriver = new OwnershipDriver(this, { name: NAME, wireName: NAME, settings })
+    this.disk = deps.disks[index]
+    this.writer = new VoterDiskWriter({ disk: this.disk, runtime: this.runtime })
+    this.ownershipDriver = new OwnershipDriver(this, {
+      name: RING_NAME,
+      wireName: RING_NAME,
+      settings,
+    })
     this.refreshSoon()
   }
 
   get id(): string {
-    return this.parts.world.id(this.index)
+    return this.deps.world.id(this.index)
   }
 
   get work(): SlotWork {
@@ -155,7 +164,7 @@ export class RingNode implements RingSurroundings, SlotWork {
     this.refreshing = true
     this.runtime.soon(() => {
       this.refreshing = false
-      this.ownershipDriver.follow(this.enrolled())
+      this.ownershipDriver.follow(this.listParticipants())
     })
   }
 
@@ -165,7 +174,7 @@ export class RingNode implements RingSurroundings, SlotWork {
   receive(from: number, bytes: Uint8Array, isDetoured: boolean = false): void {
     const packet = decodeUserPacket(bytes)?.ring
     if (packet === undefined) return
-    const sender = this.parts.world.id(from)
+    const sender = this.deps.world.id(from)
     this.runtime.soon(() => this.ownershipDriver.receive(sender, packet.message, isDetoured))
   }
 
@@ -174,20 +183,20 @@ export class RingNode implements RingSurroundings, SlotWork {
     const { table } = process.running
     const slot = table.findId(to)
     if (slot === core.NO_SLOT || !core.isLive(table.word(slot))) return
-    this.parts.world.input(process, 0, (now) => process.running.message(now, slot, bytes))
+    this.deps.world.input(process, 0, (now) => process.running.message(now, slot, bytes))
   }
 
   /** Sends a message to a live member over a stream, or over another member that reaches both. */
   detour(to: string, bytes: Uint8Array): void {
     const slot = this.process.running.table.findId(to)
-    if (slot !== core.NO_SLOT) detour(this.parts.world, this.index, slot, bytes)
+    if (slot !== core.NO_SLOT) detour(this.deps.world, this.index, slot, bytes)
   }
 
   // `SlotWork`: the work done for slots. Here it only takes time.
 
   prepare(from: string, move: number): void {
     const { runtime, ownershipDriver } = this
-    runtime.after(runtime.part() * this.parts.plan.prepareMs, () => {
+    runtime.after(runtime.part() * this.deps.plan.prepareMs, () => {
       ownershipDriver.prepared(from, move)
     })
   }
@@ -200,12 +209,12 @@ export class RingNode implements RingSurroundings, SlotWork {
     if (free.length > 0) runtime.soon(() => drained(free))
     for (const slot of slots) {
       if (free.includes(slot)) continue
-      runtime.after(runtime.part() * this.parts.plan.drainMs, () => drained([slot]))
+      runtime.after(runtime.part() * this.deps.plan.drainMs, () => drained([slot]))
     }
   }
 
   acquired(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
-    this.parts.events.acquired(this, slots, term, from, reason)
+    this.deps.events.acquired(this, slots, term, from, reason)
   }
 
   raised(): void {}
@@ -213,13 +222,13 @@ export class RingNode implements RingSurroundings, SlotWork {
   outbid(): void {}
 
   released(slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
-    this.parts.events.released(this, slots, reason, to)
+    this.deps.events.released(this, slots, reason, to)
   }
 
   lost(): void {}
 
   conflict(conflict: Conflict): void {
-    this.parts.events.conflict(this, conflict)
+    this.deps.events.conflict(this, conflict)
   }
 
   placed(): void {}
@@ -236,12 +245,12 @@ export class RingNode implements RingSurroundings, SlotWork {
   }
 
   askStore(ask: Ask, answer: (grant: Grant) => void): void {
-    this.parts.leases.ask(this.index, ask, (grant) => this.runtime.soon(() => answer(grant)))
+    this.deps.leases.ask(this.index, ask, (grant) => this.runtime.soon(() => answer(grant)))
   }
 
-  private enrolled(): Participant[] {
+  private listParticipants(): Participant[] {
     const { table } = this.process.running
-    const { participants } = this.parts.plan
+    const { participants } = this.deps.plan
     const all: Participant[] = []
     for (let slot = 0 as core.MemberIndex; slot < table.bound; slot++) {
       if (!table.has(slot)) continue

@@ -2,7 +2,7 @@ import type { VoterMemory } from '../../../lib/ownership/index.js'
 import type { ProcessRuntime } from '../process-runtime.js'
 
 /** The longest that each of the two steps of a write takes. */
-const STEP_MS = 2.5
+const MAX_STEP_MS = 2.5
 
 /**
  * Disk of a voter. A write has two steps, as in lib/files: once the new file has its name, the next process
@@ -24,7 +24,7 @@ interface DiskWriterParts {
 }
 
 /** Writes the memory of one life of a voter to its disk. A process that ends earlier has not written. */
-export class DiskWriter {
+export class VoterDiskWriter {
   private readonly parts: DiskWriterParts
   private memory: VoterMemory | undefined
   private waiting: ((isKept: boolean) => void)[] = []
@@ -54,9 +54,9 @@ export class DiskWriter {
     const { disk, runtime } = this.parts
     this.waiting = []
     this.isWriting = true
-    runtime.after(runtime.part() * STEP_MS, () => {
+    runtime.after(runtime.part() * MAX_STEP_MS, () => {
       disk.found = memory
-      runtime.after(runtime.part() * STEP_MS, () => {
+      runtime.after(runtime.part() * MAX_STEP_MS, () => {
         disk.synced = memory
         this.isWriting = false
         for (const then of waiting) then(true)
