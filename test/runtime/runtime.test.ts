@@ -1,6 +1,6 @@
 import { SteadyClock } from '../../lib/base/steady-clock.js'
 import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/runtime.js'
-import { CoalescingTimer } from '../../lib/runtime/timers-and-signals.js'
+import { CoalescingTimer } from '../../lib/runtime/waits.js'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
 import {
