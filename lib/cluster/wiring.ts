@@ -63,10 +63,7 @@ export function makeParts(
   // Who we are, and what an earlier run has left.
   const endpoint = advertised(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
-  const notifier = new EventNotifier(
-    { emitter, logger: settings.logger, runtime },
-    { cluster: name, by: id },
-  )
+  const notifier = new EventNotifier(emitter, settings.logger, runtime, { cluster: name, by: id })
   const past = path ? readSnapshot(path, name, notifier) : NOTHING
   identity?.pin(past.pins)
   const traits = { ...settings.traits, speaks: versions.most, relays: true }

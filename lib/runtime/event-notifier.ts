@@ -1,8 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { GyreError, errorMessage } from '../base/error.js'
 import { printable } from '../base/printable.js'
-import { Console } from 'node:console'
-import { debuglog } from 'node:util'
+import type { LogFields, Logger, LogLevel } from './logger.js'
 import { type RunInContext, type Runtime, captureContext, isThenable } from './runtime.js'
 
 /** The part of an event emitter that is needed to call its listeners. */
@@ -19,7 +18,7 @@ export class EventNotifier {
   private readonly emitter: Emitter
   private readonly logger: Logger
   /** Fields of every line of the log. */
-  private readonly about: LogFields
+  private readonly baseFields: LogFields
   private readonly runtime: Pick<Runtime, 'captureContext'>
   /** The async context in which the member joined. The logger runs in it, never in that of a request. */
   private readonly inJoinContext: RunInContext
@@ -30,15 +29,17 @@ export class EventNotifier {
   private isFlushing = false
 
   constructor(
-    parts: { readonly emitter: Emitter; readonly logger: Logger; readonly runtime?: Runtime },
-    about: LogFields = {},
+    emitter: Emitter,
+    logger: Logger,
+    runtime: Pick<Runtime, 'captureContext'> = {},
+    baseFields: LogFields = {},
   ) {
-    this.emitter = parts.emitter
-    this.logger = parts.logger
-    this.about = about
-    this.runtime = parts.runtime ?? {}
+    this.emitter = emitter
+    this.logger = logger
+    this.baseFields = baseFields
+    this.runtime = runtime
     this.inJoinContext = captureContext(this.runtime)
-    this.trackContexts(parts.emitter)
+    this.trackContexts(emitter)
   }
 
   /** Makes the listeners that are added to an emitter from now on run in the async context that adds them. */
@@ -94,12 +95,12 @@ export class EventNotifier {
   }
 
   /** Logs what operators may want to know. */
-  log(level: LogLevel, fields: LogFields, sentence: string): void {
-    this.write(level, fields, printable(sentence))
+  log(level: LogLevel, fields: LogFields, message: string): void {
+    this.write(level, fields, printable(message))
   }
 
   /** Whether `fault` has a listener: without one, faults are logged. */
-  get isHeard(): boolean {
+  get hasFaultListener(): boolean {
     return this.emitter.listenerCount('fault') > 0
   }
 
@@ -114,7 +115,7 @@ export class EventNotifier {
         : new GyreError('HANDLER_FAILED', `${source} threw: ${errorMessage(reason)}`, {
             cause: reason,
           })
-    if (this.isHeard) this.deliver(this.emitter, 'fault', [error], () => {})
+    if (this.hasFaultListener) this.deliver(this.emitter, 'fault', [error], () => {})
     else {
       const fields = { event: 'fault', code: error.code }
       this.write('error', fields, `${error.message}${stackFrames(error.cause)}`)
@@ -149,12 +150,12 @@ export class EventNotifier {
     const failed = (error: unknown): void => {
       process.emitWarning(`gyre: the logger threw: ${errorMessage(error)}`, 'GyreWarning')
     }
-    const sentence = `gyre: ${text}`
-    const about = { ...this.about, ...fields }
+    const message = `gyre: ${text}`
+    const allFields = { ...this.baseFields, ...fields }
     // In plain JavaScript some loggers take the text first: they would write "[object Object]" for years.
-    Object.defineProperty(about, 'toString', { value: () => sentence })
+    Object.defineProperty(allFields, 'toString', { value: () => message })
     try {
-      const result: unknown = this.inJoinContext(() => this.logger[level]?.(about, sentence))
+      const result: unknown = this.inJoinContext(() => this.logger[level]?.(allFields, message))
       if (isThenable(result)) void awaitAndReport(result, failed)
     } catch (error) {
       failed(error)
@@ -184,60 +185,4 @@ async function awaitAndReport(
   } catch (error) {
     fault(error)
   }
-}
-
-/** Fields of a line of the log, for programs: plain values by name. */
-export type LogFields = Readonly<Record<string, string | number | boolean>>
-
-/**
- * Receives a member's lines for operators: what each is about, and a sentence. pino's loggers and the
- * `console` have this shape. docs/operations/operations.md lists the lines.
- */
-export interface Logger {
-  /** Logs events that healthy clusters have all the time, such as a suspicion that is refuted. Optional. */
-  debug?(fields: LogFields, message: string): void
-  info(fields: LogFields, message: string): void
-  warn(fields: LogFields, message: string): void
-  error(fields: LogFields, message: string): void
-}
-
-const debug = debuglog('gyre')
-const show = (fields: LogFields, message: string): void => {
-  debug('%s', `${message} ${printable(JSON.stringify(fields))}`)
-}
-
-/** Shows lines only with `NODE_DEBUG=gyre`, on standard error. */
-export const debugLogger: Required<Pick<Logger, 'debug' | 'info'>> = { debug: show, info: show }
-
-/** A console is read by people, and would show the fields on many lines: it gets the sentences only. */
-export function adaptConsole(logger: Logger): Logger {
-  if (!(logger instanceof Console)) return logger
-  const own: Console = logger
-  return {
-    debug: (_fields, message) => own.debug(message),
-    info: (_fields, message) => own.info(message),
-    warn: (_fields, message) => own.warn(message),
-    error: (_fields, message) => own.error(message),
-  }
-}
-
-export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
-
-/** A message between two members, as a trace names it. */
-export interface TracedCall {
-  readonly topic: string
-  readonly kind: 'request' | 'send' | 'query'
-  /** The other member's id. */
-  readonly peer: string
-}
-
-/**
- * Follows messages from member to member: the option `tracing`. `traceMessages` of `gyre/opentelemetry` makes
- * one.
- */
-export interface Tracing {
-  /** Runs `call`, which sends a message with this text as its context. */
-  outgoing<T>(about: TracedCall, call: (context: string) => Promise<T>): Promise<T>
-  /** Runs the handler of a message, within the context that came with it; empty: there is none. */
-  incoming<T>(about: TracedCall, context: string, handle: () => Promise<T>): Promise<T>
 }

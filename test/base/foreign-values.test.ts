@@ -7,7 +7,7 @@ t.test(
   'thenables and promises of another realm are awaited, and rejections become faults',
   async (t) => {
     const emitter = new EventEmitter()
-    const notifier = new EventNotifier({ emitter, logger: console })
+    const notifier = new EventNotifier(emitter, console)
     const seen: string[] = []
     emitter.on('fault', ({ code }) => seen.push(code))
     emitter.on('save', () => ({

@@ -47,10 +47,7 @@ t.test('the log tells the life of a cluster, for people and for programs', async
 t.test('a logger that takes the text first writes the sentences all the same', (t) => {
   const lines: string[] = []
   const info = (text: unknown): void => void lines.push(`${text as string}`)
-  const notifier = new EventNotifier({
-    emitter: new EventEmitter(),
-    logger: { info, warn: info, error: info },
-  })
+  const notifier = new EventNotifier(new EventEmitter(), { info, warn: info, error: info })
   notifier.log('info', { event: 'joined' }, 'joined')
   t.same(lines, ['gyre: joined'])
   t.end()
@@ -67,7 +64,7 @@ t.test('half of a large cluster that goes is a few lines', (t) => {
   const runtime = { ...systemRuntime, now: () => now, after }
   const operatorLog = new OperatorLog({
     runtime,
-    notifier: new EventNotifier({ emitter: new EventEmitter(), logger }),
+    notifier: new EventNotifier(new EventEmitter(), logger),
   })
   const gone = { id: 'x\ny', state: 'faulty', endpoint: '10.0.0.1:1' } as Member
   operatorLog.member(gone, 'suspect')
@@ -97,9 +94,10 @@ t.test('a logger that throws ends nothing', async (t) => {
     throw new Error('the disk is full')
   }
   const rejects = async (): Promise<void> => fails()
-  const notifier = new EventNotifier({
-    emitter: new EventEmitter(),
-    logger: { info: fails, warn: rejects, error: fails },
+  const notifier = new EventNotifier(new EventEmitter(), {
+    info: fails,
+    warn: rejects,
+    error: fails,
   })
   for (const level of ['info', 'warn'] as const) {
     const warned = new Promise<Error>((resolve) => void process.once('warning', resolve))

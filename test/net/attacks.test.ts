@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
-import { systemRuntime } from '../../lib/runtime/runtime.js'
+import { systemRuntime } from '../../lib/runtime/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import { FAULTY, LEFT, labelOf, parseEndpoint, type Endpoint } from '../../lib/core/index.js'
 import {

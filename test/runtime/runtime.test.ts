@@ -1,6 +1,8 @@
 import { SteadyClock } from '../../lib/base/steady-clock.js'
-import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/runtime.js'
-import { CoalescingTimer } from '../../lib/runtime/waits.js'
+import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/system-runtime.js'
+import { Backoff } from '../../lib/base/backoff.js'
+import { CoalescingTimer } from '../../lib/runtime/coalescing-timer.js'
+import { waitUntil } from '../../lib/runtime/waits.js'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
 import {
@@ -26,7 +28,7 @@ t.test('a job is done once, however often it was asked for, and never once stopp
     after: (_ms: number, job: () => void) => (due.push(job), () => {}),
   }
   let done = 0
-  const once = new CoalescingTimer({ runtime, job: () => void done++ })
+  const once = new CoalescingTimer(runtime, () => void done++)
   once.schedule(1)
   once.schedule(1)
   t.equal(due.length, 1)
@@ -40,13 +42,10 @@ t.test('a job is done once, however often it was asked for, and never once stopp
 })
 
 t.test('listeners are told again after one that could not be', async (t) => {
-  const notifier = new EventNotifier({
-    emitter: new EventEmitter(),
-    logger: {
-      info: () => {},
-      warn: () => {},
-      error: () => {},
-    },
+  const notifier = new EventNotifier(new EventEmitter(), {
+    info: () => {},
+    warn: () => {},
+    error: () => {},
   })
   const told: string[] = []
   notifier.enqueue(() => {
@@ -78,7 +77,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
     // Ends another one with it.
     if (number === 2) underWay.delete(3)
   }
-  const deadlines = new DeadlineTimer({ runtime, underWay, late: end })
+  const deadlines = new DeadlineTimer(runtime, underWay, end)
   const begin = (number: number, endsAt: number): void => {
     underWay.add(number, { endsAt })
     deadlines.watch(endsAt)
@@ -105,14 +104,14 @@ t.test('a signal that is first asked for after its end is aborted', async (t) =>
   early.abort('the first reason')
   early.abort('another one')
   t.equal(early.signal.reason, 'the first reason')
-  const either = new CombinedAbortSignal({ one: other, other: new LazyAbortSignal() })
+  const either = new CombinedAbortSignal(other, new LazyAbortSignal())
   t.equal(either.signal.aborted, false)
   other.abort('why')
   t.equal(either.signal.reason, 'why')
-  t.equal(new CombinedAbortSignal({ one: new LazyAbortSignal(), other }).signal.reason, 'why')
+  t.equal(new CombinedAbortSignal(new LazyAbortSignal(), other).signal.reason, 'why')
   const lasting = new LazyAbortSignal()
   const listeners = (): number => getEventListeners(lasting.signal, 'abort').length
-  const ended = new CombinedAbortSignal({ one: lasting, other: new LazyAbortSignal() })
+  const ended = new CombinedAbortSignal(lasting, new LazyAbortSignal())
   ended.stop()
   t.same([ended.signal.aborted, listeners()], [false, 1])
   ended.stop()
@@ -148,3 +147,34 @@ t.test(
     t.equal(pass(5_000, true), 15_371, 'the clock of the machine was set back meanwhile')
   },
 )
+
+t.test(
+  'a backoff doubles its delay up to the maximum, and starts over after a reset',
+  async (t) => {
+    const backoff = new Backoff(100, 500)
+    t.same(
+      Array.from({ length: 5 }, () => backoff.next()),
+      [100, 200, 400, 500, 500],
+    )
+    backoff.reset()
+    t.equal(backoff.next(), 100)
+  },
+)
+
+t.test('waitUntil polls until the condition holds or the timeout expires', async (t) => {
+  let now = 0
+  const runtime = {
+    ...systemRuntime,
+    now: () => now,
+    after(ms: number, fire: () => void) {
+      now += ms
+      fire()
+      return () => {}
+    },
+  }
+  t.same([await waitUntil(runtime, () => true, { intervalMs: 10 }), now], [true, 0])
+  t.same([await waitUntil(runtime, () => now > 25, { intervalMs: 10 }), now], [true, 30])
+  const limits = { intervalMs: 10, timeoutMs: 20 }
+  t.same([await waitUntil(runtime, () => false, limits), now], [false, 50])
+  t.same([await waitUntil(runtime, () => now === 70, limits), now], [true, 70])
+})

@@ -108,7 +108,7 @@ export class Reachability {
 
   constructor(parts: ReachabilityParts) {
     this.parts = parts
-    this.standing = new CoalescingTimer({ runtime: parts.runtime, job: () => this.keepStandbys() })
+    this.standing = new CoalescingTimer(parts.runtime, () => this.keepStandbys())
   }
 
   /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */

@@ -55,7 +55,7 @@ export class Encounters {
 
   constructor(parts: EncountersParts) {
     this.parts = parts
-    this.looking = new CoalescingTimer({ runtime: parts.runtime, job: () => this.look() })
+    this.looking = new CoalescingTimer(parts.runtime, () => this.look())
     parts.driver.onOtherCluster = (at, oldest) => this.note(at, oldest)
     const { handlers } = parts.messenger
     handlers.addInternal(ORIGIN, (_body, from) => Buffer.from(JSON.stringify(this.originFor(from))))

@@ -49,7 +49,7 @@ interface FaultsParts {
     'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
   >
   readonly rings: Pick<Rings, 'refusers'>
-  readonly notifier: Pick<EventNotifier, 'fault' | 'isHeard' | 'log'>
+  readonly notifier: Pick<EventNotifier, 'fault' | 'hasFaultListener' | 'log'>
 }
 
 /** Result of an examination, and how many in a row have been bad: a single one may be due to lost packets. */
@@ -138,7 +138,8 @@ export class NetworkFaults {
     this.present = this.judge()
     for (const { code, member, sentence } of without(this.present, before)) {
       notifier.fault(new GyreError(code, sentence))
-      if (notifier.isHeard) notifier.log('info', { event: 'network', code, member }, sentence)
+      if (notifier.hasFaultListener)
+        notifier.log('info', { event: 'network', code, member }, sentence)
     }
     for (const { code, member, sentence } of without(before, this.present)) {
       notifier.log('info', { event: 'network', code, member }, `no longer: ${sentence}`)

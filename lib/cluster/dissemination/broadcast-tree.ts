@@ -84,7 +84,7 @@ export class BroadcastTree {
 
   constructor(parts: TreeParts) {
     this.parts = parts
-    this.flushing = new CoalescingTimer({ runtime: parts.runtime, job: () => this.flush() })
+    this.flushing = new CoalescingTimer(parts.runtime, () => this.flush())
     parts.messenger.handlers.addInternal(TREE, (body) => this.answer(body))
   }
 

@@ -46,9 +46,9 @@ export class StateSync {
     this.parts = parts
     const { runtime, messenger } = parts
     this.jobs = {
-      page: new CoalescingTimer({ runtime, job: () => this.fillGap() }),
-      hash: new CoalescingTimer({ runtime, job: () => this.tellHash() }),
-      fetch: new CoalescingTimer({ runtime, job: () => this.fetchNext() }),
+      page: new CoalescingTimer(runtime, () => this.fillGap()),
+      hash: new CoalescingTimer(runtime, () => this.tellHash()),
+      fetch: new CoalescingTimer(runtime, () => this.fetchNext()),
     }
     messenger.handlers.addInternal(STATE, (page) => this.answerState(page))
   }

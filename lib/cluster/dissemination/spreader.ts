@@ -71,8 +71,8 @@ export class Spreader {
     this.states = new SharedStateStore({ id, run: incarnation })
     this.rumours = new StateRumours({ states: this.states })
     this.jobs = {
-      round: new CoalescingTimer({ runtime, job: () => this.round() }),
-      repair: new CoalescingTimer({ runtime, job: () => this.repair() }),
+      round: new CoalescingTimer(runtime, () => this.round()),
+      repair: new CoalescingTimer(runtime, () => this.repair()),
     }
     const learn = (facts: Facts, from: string, passOn: boolean): boolean => {
       const isNew = this.learn(facts, from, passOn)

@@ -70,7 +70,7 @@ export class Channels {
 
   constructor(parts: ChannelsParts) {
     this.parts = parts
-    this.closingIdle = new CoalescingTimer({ runtime: parts.runtime, job: () => this.closeIdle() })
+    this.closingIdle = new CoalescingTimer(parts.runtime, () => this.closeIdle())
   }
 
   /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */

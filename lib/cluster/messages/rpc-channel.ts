@@ -121,13 +121,13 @@ export class Channel {
     this.runtime = runtime
     this.usedAt = runtime.now()
     this.heardAt = this.usedAt
-    this.listening = new CoalescingTimer({ runtime, job: () => this.listen() })
+    this.listening = new CoalescingTimer(runtime, () => this.listen())
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
       this.isSilent ||= this.heardAt <= endsAt - timeoutMs
       const sentence = `${peer} has not answered ${topic} within ${timeoutMs} ms`
       this.cancel(id, isSent ? new GyreError('DEADLINE', sentence) : this.busy())
     }
-    this.deadlines = new DeadlineTimer({ runtime, underWay: this.waiting, late })
+    this.deadlines = new DeadlineTimer(runtime, this.waiting, late)
   }
 
   get idle(): boolean {
@@ -367,7 +367,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     running.get(id)?.abort()
     running.delete(id)
   }
-  const deadlines = new DeadlineTimer({ runtime, underWay: running, late: cancel })
+  const deadlines = new DeadlineTimer(runtime, running, cancel)
   const begin = async (call: Call): Promise<void> => {
     const { id, timeoutMs } = call
     const answering = new Answering(runtime.now() + Math.max(1, timeoutMs))

@@ -169,14 +169,11 @@ export class OwnTerm implements Own {
   }
 
   get signal(): AbortSignal {
-    return (this.either ??= new CombinedAbortSignal({ one: this.own, other: this.outbid })).signal
+    return (this.either ??= new CombinedAbortSignal(this.own, this.outbid)).signal
   }
 
   get moving(): AbortSignal {
-    return (this.eitherMoving ??= new CombinedAbortSignal({
-      one: this.leaving,
-      other: this.outbid,
-    })).signal
+    return (this.eitherMoving ??= new CombinedAbortSignal(this.leaving, this.outbid)).signal
   }
 
   readonly check = (): boolean => this.last === undefined && this.own.check()
@@ -209,7 +206,7 @@ class OwnUntil implements Own {
 
   constructor({ own, given }: { readonly own: OwnTerm; readonly given: Abortable }) {
     this.own = own
-    this.either = new CombinedAbortSignal({ one: own, other: given })
+    this.either = new CombinedAbortSignal(own, given)
   }
 
   stop(): void {

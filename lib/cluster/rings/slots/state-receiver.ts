@@ -60,7 +60,7 @@ export class StateReceiver {
   constructor(parts: StateReceiverParts, drainMs: number) {
     this.parts = parts
     this.drainMs = drainMs
-    this.expiry = new CoalescingTimer({ runtime: parts.runtime, job: () => this.expire() })
+    this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())
   }
 
   /** The number of transfers that occupy memory or capacity. */

@@ -66,7 +66,7 @@ export class StateSender {
   constructor(parts: StateSenderParts, settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>) {
     this.parts = parts
     this.settings = settings
-    this.expiry = new CoalescingTimer({ runtime: parts.runtime, job: () => this.expire() })
+    this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())
   }
 
   get unconfirmedCount(): number {
