@@ -7,6 +7,7 @@ import {
   judge,
   type Trouble,
 } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
+import { readStatus } from '../../lib/cluster/diagnostics/status.js'
 import { simulate } from '../../sim/index.js'
 import { endpoint } from '../core/rig.js'
 
@@ -145,7 +146,8 @@ t.test('a cluster is well, or each trouble says what is wrong and what to do', a
     const wanted = expected.map(([code, urgent]) => [code, urgent])
     t.same(told, wanted, JSON.stringify(seen))
     for (const [at, [code, , words]] of expected.entries()) {
-      const { sentence, effect, help } = troubles[at]
+      const { message, sentence, effect, help } = troubles[at]
+      t.equal(sentence, message)
       t.match(`${sentence} ${effect} ${help}`, words, code)
     }
   }
@@ -205,10 +207,10 @@ t.test('a trouble says for how long it has been noticed', async (t) => {
   now += 12_000
   await judging.agree()
   t.match(judging.troubles(statusOf()), [
-    { code: 'VIEWS_DIFFER', sinceMs: 12_000, members: ['c'], sentence: /^c sees other members/ },
+    { code: 'VIEWS_DIFFER', sinceMs: 12_000, members: ['c'], message: /^c sees other members/ },
   ])
   judging['compared'].others = ['c', 'd']
-  t.match(judging.troubles(statusOf()), [{ sentence: /^c and d see other members/ }])
+  t.match(judging.troubles(statusOf()), [{ message: /^c and d see other members/ }])
   now += 61_000
   t.same(since(statusOf()), [], 'nobody has compared them for long')
   await judging.agree()
@@ -274,5 +276,17 @@ t.test('after a death, a newcomer sees the same cluster as the others', async (t
     t.equal(late.member(all[2].id), undefined, 'it has never heard of the dead one')
     const { views, silent } = await all[0].agreement()
     t.same([views.length, silent], [1, []])
+  })
+})
+
+t.test('a problem from an older member, which sends only sentence, gets a message', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const [cluster] = await world.joinAll()
+    await cluster.close()
+    const json = JSON.stringify(cluster.status(), (key, value) =>
+      key === 'message' ? undefined : value,
+    )
+    const [problem] = readStatus(Buffer.from(json), cluster.id).troubles
+    t.match(problem, { code: 'CLOSED', message: cluster.status().troubles[0].message })
   })
 })

@@ -245,6 +245,7 @@ t.test('a trouble names who tells it, unless all do, or it is about that member'
   const slow = {
     code: 'SLOW',
     urgent: false,
+    message: 'm1 itself is slow',
     sentence: 'm1 itself is slow',
     sinceMs: 65_000,
     effect: '',
@@ -256,6 +257,7 @@ t.test('a trouble names who tells it, unless all do, or it is about that member'
   const lost = {
     ...slow,
     code: 'MEMBERS_FAULTY',
+    message: 'x is missing',
     sentence: 'x is missing',
     members: ['x'],
   } as const

@@ -27,6 +27,8 @@ export interface Trouble {
   /** Whether an operator must act. If not, the work goes on, or the trouble most often ends by itself. */
   readonly urgent: boolean
   /** Names what is wrong. */
+  readonly message: string
+  /** @deprecated Use `message`, which has the same text. */
   readonly sentence: string
   /** For how long, in milliseconds, as far as the member has noticed. */
   readonly sinceMs: number
@@ -41,6 +43,9 @@ export interface Trouble {
   /** The alert of deploy/alerts.yaml that tells of it, if it lasts; undefined: there is none. */
   readonly alert: string | undefined
 }
+
+/** A `Trouble` before its deprecated `sentence` field has been added. */
+type Problem = Omit<Trouble, 'sentence'>
 
 /** The state of each member by its id. Those that have left are not there: who came later never knew them. */
 export type States = Readonly<Record<string, StateName>>
@@ -192,7 +197,7 @@ export class Judge {
     const now = this.parts.runtime.now()
     const all = inOrder([...judge(seen), ...this.ofViews(seen, now)])
     const before = this.noticed
-    const keyOf = ({ code, ring, members }: Trouble): string => `${code} ${ring ?? members.join()}`
+    const keyOf = ({ code, ring, members }: Problem): string => `${code} ${ring ?? members.join()}`
     this.noticed = new Map(all.map((one) => [keyOf(one), before.get(keyOf(one)) ?? now]))
     return all.map((one) => {
       const noticedMs = now - (this.noticed.get(keyOf(one)) as number)
@@ -201,7 +206,7 @@ export class Judge {
   }
 
   /** Tells that views differ: as `agree` has found lately, which names all, or as our own node notices. */
-  private ofViews({ id }: JudgedStatus, now: number): Trouble[] {
+  private ofViews({ id }: JudgedStatus, now: number): Problem[] {
     const { at, since, others } = this.compared
     if (now <= at + COMPARED_MS && now >= since + NEWS_MS) {
       const see = others.length > 1 ? 'see' : 'sees'
@@ -215,12 +220,12 @@ export class Judge {
   }
 }
 
-function viewsDiffer(sentence: string, sinceMs: number, members: readonly string[]): Trouble {
+function viewsDiffer(message: string, sinceMs: number, members: readonly string[]): Problem {
   return {
     ...PRESENT,
     code: 'VIEWS_DIFFER',
     alert: 'GyreViewsDiffer',
-    sentence,
+    message,
     sinceMs,
     effect: 'members that are cut off from each other may do the same work twice',
     help: 'see who sees whom with gyre status --all; check firewalls between them, for UDP and TCP',
@@ -245,9 +250,18 @@ const HEALTH_FINE = 2
 export function judge(seen: JudgedStatus): Trouble[] {
   const { id, phase, alone, health, members } = seen
   if (phase === 'closed') {
-    const sentence = `${id} has ended`
+    const message = `${id} has ended`
     const effect = 'others have its work; what is shown here is as it was then'
-    return [{ ...PRESENT, code: 'CLOSED', sentence, effect, help: 'start it again', members: [id] }]
+    return [
+      toTrouble({
+        ...PRESENT,
+        code: 'CLOSED',
+        message,
+        effect,
+        help: 'start it again',
+        members: [id],
+      }),
+    ]
   }
   const troubles = [...seen.rings.flatMap((ring) => ofRing(ring, members)), ...ofMembers(seen)]
   if (alone) {
@@ -255,7 +269,7 @@ export function judge(seen: JudgedStatus): Trouble[] {
       ...PRESENT,
       code: 'ALONE',
       alert: 'GyreAlone',
-      sentence: `${id} is alone: none of the others answers`,
+      message: `${id} is alone: none of the others answers`,
       effect: 'it knows nothing of the work of others, which may go on without it',
       help: 'check its seeds, its port for UDP and TCP, and the name and key of the cluster',
       members: [id],
@@ -267,7 +281,7 @@ export function judge(seen: JudgedStatus): Trouble[] {
       code: 'SLOW',
       urgent: false,
       alert: 'GyreSlow',
-      sentence: `${id} itself is slow, or badly connected`,
+      message: `${id} itself is slow, or badly connected`,
       effect: 'it may take others for dead too late, and others may take it for dead',
       help: 'look for lost packets, a busy processor or a blocked event loop there',
       members: [id],
@@ -276,8 +290,12 @@ export function judge(seen: JudgedStatus): Trouble[] {
   return inOrder([...troubles, ...seen.faults.map(ofFault)])
 }
 
-function inOrder(troubles: readonly Trouble[]): Trouble[] {
-  return troubles.toSorted((one, other) => Number(other.urgent) - Number(one.urgent))
+function inOrder(troubles: readonly Problem[]): Trouble[] {
+  return troubles.map(toTrouble).toSorted((one, other) => Number(other.urgent) - Number(one.urgent))
+}
+
+function toTrouble(problem: Problem): Trouble {
+  return { ...problem, sentence: problem.message }
 }
 
 function isLost({ state }: JudgedMember): boolean {
@@ -285,17 +303,17 @@ function isLost({ state }: JudgedMember): boolean {
 }
 
 /** Troubles of members that are dead, and of those that may be. */
-function ofMembers({ members: all, rings }: JudgedStatus): Trouble[] {
+function ofMembers({ members: all, rings }: JudgedStatus): Problem[] {
   const lost = all.filter(isLost)
   const doubtful = all.filter(({ state }) => state === 'suspect')
   const troubles = groupsOf(lost).map((group) => ofLost(group, all, rings))
   if (doubtful.length === 0) return troubles
   const members = doubtful.map(({ id }) => id)
-  const suspicion: Trouble = {
+  const suspicion: Problem = {
     ...PRESENT,
     code: 'MEMBERS_SUSPECT',
     urgent: false,
-    sentence: `${few(members)} ${members.length > 1 ? 'do' : 'does'} not answer`,
+    message: `${few(members)} ${members.length > 1 ? 'do' : 'does'} not answer`,
     sinceMs: Math.max(...doubtful.map((one) => one.sinceMs)),
     effect: 'work waits there until there is an answer, or others take it over',
     help: 'wait some seconds',
@@ -324,7 +342,7 @@ function ofLost(
   lost: readonly JudgedMember[],
   all: readonly JudgedMember[],
   rings: readonly RingStatus[],
-): Trouble {
+): Problem {
   const members = lost.map(({ id }) => id).toSorted(asCounted)
   const [{ id, zone, endpoint, sinceMs }] = lost
   const isOne = lost.length === 1
@@ -347,7 +365,7 @@ function ofLost(
     ...PRESENT,
     code: 'MEMBERS_FAULTY',
     alert: 'GyreMembersFaulty',
-    sentence: `${names} ${isOne ? 'is' : 'are'} missing${isZone ? `: all of the zone ${zone}` : more}`,
+    message: `${names} ${isOne ? 'is' : 'are'} missing${isZone ? `: all of the zone ${zone}` : more}`,
     sinceMs,
     effect: isOne ? work : `${work}; ${cut}`,
     help: isOne
@@ -357,9 +375,9 @@ function ofLost(
   }
 }
 
-function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
+function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   const { name, mode, minority, storeDown, unowned, shares, voters } = ring
-  const troubles: Trouble[] = []
+  const troubles: Problem[] = []
   const isLive = (id: string): boolean => {
     return all.some((one) => one.id === id && (one.state === 'alive' || one.state === 'suspect'))
   }
@@ -386,7 +404,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ring: name,
       urgent: !comesBack || minority,
       alert: 'GyreSlotsUnowned',
-      sentence:
+      message:
         unowned > 1
           ? `${unowned} slots of the ring ${name} have no owner`
           : `a slot of the ring ${name} has no owner`,
@@ -399,7 +417,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ...PRESENT,
       code: 'WORKERS_STUCK',
       ring: name,
-      sentence: `${ring.stuckWorkers} of the workers of the ring ${name} did not stop within drainMs`,
+      message: `${ring.stuckWorkers} of the workers of the ring ${name} did not stop within drainMs`,
       effect: 'they may overlap with the workers that replaced them',
       help: 'restart this member, and pass own.signal or a timeout to everything that workers await',
     })
@@ -409,7 +427,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ...PRESENT,
       code: 'STORE_DOWN',
       ring: name,
-      sentence: `the store of leases of the ring ${name} does not answer`,
+      message: `the store of leases of the ring ${name} does not answer`,
       effect: 'its slots lose their owners within seconds, and no other member can take them over',
       help: 'bring the store back: members go on by themselves',
     })
@@ -419,7 +437,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ...PRESENT,
       code: 'VOTERS_FEW',
       ring: name,
-      sentence: `only ${answering} of ${voters.length} voters of the ring ${name} answer`,
+      message: `only ${answering} of ${voters.length} voters of the ring ${name} answer`,
       effect: 'this member can own none of its slots; nor can others, unless they see more voters',
       help: voterHelp,
       members: missing,
@@ -429,7 +447,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
       ...PRESENT,
       code: 'MINORITY',
       ring: name,
-      sentence: `this member sees fewer than half of the members of the ring ${name}`,
+      message: `this member sees fewer than half of the members of the ring ${name}`,
       effect:
         mode === 'available'
           ? 'if the others live, they own the same slots, and their work is done twice'
@@ -444,14 +462,14 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Trouble[] {
 /** Faults with which the work goes on, by a detour. */
 const DETOURS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS']
 
-function ofFault({ code, member, sentence }: NetworkFault): Trouble {
+function ofFault({ code, member, sentence: message }: NetworkFault): Problem {
   const isDetour = DETOURS.includes(code)
   return {
     ...PRESENT,
     code,
     urgent: !isDetour,
     alert: 'GyreDetour',
-    sentence,
+    message,
     effect: isDetour
       ? 'the work goes on by a detour, or with other members'
       : 'others may not reach it, or refuse what it sends',

@@ -220,7 +220,11 @@ function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
     sinceMs: 0,
     urgent: true,
   }
-  return looksLike({ troubles }, { troubles: [trouble] }) ? troubles : undefined
+  if (!looksLike({ troubles }, { troubles: [trouble] })) return undefined
+  // Members of earlier releases send only `sentence`.
+  return (troubles as readonly Trouble[]).map((one) =>
+    Object.assign(one, { message: one.sentence }),
+  )
 }
 
 /** The fields that readers rely on, each with a value of its type. */
