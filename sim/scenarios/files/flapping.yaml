@@ -4,7 +4,7 @@ expected: at most two verdicts for each of the 30 pairs, then its suspicions las
 nodes: 16
 for: 320s
 timeline:
-  - { at: 5s, every: 6s, until: 300s, for: 3s, partition: [[0], [1..15]] }
+  - { at: 5s..15s, every: 6s, until: 300s, for: 3s, partition: [[0], [1..15]] }
 expect: { falseDeaths: 60, healMs: 5s }
 budget:
   falseSuspects: { mean: 1030 }
