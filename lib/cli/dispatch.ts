@@ -7,7 +7,7 @@ import { type Commands, completion, COMPLETION_HELP } from './completion.js'
 import { demo, DEMO_HELP } from './demo/demo.js'
 import { demoMember } from './demo/member-process.js'
 import { doctor, DOCTOR_HELP } from './doctor.js'
-import { inFlags } from './flag-errors.js'
+import { messageWithFlag } from './flag-errors.js'
 import { init, INIT_HELP } from './init.js'
 import { keygen, KEYGEN_HELP, keys, KEYS_HELP } from './keys.js'
 import {
@@ -112,10 +112,8 @@ function tell(error: unknown, terminal: Terminal, help: string): number {
   }
   if (!(error instanceof GyreError)) throw error
   if (error.code === 'ABORTED') return 0
-  const isOfMember = error.code === 'SEED_UNREACHED' || error.code === 'JOIN_REFUSED'
-  const [member] = (isOfMember && /^\S+:\d+/.exec(error.message)) || []
-  const advice = member ? ` (see 'gyre doctor --seed ${member}')` : ''
-  terminal.err(`gyre: ${inFlags(error.message)} [${error.code}]${advice}`)
+  const advice = error.endpoint ? ` (see 'gyre doctor --seed ${error.endpoint}')` : ''
+  terminal.err(`gyre: ${messageWithFlag(error)} [${error.code}]${advice}`)
   const callersFault = ['BAD_OPTION', 'BAD_ID', 'BAD_ENDPOINT'].includes(error.code)
   return callersFault ? EXIT_USAGE : 1
 }

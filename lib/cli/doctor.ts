@@ -41,7 +41,7 @@ const [LONG, SHORT] = [1_400, 500]
 const CLOCKS_MS = 60_000
 
 /** A fault, and what to do about it. */
-type Advice = readonly [wrong: string, help: string]
+type Advice = readonly [wrong: string, help?: string]
 
 /** Says what is well and what is wrong. */
 class DoctorReport {
@@ -64,7 +64,7 @@ class DoctorReport {
   wrong([what, help]: Advice): void {
     this.isWell = false
     this.terminal.out(printable(`WRONG  ${what}`))
-    this.terminal.out(printable(`       ${help}`))
+    if (help !== undefined) this.terminal.out(printable(`       ${help}`))
   }
 }
 
@@ -176,10 +176,7 @@ async function checkReached(
   for (const { id, endpoint } of here.slice(0, ASKED_MAX)) {
     const status = await askStatus(endpoint, ours).catch(() => undefined)
     const faults = status?.faults.filter(({ member }) => member === id) ?? []
-    for (const { sentence } of faults) {
-      const end = sentence.lastIndexOf(': ')
-      report.wrong([`${id}: ${sentence.slice(0, end)}`, sentence.slice(end + 2)])
-    }
+    for (const { sentence } of faults) report.wrong([`${id}: ${sentence}`])
     if (status?.reached && faults.length === 0) report.well(`others reach ${id} at ${endpoint}`)
   }
   if (here.length > 0 || bind === undefined) return

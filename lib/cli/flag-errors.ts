@@ -1,35 +1,49 @@
 import { parseEndpoint, type Endpoint } from '../base/endpoint.js'
-import { GyreError } from '../base/error.js'
-import { UsageError } from '../terminal/index.js'
+import { GyreError, OptionError } from '../base/error.js'
+import { FlagError, UsageError } from '../terminal/index.js'
 import { withHost } from './operating/page-client.js'
 
 /** Options of the library, each with the flag that sets it in commands. */
 const FLAGS: Readonly<Record<string, string>> = {
-  advertise: '--advertise',
-  bind: '--bind',
-  cluster: '--cluster',
-  hosts: '--host',
-  identity: '--identity-file',
-  keyring: '--keyring',
-  keys: '--key-file',
-  profile: '--profile',
-  seeds: '--seed',
-  snapshot: '--snapshot',
-  tokenFile: '--token-file',
-  unencrypted: '--unencrypted',
-  weight: '--weight',
-  zone: '--zone',
+  advertise: 'advertise',
+  bind: 'bind',
+  cluster: 'cluster',
+  hosts: 'host',
+  identity: 'identity-file',
+  keyring: 'keyring',
+  keys: 'key-file',
+  profile: 'profile',
+  seeds: 'seed',
+  snapshot: 'snapshot',
+  tokenFile: 'token-file',
+  unencrypted: 'unencrypted',
+  weight: 'weight',
+  zone: 'zone',
 }
 
-const NAMES = Object.keys(FLAGS).join('|')
-/** How the library names an option: first in a message, or after one of these words. */
-const NAMED = new RegExp(`^(${NAMES})(?=:)|(?:(?:the )?option |(?<=expected ))(${NAMES})\\b`, 'g')
+/** A `GyreError` about the value of one flag. Unlike a `FlagError`, it keeps the library's error code. */
+class FlagValueError extends GyreError {
+  readonly flag: string
+  readonly problem: string
 
-/** Says in flags what the library says in options. */
-export function inFlags(message: string): string {
-  return message.replaceAll(NAMED, (_all, first: string | undefined, later: string) => {
-    return FLAGS[first ?? later]
-  })
+  constructor(flag: string, cause: GyreError) {
+    super(cause.code, `--${flag}: ${cause.message}`, { cause })
+    this.flag = flag
+    this.problem = cause.message
+  }
+}
+
+/** Returns the flag that an error is about and the problem with its value, if the error concerns a flag. */
+export function flagProblemOf(error: unknown): Pick<FlagError, 'flag' | 'problem'> | undefined {
+  if (error instanceof FlagError || error instanceof FlagValueError) return error
+  if (!(error instanceof OptionError) || !Object.hasOwn(FLAGS, error.option)) return undefined
+  return { flag: FLAGS[error.option], problem: error.problem }
+}
+
+/** Returns the error's message, with the name of a library option replaced by the flag that sets it. */
+export function messageWithFlag(error: GyreError): string {
+  const found = flagProblemOf(error)
+  return found === undefined ? error.message : `--${found.flag}: ${found.problem}`
 }
 
 /**
@@ -47,8 +61,7 @@ export function named<T>(flag: string, read: () => T): T {
   try {
     return read()
   } catch (cause) {
-    const { code, message } = cause as GyreError
-    if (cause instanceof UsageError) throw new UsageError(`--${flag}: ${message}`)
-    throw new GyreError(code, `--${flag}: ${message}`, { cause })
+    if (cause instanceof UsageError) throw new FlagError(flag, cause.message)
+    throw new FlagValueError(flag, cause as GyreError)
   }
 }

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { type Stats, fstatSync, statSync, writeFileSync } from 'node:fs'
 import type { Endpoint } from '../base/endpoint.js'
-import { GyreError, errorMessage, describeSystemError } from '../base/error.js'
+import { GyreError, type OptionError, errorMessage, describeSystemError } from '../base/error.js'
 import { jsonLine, printable } from '../base/printable.js'
 import { permissiveMode } from '../base/utf8.js'
 import {
@@ -213,14 +213,10 @@ function checkKey(file: string, text: string): void {
   try {
     keyOf(text)
   } catch (cause) {
-    const { message } = cause as GyreError
+    const { problem } = cause as OptionError
     const before = readText(file).split(text, 1)[0]
     const place = `${file}, line ${before.split('\n').length}`
-    throw new GyreError(
-      'BAD_OPTION',
-      message.replace('keys', () => place),
-      { cause },
-    )
+    throw new GyreError('BAD_OPTION', `${place}: ${problem}`, { cause })
   }
 }
 

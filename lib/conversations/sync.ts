@@ -138,11 +138,13 @@ export class SyncInitiator implements Initiator {
     const { refusal, reason, from, genesis } = answer
     if (refusal !== '') {
       const code = refusal === 'CLOCK_SKEW' ? 'CLOCK_SKEW' : 'JOIN_REFUSED'
-      return new GyreError(code, `${to} refused us (${refusal}): ${reason}`)
+      return new GyreError(code, `${to} refused us (${refusal}): ${reason}`, { endpoint: to })
     }
     if (node.isForeign(genesis)) {
       const sentence = 'it belongs to another cluster of the same name'
-      return new GyreError('JOIN_REFUSED', `${to} is refused (FOREIGN_GENESIS): ${sentence}`)
+      return new GyreError('JOIN_REFUSED', `${to} is refused (FOREIGN_GENESIS): ${sentence}`, {
+        endpoint: to,
+      })
     }
     const aheadSeconds = node.secondsAhead(now, from)
     if (aheadSeconds <= 0) return undefined

@@ -6,7 +6,7 @@ import {
   verify,
   type KeyObject,
 } from 'node:crypto'
-import { badOption } from '../base/error.js'
+import { OptionError } from '../base/error.js'
 
 const SEED_BYTES = 32
 const KEY_BYTES = 32
@@ -119,5 +119,5 @@ function publicKey(text: string): KeyObject {
 function bytesOf(what: string, text: unknown): Buffer {
   const bytes = typeof text === 'string' ? Buffer.from(text.trim(), 'base64') : Buffer.alloc(0)
   if (bytes.length === KEY_BYTES) return bytes
-  throw badOption(`${what}: expected 32 bytes in base64, got ${bytes.length} bytes`)
+  throw new OptionError(what, `expected 32 bytes in base64, got ${bytes.length} bytes`)
 }

@@ -1,5 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto'
-import { GyreError, badOption } from '../base/error.js'
+import { GyreError, OptionError } from '../base/error.js'
 import { decodeTextFile, permissiveMode } from '../base/utf8.js'
 import { type Stats, chmodSync, readFileSync, statSync } from 'node:fs'
 import { readReplaced, replaceFile, replaceFileSync, within } from '../files/replace-file.js'
@@ -34,7 +34,7 @@ export function keyOf(given: string | Uint8Array): Key {
   if (bytes.length !== KEY_BYTES || !exact) {
     const got = text === undefined ? `${bytes.length} bytes` : `${text.length} characters`
     const expected = 'expected 32 bytes in base64 (gyre keygen)'
-    throw badOption(`keys: ${expected}, got ${got}`)
+    throw new OptionError('keys', `${expected}, got ${got}`)
   }
   const digestOf = (purpose: string): Buffer => {
     return createHmac('sha256', bytes).update(purpose).digest()
@@ -46,7 +46,7 @@ export function keyOf(given: string | Uint8Array): Key {
 
 function bytesOf(given: unknown): Uint8Array {
   if (given instanceof Uint8Array) return given
-  throw badOption(`keys: expected base64 or a Uint8Array, got ${typeof given}`)
+  throw new OptionError('keys', `expected base64 or a Uint8Array, got ${typeof given}`)
 }
 
 /**
@@ -101,7 +101,7 @@ export class Keyring {
   install(key: Key): void {
     if (this.keys.has(key.id)) return
     if (this.keys.size === KEYS_MAX) {
-      throw badOption(`keys: expected at most ${KEYS_MAX}; remove old ones first`)
+      throw new OptionError('keys', `expected at most ${KEYS_MAX}; remove old ones first`)
     }
     this.change([...this.keys.values(), key])
   }
@@ -109,7 +109,7 @@ export class Keyring {
   /** Encrypts with this key from now on. @throws GyreError `BAD_OPTION` if it is not installed */
   use(id: string): void {
     const key = this.keys.get(id)
-    if (key === undefined) throw badOption(`keys: no key ${id} is installed`)
+    if (key === undefined) throw new OptionError('keys', `no key ${id} is installed`)
     if (key === this.inUse) return
     this.inUse = key
     this.changed()
@@ -117,13 +117,13 @@ export class Keyring {
 
   /** Removes all keys but this one. @throws GyreError `BAD_OPTION` if another one is in use */
   keepOnly(id: string): void {
-    if (id !== this.inUse.id) throw badOption(`keys: ${this.inUse.id} is in use, not ${id}`)
+    if (id !== this.inUse.id) throw new OptionError('keys', `${this.inUse.id} is in use, not ${id}`)
     if (this.keys.size > 1) this.change([this.inUse])
   }
 
   /** Forgets a key. @throws GyreError `BAD_OPTION` if it is in use */
   remove(id: string): void {
-    if (id === this.inUse.id) throw badOption(`keys: ${id} is in use`)
+    if (id === this.inUse.id) throw new OptionError('keys', `${id} is in use`)
     if (this.keys.has(id)) this.change([...this.keys.values()].filter((key) => key.id !== id))
   }
 
@@ -237,5 +237,5 @@ function unwritable(path: string, cause: unknown): GyreError {
 }
 
 function bad(message: string): GyreError {
-  return badOption(`keyring: ${message}`)
+  return new OptionError('keyring', message)
 }

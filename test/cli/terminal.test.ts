@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { describeSystemError } from '../../lib/base/error.js'
+import { describeSystemError, GyreError, OptionError } from '../../lib/base/error.js'
 import { cut } from '../../lib/cli/demo/show.js'
 import { hireProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/status.js'
-import { inFlags } from '../../lib/cli/flag-errors.js'
+import { messageWithFlag } from '../../lib/cli/flag-errors.js'
 import { fitted, processTerminal, table, type Terminal, widthOf } from '../../lib/terminal/index.js'
 
 t.test('the terminal of this process writes, draws over itself, and hears signals', async (t) => {
@@ -218,20 +218,10 @@ t.test("a system's error has its code, and words", async (t) => {
   t.equal(describeSystemError(new Error('odd')), 'odd')
 })
 
-t.test('commands name flags where the library names options', async (t) => {
-  for (const [said, shown] of [
-    [
-      'it talks only to members with its key (option keys)',
-      'it talks only to members with its key (--key-file)',
-    ],
-    ['profile: expected one of local, lan', '--profile: expected one of local, lan'],
-    [
-      'keyring: /a does not exist yet: expected keys too',
-      '--keyring: /a does not exist yet: expected --key-file too',
-    ],
-    ['a host of the option hosts', 'a host of --host'],
-    ['expected keystrokes; slots: expected', 'expected keystrokes; slots: expected'],
-  ] as const) {
-    t.equal(inFlags(said), shown)
-  }
+t.test('an error about a library option names the flag that sets the option', async (t) => {
+  t.equal(messageWithFlag(new OptionError('keys', 'expected a key')), '--key-file: expected a key')
+  const withoutFlag = new OptionError('trusted', 'expected a list')
+  t.equal(messageWithFlag(withoutFlag), 'trusted: expected a list')
+  const other = new GyreError('BAD_OPTION', 'keys: expected a key')
+  t.equal(messageWithFlag(other), other.message, 'the text of a message is not interpreted')
 })

@@ -97,7 +97,7 @@ t.test('a file that is not safe, or holds something else, is refused at once', p
   const refused = (message: RegExp, options = {}): Promise<unknown> => {
     return t.rejects(joinCluster({ keyring, ...options }), { code: 'BAD_OPTION', message })
   }
-  await refused(/keys does not exist yet: expected keys too/)
+  await refused(/keys does not exist yet, so the first start needs keys/)
   writeFileSync(keyring, newKey(), { mode: 0o644 })
   await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
   await refused(/other users may read .*keys \(mode 644\): chmod 600 it/, { keys: newKey() })

@@ -98,7 +98,10 @@ t.test('a cluster without keys is given some, then others, and goes on', async (
 
 t.test('members without keys are met only with keys', async (t) => {
   for (const [options, message] of [
-    [{ unencrypted: 'allow' }, /^unencrypted: expected keys too$/],
+    [
+      { unencrypted: 'allow' },
+      /^unencrypted: also requires encryption keys \(the keys option, or --key-file\)$/,
+    ],
     [{ unencrypted: 'yes', keys: newKey() }, /^unencrypted: expected allow or refuse, got yes$/],
   ] as const) {
     await t.rejects(joinCluster(options as ClusterOptions), { code: 'BAD_OPTION', message })

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { GyreError, describeSystemError } from '../../base/error.js'
+import { GyreError, OptionError, describeSystemError } from '../../base/error.js'
 import { decodeTextFile, permissiveMode } from '../../base/utf8.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { type PageAnswer, shown } from './status-endpoints.js'
@@ -81,7 +81,7 @@ export class Actions {
   /** @throws GyreError `BAD_OPTION` if all users can read the file, or its token is short */
   constructor(parts: ActionsParts, { tokenFile }: { readonly tokenFile: string }) {
     this.parts = parts
-    const fail = (why: string): GyreError => new GyreError('BAD_OPTION', `tokenFile: ${why}`)
+    const fail = (why: string): GyreError => new OptionError('tokenFile', why)
     let mode: string | undefined
     try {
       mode = permissiveMode(statSync(tokenFile), process.platform)

@@ -69,7 +69,7 @@ export function askExplanation(
     const message = await asked(member, stream, { about: Buffer.from(about), status: false })
     const explanation = message && 'told' in message && explanationOf(message.told)
     if (explanation) return explanation
-    throw new GyreError('SEED_UNREACHED', `${member} gives no explanation`)
+    throw new GyreError('SEED_UNREACHED', `${member} gives no explanation`, { endpoint: member })
   })
 }
 
@@ -87,7 +87,7 @@ export function askStatus(
     const status = message && 'status' in message && readStatus(message.status.json, member)
     // Members of the first release tell their own status in any case.
     if (status && (of === '' || of === status.id)) return status
-    throw new GyreError('SEED_UNREACHED', `${member} gives no status`)
+    throw new GyreError('SEED_UNREACHED', `${member} gives no status`, { endpoint: member })
   })
 }
 
@@ -100,7 +100,8 @@ async function asked(
   stream.send(encodeStream({ ask }))
   const reply = await stream.receive(ANSWER_MS)
   const refused = reply && readRefusal(reply)
-  if (refused) throw new GyreError('JOIN_REFUSED', `${member}: ${refused.sentence}`)
+  if (refused)
+    throw new GyreError('JOIN_REFUSED', `${member}: ${refused.sentence}`, { endpoint: member })
   return reply && decodeStream(reply)
 }
 
@@ -169,7 +170,10 @@ async function overStream<T>(
   const transport = await outside(member, ours)
   try {
     const stream = await transport.connect(member, CONNECT_MS).catch((cause: unknown) => {
-      throw new GyreError('SEED_UNREACHED', `${member} does not answer`, { cause })
+      throw new GyreError('SEED_UNREACHED', `${member} does not answer`, {
+        cause,
+        endpoint: member,
+      })
     })
     return await run(stream)
   } finally {

@@ -176,7 +176,9 @@ export class Driver implements Outbox {
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, sentence } = refused
-      throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`)
+      throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`, {
+        endpoint: to,
+      })
     }
     if (opener.refusal !== undefined) throw opener.refusal
     return opener.hasSucceeded

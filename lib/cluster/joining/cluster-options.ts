@@ -10,7 +10,7 @@ import {
   splitEndpoint,
 } from '../../core/index.js'
 import { isLoopback } from '../../base/endpoint.js'
-import { GyreError, badOption } from '../../base/error.js'
+import { GyreError, badOption, OptionError } from '../../base/error.js'
 import {
   type NamesOf,
   type OptionSpecs,
@@ -297,16 +297,19 @@ export function settingsOf(options: ClusterOptions): Settings {
   const { id, cluster = 'gyre', seeds = [], meta = new Uint8Array(0) } = options
   if (id !== undefined) checkId(id)
   if (typeof cluster !== 'string' || utf8Length(cluster) < 1 || utf8Length(cluster) > 128) {
-    throw badOption(`cluster: expected a name of 1…128 bytes, got ${JSON.stringify(cluster)}`)
+    throw new OptionError(
+      'cluster',
+      `expected a name of 1…128 bytes, got ${JSON.stringify(cluster)}`,
+    )
   }
   if (options.snapshot !== undefined && typeof options.snapshot !== 'string') {
-    throw badOption(`snapshot: expected a path, got ${String(options.snapshot)}`)
+    throw new OptionError('snapshot', `expected a path, got ${String(options.snapshot)}`)
   }
   if (options.transport !== undefined && typeof options.transport !== 'function') {
     throw badOption('transport: expected a function that opens a transport')
   }
   if (!Array.isArray(seeds))
-    throw badOption(`seeds: expected a list of host:port, got ${String(seeds)}`)
+    throw new OptionError('seeds', `expected a list of host:port, got ${String(seeds)}`)
   const { zone, host, weight = 1, roles = [] } = options
   const traits = { meta, zone, host, weight, roles, rings: [], speaks: 1 }
   encodeTraits(traits)
@@ -340,11 +343,14 @@ export function settingsOf(options: ClusterOptions): Settings {
 
 function isMixed({ unencrypted = 'refuse', keys, keyring }: ClusterOptions): boolean {
   if (unencrypted !== 'allow' && unencrypted !== 'refuse') {
-    throw badOption(`unencrypted: expected allow or refuse, got ${String(unencrypted)}`)
+    throw new OptionError('unencrypted', `expected allow or refuse, got ${String(unencrypted)}`)
   }
   const isAllowed = unencrypted === 'allow'
   if (isAllowed && keys === undefined && keyring === undefined) {
-    throw badOption('unencrypted: expected keys too')
+    throw new OptionError(
+      'unencrypted',
+      'also requires encryption keys (the keys option, or --key-file)',
+    )
   }
   return isAllowed
 }
@@ -360,10 +366,15 @@ function identityOf(options: ClusterOptions): KeyIdentity | undefined {
 function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | undefined {
   const keys = given === undefined ? undefined : keysOf(given)
   if (path === undefined) return keys && new Keyring(keys)
-  if (typeof path !== 'string') throw badOption(`keyring: expected a path, got ${String(path)}`)
+  if (typeof path !== 'string')
+    throw new OptionError('keyring', `expected a path, got ${String(path)}`)
   const kept = readKeyring(path)
   const held = kept ?? keys
-  if (held === undefined) throw badOption(`keyring: ${path} does not exist yet: expected keys too`)
+  if (held === undefined)
+    throw new OptionError(
+      'keyring',
+      `${path} does not exist yet, so the first start needs keys (the keys option, or --key-file)`,
+    )
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)
   const file = new KeyringFile({ kept: held }, { path })
@@ -373,7 +384,8 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
 
 function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
   const keys = typeof given === 'string' || given instanceof Uint8Array ? [given] : given
-  if (!Array.isArray(keys) || keys.length === 0) throw badOption('keys: expected at least one key')
+  if (!Array.isArray(keys) || keys.length === 0)
+    throw new OptionError('keys', 'expected at least one key')
   return keys.map((key: string | Uint8Array) => keyOf(key))
 }
 
@@ -385,7 +397,7 @@ function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
 export function advertised(settings: Settings, bound: Endpoint): Endpoint {
   const { ip, port } = splitEndpoint(settings.advertise ?? bound)
   if (ip === '0.0.0.0' || ip === '::') {
-    throw badOption(`advertise: expected an address that others can reach, got ${ip}`)
+    throw new OptionError('advertise', `expected an address that others can reach, got ${ip}`)
   }
   return endpointOf(ip, port === 0 ? splitEndpoint(bound).port : port)
 }

@@ -1,4 +1,4 @@
-import { badOption } from '../../base/error.js'
+import { badOption, OptionError } from '../../base/error.js'
 import {
   type ChoiceOptionSpec,
   type NumberOptionSpec,
@@ -146,7 +146,7 @@ export function protocolOptions(
 ): ProtocolOptions {
   if (!Object.hasOwn(PROFILES, profile)) {
     const names = Object.keys(PROFILES).join(', ')
-    throw badOption(`profile: expected one of ${names}, got ${formatValue(profile)}`)
+    throw new OptionError('profile', `expected one of ${names}, got ${formatValue(profile)}`)
   }
   const options = { ...PROFILES[profile] } as Record<string, unknown>
   const { witnesses: relaysConfirm, ...given } = overrides
