@@ -79,7 +79,7 @@ async function forwarding(sizes) {
   const [{ endpoint }] = await once(child, 'message')
   const cluster = await joinCluster({ id: 'asker', seeds: [endpoint], profile: 'local' })
   const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
-  ring.handler('echo', () => undefined, { idempotent: true })
+  ring.handle('echo', () => undefined, { idempotent: true })
   const body = Buffer.alloc(100)
   while (ring.owner('x')?.member.id !== 'owner') await sleep(20)
   const wait = { timeoutMs: 60_000 }

@@ -21,7 +21,7 @@ class Members {
     ring.on('conflict', () => void this.conflicts++)
     ring.on('prepare', () => sleep(random(0, 20)))
     ring.on('release', () => sleep(random(0, 20)))
-    ring.handler('echo', ({ body }) => body)
+    ring.handle('echo', ({ body }) => body)
     ring.each(async ({ slot, signal }) => {
       while (!signal.aborted) {
         if (this.running.has(slot)) this.doubles++

@@ -7,7 +7,7 @@ const cluster = await joinCluster({ id, profile, seeds, thread: true })
 const ring = cluster.ring('soak', { slots: 64, replicas: 2 })
 let asked = 0
 
-ring.handler('add', ({ key, body }) => Buffer.concat([Buffer.from(String(key)), body]))
+ring.handle('add', ({ key, body }) => Buffer.concat([Buffer.from(String(key)), body]))
 cluster.handle('news', () => {})
 cluster.on('member', ({ id: dead, state }) => {
   if (state === 'faulty') process.send({ dead })

@@ -60,7 +60,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     title: 'Routes',
-    says: 'Options of `ring.handler`.',
+    says: 'Options of `ring.handle`.',
     file: 'lib/cluster/rings/routing/served-route.ts',
     rows: ROUTE_ROWS,
   },

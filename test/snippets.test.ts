@@ -13,11 +13,11 @@ import { runBlock } from './documents/run-block.js'
 
 /** What blocks take for granted, if they do not make it themselves. */
 const GLOBALS = `
-import type { Cluster, ClusterRing, Own } from 'gyre'
+import type { Cluster, ClusterRing, SlotContext } from 'gyre'
 declare global {
   const cluster: Cluster
   const [ring, jobs, users]: ClusterRing[]
-  const own: Own
+  const own: SlotContext
 }
 `
 /** Names of the reader's own code, such as `show`, and packages without types. */

@@ -29,7 +29,7 @@ ring.carry({
     carts.set(slot, new Map(all.map(([customer, things]) => [customer, new Map(things)])))
   },
 })
-ring.handler('cart', ({ key, body, own }) => {
+ring.handle('cart', ({ key, body, own }) => {
   const ofSlot = carts.get(own.slot)
   const things = ofSlot.get(key) ?? new Map()
   ofSlot.set(key, things)

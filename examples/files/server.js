@@ -59,8 +59,8 @@ const ring = cluster.ring('files', { slots: 128, replicas: 2 })
 const copy = async (to, whole) => {
   await cluster.send(to, 'keep', whole, { reliable: true, timeoutMs: 5_000 })
 }
-const isOurs = (name) => ring.owners(name).some((member) => member.isSelf)
-const others = (name) => ring.owners(name).filter((member) => !member.isSelf)
+const isOurs = (name) => ring.preferenceList(name).some((member) => member.isSelf)
+const others = (name) => ring.preferenceList(name).filter((member) => !member.isSelf)
 /** Resolves once the other owners have a file, whoever owns it by then: one may die meanwhile. */
 async function share(name, whole) {
   for (let triesLeft = SHARE_TRIES; ; triesLeft--) {

@@ -46,7 +46,7 @@ let copying = Promise.resolve()
 ring.on('change', () => {
   copying = copying.then(async () => {
     for (const [name, count] of inSlots(ring.owned)) {
-      const others = ring.owners(name).filter((member) => !member.isSelf)
+      const others = ring.preferenceList(name).filter((member) => !member.isSelf)
       await Promise.all(others.map((member) => copy(member, [[name, count]])))
     }
   })
@@ -62,7 +62,7 @@ const listener = httpOnRing(
       const count = (visits.get(name) ?? 0) + 1
       visits.set(name, count)
       // Copy the count to the replica before we answer, so that it survives if we are killed.
-      const others = ring.owners(name).filter((member) => !member.isSelf)
+      const others = ring.preferenceList(name).filter((member) => !member.isSelf)
       await Promise.all(others.map((member) => copy(member, [[name, count]])))
     }
     response.end(`${visits.get(name) ?? 0}\n`)

@@ -131,9 +131,9 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     const held = own.peek(key) ?? (await whileWanted(request, own.get(key, loadOwn)))
     return codec.encode(held.value)
   }
-  ring.handler(get, answer, { idempotent: true })
+  ring.handle(get, answer, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
-  ring.handler(drop, forget, { idempotent: true })
+  ring.handle(drop, forget, { idempotent: true })
   // The owner in between may have changed them; and until a slot has gone, values still come to it.
   const clear = ({ slots }: { readonly slots: readonly number[] }): void => {
     const changed = new Set(slots)

@@ -126,7 +126,7 @@ class JobRuns {
     const { ring } = this
     const owner = ring.owner(nameOf(key))?.member
     if (owner === undefined || owner.isSelf) return false
-    for (const { id, isSelf } of [owner, ...ring.owners(nameOf(key), ring.loads().size)]) {
+    for (const { id, isSelf } of [owner, ...ring.preferenceList(nameOf(key), ring.loads().size)]) {
       if (isSelf) break
       const asked = ring.peers.request(id, RUN_REQUEST, Buffer.from(key))
       const answer = await asked.catch(({ code }) => (code === 'NO_HANDLER' ? undefined : NO))

@@ -1,5 +1,5 @@
 import { GyreError } from '../../lib/base/error.js'
-import type { ClusterRing, ClusterRingOptions, Own } from '../../lib/cluster/index.js'
+import type { ClusterRing, ClusterRingOptions, SlotContext } from '../../lib/cluster/index.js'
 import { History } from '../histories/history.js'
 import { COUNTER, unexplained } from '../histories/linearizable.js'
 import { simulate, type SimulatedWorld } from '../simulate/simulate.js'
@@ -49,7 +49,11 @@ export function countersOf(
   }
   const known = new Map<string, { token: string; value: number }>()
 
-  async function change(key: string, own: Own, edit: (value: number) => number): Promise<number> {
+  async function change(
+    key: string,
+    own: SlotContext,
+    edit: (value: number) => number,
+  ): Promise<number> {
     const { token } = own
     const last = known.get(key)
     known.delete(key)
@@ -60,7 +64,7 @@ export function countersOf(
       return value
     } catch (error) {
       const { seen } = error as { seen?: string }
-      if (seen) ring.observe(seen, own.slot)
+      if (seen) ring.reportStaleToken(seen, own.slot)
       throw error
     }
   }
@@ -95,7 +99,7 @@ async function countUnder(
     const ring = await ringOf(node, kind)
     const add = countersOf(node, ring, kind)
     counters.set(node.index, add)
-    ring.handler('add', async ({ key, body }) => {
+    ring.handle('add', async ({ key, body }) => {
       return Buffer.from(String(await add(String(key), Number(Buffer.from(body)))))
     })
   }

@@ -16,7 +16,7 @@ export function injectIntoCluster(cluster: Cluster, misbehaviour: Misbehaviour):
 /** Passes the callbacks that a program registers with a ring through `misbehaviour`. */
 export function injectIntoRing(ring: ClusterRing, misbehaviour: Misbehaviour): void {
   injectIntoListeners(ring, misbehaviour)
-  injectIntoHandlers(ring, 'handler', misbehaviour)
+  injectIntoHandlers(ring, 'handle', misbehaviour)
   intercept(ring, 'carry', (carry, carrier) => {
     const faulty = wrapCarrier(carrier, (hook, call) => misbehaviour.call(hook, call))
     return misbehaviour.register(CARRIER_HOOKS, () => carry(faulty))

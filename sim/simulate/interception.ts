@@ -1,4 +1,4 @@
-import type { Carrier, Own } from '../../lib/cluster/index.js'
+import type { StateTransferHooks, SlotContext } from '../../lib/cluster/index.js'
 import type { AnyFunction } from './stand-ins.js'
 import type { Call } from './misbehaviour.js'
 
@@ -13,15 +13,15 @@ export function intercept(target: object, method: string, replacement: AnyFuncti
 
 /** Returns a carrier with the options of `carrier`, whose hooks are called through `around`. */
 export function wrapCarrier(
-  carrier: Carrier,
-  around: (hook: string, call: Call, own: Own, state?: Uint8Array) => unknown,
-): Carrier {
+  carrier: StateTransferHooks,
+  around: (hook: string, call: Call, own: SlotContext, state?: Uint8Array) => unknown,
+): StateTransferHooks {
   const hooks = carrier as unknown as Record<string, AnyFunction>
   const wrapped = Object.create(carrier) as Record<string, AnyFunction>
   for (const hook of CARRIER_HOOKS.filter((name) => typeof hooks[name] === 'function')) {
     wrapped[hook] = (own, ...rest) => around(hook, () => hooks[hook](own, ...rest), own, rest[0])
   }
-  return wrapped as unknown as Carrier
+  return wrapped as unknown as StateTransferHooks
 }
 
 /**

@@ -75,7 +75,7 @@ async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
   })
   ring.finalize(({ slot }) => void counts.delete(slot))
   ring.each(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)))
-  ring.handler('add', ({ own }) => add(own.slot))
+  ring.handle('add', ({ own }) => add(own.slot))
   for (const event of ['prepare', 'acquire', 'release', 'change'] as const) ring.on(event, ignore)
   while (!cluster.closed && !node.disk.has('idle')) {
     const key = `key-${Math.floor(Math.random() * KEYS)}`

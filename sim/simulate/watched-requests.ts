@@ -32,7 +32,7 @@ export class WatchedRequests {
     this.watched.add(ring)
     const { world, handledMs } = this
     const keyOf = (route: string, slot: number): string => `${ring.name} ${route} ${slot}`
-    const handler = ring.handler.bind(ring)
+    const handler = ring.handle.bind(ring)
     const follows = (route: string, handle: RouteHandler, options?: never): (() => void) => {
       const noted: RouteHandler = (request) => {
         handledMs.set(keyOf(route, ring.slotOf(request.key)), world.now)
@@ -40,7 +40,7 @@ export class WatchedRequests {
       }
       return handler(route, noted, options)
     }
-    ring.handler = follows as ClusterRing['handler']
+    ring.handle = follows as ClusterRing['handle']
     const forward = ring.forward.bind(ring)
     ring.forward = async (route, key, ...rest) => {
       const since = world.now

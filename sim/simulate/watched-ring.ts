@@ -1,4 +1,4 @@
-import type { ClusterRing, Own } from '../../lib/cluster/index.js'
+import type { ClusterRing, SlotContext } from '../../lib/cluster/index.js'
 import type { Reason } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { Guest } from './guest.js'
@@ -30,7 +30,7 @@ export class RingLedger {
 
 /** The last call of one worker for each slot, and since when a slot has been waiting for a call. */
 interface WatchedWorker {
-  readonly calls: Map<number, { readonly own: Own; readonly atMs: number }>
+  readonly calls: Map<number, { readonly own: SlotContext; readonly atMs: number }>
   readonly idleSinceMs: Map<number, number>
 }
 
@@ -117,7 +117,10 @@ export class WatchedRing {
     this.report(check, this.guest.index, -1, `slot ${slot} of ring '${this.ledger.name}': ${what}`)
   }
 
-  /** Wraps the methods by which a program registers its callbacks. */
+  /**
+   * Wraps the methods by which a program registers its callbacks. The deprecated `handler` and `close` call
+   * `handle` and `leave` on the same object, so they are intercepted too.
+   */
   watch(ring: ClusterRing): void {
     intercept(ring, 'carry', (carry, carrier) => {
       const remove = carry(wrapCarrier(carrier, (...call) => this.hook(...call)))
@@ -137,17 +140,17 @@ export class WatchedRing {
     intercept(ring, 'each', (each, work) => {
       const worker: WatchedWorker = { calls: new Map(), idleSinceMs: new Map() }
       this.workers.add(worker)
-      const remove = each((own: Own) => {
+      const remove = each((own: SlotContext) => {
         worker.calls.set(own.slot, { own, atMs: this.nowMs })
         return work(own)
       })
       return once(remove, () => this.workers.delete(worker))
     })
-    intercept(ring, 'close', (close) => {
+    intercept(ring, 'leave', (leave) => {
       this.isLeaving = true
-      return close()
+      return leave()
     })
-    intercept(ring, 'handler', (add, route, handle, ...rest) => {
+    intercept(ring, 'handle', (add, route, handle, ...rest) => {
       return add(route, this.counted('runningWork', handle), ...rest)
     })
     intercept(ring, 'forward', (forward, ...args) => this.counted('pendingCalls', forward)(...args))
@@ -168,7 +171,7 @@ export class WatchedRing {
     }
   }
 
-  private hook(hook: string, call: Call, { slot }: Own, state?: Uint8Array): unknown {
+  private hook(hook: string, call: Call, { slot }: SlotContext, state?: Uint8Array): unknown {
     const { ledger, guest } = this
     const [record, tenure, running] = [ledger.slot(slot), this.tenure(slot), `${hook} ${slot}`]
     if (this.runningHooks.has(running)) {

@@ -120,7 +120,7 @@ t.test('a bug while the options of a ring change closes the ring', async (t) => 
     const { generation } = ring as unknown as { generation: RingGeneration }
     generation.leave = fails
     await a.leave()
-    await world.until(() => ring.isClosed, 10_000)
+    await world.until(() => ring.closed, 10_000)
     t.match(faults[0], /^the ring jobs is closed, because gyre is broken/)
   })
 })

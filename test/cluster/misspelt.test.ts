@@ -52,7 +52,7 @@ t.test('options of members and rings', async (t) => {
       timeoutMs: () => cluster.request('node-0', 'x', body, { timeoutMS: 5 } as object),
       filter: () => cluster.query('x', body, { filters: () => true } as object).next(),
       exclusive: () => ring.run('a', () => {}, { exclusiv: true } as object),
-      idempotent: () => ring.handler('x', () => {}, { idempotend: true } as object),
+      idempotent: () => ring.handle('x', () => {}, { idempotend: true } as object),
       signal: () => ring.forward('x', 'a', body, { signals: 1 } as object),
     })
     await t.rejects(ring.settled({ timeoutMs: '5' } as never), { message: /timeoutMs: .*got "5"/ })
@@ -78,8 +78,8 @@ t.test('what users log is JSON, with terms as text', async (t) => {
     // Names with colons do not meet: `jobs:eu` and `do`, `jobs` and `eu:do`.
     const other = cluster.ring('jobs', { slots: 1 })
     await other.settled()
-    ring.handler('do', () => Buffer.from('ring jobs:eu'))
-    other.handler('eu:do', () => Buffer.from('ring jobs'))
+    ring.handle('do', () => Buffer.from('ring jobs:eu'))
+    other.handle('eu:do', () => Buffer.from('ring jobs'))
     t.equal(String(await ring.forward('do', 'a', Buffer.of(1))), 'ring jobs:eu')
     t.equal(String(await other.forward('eu:do', 'a', Buffer.of(1))), 'ring jobs')
   })

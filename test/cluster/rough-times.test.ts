@@ -133,7 +133,7 @@ t.test('who only looks up follows the options of those who work', async (t) => {
     const work = async (node: number, options: object) => {
       const one = await world.join(node, { roles: ['worker'] })
       const ring = one.ring('r', { ...old, ...options })
-      ring.handler('do', () => Buffer.from(`${ring.slots}`))
+      ring.handle('do', () => Buffer.from(`${ring.slots}`))
       return one
     }
     const workers = [await work(0, {}), await work(1, {})]

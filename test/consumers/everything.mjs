@@ -38,7 +38,7 @@ const join = async (id, seeds) => {
 const a = await join('a', [])
 const b = await join('b', [a.cluster.self.endpoint])
 await Promise.all([a.ring.settled(), b.ring.settled()])
-for (const { cluster, ring } of [a, b]) ring.handler('do', () => Buffer.from(cluster.id))
+for (const { cluster, ring } of [a, b]) ring.handle('do', () => Buffer.from(cluster.id))
 const answers = new Set()
 for (let i = 0; i < 20; i++) {
   const path = `/${i}`

@@ -140,7 +140,7 @@ for (const [name, { options, write }] of Object.entries(RINGS)) {
       return [...(isFresh ? held.ids : await read()), added]
     }).catch((error) => {
       // After a clock was ahead, a store may have seen a token above all that members would make.
-      if (error.code === 'STALE_TOKEN') ring.observe(error.seen)
+      if (error.code === 'STALE_TOKEN') ring.reportStaleToken(error.seen)
       throw error
     })
     lists.set(key, { token, ids })

@@ -27,7 +27,7 @@ ring.carry({
     states.set(slot, state ? JSON.parse(String(state)) : { origin: randomUUID(), count: 0 })
   },
 })
-ring.handler('add', ({ own }) => void states.get(own.slot).count++)
+ring.handle('add', ({ own }) => void states.get(own.slot).count++)
 
 let acknowledged = 0
 let timer

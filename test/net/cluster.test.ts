@@ -19,8 +19,8 @@ t.test('A cluster', async (t) => {
       const owners = new Set(rings.map((ring) => ring.owner(key)?.member.id))
       t.equal(owners.size, 1, String(key))
       t.equal(rings.filter((ring) => ring.owns(key)).length, 1)
-      t.equal(rings[0].owners(key).length, 2)
-      t.equal(rings[0].owners(key)[0].id, rings[0].owner(key)?.member.id)
+      t.equal(rings[0].preferenceList(key).length, 2)
+      t.equal(rings[0].preferenceList(key)[0].id, rings[0].owner(key)?.member.id)
       t.equal(rings[0].owner(key)?.slot, rings[0].slotOf(key))
     }
     const owned = rings.flatMap((ring) => ring.owned)

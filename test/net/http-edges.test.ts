@@ -17,7 +17,7 @@ import {
   runIfOurs,
 } from '../../lib/adapters/http/listener-options.js'
 import { OwnerSearch } from '../../lib/adapters/http/owner-search.js'
-import type { ClusterRing, Own } from '../../lib/index.js'
+import type { ClusterRing, SlotContext } from '../../lib/index.js'
 import { agent, ask } from './ask.js'
 import { raw } from './raw.js'
 import { until } from './until.js'
@@ -34,7 +34,8 @@ t.test('a key that moves at the last moment has not been handled here', async (t
     run: () => Promise.reject(lost),
   } as unknown as ListenerParts
   t.equal(await runIfOurs(parts, 'key', () => Promise.resolve()), false)
-  const run = (_key: unknown, work: (own: Own) => Promise<void>): Promise<void> => work({} as Own)
+  const run = (_key: unknown, work: (own: SlotContext) => Promise<void>): Promise<void> =>
+    work({} as SlotContext)
   const begun = runIfOurs({ ...parts, run } as ListenerParts, 'key', () => Promise.reject(lost))
   await t.rejects(begun, { code: 'NOT_OWNER' }, 'what the work says is no word of ours')
   for (const error of [new Error('a bug'), new GyreError('CLOSED', 'a bug')]) {

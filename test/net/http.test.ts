@@ -223,7 +223,7 @@ t.test('fetchOnRing: bytes of a peer that are no request or response are counted
       framed({ status: 'fine', headers: [] }),
     ]
     let lie: Uint8Array
-    liar.handler('fetch', () => lie)
+    liar.handle('fetch', () => lie)
     const post = (): Request => new Request('http://x/', { method: 'POST' })
     for (lie of lies) t.equal((await fetch(post())).status, 502)
     t.equal(clusters[0].stats.messagesMalformed, lies.length)

@@ -213,7 +213,7 @@ t.test('four members get their first key, then another one, and answer all reque
         if (state === 'faulty') lost.push(`${cluster.id}: ${id}`)
       })
       const ring = cluster.ring('jobs', { slots: 16 })
-      ring.handler('echo', ({ body }) => body)
+      ring.handle('echo', ({ body }) => body)
       await ring.settled()
       members.push({ cluster, ring })
       if (i === 1 && 'unencrypted' in options) {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import type { Own } from '../../lib/index.js'
+import type { SlotContext } from '../../lib/index.js'
 import { Service } from '../../lib/adapters/sidecar/service-client.js'
 import '../base/children.js'
 import { until } from './until.js'
@@ -194,7 +194,7 @@ t.test('a service may listen on a Unix socket', async (t) => {
   const here = new Service({}, { url: `unix:${path}` })
   t.same(await here.health('/', 1_000), { is: 'healthy' })
   t.equal(String(Buffer.from(await here.tell('/', { slot: 1, token: '2' }))), 'undefined')
-  const own = { slot: 7, token: '1' } as Own
+  const own = { slot: 7, token: '1' } as SlotContext
   const front = createHttp((...exchange) => void here.answer(...exchange, own)).listen(
     0,
     '127.0.0.1',

@@ -137,7 +137,7 @@ t.test('health names stuck workers without failing', async (t) => {
   await ring.settled()
   const remove = ring.each(() => new Promise(() => {}))
   remove()
-  ring.observe(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
+  ring.reportStaleToken(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
   await once(one, 'fault')
   const { get } = await observed(t, one)
   t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers of the ring jobs/ })

@@ -43,7 +43,7 @@ t.test('a request is one trace over all members that it passes', async (t) => {
   await Promise.all(rings.map((ring) => ring.settled()))
   for (const [i, ring] of rings.entries()) {
     // Each owner asks the next member in turn.
-    ring.handler('do', () => all[i].request(all[(i + 1) % 3].id, 'help', Buffer.of()))
+    ring.handle('do', () => all[i].request(all[(i + 1) % 3].id, 'help', Buffer.of()))
     all[i].handle('help', () => Buffer.from(all[i].id))
   }
   const key = Array.from({ length: 100 }, (_, i) => i).find(

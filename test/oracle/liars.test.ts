@@ -49,9 +49,9 @@ class Team {
       rings.push(ring)
       const ledger = one.ring('ledger', LEDGER)
       ledgers.push(ledger)
-      ledger.handler('do', () => Buffer.from(one.id))
+      ledger.handle('do', () => Buffer.from(one.id))
       one.handle('do', () => Buffer.from(one.id))
-      ring.handler('do', () => Buffer.from(one.id))
+      ring.handle('do', () => Buffer.from(one.id))
       one.state.set('own', Buffer.from(one.id))
       one.on('fault', (error) => this.note(`fault at ${one.id}: ${error.message}`))
     }

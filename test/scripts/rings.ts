@@ -130,7 +130,7 @@ export const RINGS: Readonly<Record<string, Script>> = {
       const { clusters, say, begin } = stage
       const rings = await ringsOf(stage)
       for (const [i, ring] of rings.entries()) {
-        ring.handler('greet', ({ key, from }) => {
+        ring.handle('greet', ({ key, from }) => {
           say(`${clusters[i].id} handles ${String(key)}, sent by ${from}`)
           return Buffer.from('hello')
         })
@@ -154,7 +154,7 @@ export const RINGS: Readonly<Record<string, Script>> = {
           await new Promise<void>((resolve) => void world.node(i).after(100, resolve))
           return Buffer.from('done')
         }
-        ring.handler('work', handle, { idempotent: true })
+        ring.handle('work', handle, { idempotent: true })
       }
       const key = ['k', 'l', 'm', 'n', 'o', 'p'].find((one) => rings[2].owns(one)) as string
       begin()

@@ -47,7 +47,7 @@ t.test('a call that outlasts the fault does not hang afterwards', async (t) => {
 t.test('only the selected callbacks throw or reject, and only during the fault', async (t) => {
   for (const how of ['throw', 'reject']) {
     await during(misbehave({ how, callbacks: 'handlers' }), async (ring, world, cluster) => {
-      ring.handler('route', () => EMPTY)
+      ring.handle('route', () => EMPTY)
       cluster.handle('topic', () => EMPTY)
       await t.rejects(ring.forward('route', 'key', EMPTY), { message: /'misbehave' made/ })
       await t.rejects(cluster.request('node-0', 'topic', EMPTY), { message: /'misbehave' made/ })

@@ -5,7 +5,7 @@ import { DROP, PASS, simulate, type SimulatedNode, type SimulatedWorld } from '.
 t.test('requests that reach no handler in a whole network fail the simulation', async (t) => {
   const program = async (node: SimulatedNode): Promise<void> => {
     const ring = (await node.join()).ring('jobs', { slots: 16 })
-    ring.handler('ask', () => Uint8Array.of(node.index))
+    ring.handle('ask', () => Uint8Array.of(node.index))
   }
   const asked = async (world: SimulatedWorld): Promise<string[]> => {
     await world.sleep(20_000)

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import type { Carrier, Cluster } from '../../lib/cluster/index.js'
+import type { StateTransferHooks, Cluster } from '../../lib/cluster/index.js'
 import { ClusterRing } from '../../lib/cluster/rings/cluster-ring.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../sim/index.js'
 
@@ -22,8 +22,13 @@ function plant<Name extends 'carry' | 'each' | 'run'>(
 }
 
 /** Plants a bug in the way in which gyre calls the hooks of a carrier. */
-function plantInCarrier(t: Test, bug: (real: Carrier, ring: ClusterRing) => object): void {
-  plant(t, 'carry', (ring, carry, real: Carrier) => carry({ ...real, ...bug(real, ring) }))
+function plantInCarrier(
+  t: Test,
+  bug: (real: StateTransferHooks, ring: ClusterRing) => object,
+): void {
+  plant(t, 'carry', (ring, carry, real: StateTransferHooks) =>
+    carry({ ...real, ...bug(real, ring) }),
+  )
 }
 
 function open(cluster: Cluster): ClusterRing {
@@ -48,7 +53,7 @@ function run(
 }
 
 const leave = (_: SimulatedWorld, [, second]: Cluster[]): Promise<void> => second.leave()
-const dropsState = (real: Carrier): Partial<Carrier> => ({
+const dropsState = (real: StateTransferHooks): Partial<StateTransferHooks> => ({
   acquire: (own) => real.acquire(own, undefined),
 })
 
@@ -75,7 +80,7 @@ t.test('R20 finds an unreported loss after an unplanned fault', async (t) => {
 
 t.test('R20 finds a state that arrives twice', async (t) => {
   plantInCarrier(t, (real) => ({
-    acquire: (...args: Parameters<Carrier['acquire']>) => {
+    acquire: (...args: Parameters<StateTransferHooks['acquire']>) => {
       real.acquire(...args)
       real.acquire(...args)
     },
@@ -90,7 +95,7 @@ t.test('R22 finds a worker that is never started', async (t) => {
 
 t.test('R23 finds a state that is kept after its transfer', async (t) => {
   plantInCarrier(t, (real, ring) => ({
-    acquire: (...[own, state]: Parameters<Carrier['acquire']>) => {
+    acquire: (...[own, state]: Parameters<StateTransferHooks['acquire']>) => {
       if (state !== undefined) Object.assign(ring, { kept: new Map([[own.slot, state]]) })
       return real.acquire(own, state)
     },
@@ -100,7 +105,7 @@ t.test('R23 finds a state that is kept after its transfer', async (t) => {
 
 t.test('R23 finds a state that stays packed without a handoff', async (t) => {
   plantInCarrier(t, (real) => ({
-    acquire: (...args: Parameters<Carrier['acquire']>) => {
+    acquire: (...args: Parameters<StateTransferHooks['acquire']>) => {
       real.acquire(...args)
       real.release(args[0])
     },
@@ -129,7 +134,7 @@ t.test('R23 finds connections that stay open', async (t) => {
 
 t.test('R24 finds a hook that is called while it still runs', async (t) => {
   plantInCarrier(t, (real) => ({
-    acquire: (...args: Parameters<Carrier['acquire']>) => {
+    acquire: (...args: Parameters<StateTransferHooks['acquire']>) => {
       return Promise.all([real.acquire(...args), real.acquire(...args)])
     },
   }))

@@ -1,17 +1,25 @@
 import t from 'tap'
-import type { Carrier, Cluster, ClusterRing, ClusterRingOptions } from '../../lib/cluster/index.js'
+import type {
+  StateTransferHooks,
+  Cluster,
+  ClusterRing,
+  ClusterRingOptions,
+} from '../../lib/cluster/index.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../sim/index.js'
 import { digestOf, SlotLedger, type Tenure } from '../../sim/simulate/slot-ledger.js'
 
 // The slot checks accept the losses that gyre cannot avoid, as long as gyre reports them.
 
-const CARRIER: Carrier = { release: () => Buffer.from(crypto.randomUUID()), acquire: () => {} }
+const CARRIER: StateTransferHooks = {
+  release: () => Buffer.from(crypto.randomUUID()),
+  acquire: () => {},
+}
 
 /** Runs a change on members that all have a carrier, and names the slots reported as lost. */
 function lostBy(
   change: (world: SimulatedWorld, clusters: Cluster[], removers: (() => void)[]) => unknown,
   options: Partial<SimulateOptions> & { ring?: ClusterRingOptions } = {},
-  prepare: (ring: ClusterRing) => Carrier = () => CARRIER,
+  prepare: (ring: ClusterRing) => StateTransferHooks = () => CARRIER,
   leaveMs = 25_000,
 ): Promise<string> {
   const { ring: ringOptions, ...rest } = options
@@ -65,7 +73,7 @@ t.test('a state that is packed without a successful acquire must still arrive', 
 })
 
 t.test('a finalize hook that succeeds at shutdown replaces the report', async (t) => {
-  const saves = (ring: ClusterRing): Carrier => {
+  const saves = (ring: ClusterRing): StateTransferHooks => {
     ring.finalize(() => {})
     return CARRIER
   }
@@ -74,7 +82,7 @@ t.test('a finalize hook that succeeds at shutdown replaces the report', async (t
 
 t.test('closing a ring is a planned change', async (t) => {
   t.equal(
-    await lostBy((_, [, second]) => second.ring('carts', { slots: 4, drainMs: 200 }).close()),
+    await lostBy((_, [, second]) => second.ring('carts', { slots: 4, drainMs: 200 }).leave()),
     'none',
   )
 })

@@ -120,7 +120,7 @@ class Cell {
       ...(mode === 'lease' && { leases: node.store.leases }),
       ...(generation > 0 && { generation, loadBound: 1.5 }),
     })
-    ring.handler('ask', () => Uint8Array.of(node.index))
+    ring.handle('ask', () => Uint8Array.of(node.index))
     this.rings.set(node.index, ring)
     this.openedMs = this.world.now
   }

@@ -3,20 +3,24 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
 import type { NamesOf, OptionSpecs } from '../../base/option-validation.js'
-import type { ClusterRing, Member, Own, RingKey } from '../../index.js'
+import type { ClusterRing, Member, SlotContext, RingKey } from '../../index.js'
 import type { Upstream } from './upstream.js'
 import { GyreError } from '../../base/error.js'
 import { decoded } from './headers.js'
 
 /** Answers a request whose key this member owns. Any listener of `node:http` fits, such as an Express app. */
-export type HttpHandler = (request: IncomingMessage, response: ServerResponse, own: Own) => unknown
+export type HttpHandler = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  own: SlotContext,
+) => unknown
 
 /** Takes over a connection whose key this member owns, as a listener of the event `upgrade` does. */
 export type UpgradeHandler = (
   request: IncomingMessage,
   socket: Duplex,
   head: Buffer,
-  own: Own,
+  own: SlotContext,
 ) => unknown
 
 export interface HttpOnRingOptions {
@@ -89,7 +93,7 @@ export const HTTP_NAMES: NamesOf<HttpOnRingOptions> = {
 }
 
 /** Does work for a key that this member owns: see `ClusterRing.run`. */
-export type Runner = (key: RingKey, work: (own: Own) => Promise<void>) => Promise<void>
+export type Runner = (key: RingKey, work: (own: SlotContext) => Promise<void>) => Promise<void>
 
 /** Parts that all requests of a listener share. */
 export interface ListenerParts extends Required<Omit<HttpOnRingOptions, 'tls' | 'upgrade'>> {
@@ -105,7 +109,7 @@ export interface ListenerParts extends Required<Omit<HttpOnRingOptions, 'tls' | 
 export async function runIfOurs(
   { ring, run }: Pick<ListenerParts, 'ring' | 'run'>,
   key: RingKey,
-  work: (own: Own) => Promise<void>,
+  work: (own: SlotContext) => Promise<void>,
 ): Promise<boolean> {
   if (!ring.owns(key)) return false
   let begun = false

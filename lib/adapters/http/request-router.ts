@@ -1,7 +1,7 @@
 import { clearTimeout, setInterval, setTimeout } from 'node:timers'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, errorMessage } from '../../base/error.js'
-import type { Member, Own, RingKey } from '../../index.js'
+import type { Member, SlotContext, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
 import { Client } from './response-relay.js'
 import {
@@ -28,7 +28,7 @@ const OWN = Symbol('own')
 const NO_BYTES = Buffer.alloc(0)
 
 interface OwnedRequest extends IncomingMessage {
-  [OWN]?: Own
+  [OWN]?: SlotContext
 }
 
 /**
@@ -36,7 +36,7 @@ interface OwnedRequest extends IncomingMessage {
  * on. For handlers inside a framework, which passes on only the request: with Fastify `request.raw`, with Koa
  * `ctx.req`.
  */
-export function ownOf(request: IncomingMessage): Own | undefined {
+export function ownOf(request: IncomingMessage): SlotContext | undefined {
   return (request as OwnedRequest)[OWN]
 }
 
@@ -79,7 +79,7 @@ export class Exchange {
     // that, nothing is left to do, and nothing would ever tell us.
     if (client.awaitsTurn) await new Promise((resolve) => client.response.once('socket', resolve))
     // So that a server that ends need not wait for connections without requests.
-    if (parts.ring.isClosed) client.response.shouldKeepAlive = false
+    if (parts.ring.closed) client.response.shouldKeepAlive = false
     let key: RingKey | undefined
     try {
       // `OPTIONS *` is about the server itself.
@@ -112,7 +112,7 @@ export class Exchange {
     while (seeking.leftMs > 0 && !client.gone) {
       const owner = seeking.next()
       if (owner !== undefined && (await this.elsewhere(owner, key, seeking))) return
-      if (owner === undefined && parts.ring.isClosed) break
+      if (owner === undefined && parts.ring.closed) break
       await seeking.pause()
       if (await this.here(key)) return
     }
@@ -127,7 +127,7 @@ export class Exchange {
   }
 
   /** Has the handler answer; resolves once the response has ended. */
-  private async handle(own: Own | undefined): Promise<void> {
+  private async handle(own: SlotContext | undefined): Promise<void> {
     const { request, response, gone } = this.client
     // It may have asked again meanwhile.
     if (gone) return
@@ -139,7 +139,7 @@ export class Exchange {
       stopEnding = this.endEventsOf(own)
     }
     try {
-      await this.handler(request, response, own as Own)
+      await this.handler(request, response, own as SlotContext)
     } catch (cause) {
       const sentence = `${request.method} ${request.url}: the handler threw: ${errorMessage(cause)}`
       this.parts.ring.peers.fault(new GyreError('HANDLER_FAILED', sentence, { cause }))
@@ -154,7 +154,7 @@ export class Exchange {
    * Ends a stream of events once the slot is to move: else it would never end. Its client connects again, to
    * the next owner. Returns a function that stops this.
    */
-  private endEventsOf(own: Own): () => void {
+  private endEventsOf(own: SlotContext): () => void {
     let moving: AbortSignal | undefined
     const begin = (): void => {
       this.endEvents()

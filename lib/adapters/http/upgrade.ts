@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { STATUS_CODES, type Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Dispatcher } from 'undici'
-import type { Member, Own, RingKey } from '../../index.js'
+import type { Member, SlotContext, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
 import {
   answeredHeaders,
@@ -207,7 +207,7 @@ export class Upgrade {
     while (seeking.leftMs > 0 && !socket.destroyed) {
       const owner = seeking.next()
       if (owner !== undefined && (await this.elsewhere(owner, key, seeking))) return
-      if (owner === undefined && parts.ring.isClosed) break
+      if (owner === undefined && parts.ring.closed) break
       if (seeking.losses > 1) return this.answer(502, { 'retry-after': '1' })
       await seeking.pause()
       if (await this.here(key)) return
@@ -222,13 +222,13 @@ export class Upgrade {
   }
 
   /** Resolves when the connection has ended, which it does as soon as the slot is to move. */
-  private async handle(own: Own | undefined): Promise<void> {
+  private async handle(own: SlotContext | undefined): Promise<void> {
     const { request, socket, head, parts } = this
     if (parts.upgrade === undefined) return this.answer(400)
     const closed = new Promise<void>((resolve) => void socket.once('close', () => resolve()))
     const isMoving = own?.moving.aborted
     own?.moving.addEventListener('abort', this.sendAway)
-    await parts.upgrade(request, socket, head, own as Own)
+    await parts.upgrade(request, socket, head, own as SlotContext)
     if (isMoving) this.sendAway()
     if (!socket.destroyed) await closed
     own?.moving.removeEventListener('abort', this.sendAway)

@@ -146,7 +146,7 @@ export class Upstream {
     this.timer ??= setInterval(() => {
       for (const [one, awaited] of this.underWay) {
         if (!this.mayAnswer(awaited)) one.abort(`${awaited.id} is no live member`)
-        else if (this.parts.ring.isClosed) one.leave()
+        else if (this.parts.ring.closed) one.leave()
       }
       if (this.underWay.size > 0) return
       clearInterval(this.timer)

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { buildConnector, type Dispatcher, Pool, request as ask } from 'undici/index.js'
-import type { Own } from '../../index.js'
+import type { SlotContext } from '../../index.js'
 import {
   ANSWERS,
   answeredHeaders,
@@ -37,7 +37,7 @@ const IDLE_MS = 1_000
 /** Methods of requests without a body, which do no harm twice. */
 const REPEATED: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD'])
 
-type Slot = Pick<Own, 'slot' | 'token'>
+type Slot = Pick<SlotContext, 'slot' | 'token'>
 
 interface ServiceParts {
   /** Called with tokens above ours that the service has met, and the slot of the request. */
@@ -96,7 +96,7 @@ export class Service {
   async answer(
     request: IncomingMessage,
     response: ServerResponse,
-    own: Own | undefined,
+    own: SlotContext | undefined,
   ): Promise<void> {
     // It is about the server that was asked: RFC 9110, section 9.3.7.
     if (request.url === '*') return void response.writeHead(200, { 'content-length': 0 }).end()
@@ -115,7 +115,12 @@ export class Service {
   }
 
   /** Has the service take over a connection, such as a WebSocket. */
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, own: Own | undefined): void {
+  upgrade(
+    request: IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+    own: SlotContext | undefined,
+  ): void {
     passUpgrade(request, socket, head, this.to(own))
   }
 

@@ -68,7 +68,7 @@ export class Rings {
   /** Status of each open ring. */
   statuses(): RingStatus[] {
     return [...this.opened.values()]
-      .filter(({ ring }) => !ring.isClosed)
+      .filter(({ ring }) => !ring.closed)
       .map(({ ring }) => ring.status)
   }
 
@@ -292,7 +292,7 @@ export class Rings {
     } catch (error) {
       return this.refuse(name, internalError(`the ring ${name}`, error))
     }
-    if (ring.isClosed) return
+    if (ring.closed) return
     Object.assign(opened, { config: next, next: undefined, isEnding: false, isWaiting: true })
     this.announce()
     this.refreshOne(name, opened)

@@ -93,7 +93,7 @@ t.test('a successor that leaves at the same time passes the state on', async (t)
       for (const member of members) member.carry()
       await world.sleep(2_000)
       const [owner, next, third] = members[0].ring
-        .owners('k', 3)
+        .preferenceList('k', 3)
         .map(({ id }) => members[Number(id.slice(5))])
       owner.fill()
       const later = world.sleep(offsetMs).then(() => next.cluster.leave())

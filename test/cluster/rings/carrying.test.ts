@@ -21,7 +21,7 @@ function counting(
       counts.set(slot, state === undefined ? {} : JSON.parse(String(state)))
     },
   })
-  ring.handler('count', ({ key, own }) => {
+  ring.handle('count', ({ key, own }) => {
     const bySlot = counts.get(own!.slot) as Record<string, number>
     bySlot[`${key}`] = (bySlot[`${key}`] ?? 0) + 1
     return Buffer.from(`${bySlot[`${key}`]}`)

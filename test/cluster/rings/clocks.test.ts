@@ -1,4 +1,9 @@
-import type { ClusterRing, ClusterRingOptions, LeaseStore, Own } from '../../../lib/index.js'
+import type {
+  ClusterRing,
+  ClusterRingOptions,
+  LeaseStore,
+  SlotContext,
+} from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { counts } from './with-rings.js'
@@ -97,7 +102,7 @@ for (const [mode, optionsOf] of Object.entries(MODES)) {
       const next = (): ClusterRing | undefined =>
         others.find(({ owned }) => owned.includes(own.slot))
       await world.until(() => next() !== undefined, 14_000)
-      const later = (await next()?.runSlot(own.slot, (one) => one)) as Own
+      const later = (await next()?.runSlot(own.slot, (one) => one)) as SlotContext
       t.ok(BigInt(later.token) > BigInt(own.token))
       await world.sleep(wakesAt - world.now)
       t.ok(own.check(), 'it cannot notice')
@@ -136,7 +141,7 @@ t.test('slots stay with a member whose terms others would refuse, and it says so
     rings.push(second.ring('jobs', { slots: 64 }))
     await world.until(() => first.faults.length > 0, 30_000)
     t.match(first.faults, [{ code: 'CLOCK_SKEW', member: 'node-1', sentence: /takes no slots/ }])
-    rings[0].handler('who', () => Buffer.from(first.id))
+    rings[0].handle('who', () => Buffer.from(first.id))
     t.same(String(await rings[1].forward('who', 'key', Buffer.of())), 'node-0')
     t.same(
       rings.map(({ owned }) => owned.length),

@@ -1,5 +1,5 @@
 import type { RingGeneration } from '../../../lib/cluster/rings/slots/ring-generation.js'
-import type { ClusterRing, Own, Share } from '../../../lib/index.js'
+import type { ClusterRing, SlotContext, Share } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
@@ -21,7 +21,7 @@ function setTimesOf(world: SimulatedWorld, look: () => void): { stop(): void } {
 
 function replicaOf(ring: ClusterRing, slot: number): string | undefined {
   for (let key = 0; key < 10_000; key++) {
-    if (ring.slotOf(key) === slot) return ring.owners(key, 2)[1]?.id
+    if (ring.slotOf(key) === slot) return ring.preferenceList(key, 2)[1]?.id
   }
   return undefined
 }
@@ -37,7 +37,7 @@ t.test('each slot has one owner, whom all name, under one term', async (t) => {
         owners,
         rings.map(() => ({ confidence: 'settled', slot: rings[0].slotOf(key) })),
       )
-      t.equal(rings[0].owners(key).length, 2)
+      t.equal(rings[0].preferenceList(key).length, 2)
       t.equal(rings.filter((ring) => ring.owns(key)).length, 1)
     }
     t.equal(new Set(rings.map((ring) => ring.viewHash)).size, 1)
@@ -50,7 +50,7 @@ t.test('a planned leave hands over what runs, with no moment without an owner', 
   await withRings(3, {}, async (world, clusters, rings) => {
     const log: string[] = []
     const [leaver, ...rest] = rings
-    let own: Own | undefined
+    let own: SlotContext | undefined
     const work = leaver.runSlot(leaver.owned[0], async (mine) => {
       own = mine
       await world.sleep(300)
@@ -109,7 +109,9 @@ t.test('a new member gets its share only once it says that it is ready', async (
     late.on('prepare', () => world.sleep(500))
     await world.sleep(450)
     t.same(late.owned, [])
-    const key = Array.from({ length: 99 }, (_, i) => i).find((i) => late.owners(i)[0]?.id === c.id)
+    const key = Array.from({ length: 99 }, (_, i) => i).find(
+      (i) => late.preferenceList(i)[0]?.id === c.id,
+    )
     t.match(late.owner(key as number), { confidence: 'converging', member: { isSelf: false } })
     await late.settled()
     t.same([...counts([...rings, late])], [1])
@@ -187,7 +189,7 @@ t.test('majority: the small side lets go before the large one takes', async (t) 
     t.same(lost, ['minority'])
     // Two that lose three at once take their time to be sure of it.
     await world.until(() => rings[0].owner('a')?.confidence === 'minority', 20_000)
-    for (const ring of rings) ring.handler('do', () => {})
+    for (const ring of rings) ring.handle('do', () => {})
     await t.rejects(rings[0].forward('do', 'a', new Uint8Array(0), { timeoutMs: 100 }), {
       code: 'UNOWNED',
       message: /this member sees 2 of 5/,

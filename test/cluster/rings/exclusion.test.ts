@@ -125,7 +125,7 @@ for (const style of ['the route option', 'a run inside the handler']) {
           if (key === stuck && ++runs === 1) await opened
         }
         const options = { inFlightMax: 20, exclusive: style === 'the route option' }
-        ring.handler(
+        ring.handle(
           'write',
           ({ key }) => (options.exclusive ? work(key) : ring.run(key, () => work(key), EXCLUSIVE)),
           options,
@@ -153,7 +153,7 @@ t.test('a key with a full queue is busy, and other keys are served', async (t) =
     const { opened, open } = gate()
     const options = { exclusive: true, queueMax: 3, inFlightMax: 2 }
     for (const ring of rings) {
-      ring.handler('write', ({ key }) => (key === hot ? opened : undefined), options)
+      ring.handle('write', ({ key }) => (key === hot ? opened : undefined), options)
     }
     const accepted = Array.from({ length: 4 }, () => rings[0].forward('write', hot, NOTHING))
     await world.sleep(10)
@@ -166,7 +166,7 @@ t.test('a key with a full queue is busy, and other keys are served', async (t) =
     open()
     await Promise.all(accepted)
     const hedged = { exclusive: true, hedge: true, idempotent: true }
-    t.throws(() => rings[0].handler('x', () => {}, hedged), { code: 'BAD_OPTION' })
+    t.throws(() => rings[0].handle('x', () => {}, hedged), { code: 'BAD_OPTION' })
   })
 })
 

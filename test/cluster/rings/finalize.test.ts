@@ -94,7 +94,7 @@ t.test('the last member reports the slots that no finalize hook has saved', asyn
 
 t.test('a member that joins during a shutdown gets the slots once they are saved', async (t) => {
   await withState(2, { slots: 4 }, async (world, [a, b]) => {
-    await b.ring.close()
+    await b.ring.leave()
     const saved: number[] = []
     a.ring.finalize(({ slot }) =>
       world.sleep(slot === 0 ? 2_000 : 1_000).then(() => saved.push(slot)),
@@ -226,7 +226,7 @@ t.test('a member whose successors all have the weight 0 can still save its slots
 
 t.test('a slot that is kept after its shutdown is acquired again', async (t) => {
   await withState(2, { slots: 2 }, async (world, [a, b]) => {
-    await b.ring.close()
+    await b.ring.leave()
     const calls: string[] = []
     a.beforeAcquire = (slot) => slot === 0 && calls.push('acquire')
     a.ring.finalize(({ slot }) =>
@@ -236,7 +236,7 @@ t.test('a slot that is kept after its shutdown is acquired again', async (t) => 
     await world.sleep(100)
     const ring = b.cluster.ring('jobs', { slots: 2 })
     await world.sleep(600)
-    await ring.close()
+    await ring.leave()
     await left
     t.same(calls, ['finalize', 'acquire', 'finalize'])
   })

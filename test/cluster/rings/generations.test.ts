@@ -22,7 +22,7 @@ function service(world: SimulatedWorld): Service {
   const start = async (index: number, options: ClusterRingOptions): Promise<void> => {
     const cluster = await world.join(index)
     const ring = cluster.ring('jobs', options)
-    ring.handler('do', async ({ key }) => {
+    ring.handle('do', async ({ key }) => {
       const name = String(key)
       const other = busy.get(name)
       if (other !== undefined && other !== cluster.id)
@@ -54,7 +54,7 @@ class Clients {
         await call.then(
           () => this.handled++,
           // Where a member has just left, a client asks the next one.
-          ({ code }: GyreError) => void (ring.isClosed || this.failed.push(code)),
+          ({ code }: GyreError) => void (ring.closed || this.failed.push(code)),
         )
         this.longestMs = Math.max(this.longestMs, world.now - since)
         await world.sleep(20)
@@ -130,7 +130,7 @@ t.test('work that outlasts the change is done once, and answered', async (t) => 
     const { clusters, rings } = await pair(world, ...options)
     const [, ring] = rings
     let begun = 0
-    ring.handler('slow', async () => {
+    ring.handle('slow', async () => {
       begun++
       await world.sleep(3_000)
       return Buffer.from('done')
@@ -187,7 +187,7 @@ t.test('a part of the cluster that was cut off during the change follows', async
     heal()
     await world.until(() => rings[1].slots === 256, 60_000)
     // The old ones have no options but their own, and are refused.
-    await world.until(() => rings[2].isClosed && rings[3].isClosed, 60_000)
+    await world.until(() => rings[2].closed && rings[3].closed, 60_000)
     await Promise.all([rings[0].settled(), rings[1].settled()])
   })
 })
@@ -215,7 +215,7 @@ t.test('a ring that is closed while its options change ends', async (t) => {
       t.equal(rings[1].slots, 64, `not changed yet after ${afterMs} ms`)
       await clusters[1].close()
       await world.sleep(10_000)
-      t.same([rings[1].isClosed, rings[1].slots], [true, 64])
+      t.same([rings[1].closed, rings[1].slots], [true, 64])
     })
   }
 })

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { cacheOnRing } from '../../../lib/adapters/cache.js'
-import type { ClusterRing, Own } from '../../../lib/index.js'
+import type { ClusterRing, SlotContext } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
@@ -45,7 +45,7 @@ t.test('a token that a store has seen costs no slot', async (t) => {
     const token = await ring.runSlot(slot, (own) => own.token)
     // As often as writes are refused.
     for (let i = 0; i < 600; i++) {
-      ring.observe(`${BigInt(token) + 5n}`)
+      ring.reportStaleToken(`${BigInt(token) + 5n}`)
       await world.sleep(5)
     }
     const isHigher = (): Promise<boolean> => ring.runSlot(slot, (own) => own.token > token)
@@ -97,7 +97,7 @@ t.test('a loop begins once for a slot, and after its state has come', async (t) 
     const begun: string[] = []
     const note =
       (name: string) =>
-      ({ slot }: Own): void =>
+      ({ slot }: SlotContext): void =>
         void begun.push(`${name} ${slot} ${ready.has(slot)}`)
     ring.carry({
       release: () => {},

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import ts from 'typescript'
-import type { ClusterRing, Invalidation, Own } from '../../../lib/index.js'
+import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.js'
 import { countersOf } from '../../../sim/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
@@ -17,7 +17,7 @@ function recipeOf(file: string): string {
 const RECIPE = recipeOf('docs/guides/ownership.md')
 
 type Cart = readonly string[]
-type Change = (key: string, own: Own, edit: (cart: Cart) => Cart) => Promise<Cart>
+type Change = (key: string, own: SlotContext, edit: (cart: Cart) => Cart) => Promise<Cart>
 type Recipe = (
   ring: ClusterRing,
   known: Map<string, unknown>,
@@ -41,7 +41,8 @@ async function lostCarts(t: Test, recipe: string): Promise<number> {
       )
       const add = ring.route<string, Cart>('add')
       add.handle(({ key, body }) => {
-        const work = (own: Own): Promise<Cart> => change(`${key}`, own, (cart) => [...cart, body])
+        const work = (own: SlotContext): Promise<Cart> =>
+          change(`${key}`, own, (cart) => [...cart, body])
         return ring.run(key, work, { exclusive: true })
       })
       return add
@@ -103,9 +104,9 @@ t.test(
 )
 
 /** Has a store report a token above that of a slot, or of all slots. Returns the token. */
-function seeHigher(ring: ClusterRing, own: Pick<Own, 'term'>, slot?: number): string {
+function seeHigher(ring: ClusterRing, own: Pick<SlotContext, 'term'>, slot?: number): string {
   const seen = `${own.term + (1_000n << 20n)}`
-  ring.observe(seen, slot)
+  ring.reportStaleToken(seen, slot)
   return seen
 }
 
@@ -136,7 +137,7 @@ t.test(
         )
       }
       const before = await ring.runSlot(other, ({ token }) => token)
-      ring.observe(before, 64)
+      ring.reportStaleToken(before, 64)
       t.equal(await ring.runSlot(other, ({ token }) => token), before, 'no other slot is concerned')
       await ring.runSlot(other, (own) => void seeHigher(ring, own))
       t.same(told[0].slots.length, 63, 'without a slot, all that have a lower one')
@@ -172,11 +173,11 @@ t.test(
   async (t) => {
     await withRings(1, {}, async (world, _clusters, [ring]) => {
       const [slot] = ring.owned
-      let carried: Own | undefined
+      let carried: SlotContext | undefined
       const calls: string[] = []
       const carrier = {
         release: () => {},
-        acquire: (own: Own) => {
+        acquire: (own: SlotContext) => {
           if (own.slot !== slot) return
           carried = own
           calls.push('acquire')
@@ -235,11 +236,11 @@ t.test('a hand-off that is under way begins again, with fresh state', async (t) 
     let loops = 0
     const carrier = (name: string) => {
       let memory = 'new'
-      const note = (own: Own, what: string): void => {
+      const note = (own: SlotContext, what: string): void => {
         if (own.slot === slot) calls.push(`${name} ${what}`)
       }
       return {
-        release: async (own: Own) => {
+        release: async (own: SlotContext) => {
           note(own, `packs ${memory}`)
           if (own.slot === slot && memory === 'old') {
             await world.sleep(50)
@@ -248,11 +249,11 @@ t.test('a hand-off that is under way begins again, with fresh state', async (t) 
           }
           return Buffer.from(memory)
         },
-        acquire: (own: Own, state: Uint8Array | undefined) => {
+        acquire: (own: SlotContext, state: Uint8Array | undefined) => {
           memory = String(state ?? 'old')
           note(own, `gets ${memory}`)
         },
-        invalidate: (own: Own) => {
+        invalidate: (own: SlotContext) => {
           memory = 'new'
           note(own, 'reads again')
         },
@@ -274,7 +275,7 @@ t.test('a hand-off that is under way begins again, with fresh state', async (t) 
 t.test('runs from before a hand-off that was called off end, too', async (t) => {
   await withRings(2, { drainMs: 3_000 }, async (world, [a], [ring]) => {
     const [slot] = ring.owned
-    const owns: Own[] = []
+    const owns: SlotContext[] = []
     const begin = (): void => {
       void ring.runSlot(slot, (own) => {
         owns.push(own)

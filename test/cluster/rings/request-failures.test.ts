@@ -25,8 +25,8 @@ t.test(
       }
       clusters[1].on('fault', () => void faults++)
       clusters[1].handle('pay', fail)
-      rings[1].handler('pay', fail)
-      rings[1].handler('quiet', fail, { reportErrors: false })
+      rings[1].handle('pay', fail)
+      rings[1].handle('quiet', fail, { reportErrors: false })
       rings[1].peers.handle('pay', fail)
       const [key] = keysOf(rings[0], 'node-1', 1)
       for (const code of ['NO_FUNDS', 402, undefined, 'BUSY']) {
@@ -60,8 +60,8 @@ t.test('a failed reply without a readable cause still has a cause', async (t) =>
 t.test('an oversized response of a nested request fails the outer handler', async (t) => {
   await withRings(1, {}, async (_world, [cluster], [ring]) => {
     cluster.on('fault', () => {})
-    ring.handler('large', () => new Uint8Array(9 * 1_024 * 1_024))
-    ring.handler('outer', ({ key }) => ring.forward('large', key, NOTHING))
+    ring.handle('large', () => new Uint8Array(9 * 1_024 * 1_024))
+    ring.handle('outer', ({ key }) => ring.forward('large', key, NOTHING))
     const expected = { code: 'HANDLER_FAILED', cause: { code: 'MESSAGE_TOO_LARGE' } }
     t.match(await failureOf(ring.forward('outer', 'ann', NOTHING)), expected)
   })
@@ -73,7 +73,7 @@ t.test('a remover removes only its own registration', async (t) => {
     const handler = (): Uint8Array => NOTHING
     const register = (): (() => void)[] => [
       clusters[1].handle('x', handler),
-      rings[1].handler('x', handler),
+      rings[1].handle('x', handler),
       rings[1].peers.handle('x', handler),
     ]
     const removers = register()
@@ -96,7 +96,7 @@ t.test('a remover removes only its own registration', async (t) => {
 
 t.test('requests on a replaced channel end when their owner is declared dead', async (t) => {
   await withRings(3, {}, async (world, _clusters, rings) => {
-    for (const ring of rings) ring.handler('do', () => {})
+    for (const ring of rings) ring.handle('do', () => {})
     const [key] = keysOf(rings[0], 'node-1', 1)
     await rings[0].forward('do', key, NOTHING)
     world.crash(1)
@@ -115,7 +115,7 @@ t.test('requests on a replaced channel end when their owner is declared dead', a
 t.test('only idempotent requests move from a silent connection to another path', async (t) => {
   await withRings(4, {}, async (world, _clusters, rings) => {
     let runs = 0
-    for (const ring of rings) ring.handler('do', () => void runs++)
+    for (const ring of rings) ring.handle('do', () => void runs++)
     const [key] = keysOf(rings[0], 'node-1', 1)
     await rings[0].forward('do', key, NOTHING)
     world.cut([0], [1])
@@ -129,11 +129,11 @@ t.test('only idempotent requests move from a silent connection to another path',
 t.test('a slow handler on a working connection is not called twice', async (t) => {
   await withRings(2, {}, async (world, _clusters, rings) => {
     let runs = 0
-    rings[1].handler('slow', async () => {
+    rings[1].handle('slow', async () => {
       runs++
       await world.sleep(4_000)
     })
-    rings[1].handler('late', () => world.sleep(200))
+    rings[1].handle('late', () => world.sleep(200))
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slow = rings[0].forward('slow', key, NOTHING, IDEMPOTENT)
     await world.sleep(10)
@@ -147,7 +147,7 @@ t.test('a slow handler on a working connection is not called twice', async (t) =
 t.test('a request is not resent if its connection recovers first', async (t) => {
   await withRings(2, {}, async (world, _clusters, rings) => {
     let runs = 0
-    rings[1].handler('slow', async () => {
+    rings[1].handle('slow', async () => {
       runs++
       await world.sleep(3_000)
     })
@@ -174,7 +174,7 @@ t.test('an internal error while serving a request is reported', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {
     const faults: string[] = []
     clusters[1].on('fault', ({ message }) => void faults.push(message))
-    rings[1].handler('do', () => {})
+    rings[1].handle('do', () => {})
     const { runner } = (rings[1] as unknown as { generation: RingGeneration }).generation.ownSlots
     runner.serve = () => Promise.reject(new TypeError('a bug'))
     const [key] = keysOf(rings[0], 'node-1', 1)
@@ -185,7 +185,7 @@ t.test('an internal error while serving a request is reported', async (t) => {
 
 async function serve(node: SimulatedNode): Promise<void> {
   const cluster = await node.join()
-  cluster.ring('jobs', { slots: 16 }).handler('do', () => {}, IDEMPOTENT)
+  cluster.ring('jobs', { slots: 16 }).handle('do', () => {}, IDEMPOTENT)
 }
 
 t.test('a member that restarts before its death is noticed answers within 500 ms', async (t) => {

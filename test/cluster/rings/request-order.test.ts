@@ -90,8 +90,8 @@ t.test('a full route does not block a route that its handlers call', async (t) =
         await world.sleep(10)
         return ring.forward('inner', key, NOTHING)
       }
-      ring.handler('outer', outer, { inFlightMax: 1 })
-      ring.handler('inner', () => {}, { inFlightMax: 1 })
+      ring.handle('outer', outer, { inFlightMax: 1 })
+      ring.handle('inner', () => {}, { inFlightMax: 1 })
     }
     const calls = upTo(3).map(() => outcomeOf(rings[0].forward('outer', key, NOTHING)))
     t.same(await Promise.all(calls), ['ok', 'ok', 'ok'])
@@ -103,8 +103,8 @@ t.test('a request that still runs at the old owner delays later ones by a second
     clusters[1].on('fault', () => {})
     const [key] = keysOf(rings[0], 'node-1', 1)
     const { opened, open } = gate()
-    rings[0].handler('do', () => {})
-    rings[1].handler('do', () => opened)
+    rings[0].handle('do', () => {})
+    rings[1].handle('do', () => opened)
     const stuck = rings[0].forward('do', key, NOTHING, { timeoutMs: 60_000 })
     clusters[1].setTraits({ weight: 0 })
     await world.until(() => rings[0].owns(key), 5_000)
@@ -124,8 +124,8 @@ t.test('requests that expire during a handoff never run, and cause no fault', as
     for (const [i, ring] of rings.entries()) {
       clusters[i].on('fault', ({ message }) => void faults.push(message))
       carrySlowly(world, ring, ring.slotOf(key), 900)
-      ring.handler('do', () => void runs++)
-      ring.handler('alone', () => void runs++, { exclusive: true })
+      ring.handle('do', () => void runs++)
+      ring.handle('alone', () => void runs++, { exclusive: true })
     }
     await world.sleep(100)
     clusters[1].setTraits({ weight: 0 })
@@ -144,7 +144,7 @@ t.test(
     await withRings(1, { drainMs: 100 }, async (_world, [cluster], [ring]) => {
       const faults: string[] = []
       cluster.on('fault', ({ message }) => void faults.push(message))
-      ring.handler('do', () => {})
+      ring.handle('do', () => {})
       const { opened, open } = gate()
       const { ownSlots } = (ring as unknown as { generation: RingGeneration }).generation
       void ownSlots.of([ring.slotOf('ann')])[0].runs.open(opened)

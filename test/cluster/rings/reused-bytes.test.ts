@@ -18,9 +18,9 @@ t.test('handlers and callers may use their bytes and values again at once', asyn
     for (const typed of [...routes, ...topics]) typed.handle(set)
     for (const cluster of clusters) cluster.handle('fill', fill)
     for (const ring of rings) {
-      ring.handler('do', fill)
+      ring.handle('do', fill)
       ring.peers.handle('fill', (body) => fill({ body }))
-      ring.handler('key', ({ key }) => world.sleep(1).then(() => key as Uint8Array))
+      ring.handle('key', ({ key }) => world.sleep(1).then(() => key as Uint8Array))
     }
     const owner = rings[0].owner('x')!.member.id
     for (const [i, { id }] of clusters.entries()) {

@@ -38,7 +38,7 @@ async function routed(
   await simulate({ nodes, seed: 11 }, async (world) => {
     const clusters = await world.joinAll()
     const rings = clusters.map((one) => one.ring('jobs', { slots: 64, replicas: 2 }))
-    rings.forEach((ring, i) => ring.handler('do', handler(clusters[i].id, world), options))
+    rings.forEach((ring, i) => ring.handle('do', handler(clusters[i].id, world), options))
     await Promise.all(rings.map((ring) => ring.settled()))
     await test(world, rings, clusters)
   })
@@ -91,7 +91,7 @@ t.test('a rolling restart of all members fails no request', async (t) => {
     const begin = async (i: number): Promise<[Cluster, ClusterRing]> => {
       const one = await world.join(i)
       const ring = one.ring('jobs', { slots: 64 })
-      ring.handler('do', async () => {
+      ring.handle('do', async () => {
         await world.sleep(2)
         return bytes(one.id)
       })
@@ -240,16 +240,16 @@ t.test(
           code: 'NO_HANDLER',
         })
       }
-      t.throws(() => ring.handler('do', () => {}), { code: 'BAD_OPTION', message: /already/ })
-      t.throws(() => ring.handler('x', () => {}, { inFlightMax: 0 }), { message: /inFlightMax/ })
-      t.throws(() => ring.handler('x', () => {}, { hedge: true }), { message: /idempotent/ })
-      const stop = ring.handler('x', () => {})
+      t.throws(() => ring.handle('do', () => {}), { code: 'BAD_OPTION', message: /already/ })
+      t.throws(() => ring.handle('x', () => {}, { inFlightMax: 0 }), { message: /inFlightMax/ })
+      t.throws(() => ring.handle('x', () => {}, { hedge: true }), { message: /idempotent/ })
+      const stop = ring.handle('x', () => {})
       stop()
     })
     await simulate({ nodes: 2, seed: 3 }, async (world) => {
       const [a] = await world.joinAll()
       const nobodys = a.ring('jobs', { role: 'worker' })
-      nobodys.handler('do', () => {})
+      nobodys.handle('do', () => {})
       const asked = nobodys.forward('do', 'x', bytes(''), { timeoutMs: 200 })
       await t.rejects(asked, { code: 'UNOWNED', message: /no owner of slot/ })
     })
@@ -257,11 +257,11 @@ t.test(
       const worker = await world.join(0, { roles: ['worker'] })
       const web = await world.join(1)
       const [own, other] = [worker, web].map((one) => one.ring('jobs', { role: 'worker' }))
-      other.handler('do', () => {}, { idempotent: true, hedge: true })
+      other.handle('do', () => {}, { idempotent: true, hedge: true })
       await own.settled()
       const early = other.forward('do', 'x', bytes(''), { timeoutMs: 2_000 })
       await world.sleep(200)
-      own.handler('do', ({ from }) => bytes(from))
+      own.handle('do', ({ from }) => bytes(from))
       t.equal(text(await early), 'node-1', 'a route that comes later is waited for')
       await t.rejects(other.forward('no', 'x', bytes(''), { timeoutMs: 300 }), {
         code: 'NO_HANDLER',
@@ -355,7 +355,7 @@ t.test('a key that is none is refused, on a ring of one slot too', async (t) => 
   await simulate({ nodes: 1, seed: 2 }, async (world) => {
     const [a] = await world.joinAll()
     const ring = a.ring('one', { slots: 1 })
-    ring.handler('do', () => {})
+    ring.handle('do', () => {})
     await ring.settled()
     await t.rejects(ring.forward('do', null as never, bytes('')), { code: 'BAD_KEY' })
   })
@@ -365,7 +365,7 @@ t.test('without an owner, a forwarded request is refused with no name', async (t
   await simulate({ nodes: 2, seed: 3 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 5_000)
-    b.ring('jobs', { role: 'worker' }).handler('do', () => {})
+    b.ring('jobs', { role: 'worker' }).handle('do', () => {})
     const body = encodeForwarded({ key: 'x', body: bytes(''), hedged: false })
     const answer = await a.request(b.id, 'route:jobs:do', body)
     t.same(decodeForwardReply(answer), { refused: '' })

@@ -1,4 +1,4 @@
-import type { Own } from '../../../lib/index.js'
+import type { SlotContext } from '../../../lib/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
@@ -122,7 +122,7 @@ t.test('a run has a deadline, and can be aborted', async (t) => {
     a.on('fault', (error) => void faults.push(error.message))
     const [slot] = ring.owned
     let aborted = false
-    const never = (own: Own): Promise<void> => {
+    const never = (own: SlotContext): Promise<void> => {
       own.signal.addEventListener('abort', () => void (aborted = true))
       return new Promise(() => {})
     }
@@ -297,9 +297,9 @@ t.test('a handler that is called back over another member ends while its slot mo
       return Array.from({ length: 99 }, (_, i) => i).find((one) => rings[owner].owns(one)) as number
     })
     for (const ring of rings) {
-      ring.handler('inner', () => world.sleep(5))
-      ring.handler('back', async () => void (await ring.forward('inner', key, Buffer.of())))
-      ring.handler('outer', async () => {
+      ring.handle('inner', () => world.sleep(5))
+      ring.handle('back', async () => void (await ring.forward('inner', key, Buffer.of())))
+      ring.handle('outer', async () => {
         await world.sleep(20)
         await ring.forward('back', other, Buffer.of())
       })
@@ -322,8 +322,8 @@ t.test('a handler that is called back over another member ends while its slot mo
 t.test('handlers that forward to each other end while their slots move', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, rings) => {
     for (const ring of rings) {
-      ring.handler('leaf', () => world.sleep(5))
-      ring.handler('tree', async ({ key }) => {
+      ring.handle('leaf', () => world.sleep(5))
+      ring.handle('tree', async ({ key }) => {
         await world.sleep(50)
         await ring.forward('leaf', `${key}'s leaf`, Buffer.of())
       })
@@ -347,7 +347,7 @@ t.test('handlers that forward to each other end while their slots move', async (
 t.test('a run from before a move that was called off hears of the next one', async (t) => {
   await withRings(2, { drainMs: 3_000 }, async (world, [a], [ring, other]) => {
     const [slot] = ring.owned
-    const owns: Own[] = []
+    const owns: SlotContext[] = []
     const begin = (): void => {
       void ring.runSlot(slot, (own) => {
         owns.push(own)

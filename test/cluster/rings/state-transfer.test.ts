@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { Carrier } from '../../../lib/index.js'
+import type { StateTransferHooks } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { StatefulMember, forever, withState } from './stateful-members.js'
 import { withRings } from './with-rings.js'
@@ -93,8 +93,10 @@ t.test('release is retried only with retryRelease', async (t) => {
 t.test('a state that is not bytes, and a carrier without hooks, are rejected', async (t) => {
   await withRings(2, { slots: 4 }, async (_world, clusters, rings) => {
     const [a, b] = rings.map((ring, index) => new StatefulMember(clusters[index], ring))
-    t.throws(() => a.ring.carry(undefined as unknown as Carrier), { code: 'BAD_OPTION' })
-    t.throws(() => a.ring.carry({ release() {} } as unknown as Carrier), { code: 'BAD_OPTION' })
+    t.throws(() => a.ring.carry(undefined as unknown as StateTransferHooks), { code: 'BAD_OPTION' })
+    t.throws(() => a.ring.carry({ release() {} } as unknown as StateTransferHooks), {
+      code: 'BAD_OPTION',
+    })
     a.carry({ release: () => 'text' as unknown as Uint8Array })
     b.carry()
     t.throws(() => b.carry(), { code: 'BAD_OPTION', message: /already has a carrier/ })

@@ -1,5 +1,5 @@
 import type {
-  Carrier,
+  StateTransferHooks,
   Cluster,
   ClusterRing,
   ClusterRingOptions,
@@ -39,7 +39,7 @@ export class StatefulMember {
     return this.ring.owned.filter((slot) => this.memory.get(slot) === `state ${slot}`)
   }
 
-  carry(more: Partial<Carrier> = {}, memory = this.memory): void {
+  carry(more: Partial<StateTransferHooks> = {}, memory = this.memory): void {
     this.removeCarrier = this.ring.carry({
       release: async ({ slot }) => {
         await this.beforeRelease(slot)

@@ -45,7 +45,7 @@ t.test('a remover removes only its own registration of a function', async (t) =>
     ring.each(worker)
     remove()
     remove()
-    ring.observe(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
+    ring.reportStaleToken(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
     await world.sleep(1_000)
     t.equal(starts, 3)
   })
@@ -66,7 +66,7 @@ t.test('workers and listeners do not inherit the async context of their trigger'
     }
     tenant.run('jobs', () => ring.each(worker))
     const token = `${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`
-    tenant.run('request', () => ring.observe(token, 0))
+    tenant.run('request', () => ring.reportStaleToken(token, 0))
   })
   t.same(seen, ['worker jobs', 'listener listeners', 'worker jobs'])
 })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { GyreError } from '../../../lib/base/error.js'
 import { StaleTokenError } from '../../../lib/adapters/guards.js'
-import type { ClusterRingOptions, Own } from '../../../lib/index.js'
+import type { ClusterRingOptions, SlotContext } from '../../../lib/index.js'
 import { TermClock, termMs } from '../../../lib/ownership/model/term.js'
 import { withRings } from './with-rings.js'
 
@@ -22,7 +22,7 @@ for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS
       }
       const refusal = await ring.runSlot(slot, write).catch((error: unknown) => error)
       if (!(refusal instanceof StaleTokenError)) throw refusal
-      ring.observe(refusal.seen)
+      ring.reportStaleToken(refusal.seen)
       t.ok(ring.owned.includes(slot), 'it stays ours meanwhile')
       const isAbove = (): Promise<boolean> => ring.runSlot(slot, ({ term }) => term >= highest)
       await world.until(isAbove, 1_000)
@@ -30,7 +30,7 @@ for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS
       await ring.runSlot(other, write)
       await ring.settled()
       for (const wrong of ['x', '', `${2n ** 62n}`, 5 as never]) {
-        t.throws(() => ring.observe(wrong), { code: 'BAD_OPTION', message: /token/ })
+        t.throws(() => ring.reportStaleToken(wrong), { code: 'BAD_OPTION', message: /token/ })
       }
     })
   })
@@ -79,7 +79,8 @@ t.test(
         if (/is lost: .*superseded/.test(message)) lost.push(...slots)
       })
       const acquired: (Uint8Array | undefined)[] = []
-      const acquire = (_own: Own, state: Uint8Array | undefined): void => void acquired.push(state)
+      const acquire = (_own: SlotContext, state: Uint8Array | undefined): void =>
+        void acquired.push(state)
       rings[0].carry({ release: () => Buffer.from('state'), acquire })
       const { owned } = rings[0]
       await world.sleep(1)

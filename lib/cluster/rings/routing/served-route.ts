@@ -5,7 +5,7 @@ import { type Abortable, type EventNotifier, AbortSignalHolder } from '../../../
 import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
 import { propertyOf } from '../../messages/remote-error.js'
 import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
-import type { Own } from '../slots/own-slot-handle.js'
+import type { SlotContext } from '../slots/own-slot-handle.js'
 
 /** Request as the handler of a route gets it, without the slot. */
 interface RouteCall {
@@ -48,7 +48,7 @@ export class ServedRoute {
   }
 
   /** Returns the work that handles a request as the owner of its slot. */
-  workFor(call: RouteCall): (own: Own) => Promise<Uint8Array> {
+  workFor(call: RouteCall): (own: SlotContext) => Promise<Uint8Array> {
     return (own) => this.handle(new Routed({ own, asked: own }, call))
   }
 
@@ -94,7 +94,7 @@ export interface RoutedRequest {
   /** The id of the member on which `forward` was called. */
   readonly from: string
   /** The key's slot, which this member owns. */
-  readonly own: Own
+  readonly own: SlotContext
   /** Aborted when the caller no longer waits, or the slot is no longer this member's. */
   readonly signal: AbortSignal
 }
@@ -105,7 +105,7 @@ export interface HedgedRequest extends Omit<RoutedRequest, 'own'> {
    * The key's slot, which this member owns. Undefined: this member is only a replica, and was asked
    * because the owner is suspect.
    */
-  readonly own: Own | undefined
+  readonly own: SlotContext | undefined
 }
 
 /** Handles the requests of a route. The caller of `forward` gets what it returns. */
@@ -113,7 +113,7 @@ export type RouteHandler<Q = RoutedRequest> = (
   request: Q,
 ) => Uint8Array | void | Promise<Uint8Array | void>
 
-/** Options of `ClusterRing.handler`. */
+/** Options of `ClusterRing.handle`. */
 export interface RouteOptions {
   /**
    * Whether a request can safely be handled twice. An idempotent request is retried when its connection
@@ -171,10 +171,10 @@ export class Routed<B> extends AbortSignalHolder implements Omit<RoutedRequest, 
   readonly key: RingKey
   readonly body: B
   readonly from: string
-  readonly own: Own
+  readonly own: SlotContext
 
   constructor(
-    { own, asked }: { readonly own: Own; readonly asked: Abortable },
+    { own, asked }: { readonly own: SlotContext; readonly asked: Abortable },
     { key, body, from }: Omit<RouteCall, 'body'> & { readonly body: B },
   ) {
     super(asked)

@@ -29,7 +29,7 @@ interface RouteParts<T, R> {
 
 /** Methods of a ring that a route calls. */
 interface Requests {
-  handler(route: string, handle: RouteHandler<HedgedRequest>, options: RouteOptions): () => void
+  handle(route: string, handle: RouteHandler<HedgedRequest>, options: RouteOptions): () => void
   forward(
     route: string,
     key: RingKey,
@@ -52,7 +52,7 @@ export class Route<T, R = T> {
     this.name = name
   }
 
-  /** See `ClusterRing.handler`. */
+  /** See `ClusterRing.handle`. */
   handle(handler: TypedHandler<T, R, RoutedRequest>, options?: OwnersOnly): () => void
   handle(handler: TypedHandler<T, R, HedgedRequest>, options: RouteOptions): () => void
   handle(handler: TypedHandler<T, R, RoutedRequest>, options: RouteOptions = {}): () => void {
@@ -66,7 +66,7 @@ export class Route<T, R = T> {
         answer === undefined ? undefined : answers.encode(answer),
       )
     }
-    return ring.handler(this.name, handle, options)
+    return ring.handle(this.name, handle, options)
   }
 
   /** See `ClusterRing.forward`. @throws GyreError also `BAD_BODY` */

@@ -1,7 +1,7 @@
 import { type RunInContext, type Runtime, captureContext, sleep } from '../../../runtime/index.js'
 import { badOption, checkBody } from '../../messages/message.js'
 import { HookCalls, type HookResult } from './hook-calls.js'
-import type { Own, OwnSlot } from './own-slot-handle.js'
+import type { SlotContext, OwnSlot } from './own-slot-handle.js'
 import type { Semaphore } from './semaphore.js'
 import type { SlotFaults } from './slot-faults.js'
 import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
@@ -10,25 +10,25 @@ import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
  * The hooks that move the in-memory state of a slot to its next owner. Each call has `drainMs` to finish, and
  * the calls for one slot never overlap.
  */
-export interface Carrier {
+export interface StateTransferHooks {
   /**
    * Packs the state of a slot that is about to move, after the slot's last run. Return at most 64 MiB, or
    * nothing if the slot has no state. If the handoff is called off, `acquire` receives the state again. If
    * the hook throws, the slot moves without its state, which is reported as `STATE_LOST`.
    */
-  release(own: Own): Uint8Array | void | Promise<Uint8Array | void>
+  release(own: SlotContext): Uint8Array | void | Promise<Uint8Array | void>
   /**
    * Unpacks the state of a slot that this member has acquired. The slot's runs and workers start afterwards.
    * `state` is undefined if the slot had no owner or its owner died. If the hook throws, it is retried with
    * backoff and the same bytes until `drainMs` has passed.
    */
-  acquire(own: Own, state: Uint8Array | undefined): unknown
+  acquire(own: SlotContext, state: Uint8Array | undefined): unknown
   /**
    * Drops or reloads the cached data of a slot, because another owner may have changed the data in a store,
    * for example during a partition. The slot stays here, and its runs and workers wait for the hook. It is
    * retried like `acquire`. Omit it if memory holds the only copy.
    */
-  invalidate?(own: Own): unknown
+  invalidate?(own: SlotContext): unknown
   /**
    * Retries a `release` that throws, with backoff, until `drainMs` has passed. Enable this only if a failed
    * call leaves the state unchanged.
@@ -37,9 +37,12 @@ export interface Carrier {
   readonly retryRelease?: boolean | undefined
 }
 
+/** @deprecated Use `StateTransferHooks`. */
+export type Carrier = StateTransferHooks
+
 /** A carrier, with the async context in which it was registered. */
 export interface RegisteredCarrier {
-  readonly carrier: Carrier
+  readonly carrier: StateTransferHooks
   readonly inContext: RunInContext
 }
 
@@ -67,7 +70,7 @@ export class CarrierCalls {
   }
 
   /** @throws GyreError `BAD_OPTION` if a hook is missing */
-  register(carrier: Carrier): RegisteredCarrier {
+  register(carrier: StateTransferHooks): RegisteredCarrier {
     if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
       throw badOption('carry: expected an object with the functions release and acquire')
     }

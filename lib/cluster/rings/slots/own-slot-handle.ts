@@ -8,7 +8,7 @@ import {
 import type { SlotRuns } from './in-flight-work.js'
 
 /** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
-export interface Own {
+export interface SlotContext {
   readonly slot: number
   /**
    * The fencing number of this acquisition: 63 bits, higher than that of each owner before that this
@@ -35,6 +35,9 @@ export interface Own {
   check(): boolean
 }
 
+/** @deprecated Use `SlotContext`. */
+export type Own = SlotContext
+
 /** The parts that all slots of a ring share. */
 interface OwnSlotParts {
   readonly ownership: Pick<Ownership, 'check'>
@@ -45,7 +48,7 @@ interface OwnSlotParts {
  * Slot that we own, and the work that runs for it. Work is given the slot under its `present` term; carriers
  * and listeners get the slot itself, for as long as it is ours.
  */
-export class OwnSlot implements Own {
+export class OwnSlot implements SlotContext {
   readonly slot: number
   /** Rises while the slot stays ours. */
   term: Term
@@ -102,7 +105,7 @@ export class OwnSlot implements Own {
   }
 
   /** Keeps logs short: slot and token tell an acquisition from all others. */
-  toJSON(): Pick<Own, 'slot' | 'token'> {
+  toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return { slot: this.slot, token: this.token }
   }
 
@@ -143,7 +146,7 @@ export class OwnSlot implements Own {
 }
 
 /** Slot that we own, until another owner's term has been outbid: what runs and loops are given. */
-export class OwnTerm implements Own {
+export class OwnTerm implements SlotContext {
   readonly slot: number
   private readonly own: OwnSlot
   private readonly leaving: Abortable
@@ -178,7 +181,7 @@ export class OwnTerm implements Own {
 
   readonly check = (): boolean => this.last === undefined && this.own.check()
 
-  toJSON(): Pick<Own, 'slot' | 'token'> {
+  toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return { slot: this.slot, token: this.token }
   }
 
@@ -186,7 +189,7 @@ export class OwnTerm implements Own {
    * Returns this slot for work that must end sooner: once the signal of `given` is aborted. Call `stop` when
    * the work has ended.
    */
-  until(given: Abortable): Own & { stop(): void } {
+  until(given: Abortable): SlotContext & { stop(): void } {
     return new OwnUntil({ own: this, given })
   }
 
@@ -200,7 +203,7 @@ export class OwnTerm implements Own {
 }
 
 /** Slot of ours, for work that must end before the slot is lost. */
-class OwnUntil implements Own {
+class OwnUntil implements SlotContext {
   private readonly own: OwnTerm
   private readonly either: CombinedAbortSignal
 
@@ -238,7 +241,7 @@ class OwnUntil implements Own {
     return this.own.check
   }
 
-  toJSON(): Pick<Own, 'slot' | 'token'> {
+  toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return this.own.toJSON()
   }
 }

@@ -1,7 +1,7 @@
 import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import { HookCalls } from './hook-calls.js'
-import type { Own, OwnSlot } from './own-slot-handle.js'
+import type { SlotContext, OwnSlot } from './own-slot-handle.js'
 import type { SlotFaults } from './slot-faults.js'
 
 /** Tells a `Finalizer` why this member gives up a slot. */
@@ -18,7 +18,7 @@ export interface Finalization {
 }
 
 /** A hook of `ClusterRing.finalize`, which saves and frees what this member holds for a slot. */
-export type Finalizer = (own: Own, finalization: Finalization) => unknown
+export type Finalizer = (own: SlotContext, finalization: Finalization) => unknown
 
 interface RegisteredFinalizer {
   readonly hook: Finalizer

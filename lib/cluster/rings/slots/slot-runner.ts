@@ -5,7 +5,7 @@ import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/i
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotRuns } from './in-flight-work.js'
-import type { Own, OwnSlot } from './own-slot-handle.js'
+import type { SlotContext, OwnSlot } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
 import { SlotQueues } from './slot-queues.js'
 
@@ -35,7 +35,7 @@ const MAX_WAITING_PER_SLOT = 4_096
 /** How long requests wait for a slot whose handoff to this member has been announced. */
 const MAX_ARRIVAL_WAIT_MS = 1_000
 
-type Work<T> = (own: Own) => T | Promise<T>
+type Work<T> = (own: SlotContext) => T | Promise<T>
 
 /** A `leaf` starts no other runs. A `request` was forwarded, and its caller retries it if it is rejected. */
 type Kind = 'run' | 'leaf' | 'request'
@@ -92,7 +92,7 @@ export class SlotRunner {
   }
 
   /** Runs work that starts no other runs. */
-  runLeaf<T>(slot: number, work: (own: Own) => Promise<T>): Promise<T> {
+  runLeaf<T>(slot: number, work: (own: SlotContext) => Promise<T>): Promise<T> {
     return this.begin(slot, work, undefined, 'leaf')
   }
 
@@ -134,7 +134,7 @@ export class SlotRunner {
     lock: LockRequest | undefined,
   ): Promise<T> {
     const limit = new RunLimit(this.parts, { ring: this.name, slot, lock, kind, timeoutMs, signal })
-    const begun = (own: Own): T | Promise<T> => {
+    const begun = (own: SlotContext): T | Promise<T> => {
       limit.hasBegun = true
       return work(own)
     }
@@ -157,7 +157,7 @@ export class SlotRunner {
     return lock.locks.hold(lock, caller, async (identify) => {
       // The caller may have given up between the grant of the lock and this turn of the microtask queue.
       if (caller?.signal.aborted) throw aborted(`slot ${slot}`, caller.signal)
-      const identified = (own: Own): T | Promise<T> => {
+      const identified = (own: SlotContext): T | Promise<T> => {
         identify()
         return work(own)
       }

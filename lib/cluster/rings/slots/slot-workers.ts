@@ -1,10 +1,10 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type RunInContext, captureContext } from '../../../runtime/index.js'
-import type { Own, OwnSlot, OwnTerm } from './own-slot-handle.js'
+import type { SlotContext, OwnSlot, OwnTerm } from './own-slot-handle.js'
 import type { RingParts } from './ring-events.js'
 
 /** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */
-export type EachSlot = (own: Own) => unknown
+export type EachSlot = (own: SlotContext) => unknown
 
 /** Backoff before a worker that threw is restarted. It doubles each time, up to the maximum. */
 const PAUSE_MS = 100
@@ -99,7 +99,7 @@ export class Loops {
   }
 
   /** Runs a worker. Resolves when the worker stops, or `drainMs` after its signal was aborted. */
-  private supervise(registration: Registration, own: Own): Promise<void> {
+  private supervise(registration: Registration, own: SlotContext): Promise<void> {
     const { signal, slot } = own
     return new Promise((resolve) => {
       let isOverdue = false
@@ -143,7 +143,7 @@ export class Loops {
   }
 
   /** Runs a worker until it returns. If it throws, reports the error and restarts it with backoff. */
-  private async run(registration: Registration, own: Own): Promise<void> {
+  private async run(registration: Registration, own: SlotContext): Promise<void> {
     const { worker } = registration
     let waitMs = 0
     while (!own.signal.aborted && this.registrations.has(registration)) {

@@ -2,7 +2,7 @@ import type { Reason } from '../../../ownership/index.js'
 import { type Runtime, sleep } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import { type Carrier, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
+import { type StateTransferHooks, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
 import type { OwnSlot } from './own-slot-handle.js'
 import type { SlotFaults } from './slot-faults.js'
 import type { StateExchange } from './state-exchange.js'
@@ -72,7 +72,7 @@ export class StateTransfer {
   }
 
   /** Registers a carrier, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
-  carry(carrier: Carrier): () => void {
+  carry(carrier: StateTransferHooks): () => void {
     const { exchange } = this.parts
     if (this.carrier !== undefined) {
       throw badOption(`ring "${this.options.name}" already has a carrier; remove that one first`)
