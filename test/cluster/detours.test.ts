@@ -1,5 +1,5 @@
 import { Channel } from '../../lib/cluster/messages/rpc-channel.js'
-import { Paths } from '../../lib/cluster/connectivity/stream-paths.js'
+import { Paths } from '../../lib/cluster/connectivity/peer-dialer.js'
 import type { Messenger } from '../../lib/cluster/messages/messenger.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { simulate } from '../../sim/index.js'

@@ -15,7 +15,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
-import { NOTHING, readSnapshot, Snapshot } from '../../lib/cluster/joining/snapshot.js'
+import { NOTHING, readSnapshot, Snapshot } from '../../lib/cluster/joining/snapshot-file.js'
 import {
   keyOf,
   KeyringFile,

@@ -1,7 +1,7 @@
 import type { Member } from '../../lib/cluster/members/member.js'
 import { NO_TRAITS } from '../../lib/cluster/members/traits.js'
 import { agree, answerView, VIEW } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
-import { ClusterKeys } from '../../lib/cluster/admin/keys.js'
+import { ClusterKeys } from '../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
 import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
 import { endpoint } from '../core/rig.js'

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../lib/cluster/index.js'
-import { Paths } from '../../lib/cluster/connectivity/stream-paths.js'
+import { Paths } from '../../lib/cluster/connectivity/peer-dialer.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'

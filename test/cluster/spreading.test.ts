@@ -3,7 +3,7 @@ import {
   Broadcasts,
   ReceivedNumbers,
   SEQUENCE_MAX,
-} from '../../lib/cluster/dissemination/broadcasts.js'
+} from '../../lib/cluster/dissemination/broadcast-buffer.js'
 import type { StateChange } from '../../lib/state/index.js'
 import {
   decodeBroadcasts,

@@ -14,7 +14,7 @@ import {
   wordOf,
   type Endpoint,
 } from '../../lib/core/index.js'
-import { StallRecords } from '../../lib/cluster/members/stall-announcements.js'
+import { StallRecords } from '../../lib/cluster/members/stall-announcer.js'
 import { Answerer } from '../../lib/heartbeat/ping-responder.js'
 import { type Carried, OwnNews, type Stage } from '../../lib/heartbeat/thread-messages.js'
 import { Watchdog } from '../../lib/heartbeat/watchdog.js'

@@ -14,7 +14,7 @@ import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../tr
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/stream-driver.js'
-import type { Reached } from '../connectivity/stream-paths.js'
+import type { Reached } from '../connectivity/peer-dialer.js'
 import { type Explanation, explanationOf } from '../diagnostics/explain-member.js'
 import { type ClusterStatus, readStatus } from '../diagnostics/status.js'
 

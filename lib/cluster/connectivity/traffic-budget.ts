@@ -1,5 +1,5 @@
 import type { Runtime } from '../../runtime/index.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 
 /**
  * The time in which a member's budget regains one attempt, for each kind of traffic. The kinds have

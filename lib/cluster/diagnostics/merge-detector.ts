@@ -3,9 +3,9 @@ import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
-import type { Spreader } from '../dissemination/spreader.js'
+import type { Spreader } from '../dissemination/gossip-disseminator.js'
 
 /** Topics of the calls that ask a member for its origin, and of the broadcast that tells of a merger. */
 const ORIGIN = 'origin'

@@ -2,12 +2,12 @@ import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
-import { areApart, type Reachability } from '../connectivity/own-reachability.js'
+import { areApart, type Reachability } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { Rings } from '../rings/rings.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
-import type { Reached } from '../connectivity/stream-paths.js'
+import type { Reached } from '../connectivity/peer-dialer.js'
 
 /** Fault of the network, as one member sees it: nothing gets through to a member, or only by a detour. */
 export interface NetworkFault {

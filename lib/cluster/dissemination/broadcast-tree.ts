@@ -2,7 +2,7 @@ import { GyreError } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
 import { CoalescingTimer, sleep, type Runtime } from '../../runtime/index.js'
 import * as codec from '../../wire/index.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
 /** The topic of calls between trees. */

@@ -1,5 +1,5 @@
 import { type Codec, decodeWith, json } from '../messages/message.js'
-import type { Spreader } from './spreader.js'
+import type { Spreader } from './gossip-disseminator.js'
 
 interface StateParts {
   readonly spreader: Spreader

@@ -1,7 +1,7 @@
 import { waitAtMost, sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { RingLists } from '../members/traits.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
 /** The topic of the calls. */

@@ -1,7 +1,7 @@
 import * as codec from '../../wire/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Facts, SharedStateStore } from '../../state/index.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
 /** Mean interval of comparing our hash over all states with a random member's. */

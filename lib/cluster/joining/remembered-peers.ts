@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../core/index.js'
 import { type Discovery, together } from '../../discovery/index.js'
-import type { Remembered } from '../members/roster.js'
+import type { Remembered } from '../members/member-roster.js'
 
 /**
  * Adds the addresses in a snapshot to the configured seeds. A seed is trusted to lead to the right cluster,

@@ -4,7 +4,7 @@ import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { aborted } from './message.js'
 import { Channel, type Outgoing } from './rpc-channel.js'
-import type { Paths } from '../connectivity/stream-paths.js'
+import type { Paths } from '../connectivity/peer-dialer.js'
 
 const SILENCE: ChannelOpened = { refusal: 'silence' }
 

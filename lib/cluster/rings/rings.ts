@@ -4,7 +4,7 @@ import type { RingMessage, VoterMemory } from '../../ownership/index.js'
 import { internalError, sleep } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { OwnTraits, RingPart } from '../members/traits.js'
-import type { Reachability } from '../connectivity/own-reachability.js'
+import type { Reachability } from '../connectivity/reachability-monitor.js'
 import { ClusterRing } from './cluster-ring.js'
 import type { RingParts } from './slots/ring-events.js'
 import {

@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import type { Participant } from '../../../ownership/index.js'
 import { type Member, isLiveMember } from '../../members/member.js'
-import type { Roster } from '../../members/roster.js'
+import type { Roster } from '../../members/member-roster.js'
 import type { RingPart } from '../../members/traits.js'
 import {
   type SentRules,

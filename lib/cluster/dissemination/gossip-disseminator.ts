@@ -9,11 +9,11 @@ import {
 import { type EventNotifier, CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
 import { type Facts, SharedStateStore } from '../../state/index.js'
 import { isLiveMember } from '../members/member.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import { type MessageCounters, checkBody, checkTopic } from '../messages/message.js'
 import type { Messenger } from '../messages/messenger.js'
 import { BroadcastTree } from './broadcast-tree.js'
-import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcasts.js'
+import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcast-buffer.js'
 import { StateRumours, StateSync } from './shared-state-sync.js'
 import { OrderedDelivery, type SequencePoint } from './ordered-delivery.js'
 

@@ -13,7 +13,7 @@ import { type Stream, StreamRefused, type Transport } from '../../transport/inde
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import { type PathAttempt, WAIT, racePaths } from './path-race.js'
 import { TrafficBudget } from './traffic-budget.js'
 

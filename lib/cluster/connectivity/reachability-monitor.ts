@@ -3,8 +3,8 @@ import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/roster.js'
-import type { Links, Paths, Reached } from './stream-paths.js'
+import type { Roster } from '../members/member-roster.js'
+import type { Links, Paths, Reached } from './peer-dialer.js'
 
 /** Members that are asked at a time whether they reach us; without any reason to ask, one is. */
 const ASKED = 2

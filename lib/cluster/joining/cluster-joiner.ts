@@ -3,7 +3,7 @@ import type { Endpoint } from '../../core/index.js'
 import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
 
 /** Seeds that are tried together; and the longest wait for them before the next ones are tried, too. */

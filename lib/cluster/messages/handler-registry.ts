@@ -11,7 +11,7 @@ import { KIND, KINDS } from './rpc-channel.js'
 import { RelayedError, answered, checkTopic } from './message.js'
 import { failedReply, thrownReply } from './remote-error.js'
 import { randomBytes } from 'node:crypto'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 
 /** Answers an internal call. */
 export type InternalHandler = (body: Uint8Array, from: string) => Uint8Array | Promise<Uint8Array>

@@ -4,7 +4,7 @@ import type { KeyChange } from '../../conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
-import type { Roster } from '../members/roster.js'
+import type { Roster } from '../members/member-roster.js'
 
 /** Tries of each step while members have not answered, and the time-out of each answer. */
 const TRIES = 4

@@ -5,7 +5,7 @@ import { BLOCK_BYTES, readReplaced, replaceFile, within } from '../../files/repl
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { VoterMemory } from '../../ownership/index.js'
 import type { KeyIdentity, TrustedKeys } from '../../encryption/index.js'
-import type { Roster, SnapshotContent } from '../members/roster.js'
+import type { Roster, SnapshotContent } from '../members/member-roster.js'
 
 /** Least interval of two writes. */
 const WRITE_MS = 5_000

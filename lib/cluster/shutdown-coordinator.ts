@@ -8,15 +8,15 @@ import {
   sleep,
 } from '../runtime/index.js'
 import type { Driver } from './driver/network-driver.js'
-import type { Joiner } from './joining/joiner.js'
-import type { Reachability } from './connectivity/own-reachability.js'
-import type { Snapshot } from './joining/snapshot.js'
-import type { OperatorLog } from './members/operator-log.js'
-import type { Roster } from './members/roster.js'
+import type { Joiner } from './joining/cluster-joiner.js'
+import type { Reachability } from './connectivity/reachability-monitor.js'
+import type { Snapshot } from './joining/snapshot-file.js'
+import type { OperatorLog } from './members/cluster-event-logger.js'
+import type { Roster } from './members/member-roster.js'
 import type { Messenger } from './messages/messenger.js'
 import type { Rings } from './rings/rings.js'
 import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
-import type { Spreader } from './dissemination/spreader.js'
+import type { Spreader } from './dissemination/gossip-disseminator.js'
 import type { EngineLoop } from './driver/engine-loop.js'
 
 /** Time-outs when we leave: of the calls that we are answering, and of sending their answers. */
