@@ -1,5 +1,4 @@
-// One process for many files of tests, since starting one costs 1.6 s of CPU. test/tidy.test.ts finds what
-// is missing here.
+// This group runs several test files in one process, which saves the startup cost of each file.
 import './core/agreement.test.js'
 import './core/allocation.test.js'
 import './core/flaps.test.js'

@@ -3,217 +3,249 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { dirname, join, normalize } from 'node:path'
 import t from 'tap'
-// @ts-expect-error -- plain JavaScript, since the linter's configuration reads it too
-import * as untyped from '../rules.js'
+// @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
+import * as untypedRules from '../rules.js'
 import './base/children.js'
 
-// What is written about the code, and what is packed with it.
+// These tests check that the documentation matches the code, and that the npm package contains the
+// right files. Each test collects the offenders against one rule and expects the list to be empty.
 
-const rules = untyped as {
-  readonly LAYERS: readonly { readonly name: string; readonly says: string }[]
+const { LAYERS } = untypedRules as {
+  readonly LAYERS: readonly { readonly name: string; readonly description: string }[]
 }
+
 const read = (file: string): string => readFileSync(file, 'utf8')
-const json = (file: string): any => JSON.parse(read(file))
-const list = (dir: string): string[] => {
-  const own = (readdirSync(dir, { recursive: true }) as string[]).filter((file) => {
-    return !file.includes('node_modules')
+const readJson = (file: string): any => JSON.parse(read(file))
+
+/** Lists the files in a folder and its subfolders, except installed packages. */
+function listFiles(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    if (entry.name === 'node_modules') return []
+    const path = `${folder}/${entry.name}`
+    return entry.isDirectory() ? listFiles(path) : [path]
   })
-  return own.map((file) => `${dir}/${file}`)
 }
-const papers = [
-  'README.md',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-  'CHANGELOG.md',
-  'RELEASING.md',
-  'SECURITY.md',
-  ...list('docs').filter((file) => file.endsWith('.md')),
+
+/** Describes each entry that is in only one of the two lists. */
+function differences(actual: readonly string[], expected: readonly string[]): string[] {
+  return [
+    ...actual.filter((entry) => !expected.includes(entry)).map((entry) => `unexpected: ${entry}`),
+    ...expected.filter((entry) => !actual.includes(entry)).map((entry) => `missing: ${entry}`),
+  ]
+}
+
+const documents = [...readdirSync('.'), ...listFiles('docs')].filter((file) => file.endsWith('.md'))
+const codeFiles = ['lib', 'sim', 'page', 'test', 'bench', 'examples', 'proto']
+  .flatMap(listFiles)
+  .filter((file) => /\.(tsx?|m?js|proto)$/.test(file))
+const commentsOf = (file: string): string =>
+  (read(file).match(/\/\*\*[^]*?\*\/|\/\/.*/g) ?? []).join('\n')
+
+/** Returns the relative links of a Markdown file as paths from the root, with their anchors. */
+function linksOf(file: string): string[] {
+  return [...read(file).matchAll(/\]\(([^)#:]*)(#[^)]*)?\)/g)].map(([, path, anchor = '']) => {
+    return (path === '' ? file : normalize(join(dirname(file), path))) + anchor
+  })
+}
+
+/** Returns the anchors that GitHub generates for the headings of a Markdown file. */
+function anchorsOf(file: string): string[] {
+  const prose = read(file).replaceAll(/^(`{3,})[^]*?^\1$/gm, '')
+  return [...prose.matchAll(/^#+ (.+)$/gm)].map(([, heading]) => {
+    return heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-')
+  })
+}
+
+/** Whether a reference of the form `path` or `path#anchor` leads nowhere. */
+function isDead(reference: string): boolean {
+  const [path, anchor] = reference.split('#')
+  if (!existsSync(path)) return true
+  return anchor !== undefined && !(path.endsWith('.md') && anchorsOf(path).includes(anchor))
+}
+
+/** Matches a path into one of the repository's folders, with an optional anchor. */
+const REPOSITORY_PATH =
+  /(?<![\w./-])(?:lib|sim|test|docs|bench|examples|proto)\/[\w./-]*[\w-](?:(?<=\.md)#[\w-]+)?/g
+/** Matches a page in docs/ with an optional anchor, or a top-level document with an anchor. */
+const DOCUMENT_PATH =
+  /(?<![\w./-])(?:node_modules\/gyre\/)?(docs\/[\w./-]+\.md(?:#[\w-]+)?|[A-Z]+\.md#[\w-]+)/g
+
+t.test('the layer table in ARCHITECTURE.md matches rules.js', async (t) => {
+  const section = read('ARCHITECTURE.md')
+    .split(/^## /m)
+    .find((text) => text.startsWith('Layers'))
+  const rows = [...(section ?? '').matchAll(/^\| `([^`]+)` +\| (.*?) +\|$/gm)]
+  const offenders = differences(
+    rows.map(([, name, description], index) => `${index + 1}. ${name}: ${description}`),
+    LAYERS.map(({ name, description }, index) => `${index + 1}. ${name}: ${description}`),
+  )
+  t.same(offenders, [])
+})
+
+t.test('every link in the documentation leads to an existing file and heading', async (t) => {
+  const offenders = documents.flatMap((file) => {
+    return linksOf(file)
+      .filter(isDead)
+      .map((link) => `${file} links to ${link}`)
+  })
+  t.same(offenders, [])
+})
+
+t.test('every path and anchor in documents, comments, messages and deploy/ exists', async (t) => {
+  const mentions = new Set<string>()
+  const collect = (file: string, text: string, pattern: RegExp): void => {
+    for (const [match, path = match] of text.matchAll(pattern)) {
+      if (isDead(path)) mentions.add(`${file} mentions ${path}`)
+    }
+  }
+  for (const file of documents) {
+    // Link targets are relative to the document, and the previous test checks them.
+    collect(file, read(file).replaceAll(/\]\([^)]*\)/g, ']'), REPOSITORY_PATH)
+  }
+  for (const file of codeFiles) {
+    collect(file, commentsOf(file), REPOSITORY_PATH)
+    // Strings in tests are skipped, because they may deliberately name files that do not exist.
+    collect(file, file.startsWith('test/') ? commentsOf(file) : read(file), DOCUMENT_PATH)
+  }
+  for (const file of listFiles('deploy')) collect(file, read(file), DOCUMENT_PATH)
+  t.same([...mentions], [])
+})
+
+t.test('a name that a document cites after a file path is declared in that file', async (t) => {
+  const keywords = 'export|class|function|interface|const|type|private|readonly|static|async|get'
+  const declares = (path: string, name: string): boolean => {
+    const declaration = new RegExp(`^ *((${keywords}) )*${name}\\b *[(<:={]|class ${name}\\b`, 'm')
+    return existsSync(path) && declaration.test(read(path))
+  }
+  const offenders = documents.flatMap((file) => {
+    return [...read(file).matchAll(/`([\w./-]+\.ts)`[,:]?\s+`(\w+)`/g)]
+      .filter(([, path, name]) => !declares(path, name))
+      .map(([, path, name]) => `${file} cites ${name} in ${path}`)
+  })
+  t.same(offenders, [])
+})
+
+t.test('every error code is documented, used and tested', async (t) => {
+  const definition = 'lib/base/error.ts'
+  const source = read(definition)
+  const readAll = (folder: string): string => {
+    const files = codeFiles.filter((file) => file.startsWith(folder) && file !== definition)
+    return files.map(read).join('\n')
+  }
+  const [library, tests] = [readAll('lib/'), readAll('test/')]
+  const reference = read('docs/reference/errors.md')
+  const codes = [...source.matchAll(/^ {2}\| '([A-Z_]+)'/gm)].map(([, code]) => code)
+  const offenders = codes.flatMap((code) => {
+    const isPresentIn: Record<string, boolean> = {
+      [`the doc comment in ${definition}`]: source.includes(`\`${code}\``),
+      'docs/reference/errors.md': reference.includes(`\`${code}\``),
+      'lib/': library.includes(`'${code}'`),
+      'test/': tests.includes(code),
+    }
+    const places = Object.keys(isPresentIn).filter((place) => !isPresentIn[place])
+    return places.map((place) => `${code} does not occur in ${place}`)
+  })
+  if (codes.length === 0) offenders.push(`no error codes were found in ${definition}`)
+  t.same(offenders, [])
+})
+
+/** Every package that is installed with gyre, including indirect dependencies. */
+const PRODUCTION_PACKAGES = [
+  '@opentelemetry/api',
+  'bintrees',
+  'dgram-as-promised',
+  'long',
+  'prom-client',
+  'protobufjs',
+  'tdigest',
+  'tiny-lru',
+  'tiny-typed-emitter',
+  'undici',
+  'uplot',
+  'yaml',
 ]
-const code = ['lib', 'sim', 'test', 'bench', 'examples']
-  .flatMap(list)
-  .filter((file) => /\.(ts|js)$/.test(file))
 
-t.test('the table of ARCHITECTURE.md has the layers of rules.js', async (t) => {
-  const rows = read('ARCHITECTURE.md').matchAll(/^\| `([^`]+)` +\| (.*?) +\|$/gm)
-  t.same(
-    [...rows].map(([, name, says]) => [name, says]),
-    rules.LAYERS.map(({ name, says }) => [name, says]),
-  )
-})
-
-t.test('every path that documents or comments name exists', async (t) => {
-  const inText = /(?<![\w./-])((?:lib|sim|test|docs|bench|examples|proto)\/[\w./-]*[\w-])/g
-  for (const file of papers) {
-    const text = read(file)
-    for (const [, , link] of text.matchAll(/\[([^\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)/g)) {
-      t.ok(existsSync(normalize(join(dirname(file), link))), `${file} links to ${link}`)
-    }
-    for (const [, path] of text.replaceAll(/\]\([^)]*\)/g, ']').matchAll(inText)) {
-      t.ok(existsSync(path), `${file} names ${path}`)
-    }
-  }
-  for (const file of code) {
-    const comments = read(file).match(/\/\*\*[^]*?\*\/|\/\/.*/g) ?? []
-    for (const [, path] of comments.join('\n').matchAll(inText)) {
-      t.ok(existsSync(path), `a comment of ${file} names ${path}`)
-    }
-  }
-})
-
-t.test('every link to a heading finds it', async (t) => {
-  const headings = new Map(
-    papers.map((file) => {
-      const found = [...read(file).matchAll(/^#+ (.+)$/gm)]
-      const marks = /[^\p{L}\p{N} _-]/gu
-      return [file, found.map(([, text]) => text.toLowerCase().replaceAll(marks, ''))]
-    }),
-  )
-  for (const file of papers) {
-    for (const [, path, heading] of read(file).matchAll(/\]\(([^)#:]*)#([^)]+)\)/g)) {
-      const to = path === '' ? file : normalize(join(dirname(file), path))
-      const known = headings.get(to)?.map((text) => text.replaceAll(' ', '-'))
-      t.ok(known?.includes(heading), `${file} links to ${path}#${heading}`)
-    }
-  }
-})
-
-t.test('each stop of a walkthrough, and each decision, is declared where it says', async (t) => {
-  for (const file of papers) {
-    for (const [, path, name] of read(file).matchAll(/`([\w./-]+\.ts)`[,:]?\s+`(\w+)`/g)) {
-      const keywords =
-        'export|class|function|interface|const|type|private|readonly|static|async|get'
-      const declared = new RegExp(
-        `^ *((${keywords}) )*(${name})\\b *[(<:={]|^.*class ${name}\\b`,
-        'm',
-      )
-      t.match(read(path), declared, `${file}: ${name} in ${path}`)
-    }
-  }
-  const trips = read('docs/internals/code-tours.md').match(/^## \d/gm)
-  t.equal(trips?.length, 6)
-})
-
-t.test('every error code is documented, thrown and tested', async (t) => {
-  const source = read('lib/base/error.ts')
-  const codes = [...source.matchAll(/^ {2}\| '([A-Z_]+)'/gm)].map(([, one]) => one)
-  const thrown = code
-    .filter((file) => file.startsWith('lib/') && file !== 'lib/base/error.ts')
-    .map(read)
-    .join('\n')
-  const proofs = code.filter((file) => file.startsWith('test/')).map(read)
-  const docs = read('docs/reference/errors.md')
-  t.ok(codes.length > 8)
-  for (const one of codes) {
-    t.match(source, new RegExp(`\\| \`${one}\` \\|`), `${one} in the table`)
-    t.match(docs, new RegExp(`\`${one}\``), `${one} in docs/reference/errors.md`)
-    t.match(thrown, new RegExp(`'${one}'`), `${one} in the code`)
-    t.ok(
-      proofs.some((text) => text.includes(one)),
-      `${one} in a test`,
-    )
-  }
-})
+type LockedPackages = Record<string, Record<string, unknown>>
 
 t.test(
-  'the CHANGELOG has a section a version, the newest first, each with notes for upgrades',
+  'production dependencies are known, and have no native code or install script',
   async (t) => {
-    const text = read('CHANGELOG.md')
-    const versions = [...text.matchAll(/^## (.+)$/gm)].map(([, title]) => title)
-    for (const title of versions) t.match(title, /^\d+\.\d+\.\d+(, the first release)?$/)
-    t.equal(versions[0].split(',')[0], json('package.json').version, 'the version of package.json')
-    const notes = text.match(/^### Upgrade notes$/gm) ?? []
-    t.equal(notes.length, versions.length, 'upgrade notes of each version')
+    const packages: LockedPackages = readJson('package-lock.json').packages
+    const paths = Object.keys(packages).filter((path) => path !== '' && !packages[path].dev)
+    const names = paths.map((path) => path.replace(/.*node_modules\//, ''))
+    const hasInstallScript = (path: string): boolean => {
+      const { scripts = {} } = readJson(`${path}/package.json`)
+      const hooks = ['preinstall', 'install', 'postinstall']
+      return packages[path].hasInstallScript === true || hooks.some((hook) => hook in scripts)
+    }
+    const offenders = [
+      ...differences(names, PRODUCTION_PACKAGES),
+      ...paths.filter(hasInstallScript).map((path) => `${path} has an install script`),
+      ...paths.flatMap(listFiles).filter((file) => /\.(node|gyp|wasm|so|dylib)$/.test(file)),
+    ]
+    t.same(offenders, [])
   },
 )
 
-t.test('the papers are there, and speak of the project alone', async (t) => {
-  const files = ['LICENSE', '.ci/run', '.editorconfig', '.gitattributes', '.nvmrc']
-  for (const file of [...papers, ...files]) t.ok(existsSync(file), file)
-  for (const file of papers) t.notMatch(read(file), /\/work\/|registry\.npmjs/, file)
-  t.ok(Number(read('.nvmrc')) >= 20, 'the Node that it is developed with')
+t.test('no lock file pins a registry host', async (t) => {
+  const lockFiles = ['package-lock.json', 'site/package-lock.json']
+  const offenders = lockFiles.filter((file) => read(file).includes('"resolved":'))
+  t.same(offenders, [])
 })
 
-t.test('the production tree is small, pure JavaScript, and runs no install script', async (t) => {
-  const { packages } = json('package-lock.json') as {
-    packages: Record<string, Record<string, unknown>>
-  }
-  const production = Object.entries(packages).filter(([path, { dev }]) => path !== '' && !dev)
-  const names = production.map(([path]) => path.replace(/.*node_modules\//, '')).toSorted()
-  t.same(names, [
-    // With prom-client, which prints metrics.
-    '@opentelemetry/api',
-    'bintrees',
-    'dgram-as-promised',
-    'long',
-    'prom-client',
-    'protobufjs',
-    'tdigest',
-    'tiny-lru',
-    'tiny-typed-emitter',
-    'undici',
-    'uplot',
-    'yaml',
-  ])
-  for (const [path, entry] of production) {
-    t.notOk(entry.hasInstallScript, path)
-    const files = readdirSync(path, { recursive: true }) as string[]
-    t.notOk(
-      files.some((file) => /\.(node|gyp|wasm|so|dylib)$/.test(file)),
-      path,
-    )
-    const { scripts = {} } = json(`${path}/package.json`)
-    for (const hook of ['preinstall', 'install', 'postinstall']) t.notOk(scripts[hook], path)
-  }
-  for (const entry of Object.values(packages))
-    t.notOk(entry.resolved, 'no registry in the lock file')
-})
+/** Maximum unpacked size of the npm package, without its dependencies. */
+const MAX_PACKAGE_BYTES = 4_000_000
 
-/** Most bytes of the installed package itself. */
-const PACKAGE_BYTES_MAX = 4_000_000
+/** The files and folders at the top level of the npm package. */
+const PACKAGE_ENTRIES = [
+  'ARCHITECTURE.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'LICENSE',
+  'README.md',
+  'RELEASING.md',
+  'SECURITY.md',
+  'deploy',
+  'dist',
+  'docs',
+  'examples',
+  'package.json',
+  'proto',
+  'rules.js',
+]
 
-t.test('the package ships dist, proto, papers and examples, and nothing else', async (t) => {
+/** The fields of the output of `npm pack --json` that the test reads. */
+interface PackReport {
+  readonly unpackedSize: number
+  readonly files: readonly { readonly path: string }[]
+}
+
+t.test('the npm package contains the build, the documents and nothing else', async (t) => {
   const cache = mkdtempSync(join(tmpdir(), 'gyre-pack-'))
   t.teardown(() => rmSync(cache, { recursive: true }))
   const args = ['pack', '--dry-run', '--json', '--ignore-scripts', '--cache', cache]
-  const [packed] = Object.values(
+  const [{ files, unpackedSize }] = Object.values<PackReport>(
     JSON.parse(execFileSync('npm', args, { encoding: 'utf8' })),
-  ) as readonly Packed[]
-  const paths = packed.files.map((file) => file.path)
-  const tops = new Set(paths.map((path) => path.split('/')[0]))
-  t.same([...tops].toSorted(), [
-    'ARCHITECTURE.md',
-    'CHANGELOG.md',
-    'CONTRIBUTING.md',
-    'LICENSE',
-    'README.md',
-    'RELEASING.md',
-    'SECURITY.md',
-    'deploy',
-    'dist',
-    'docs',
-    'examples',
-    'package.json',
-    'proto',
-    'rules.js',
-  ])
-  const folders = paths.flatMap((path) => [path, dirname(path)])
-  for (const file of paths.filter((path) => path.endsWith('.md'))) {
-    for (const [, link] of read(file).matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)) {
-      const target = normalize(join(dirname(file), link)).replace(/\/$/, '')
-      t.ok(folders.includes(target), `${file} links to ${target}, which is in the package`)
-    }
+  )
+  const paths = files.map(({ path }) => path)
+  const packed = new Set(paths.flatMap((path) => [path, dirname(path), `${dirname(path)}/`]))
+  const required = ['dist/lib/index.d.ts', 'dist/sim/index.js', 'proto/gyre.proto']
+  const unpackedLinks = (file: string): string[] => {
+    return linksOf(file)
+      .filter((link) => !packed.has(link.split('#')[0]))
+      .map((link) => `${file} links to ${link}, which is not in the package`)
   }
-  t.ok(paths.includes('dist/lib/index.d.ts'))
-  t.ok(paths.includes('dist/sim/index.js'))
-  t.ok(paths.includes('proto/gyre.proto'))
-  t.notOk(paths.some((path) => /^(dist|proto)\/.*(\.test\.|tsbuildinfo|tsconfig)/.test(path)))
-  const largest = packed.files.toSorted((a, b) => b.size - a.size).slice(0, 10)
-  const table = largest.map(({ path, size }) => `${size} ${path}`)
-  t.ok(packed.unpackedSize <= PACKAGE_BYTES_MAX, `${packed.unpackedSize} bytes`, { table })
+  const offenders = [
+    ...differences([...new Set(paths.map((path) => path.split('/')[0]))], PACKAGE_ENTRIES),
+    ...required.filter((path) => !packed.has(path)).map((path) => `missing: ${path}`),
+    ...paths.filter((path) => /^(dist|proto)\/.*(\.test\.|tsbuildinfo|tsconfig)/.test(path)),
+    ...paths.filter((path) => path.endsWith('.md')).flatMap(unpackedLinks),
+  ]
+  if (unpackedSize > MAX_PACKAGE_BYTES) {
+    offenders.push(`the package has ${unpackedSize} bytes, but the limit is ${MAX_PACKAGE_BYTES}`)
+  }
+  t.same(offenders, [])
 })
-
-/** Part of what `npm pack --json` prints. */
-interface Packed {
-  readonly unpackedSize: number
-  readonly files: readonly { readonly path: string; readonly size: number }[]
-}

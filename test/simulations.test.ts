@@ -1,5 +1,4 @@
-// One process for many files of tests, since starting one costs 1.6 s of CPU. Those that take long run in
-// `npm run test:long`.
+// This group runs several test files in one process, which saves the startup cost of each file.
 import './simulations/playground.test.js'
 import './simulations/prelude.test.js'
 import './simulations/rings.test.js'
