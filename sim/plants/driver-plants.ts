@@ -34,7 +34,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(PingInitiator, 'failed', () => {
         return function (now) {
-          this.over = true
+          this.isDone = true
           this.node.streamAck(now, this.ping.sequence)
         }
       })

@@ -18,7 +18,7 @@ function overwriteStatus(membership: Internals, member: core.MemberIndex, word: 
   membership.view.subtract(membership.table.hash(member), membership.table.hashHigh(member), old)
   membership.view.add(membership.table.hash(member), membership.table.hashHigh(member), word)
   membership.table.setWord(member, word)
-  membership.resettle(0, member, old, word)
+  membership.updateLiveness(0, member, old, word)
   membership.outbox.changed(member, core.stateOf(old), core.stateOf(word))
 }
 
@@ -102,7 +102,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(Membership, 'accuse', () => {
         return function (now, member) {
-          this.condemn(now, member)
+          this.declareFaulty(now, member)
         }
       })
     },
@@ -144,8 +144,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
           const { deadlines } = this
           const [deadline, , , minMs] = deadlines.entries.subarray(entry)
           deadlines.entries[entry] = deadline + 4 * minMs
-          deadlines.down(entry)
-          this.note()
+          deadlines.siftDown(entry)
+          this.updateTimers()
         }
       })
     },
@@ -156,7 +156,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     finds: ['S7'],
     where: MANY_SUSPECTS,
     plant: () => {
-      return replace(DeadlineHeap, 'up', () => {
+      return replace(DeadlineHeap, 'siftUp', () => {
         return function (entry, from) {
           this.put(entry, from)
         }
@@ -178,7 +178,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
         return function (now) {
           if (this.table.size > this.liveCount) {
             const { membership } = this
-            for (const member of membership.tombstones.diedBy(now - 1_000)) membership.drop(member)
+            for (const member of membership.tombstones.departedBy(now - 1_000)) membership.drop(member)
           }
           return tick.call(this, now)
         }
@@ -226,7 +226,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
       return replace(Membership, 'accuse', () => {
         return function (now, member) {
           const incarnation = core.incarnationOf(this.table.word(member)) + 1
-          this.become(now, member, core.wordOf(incarnation, core.SUSPECT), 1, 0)
+          this.transition(now, member, core.wordOf(incarnation, core.SUSPECT), 1, 0)
         }
       })
     },
@@ -236,10 +236,10 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a node that hears from a suspect declares it alive in a new incarnation',
     finds: ['S4', 'S1'],
     plant: () => {
-      return replace(PacketHandler, 'answer', (answer) => {
+      return replace(PacketHandler, 'handleBody', (answer) => {
         return function (now, from, bytes, sender) {
           if (this.membership.suspicions.of(sender) !== undefined) {
-            this.membership.become(now, sender, this.table.word(sender) + 3, 0, 0)
+            this.membership.transition(now, sender, this.table.word(sender) + 3, 0, 0)
           }
           answer.call(this, now, from, bytes, sender)
         }
@@ -274,7 +274,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(Membership, 'challenge', () => {
         return function (now, member, update, source) {
-          this.become(now, member, update.word, update.accuser, source)
+          this.transition(now, member, update.word, update.accuser, source)
         }
       })
     },
@@ -284,9 +284,9 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a node raises its incarnation whenever it is answered',
     finds: ['S5'],
     plant: () => {
-      return replace(PacketHandler, 'answer', (answer) => {
+      return replace(PacketHandler, 'handleBody', (answer) => {
         return function (now, from, bytes, sender) {
-          if (this.reader.kind === core.PACKET.ack) this.membership.own.raise(now, 0)
+          if (this.reader.kind === core.PACKET.ack) this.membership.own.bumpIncarnation(now, 0)
           answer.call(this, now, from, bytes, sender)
         }
       })

@@ -72,14 +72,14 @@ export const PROBE_PLANTS: readonly Plant[] = [
     name: 'silent-accusation',
     says: 'a suspect is pinged without being told',
     finds: ['S12'],
-    plant: () => replace(GossipScheduler, 'tell', () => () => {}),
+    plant: () => replace(GossipScheduler, 'appendUpdate', () => () => {}),
   },
   {
     name: 'health-without-end',
     says: 'local health has no upper bound',
     finds: ['S10'],
     plant: () => {
-      return replace(FailureDetector, 'charge', () => {
+      return replace(FailureDetector, 'adjustHealth', () => {
         return function (points) {
           this.health = Math.max(0, this.health + 3 * points)
         }
@@ -91,7 +91,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'local health never gets better',
     finds: ['L9'],
     plant: () => {
-      return replace(FailureDetector, 'charge', (charge) => {
+      return replace(FailureDetector, 'adjustHealth', (charge) => {
         return function (points) {
           if (points > 0) charge.call(this, points)
         }
@@ -103,9 +103,9 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'a rumour is never dropped',
     finds: ['L8', 'L14', 'S11'],
     plant: () => {
-      return replace(RumourQueue, 'sent', (sent) => {
+      return replace(RumourQueue, 'recordSend', (sent) => {
         return function (rumour) {
-          // `Rumours` has lists for fewer than 64 sends.
+          // `RumourQueue` has lists for fewer than 64 sends.
           if (this.sendsOf(this.memberOf(rumour)) < 60) sent.call(this, rumour, Infinity)
         }
       })
@@ -162,7 +162,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     plant: () =>
       replace(
         Reconnector,
-        'tryOne',
+        'attempt',
         () =>
           function (now) {
             const { agenda, options } = this.parts
@@ -175,7 +175,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     says: 'after a stall the probe timer is gone',
     finds: ['L11', 'S9'],
     plant: () => {
-      return replace(FailureDetector, 'late', (late) => {
+      return replace(FailureDetector, 'recordLag', (late) => {
         return function () {
           late.call(this)
           this.agenda[1] = Infinity

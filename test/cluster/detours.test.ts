@@ -103,11 +103,11 @@ t.test(
         table: { findId(id: string): number }
       }
       const forgotten: number[] = []
-      membership.flaps = { forget: (member: number) => void forgotten.push(member) }
+      membership.flapDamper = { forget: (member: number) => void forgotten.push(member) }
       const member = table.findId('node-1')
       membership.drop(member)
       t.same(forgotten, [member])
-      membership.flaps = undefined
+      membership.flapDamper = undefined
       t.equal(a.members.length, 1)
     })
   },
