@@ -2,7 +2,7 @@ import { utf8Bytes } from '../base/utf8.js'
 import {
   isLive,
   LEFT,
-  NO_SLOT,
+  NO_MEMBER,
   watchedBy,
   type Endpoint,
   type ProtocolOptions,
@@ -53,8 +53,8 @@ class WatchInitiator implements Initiator {
     // Only a stream that the other side has ended is evidence, not one that we closed, or that carried
     // an unexpected message.
     const hasEnded = this.open && this.wanted && message === undefined
-    const member = hasEnded ? findLiveMember(this.node, this.id) : NO_SLOT
-    if (member !== NO_SLOT) this.node.streamReset(now, member, connection.isFinished)
+    const member = hasEnded ? findLiveMember(this.node, this.id) : NO_MEMBER
+    if (member !== NO_MEMBER) this.node.streamReset(now, member, connection.isFinished)
     this.end()
     connection.close()
   }
@@ -148,7 +148,7 @@ export class CrashWatches {
   private dial(id: string): void {
     const { node, dialler } = this.parts
     const member = findLiveMember(node, id)
-    if (member === NO_SLOT) return
+    if (member === NO_MEMBER) return
     const initiator = new WatchInitiator({ node }, { id })
     this.initiators.set(id, initiator)
     dialler.dial(node.table.endpoint(member), initiator)
@@ -172,8 +172,8 @@ export class WatchResponder implements Conversation {
   }
 }
 
-/** A live member's slot in the member table; `NO_SLOT` if there is none. */
+/** A live member's slot in the member table; `NO_MEMBER` if there is none. */
 function findLiveMember({ table }: SwimNode, id: string): MemberIndex {
   const member = table.findId(id)
-  return member !== NO_SLOT && isLive(table.word(member)) ? member : NO_SLOT
+  return member !== NO_MEMBER && isLive(table.word(member)) ? member : NO_MEMBER
 }

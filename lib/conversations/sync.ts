@@ -4,7 +4,7 @@ import {
   type Endpoint,
   type Evidence,
   type MemberRecord,
-  NO_SLOT,
+  NO_MEMBER,
   type SwimNode,
   type SyncAnswer,
   incarnationOf,
@@ -115,7 +115,7 @@ export class SyncInitiator implements Initiator {
     for (const record of records) {
       const { id, endpoint, word } = record
       const member = table.find(id, 0, id.length)
-      if (member === NO_SLOT) {
+      if (member === NO_MEMBER) {
         const isOlder = oldest === undefined || incarnationOf(word) < incarnationOf(oldest.word)
         if (isLive(word) && isOlder) oldest = record
       } else if (

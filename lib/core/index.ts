@@ -47,7 +47,7 @@ export { Rng } from '../base/hash.js'
 export type {
   MemberRecord,
   SyncRefusal,
-  /** The earlier name of `SyncRefusal`. */
+  /** @deprecated Use `SyncRefusal`. */
   SyncRefusal as Refusal,
   SyncAnswer,
   SyncClose,
@@ -56,11 +56,12 @@ export type {
 export type { Difference } from './sync/view-comparison.js'
 export { rumourBudget } from './gossip/rumours.js'
 export { suspicionSpan } from './suspicion/suspicion-timeout.js'
-/** `TableSlot`: the earlier name of `MemberIndex`. */
 export {
   Directory,
+  NO_MEMBER,
   NO_SLOT,
   type MemberIndex,
+  /** @deprecated Use `MemberIndex`. */
   type MemberIndex as TableSlot,
 } from './view/member-ids.js'
 export { DenseTable, NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'

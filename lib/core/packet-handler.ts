@@ -1,7 +1,7 @@
 import { ViewComparator } from './sync/view-comparison.js'
 import type { Counters } from './telemetry/counters.js'
 import type { FailureDetector } from './probing/detector.js'
-import { NO_SLOT, type MemberIndex } from './view/member-ids.js'
+import { NO_MEMBER, type MemberIndex } from './view/member-ids.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { utf8Equals } from '../base/utf8.js'
 import { FROM_GOSSIP, type Membership } from './membership/membership.js'
@@ -32,9 +32,9 @@ export interface ToldView {
 /** Filled anew for each ping-req. */
 const request = {
   from: '' as Endpoint,
-  asker: NO_SLOT,
+  asker: NO_MEMBER,
   askerSequence: 0,
-  target: NO_SLOT,
+  target: NO_MEMBER,
   budgetMs: 0,
 }
 
@@ -94,7 +94,7 @@ export class PacketHandler {
     member: MemberIndex,
     { viewLow = 0, viewHigh = 0, word = 0 }: ToldView,
   ): void {
-    if (member === NO_SLOT || !isLive(this.table.word(member))) return
+    if (member === NO_MEMBER || !isLive(this.table.word(member))) return
     // No datagram of ours may get through: a sync tells it better, and has the others learn it.
     if (this.membership.own.refuteIfAccused(now, word | 0) && this.options.sync)
       this.outbox.sync(member)
@@ -111,7 +111,7 @@ export class PacketHandler {
     const sender = this.senderOf(bytes)
     if (sender === this.self) this.handleOwnId(now, from, bytes)
     else if (reader.kind === PACKET.ping && !this.isForUs(bytes)) counters.droppedTarget++
-    else if (sender === NO_SLOT && this.isMisdelivered) counters.droppedTarget++
+    else if (sender === NO_MEMBER && this.isMisdelivered) counters.droppedTarget++
     else {
       if (reader.updatesRefused > 0) counters.refusedBounds += reader.updatesRefused
       for (let i = 0; i < reader.updateCount; i++) {
@@ -120,7 +120,7 @@ export class PacketHandler {
       if (membership.own.isAccusedInPacket) this.refute(sender)
       // A sender that was unknown before this packet may have a forged address: its ack carries no rumours.
       if (reader.kind === PACKET.ping) this.sender.ack(from, sender, reader.sequence)
-      this.handleBody(now, from, bytes, sender === NO_SLOT ? this.senderOf(bytes) : sender)
+      this.handleBody(now, from, bytes, sender === NO_MEMBER ? this.senderOf(bytes) : sender)
     }
   }
 
@@ -133,13 +133,13 @@ export class PacketHandler {
     const { kind, sequence } = reader
     if (kind === PACKET.ack && idConflict.ack(now, sequence)) return
     const asks = kind === PACKET.ping && this.isForUs(bytes) && !idConflict.isOurs(sequence)
-    if (asks) sender.ack(from, NO_SLOT, sequence)
+    if (asks) sender.ack(from, NO_MEMBER, sequence)
     else this.counters.droppedReflected++
   }
 
   private refute(accuser: MemberIndex): void {
     this.membership.own.isAccusedInPacket = false
-    if (accuser === NO_SLOT || !this.options.challenge) return
+    if (accuser === NO_MEMBER || !this.options.challenge) return
     // The answer to a ping can carry it.
     if (this.reader.kind === PACKET.ping) this.sender.refuting = true
     else this.sender.refute(accuser)
@@ -156,7 +156,7 @@ export class PacketHandler {
     } else if (reader.kind === PACKET.nack) {
       if (!this.detector.nack(now, reader.sequence, sender)) counters.staleAnswers++
     } else if (reader.kind === PACKET.message) this.deliverMessage(bytes, sender)
-    if (sender === NO_SLOT || !isLive(this.table.word(sender))) return
+    if (sender === NO_MEMBER || !isLive(this.table.word(sender))) return
     this.compareViews(now, sender, reader.viewLow, reader.viewHigh)
   }
 
@@ -166,7 +166,7 @@ export class PacketHandler {
     const isOurs = (this.table.hash(this.self) ^ receiver) === 0
     // One for an earlier run of our process comes late, or was recorded and sent again.
     const isNow = receiverIncarnation >= this.membership.own.startIncarnation
-    const isLiveSender = sender !== NO_SLOT && isLive(this.table.word(sender))
+    const isLiveSender = sender !== NO_MEMBER && isLive(this.table.word(sender))
     if (!isLiveSender || !isOurs || !isNow) this.counters.droppedMessages++
     else this.outbox.message?.(sender, bytes.subarray(messageOffset, messageOffset + messageLength))
   }

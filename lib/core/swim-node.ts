@@ -23,7 +23,7 @@ import {
   type SyncClose,
   type SyncOffer,
 } from './sync/anti-entropy.js'
-import { Directory, type MemberIndex, NO_SLOT } from './view/member-ids.js'
+import { Directory, type MemberIndex, NO_MEMBER } from './view/member-ids.js'
 import { DenseTable, type MemberTable } from './view/member-table.js'
 import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/wire-constants.js'
 import type { NodeParts } from './membership/node-parts.js'
@@ -223,7 +223,7 @@ export class SwimNode {
   /** The view that we tell a member over a stream. */
   tellOf(member: MemberIndex): ToldView {
     const { view } = this.membership
-    const word = member === NO_SLOT ? 0 : this.table.word(member)
+    const word = member === NO_MEMBER ? 0 : this.table.word(member)
     return { viewLow: view.low >>> 0, viewHigh: view.high >>> 0, word: word >>> 0 }
   }
 

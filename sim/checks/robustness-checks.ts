@@ -70,7 +70,7 @@ export const amplificationCheck: Check = {
         const { table } = world.engine(target)
         const readable = wire.read(datagram)
         const { fromOffset, fromLength } = wire.packet
-        const known = readable && table.find(bytes, fromOffset, fromLength) !== core.NO_SLOT
+        const known = readable && table.find(bytes, fromOffset, fromLength) !== core.NO_MEMBER
         unknownSender = known ? -1 : source
         responseBytes = 0
       },

@@ -113,7 +113,7 @@ export class SituationTracker implements RunningCheck {
       if (this.openSuspicions === 0) continue
       const { suspicions } = world.engine(index).inside
       for (let i = 0; i < suspicions.size; i++) {
-        const { known } = suspicions.of(suspicions.slotAt(i)) as core.SuspicionView
+        const { known } = suspicions.of(suspicions.memberAt(i)) as core.SuspicionView
         if (known > 1) met.add('two accusers')
         if (known > world.protocol.confirmations) met.add('fully confirmed')
       }

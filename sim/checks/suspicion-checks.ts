@@ -259,7 +259,8 @@ export const suspicionDeadlineCheck: Check = {
           if (!hasJoined) joiningAt[observer] = world.clockOf(observer)
           if (suspicions.size === 0) suspectingNodes.delete(observer)
           for (let i = 0; i < suspicions.size; i++) {
-            if (suspicions.slotAt(i) < world.nodes) checkSuspicion(observer, suspicions.slotAt(i))
+            if (suspicions.memberAt(i) < world.nodes)
+              checkSuspicion(observer, suspicions.memberAt(i))
           }
         }
       },

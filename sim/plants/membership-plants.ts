@@ -36,7 +36,7 @@ function interceptMerge(
   return replace(Membership, 'merge', (merge) => {
     return function (now, update, bytes, source) {
       const member = this.table.find(bytes, update.idOffset, update.idLength)
-      const known = member !== core.NO_SLOT && member !== this.self
+      const known = member !== core.NO_MEMBER && member !== this.self
       if (known && intercept(this, member, update.word, this.table.word(member))) return
       merge.call(this, now, update, bytes, source)
     }
@@ -178,7 +178,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
         return function (now) {
           if (this.table.size > this.liveCount) {
             const { membership } = this
-            for (const member of membership.tombstones.departedBy(now - 1_000)) membership.drop(member)
+            for (const member of membership.tombstones.departedBy(now - 1_000))
+              membership.drop(member)
           }
           return tick.call(this, now)
         }

@@ -63,7 +63,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
       return replace(FailureDetector, 'nextTarget', (next) => {
         return function () {
           const member = next.call(this)
-          return member % 2 === 1 ? core.NO_SLOT : member
+          return member % 2 === 1 ? core.NO_MEMBER : member
         }
       })
     },
@@ -135,7 +135,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(PacketSender, 'ack', (ack) => {
         return function (to, receiver, sequence) {
-          const times = receiver === core.NO_SLOT ? 5 : 1
+          const times = receiver === core.NO_MEMBER ? 5 : 1
           for (let i = 0; i < times; i++) ack.call(this, to, receiver, sequence)
         }
       })

@@ -1,7 +1,7 @@
 import {
   ABSENT,
   Directory,
-  NO_SLOT,
+  NO_MEMBER,
   protocolOptions,
   stateOf,
   type Endpoint,
@@ -50,7 +50,7 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
     const known = this.ids[index]
     if (known !== undefined) return known === id && this.clusters[index] === cluster
     const slot = this.directory.findId(id)
-    if (slot === NO_SLOT) this.directory.rename(index as MemberIndex, id)
+    if (slot === NO_MEMBER) this.directory.rename(index as MemberIndex, id)
     else if (slot !== index) return false
     this.ids[index] = id
     this.clusters[index] = cluster

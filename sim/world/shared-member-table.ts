@@ -1,6 +1,6 @@
 import { sameBytes } from '../../lib/base/utf8.js'
 import {
-  NO_SLOT,
+  NO_MEMBER,
   NO_WORD,
   type AddressView,
   type Directory,
@@ -43,7 +43,7 @@ export class SharedMemberTable implements MemberTable {
   }
 
   private known(member: MemberIndex): MemberIndex {
-    return member !== NO_SLOT && this.has(member) ? member : NO_SLOT
+    return member !== NO_MEMBER && this.has(member) ? member : NO_MEMBER
   }
 
   add(member: MemberIndex): void {

@@ -89,7 +89,7 @@ t.test('a suspect is told once more, shortly before its suspicion ends', async (
   const rig = new Rig({ protocol: core.protocolOptions('lan') }).start(...names).quiet()
   rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b'))] })
   const { suspicions } = rig.node.inside
-  const { deadline } = suspicions.of(suspicions.slotAt(0)) as { deadline: number }
+  const { deadline } = suspicions.of(suspicions.memberAt(0)) as { deadline: number }
   const { probeTimeoutMs } = core.protocolOptions('lan')
   rig.runTo(deadline - probeTimeoutMs - 1)
   rig.take()

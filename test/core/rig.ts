@@ -163,7 +163,7 @@ export class Rig implements core.Outbox {
 
   standing(name: string): core.Standing {
     const slot = this.node.table.findId(name)
-    return slot === core.NO_SLOT ? core.ABSENT : core.stateOf(this.node.table.word(slot))
+    return slot === core.NO_MEMBER ? core.ABSENT : core.stateOf(this.node.table.word(slot))
   }
 
   incarnation(name: string): number {

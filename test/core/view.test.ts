@@ -2,7 +2,7 @@ import { readEndpoint } from '../../lib/base/endpoint.js'
 import { Rng } from '../../lib/base/hash.js'
 import { RumourQueue } from '../../lib/core/gossip/rumours.js'
 import { labelOf } from '../../lib/core/packets/wire-constants.js'
-import { Directory, NO_SLOT, type MemberIndex } from '../../lib/core/view/member-ids.js'
+import { Directory, NO_MEMBER, type MemberIndex } from '../../lib/core/view/member-ids.js'
 import { LiveMembers } from '../../lib/core/view/live-members.js'
 import { DenseTable } from '../../lib/core/view/member-table.js'
 import { Permutation, ProbeOrder } from '../../lib/core/view/probe-order.js'
@@ -219,10 +219,10 @@ t.test('the directory finds ids by their bytes, through growth and forgetting', 
     return directory.find(bytes, 2, bytes.length - 2)
   }
   t.ok(ids.every((id) => find(id) === slots.get(id)))
-  t.equal(find('nobody'), NO_SLOT)
+  t.equal(find('nobody'), NO_MEMBER)
   t.equal(directory.enterId(ids[3]), slots.get(ids[3]), 'entered twice')
   for (const id of ids.filter((_, i) => i % 3 === 0)) directory.leave(slots.get(id) as MemberIndex)
-  t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_SLOT : slots.get(id))))
+  t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : slots.get(id))))
   const reused = directory.enterId('newcomer')
   t.ok(reused < 500, 'a freed slot is used again')
   t.equal(directory.findId('newcomer'), reused)
@@ -232,10 +232,10 @@ t.test('the directory finds ids by their bytes, through growth and forgetting', 
     directory.leave(slots.get(id) as MemberIndex)
   }
   for (let i = 300; i < 1_500; i++) if (i !== 700) directory.enterId(`more-${i}`)
-  t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? slots.get(id) : NO_SLOT)))
-  t.equal(directory.findId(''), NO_SLOT)
-  t.equal(directory.findId('x'.repeat(129)), NO_SLOT)
-  t.equal(directory.findId('\ud800'), NO_SLOT)
+  t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? slots.get(id) : NO_MEMBER)))
+  t.equal(directory.findId(''), NO_MEMBER)
+  t.equal(directory.findId('x'.repeat(129)), NO_MEMBER)
+  t.equal(directory.findId('\ud800'), NO_MEMBER)
 })
 
 t.test('ids of one hash are told apart', async (t) => {
@@ -246,7 +246,7 @@ t.test('ids of one hash are told apart', async (t) => {
   for (const [one, other] of pairs) {
     const directory = new Directory()
     const slot = directory.enterId(one)
-    t.equal(directory.findId(other), NO_SLOT)
+    t.equal(directory.findId(other), NO_MEMBER)
     t.equal(directory.hash(directory.enterId(other)), directory.hash(slot), 'they do collide')
     t.equal(directory.id(directory.findId(one)), one)
     t.equal(directory.id(directory.findId(other)), other)
@@ -260,7 +260,7 @@ t.test('a shared directory forgets no member', async (t) => {
   one.add(a)
   other.add(a)
   one.remove(a)
-  t.equal(one.findId('a'), NO_SLOT)
+  t.equal(one.findId('a'), NO_MEMBER)
   t.equal(other.findId('a'), a)
   t.same([one.size, other.size], [0, 1])
 })
@@ -287,7 +287,7 @@ t.test('the table keeps endpoints and copies of metadata', async (t) => {
   table.setAddress(a, 8, { ...address, metaLength: 0, degraded: 0 }, bytes)
   t.notOk(table.degraded(a))
   t.equal(table.meta(a).length, 0)
-  t.equal(table.findId('b'), NO_SLOT)
+  t.equal(table.findId('b'), NO_MEMBER)
   table.add(directory.enterId('b'))
   t.ok(table.full)
   t.throws(() => table.add(directory.enterId('c')), { message: /room in the member table/ })

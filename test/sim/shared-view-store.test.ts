@@ -1,4 +1,4 @@
-import { Directory, type Endpoint, NO_SLOT, type MemberIndex } from '../../lib/core/index.js'
+import { Directory, type Endpoint, NO_MEMBER, type MemberIndex } from '../../lib/core/index.js'
 import { endpointAt, indexAt } from '../../sim/world/address-table.js'
 import { SimulatedMachine } from '../../sim/world/simulated-machine.js'
 import { SharedMemberTable } from '../../sim/world/shared-member-table.js'
@@ -77,10 +77,10 @@ t.test('shared views hold what a table of one’s own would hold', async (t) => 
   t.notOk(two.has(b))
   three.remove(b)
   t.equal(views.disputes, 0)
-  t.equal(two.findId('b'), NO_SLOT)
-  t.equal(two.findId('nobody'), NO_SLOT)
+  t.equal(two.findId('b'), NO_MEMBER)
+  t.equal(two.findId('nobody'), NO_MEMBER)
   t.equal(two.find(Buffer.from('c'), 0, 1), 2)
-  t.equal(two.find(Buffer.from('x'), 0, 1), NO_SLOT)
+  t.equal(two.find(Buffer.from('x'), 0, 1), NO_MEMBER)
   two.add(b)
   two.setWord(b, 52)
   t.equal(two.endpoint(b), '')
@@ -91,8 +91,8 @@ t.test('shared views hold what a table of one’s own would hold', async (t) => 
   two.remove(d)
   three.add(d)
   three.remove(d)
-  t.equal(two.find(Buffer.from('d'), 0, 1), NO_SLOT, 'known to the directory alone')
-  t.equal(two.findId('d'), NO_SLOT)
+  t.equal(two.find(Buffer.from('d'), 0, 1), NO_MEMBER, 'known to the directory alone')
+  t.equal(two.findId('d'), NO_MEMBER)
   two.add(d)
   two.setWord(d, 4)
   two.setAddress(d, 1, { ...address, metaLength: 1 }, bytes)

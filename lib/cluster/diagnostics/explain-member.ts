@@ -1,5 +1,5 @@
 import {
-  NO_SLOT,
+  NO_MEMBER,
   NOTES,
   STATE_NAMES,
   type MemberTable,
@@ -52,7 +52,7 @@ export function explain(
   const now = loop.now()
   const { table } = node
   const slot = table.findId(id)
-  const known = slot !== NO_SLOT
+  const known = slot !== NO_MEMBER
   const suspicion = known ? node.inside.suspicions.of(slot) : undefined
   return {
     id,

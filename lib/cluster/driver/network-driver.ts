@@ -7,7 +7,7 @@ import {
 } from '../../conversations/index.js'
 import {
   Journal,
-  NO_SLOT,
+  NO_MEMBER,
   SKEW_SECONDS_MAX,
   SwimNode,
   type Endpoint,
@@ -187,7 +187,7 @@ export class Driver implements Outbox {
   /** Sends a users' message to a member in a datagram; does nothing where no member has the id. */
   post(to: string, bytes: Uint8Array): void {
     const member = this.node.table.findId(to)
-    if (member !== NO_SLOT) this.loop.input((now) => this.node.message(now, member, bytes))
+    if (member !== NO_MEMBER) this.loop.input((now) => this.node.message(now, member, bytes))
   }
 
   // The engine's outbox.

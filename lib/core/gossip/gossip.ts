@@ -2,7 +2,7 @@ import { type Timers, TIMER } from '../seam/agenda.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
 import { NO_RUMOUR, RumourQueue, rumourBudget, type Rumour } from './rumours.js'
-import { NO_SLOT, type MemberIndex } from '../view/member-ids.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { MAX_UPDATES } from '../packets/wire-constants.js'
 
@@ -128,7 +128,7 @@ export class GossipScheduler {
   }
 
   /** Fills the rest of a packet with rumours, except the one about `told`, which is in it already. */
-  fill(writer: PacketWriter, liveMembers: number, alreadyIncluded: MemberIndex = NO_SLOT): void {
+  fill(writer: PacketWriter, liveMembers: number, alreadyIncluded: MemberIndex = NO_MEMBER): void {
     const { rumours } = this
     let count = 0
     let misfits = 0

@@ -19,7 +19,7 @@ import { type InitialRecord, OwnRecord } from './own-record.js'
 import type { UpdateView } from '../packets/packet-reader.js'
 import { FlapDamper, type SuspicionSpan, suspicionSpan } from '../suspicion/suspicion-timeout.js'
 import { SuspicionTracker } from '../suspicion/suspicions.js'
-import { type Directory, type MemberIndex, NO_SLOT } from '../view/member-ids.js'
+import { type Directory, type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ViewHash } from '../view/view-hash.js'
 import { WallClock } from '../view/incarnation-word.js'
@@ -135,7 +135,7 @@ export class Membership {
     }
     const member = this.table.find(bytes, update.idOffset, update.idLength)
     if (!this.isAuthentic(member, update, bytes)) return void this.counters.refusedSignature++
-    if (member === NO_SLOT) return this.addUnknown(now, update, bytes, source)
+    if (member === NO_MEMBER) return this.addUnknown(now, update, bytes, source)
     this.proofs?.storeProof(member, update, bytes)
     if (member === this.self) this.own.merge(now, update, bytes)
     else {
@@ -303,7 +303,7 @@ export class Membership {
       this.notifier.enqueue(member, isUnconditional)
     this.outbox.changed(member, W.stateOf(old), W.stateOf(word))
     const evicted = this.tombstones.evict()
-    if (evicted !== NO_SLOT) this.drop(evicted)
+    if (evicted !== NO_MEMBER) this.drop(evicted)
   }
 
   /** Updates the count of live members, and the tombstones, after a change of state. */
@@ -430,7 +430,7 @@ class SuspectNotifier {
     const { suspicions, accused } = this
     const few = Math.min(suspicions.size, MAX_REMINDERS)
     for (let i = 0; i < few; i++) {
-      if (this.shouldNotify(suspicions.slotAt(i))) accused.push(suspicions.slotAt(i))
+      if (this.shouldNotify(suspicions.memberAt(i))) accused.push(suspicions.memberAt(i))
     }
   }
 
@@ -452,7 +452,7 @@ class SuspectNotifier {
     const isMajoritySuspected = 2 * suspicions.size > living.size
     const count = isMajoritySuspected ? MAX_REPEATS : Math.min(suspicions.size, MAX_REPEATS)
     for (let i = 0; i < count; i++) {
-      const member = suspicions.slotAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
+      const member = suspicions.memberAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
       const ours = suspicions.accusationBy(member, table.hash(self))
       const isRepeated = isMajoritySuspected || indicatesProcessExit(evidenceOf(ours))
       if (ours !== 0 && isRepeated) gossip.confirm(now, member, ours, living.size + 1)

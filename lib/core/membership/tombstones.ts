@@ -1,6 +1,6 @@
 import { TIMER } from '../seam/agenda.js'
 import { FAULTY, type Word, outranks, stateOf } from '../view/incarnation-word.js'
-import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
+import { type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
 import type { NodeParts } from './node-parts.js'
 
 /** Number of left members, and minimum number of faulty members, that keep their full records. */
@@ -72,7 +72,7 @@ export class Tombstones {
     this.missing = Math.max(0, this.missing - 1)
   }
 
-  /** Applies the limits. Returns the member that must be removed from the table, or `NO_SLOT`. */
+  /** Applies the limits. Returns the member that must be removed from the table, or `NO_MEMBER`. */
   evict(): MemberIndex {
     const { archive, faulty, since } = this
     const { table, options } = this.parts
@@ -80,11 +80,11 @@ export class Tombstones {
     if (since.size + archive.size > options.tombstonesMax) {
       archive.delete(archive.keys().next().value as string)
     }
-    let member = faulty.length > this.maxFaulty ? faulty[0] : NO_SLOT
+    let member = faulty.length > this.maxFaulty ? faulty[0] : NO_MEMBER
     if (since.size - faulty.length > MAX_RECENT) {
       member = [...since.keys()].find((one) => stateOf(table.word(one)) !== FAULTY) as MemberIndex
     }
-    if (member !== NO_SLOT) {
+    if (member !== NO_MEMBER) {
       archive.set(table.id(member), { word: table.word(member), since: this.timeOf(member) })
     }
     return member

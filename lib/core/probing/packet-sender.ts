@@ -4,7 +4,7 @@ import type { GossipScheduler } from '../gossip/gossip.js'
 import type { Membership, MembershipParts } from '../membership/membership.js'
 import type { Outbox } from '../seam/agenda.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
-import { NO_SLOT, type MemberIndex } from '../view/member-ids.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, incarnationOf, stateOf } from '../view/incarnation-word.js'
 
@@ -84,7 +84,7 @@ export class PacketSender implements PacketHeader {
   ack(to: Endpoint, receiver: MemberIndex, sequence: number): void {
     this.begin()
     this.writer.ack(sequence)
-    const advertised = receiver === NO_SLOT ? to : this.table.endpoint(receiver)
+    const advertised = receiver === NO_MEMBER ? to : this.table.endpoint(receiver)
     if (to !== advertised) {
       this.sources.set(receiver, { endpoint: to, advertised })
       this.gossip.appendUpdate(
@@ -109,7 +109,7 @@ export class PacketSender implements PacketHeader {
   nack(to: Endpoint, sequence: number): void {
     this.begin()
     this.writer.nack(sequence)
-    this.fillAndSend(to, NO_SLOT)
+    this.fillAndSend(to, NO_MEMBER)
   }
 
   /** Sends rumours in a packet of their own. */
@@ -156,7 +156,7 @@ export class PacketSender implements PacketHeader {
   }
 
   private fillAndSend(to: Endpoint, receiver: MemberIndex): void {
-    if (receiver !== NO_SLOT) this.fill(receiver)
+    if (receiver !== NO_MEMBER) this.fill(receiver)
     this.send(to)
   }
 
@@ -164,7 +164,7 @@ export class PacketSender implements PacketHeader {
   private fill(receiver: MemberIndex): void {
     const isNotAlive = this.appendPriorityUpdates(receiver)
     if (this.gossip.rumours.size > 0) {
-      this.gossip.fill(this.writer, this.membership.liveCount, isNotAlive ? receiver : NO_SLOT)
+      this.gossip.fill(this.writer, this.membership.liveCount, isNotAlive ? receiver : NO_MEMBER)
     }
   }
 

@@ -5,7 +5,7 @@ import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { SendingParts } from './packet-sender.js'
 import type { MemberTable } from '../view/member-table.js'
 import { incarnationOf, isLive } from '../view/incarnation-word.js'
-import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
+import { type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
 
 /** A relay sends its nack after this part of the budget given by the asker. */
 const NACK_FRACTION = 0.8
@@ -44,12 +44,12 @@ export class ProbeRelay {
   relay(now: number, request: RelayRequest, sequence: number): void {
     const { from, asker, askerSequence, target } = request
     const { options, self, counters, table, sender } = this.parts
-    if (target === NO_SLOT || target === self) {
+    if (target === NO_MEMBER || target === self) {
       counters.droppedTarget++
       return
     }
     const relayed =
-      asker === NO_SLOT ? undefined : (this.probes ??= new RelayedProbePool()).open(now)
+      asker === NO_MEMBER ? undefined : (this.probes ??= new RelayedProbePool()).open(now)
     if (relayed === undefined) {
       counters.droppedRelay++
       return
@@ -116,7 +116,7 @@ export class ProbeRelay {
   private ackRequester(relayed: RelayedProbe | undefined): void {
     this.updateTimer()
     if (relayed === undefined) this.parts.counters.staleAnswers++
-    else this.parts.sender.ack(relayed.asker, NO_SLOT, relayed.askerSequence)
+    else this.parts.sender.ack(relayed.asker, NO_MEMBER, relayed.askerSequence)
   }
 
   private updateTimer(): void {
@@ -178,7 +178,7 @@ export class RelayedProbePool {
       if (this.pool.length === MAX_RELAYED_PROBES) return undefined
       entry = {
         sequence: 0,
-        target: NO_SLOT,
+        target: NO_MEMBER,
         incarnation: 0,
         asker: '' as Endpoint,
         askerSequence: 0,

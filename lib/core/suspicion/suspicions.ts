@@ -200,13 +200,18 @@ export class SuspicionTracker {
 
   /** The member whose suspicion ends next. */
   get nextMember(): MemberIndex {
-    return this.slotAt(0)
+    return this.memberAt(0)
   }
 
   /** The member of the suspicion at `place`, 0 … size − 1, in no particular order. */
-  slotAt(place: number): MemberIndex {
+  memberAt(place: number): MemberIndex {
     const { deadlines } = this
     return deadlines.entries[deadlines.entryAt(place) + MEMBER] as MemberIndex
+  }
+
+  /** @deprecated Use `memberAt`. */
+  slotAt(place: number): MemberIndex {
+    return this.memberAt(place)
   }
 
   /** The suspicion of a member, if any. The object is reused: read it before the next call. */

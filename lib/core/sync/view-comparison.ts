@@ -2,7 +2,7 @@ import type { ProtocolOptions } from '../options/protocol-options.js'
 import { rumourBudget } from '../gossip/rumours.js'
 import { TIMER } from '../seam/agenda.js'
 import type { MembershipParts } from '../membership/membership.js'
-import { type MemberIndex, NO_SLOT } from '../view/member-ids.js'
+import { type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
 import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1
@@ -48,7 +48,7 @@ export class ViewComparator {
   /** Whether a peer has told us its view. */
   private compared = false
   /** The last peer with another view, the times at which that met ours first and last, and our view then. */
-  private readonly last = { peer: NO_SLOT, since: 0, until: 0, own: 0 }
+  private readonly last = { peer: NO_MEMBER, since: 0, until: 0, own: 0 }
 
   constructor(options: ProtocolOptions) {
     this.options = options
@@ -65,7 +65,7 @@ export class ViewComparator {
    */
   difference(now: number, { view }: Pick<OwnView, 'view'>): Difference | undefined {
     const { peer: member, since, until, own } = this.last
-    const counts = member !== NO_SLOT && own === view.low && now <= until + DIFFERENCE_TTL_MS
+    const counts = member !== NO_MEMBER && own === view.low && now <= until + DIFFERENCE_TTL_MS
     return counts ? { member, since, until } : undefined
   }
 
@@ -77,7 +77,7 @@ export class ViewComparator {
     const { last } = this
     this.compared = true
     if (pair === 0) {
-      if (last.peer === peer) last.peer = NO_SLOT
+      if (last.peer === peer) last.peer = NO_MEMBER
       if (this.unequalSince !== NEVER) this.unequalSince = NEVER
       return false
     }

@@ -127,6 +127,8 @@ export interface Inside {
   readonly suspicions: {
     readonly size: number
     /** The member of the suspicion at `place`, 0 … size − 1, in no particular order. */
+    memberAt(place: number): MemberIndex
+    /** @deprecated Use `memberAt`. */
     slotAt(place: number): MemberIndex
     /** The suspicion of a member, if any. The object is reused: read it before the next call. */
     of(member: MemberIndex): SuspicionView | undefined

@@ -1,5 +1,5 @@
 import type { Rng } from '../../base/hash.js'
-import { NO_SLOT, type MemberIndex } from './member-ids.js'
+import { NO_MEMBER, type MemberIndex } from './member-ids.js'
 import type { MemberTable } from './member-table.js'
 import { isLive } from './incarnation-word.js'
 
@@ -31,8 +31,8 @@ export class LiveMembers {
    * Draws up to `k` ≤ 16 distinct members into `picked`, each with the same chance, never `except`.
    * Returns how many: fewer than `k` in a small cluster.
    */
-  sample(k: number, rng: Rng, except: MemberIndex = NO_SLOT): number {
-    const excepted = except !== NO_SLOT && this.isMember(except) ? 1 : 0
+  sample(k: number, rng: Rng, except: MemberIndex = NO_MEMBER): number {
+    const excepted = except !== NO_MEMBER && this.isMember(except) ? 1 : 0
     const most = Math.min(k, this.size - excepted)
     for (let found = 0; found < most; found++) picked[found] = this.draw(found, rng, except)
     return most

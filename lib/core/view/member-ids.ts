@@ -3,9 +3,12 @@ import { hash32 } from '../../base/hash.js'
 import { sameBytes, utf8Equals, utf8Length, utf8Read, utf8Write } from '../../base/utf8.js'
 
 /** A member's index in this process's tables. Never sent; reused once the member is forgotten. */
-export type MemberIndex = number & { readonly brand: 'TableSlot' }
+export type MemberIndex = number & { readonly brand: 'MemberIndex' }
 /** Stands for no member. */
-export const NO_SLOT: MemberIndex = -1 as MemberIndex
+export const NO_MEMBER: MemberIndex = -1 as MemberIndex
+
+/** @deprecated Use `NO_MEMBER`. */
+export const NO_SLOT: MemberIndex = NO_MEMBER
 
 /** The seeds of the two hashes of an id (proto/gyre.proto). */
 const ID_SEED = 0x67797265
@@ -49,7 +52,7 @@ export class Directory {
     this.shared = shared
   }
 
-  /** The member with an id, by its bytes; NO_SLOT if it is not known. */
+  /** The member with an id, by its bytes; NO_MEMBER if it is not known. */
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex {
     const hash = hash32(bytes, offset, length, ID_SEED)
     const { index } = this
@@ -58,7 +61,7 @@ export class Directory {
       const may = index[at + HASH] === hash && index[at + LENGTH] === length
       if (may && this.isAt(at, bytes, offset, length)) return (index[at] - 1) as MemberIndex
     }
-    return NO_SLOT
+    return NO_MEMBER
   }
 
   private isAt(at: number, bytes: Uint8Array, offset: number, length: number): boolean {
@@ -69,10 +72,10 @@ export class Directory {
     return utf8Equals(this.id((this.index[at] - 1) as MemberIndex), bytes, offset, length)
   }
 
-  /** The member with an id, by its text; NO_SLOT if it is not known, or not a valid id. */
+  /** The member with an id, by its text; NO_MEMBER if it is not known, or not a valid id. */
   findId(id: string): MemberIndex {
     const length = utf8Length(id)
-    if (length < 1 || length > MAX_ID_BYTES) return NO_SLOT
+    if (length < 1 || length > MAX_ID_BYTES) return NO_MEMBER
     utf8Write(id, scratch, 0)
     return this.find(scratch, 0, length)
   }
@@ -80,7 +83,7 @@ export class Directory {
   /** The member with an id, by its valid bytes; a new index if the id is not known yet. */
   enter(bytes: Uint8Array, offset: number, length: number): MemberIndex {
     const known = this.find(bytes, offset, length)
-    if (known !== NO_SLOT) return known
+    if (known !== NO_MEMBER) return known
     const member = this.free.pop() ?? (this.bound++ as MemberIndex)
     if (this.bound > this.capacity) this.grow()
     if (4 * (this.bound + 1) * CELL > 3 * this.index.length) this.growIndex()

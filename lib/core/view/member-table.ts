@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint, writeEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import { NO_SLOT, type Directory, type MemberIndex } from './member-ids.js'
+import { NO_MEMBER, type Directory, type MemberIndex } from './member-ids.js'
 import type { State, Word } from './incarnation-word.js'
 
 export const MAX_META_BYTES = 1_024
@@ -32,7 +32,7 @@ export interface MemberTable {
   readonly size: number
   /** Whether there is no room for another member. */
   readonly full: boolean
-  /** The index of a member, by the bytes or the text of its id; NO_SLOT if it is not known. */
+  /** The index of a member, by the bytes or the text of its id; NO_MEMBER if it is not known. */
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex
   findId(id: string): MemberIndex
   /** Adds a member by its index in the directory. Until set, its word is 0, and it has no address. */
@@ -114,12 +114,12 @@ export class DenseTable implements MemberTable {
 
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex {
     const member = this.directory.find(bytes, offset, length)
-    return member !== NO_SLOT && this.has(member) ? member : NO_SLOT
+    return member !== NO_MEMBER && this.has(member) ? member : NO_MEMBER
   }
 
   findId(id: string): MemberIndex {
     const member = this.directory.findId(id)
-    return member !== NO_SLOT && this.has(member) ? member : NO_SLOT
+    return member !== NO_MEMBER && this.has(member) ? member : NO_MEMBER
   }
 
   add(member: MemberIndex): void {

@@ -1,4 +1,4 @@
-import { type Directory, type MemberIndex, NO_SLOT } from './member-ids.js'
+import { type Directory, type MemberIndex, NO_MEMBER } from './member-ids.js'
 import type { MemberTable } from './member-table.js'
 import type { ViewHash } from './view-hash.js'
 import { ALIVE, isLive, stateOf, type WallClock } from './incarnation-word.js'
@@ -82,18 +82,18 @@ export class ProbeOrder {
    * The next live member: `wished`, a live one, unless that has had its turn in this pass. There must be
    * one besides this node.
    */
-  next(preferred: MemberIndex = NO_SLOT): MemberIndex {
+  next(preferred: MemberIndex = NO_MEMBER): MemberIndex {
     const { table, self } = this
     // With more newcomers than members in the order, a new order that includes them begins.
     const grown = this.shuffled ? table.bound - this.bound > this.size : this.size !== table.bound
     if (grown) this.startPass()
-    if (preferred !== NO_SLOT && this.visit(preferred)) return preferred
+    if (preferred !== NO_MEMBER && this.visit(preferred)) return preferred
     order.reset(this.size, this.key)
     for (;;) {
       if (this.position === this.size && this.bound === table.bound) {
         if (this.shuffled) this.startPass()
         else this.position = 0
-        if (preferred !== NO_SLOT && this.visit(preferred)) return preferred
+        if (preferred !== NO_MEMBER && this.visit(preferred)) return preferred
         order.reset(this.size, this.key)
       }
       const member = this.step()
@@ -102,7 +102,7 @@ export class ProbeOrder {
     }
   }
 
-  /** The next member in this pass that nobody suspects; `NO_SLOT`: all have had their turn. */
+  /** The next member in this pass that nobody suspects; `NO_MEMBER`: all have had their turn. */
   nextAlive(): MemberIndex {
     const { table, self } = this
     order.reset(this.size, this.key)
@@ -111,7 +111,7 @@ export class ProbeOrder {
       const isAlive = member !== self && table.has(member) && stateOf(table.word(member)) === ALIVE
       if (isAlive && this.visit(member)) return member
     }
-    return NO_SLOT
+    return NO_MEMBER
   }
 
   /** Notes a member's turn. False: it has had one in this pass. */
@@ -215,7 +215,7 @@ const circlesOf = new WeakMap<Directory, HashOrderedMembers[]>()
  */
 export class ProbePairing {
   /** The member that we meet next. */
-  partner: MemberIndex = NO_SLOT
+  partner: MemberIndex = NO_MEMBER
   /** Whether it is on us to ping. The two take turns at that. */
   isOurTurn = true
   /** Time of the meeting. */

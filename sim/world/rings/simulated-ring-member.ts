@@ -182,14 +182,14 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
     const { process } = this
     const { table } = process.running
     const slot = table.findId(to)
-    if (slot === core.NO_SLOT || !core.isLive(table.word(slot))) return
+    if (slot === core.NO_MEMBER || !core.isLive(table.word(slot))) return
     this.deps.world.input(process, 0, (now) => process.running.message(now, slot, bytes))
   }
 
   /** Sends a message to a live member over a stream, or over another member that reaches both. */
   detour(to: string, bytes: Uint8Array): void {
     const slot = this.process.running.table.findId(to)
-    if (slot !== core.NO_SLOT) detour(this.deps.world, this.index, slot, bytes)
+    if (slot !== core.NO_MEMBER) detour(this.deps.world, this.index, slot, bytes)
   }
 
   // `SlotWork`: the work done for slots. Here it only takes time.
