@@ -99,7 +99,7 @@ t.test(
       inside.gossip(long)
       t.equal(a.stats.datagramsSent, sentBefore)
       const { membership, table } = driver.node as never as {
-        membership: { flaps: object | undefined; drop(member: number): void }
+        membership: { flapDamper: object | undefined; drop(member: number): void }
         table: { findId(id: string): number }
       }
       const forgotten: number[] = []
