@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks'
 import { read, span } from './data.ts'
 import { Id } from './id.tsx'
-import { useRepeated } from './repeated.ts'
+import { useRepeated } from './polling.ts'
 
 interface Change {
   readonly number: number

@@ -6,9 +6,9 @@ import { ANSWER_MS, read, span, type Agreed, type Pages, type Status } from './d
 import { Changes } from './changes.tsx'
 import { Id } from './id.tsx'
 import { Members } from './members.tsx'
-import { useRepeated } from './repeated.ts'
+import { useRepeated } from './polling.ts'
 import { Rings } from './rings.tsx'
-import { Links, NoAnswer, Verdict, headlineOf } from './verdict.tsx'
+import { Links, NoAnswer, Verdict, headlineOf } from './health-summary.tsx'
 
 /** In a large cluster all members are asked less often. */
 const everyMs = (members: number): number => Math.max(1_000, 20 * members)

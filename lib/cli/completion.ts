@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../cluster/index.js'
 import { PROFILES } from '../core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
-import { Page, placeIn } from './operating/page-client.js'
+import { Page, placeIn } from './admin/admin-client.js'
 
 export const COMPLETION_HELP = `gyre completion SHELL — have bash, zsh or fish complete these commands
 

@@ -20,7 +20,7 @@ import {
   status,
   top,
 } from './status.js'
-import { helpOf, monitor, MONITOR_HELP, operate, VERBS } from './operating/operator-commands.js'
+import { helpOf, monitor, MONITOR_HELP, operate, VERBS } from './admin/admin-commands.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
 

@@ -1,7 +1,7 @@
 import { parseEndpoint, type Endpoint } from '../base/endpoint.js'
 import { GyreError, OptionError } from '../base/error.js'
 import { FlagError, UsageError } from '../terminal/index.js'
-import { withHost } from './operating/page-client.js'
+import { withHost } from './admin/admin-client.js'
 
 /** Options of the library, each with the flag that sets it in commands. */
 const FLAGS: Readonly<Record<string, string>> = {

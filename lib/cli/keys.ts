@@ -25,7 +25,7 @@ import {
   table,
 } from '../terminal/index.js'
 import { named } from './flag-errors.js'
-import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
+import { AskedMember, PLACE_HELP, placeIn } from './admin/admin-client.js'
 
 export const KEYGEN_HELP = `gyre keygen [FILE] — make a new key for a cluster: 32 random bytes in base64
 

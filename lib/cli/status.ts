@@ -21,8 +21,8 @@ import {
 } from '../terminal/index.js'
 import type { Explanation, MemberEvent } from '../index.js'
 import { MEMBER_FLAGS, OPEN_HELP, askAll, outsideOptions, statusFrom } from './keys.js'
-import { AskedMember, PLACE_HELP, placeIn } from './operating/page-client.js'
-import { part } from './operating/operator-commands.js'
+import { AskedMember, PLACE_HELP, placeIn } from './admin/admin-client.js'
+import { part } from './admin/admin-commands.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../base/error.js'
 

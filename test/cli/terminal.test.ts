@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { describeSystemError, GyreError, OptionError } from '../../lib/base/error.js'
-import { cut } from '../../lib/cli/demo/show.js'
+import { cut } from '../../lib/cli/demo/demo-display.js'
 import { hireProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/status.js'
 import { messageWithFlag } from '../../lib/cli/flag-errors.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { DuplicateKeys } from '../../lib/adapters/hyperswarm/duplicate-keys.js'
+import { DuplicateKeys } from '../../lib/adapters/hyperswarm/duplicate-key-detector.js'
 
 function instance(now: number, key: number = 1): DuplicateKeys {
   return new DuplicateKeys({ secretKey: new Uint8Array(64).fill(key), now })

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { BusyTimes, CpuWait, cpuShare } from '../../lib/cli/demo/cpu-wait.js'
+import { BusyTimes, CpuWait, cpuShare } from '../../lib/cli/demo/cpu-wait-monitor.js'
 import { calledAs, demo, summary } from '../../lib/cli/demo/demo.js'
 import { Ledger } from '../../lib/cli/demo/ownership-ledger.js'
 import {
@@ -13,7 +13,7 @@ import {
   hireProcess,
   workingMember,
 } from '../../lib/cli/demo/member-process.js'
-import type { Outcome } from '../../lib/cli/demo/play.js'
+import type { Outcome } from '../../lib/cli/demo/demo-runner.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { until } from './until.js'
 

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import t from 'tap'
-import { EventStream, type PastChange } from '../../lib/adapters/observe/events.js'
+import { EventStream, type PastChange } from '../../lib/adapters/observe/event-stream.js'
 import { observe } from '../../lib/adapters/observe/index.js'
 import { Views } from '../../lib/adapters/observe/status-endpoints.js'
 import type { Cluster, Member } from '../../lib/index.js'

@@ -9,7 +9,7 @@ import { GyreError, describeSystemError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { Actions } from './operator-actions.js'
-import { EventStream } from './events.js'
+import { EventStream } from './event-stream.js'
 import { exportMetrics } from './metrics.js'
 import { PAGE, Views } from './status-endpoints.js'
 

@@ -3,7 +3,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
-import type { EventStream } from './events.js'
+import type { EventStream } from './event-stream.js'
 
 /** An answer: its status, and its content as data, or as text. */
 export type PageAnswer = readonly [status: number, content: unknown]

@@ -14,7 +14,7 @@ import {
   type Flags,
   type Terminal,
 } from '../../terminal/index.js'
-import { PLACE_FLAGS, PLACE_HELP, Page, placeIn, textIn } from './page-client.js'
+import { PLACE_FLAGS, PLACE_HELP, Page, placeIn, textIn } from './admin-client.js'
 
 /** Input of a command: its arguments by name, and its flags. */
 export interface Given {

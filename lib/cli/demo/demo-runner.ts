@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import { BusyTimes, CpuWait } from './cpu-wait.js'
+import { BusyTimes, CpuWait } from './cpu-wait-monitor.js'
 import { Ledger } from './ownership-ledger.js'
 import type { DemoReport, Hand, Hire } from './member-process.js'
-import type { Row, Show } from './show.js'
+import type { Row, Show } from './demo-display.js'
 import type { ProfileName } from '../../core/index.js'
 
 /** Ownership is settled once it has not changed for this long. */
