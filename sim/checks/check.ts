@@ -3,27 +3,33 @@ import type { DatagramDecoder } from './datagram-decoder.js'
 import type { World } from '../world/world.js'
 
 /**
- * When a check runs: at each `change` of a view; at each `packet` and tick, which costs as much as the
- * protocol itself; each `second` of virtual time; once at the `end`.
+ * How often a safety check runs: on every `change` of a membership view, on every `packet` and
+ * tick, once per `second` of virtual time, or once at the `end`. The `packet` checks cost about as
+ * much CPU time as the protocol itself.
  */
 export type CheckFrequency = 'change' | 'packet' | 'second' | 'end'
 
-/** A rule that was broken in a run. */
+/** A failed check in a simulation run. */
 export interface Violation {
-  /** The check's name: S1…S26, L1…L14, R1…R19; or `gate`: a figure above its bound. */
+  /**
+   * The name of the check, such as `S11`, `R8` or `L4`. The name is `gate` if a measured figure
+   * exceeded its limit. `gyre sim list` describes all checks.
+   */
   readonly check: string
-  /** Virtual milliseconds. */
+  /** The virtual time of the violation, in milliseconds. */
   readonly atMs: number
-  /** The node at which it showed; −1: none. */
+  /**
+   * The index of the node on which the violation was detected, or -1 if no single node is involved.
+   */
   readonly observer: number
-  /** The member that it is about; −1: none. */
+  /** The index of the member that the violation concerns, or -1 if no single member is involved. */
   readonly subject: number
   readonly what: string
 }
 
 /**
- * What checks see of a world: of `World`, or of the clusters in a user's test. Slot i of every table is
- * node i.
+ * The part of a simulation that checks can inspect. Both `World` and the clusters of `simulate()`
+ * provide this interface. In every member table, member index i refers to node i.
  */
 export type CheckedWorld = Pick<
   World,
@@ -46,26 +52,34 @@ export type CheckedWorld = Pick<
   | 'waiting'
 >
 
-/** What a check sees of a run, and where it reports. */
+/** Gives a check access to the simulation and a way to report violations. */
 export interface CheckContext {
   readonly world: CheckedWorld
-  /** Decodes datagrams, each only once for all checks. */
+  /** A decoder shared by all checks, so that each datagram is decoded only once. */
   readonly decoder: DatagramDecoder
   report(check: string, observer: number, subject: number, what: string): void
 }
 
-/** A check during a run: an observer that is also called each second and at the end. */
+/**
+ * The state of one check during one run. In addition to the observer hooks, it is called once per
+ * virtual second and at the end of the run.
+ */
 export interface RunningCheck extends Observer {
   second?(): void
   end?(): void
 }
 
-/** A rule that must always hold. `begin` starts to check it in one run. */
+/**
+ * A safety check, which verifies an invariant that must hold at all times. `start` sets the check
+ * up for one run.
+ */
 export interface Check {
   readonly name: string
   readonly says: string
   readonly frequency: CheckFrequency
-  /** Left out in worlds with more nodes than this: it would cost too much. */
+  /**
+   * The check is skipped in simulations with more nodes than this, because it would be too slow.
+   */
   readonly maxNodes?: number
   start(scene: CheckContext): RunningCheck
 }

@@ -2,7 +2,9 @@ import { fmix32 } from '../../lib/base/hash.js'
 import * as core from '../../lib/core/index.js'
 import type { CheckedWorld, RunningCheck } from './check.js'
 
-/** Faults of a process, or of the store, that hold up work while the network is whole. */
+/**
+ * Faults of a process or of the lease store that delay progress even though the network is healthy.
+ */
 const BLOCKING_FAULTS: ReadonlySet<string> = new Set([
   'stall',
   'suspend',
@@ -13,25 +15,32 @@ const BLOCKING_FAULTS: ReadonlySet<string> = new Set([
   'drift',
   'store',
 ])
-/** Beyond the interval in which clusters look for members that they miss. */
+/** Time allowed for members to find each other again, in addition to the reconnect interval. */
 const RECONNECT_MARGIN_MS = 2_000
-/** Time for the few that are left to know that most hosts are gone: no third member confirms it. */
+/**
+ * Time allowed for a few survivors to detect that most hosts are gone. Detection is slow in that
+ * case, because no other member confirms the suspicions.
+ */
 const MASS_FAILURE_DETECTION_MS = 40_000
 
 /**
- * Knows, from what really happened, since when every two members reach each other, directly or over one
- * third, and nothing has changed.
+ * Tracks how long the cluster has been stable and fully connected, according to the simulator's
+ * true state. The cluster is fully connected if every pair of members can communicate directly or
+ * through one relay.
  */
 export class ConnectivityTracker implements RunningCheck {
   private readonly world: CheckedWorld
-  /** When members, faults or links last changed, or did not suffice. */
+  /**
+   * The last time at which members, faults or links changed, or at which the cluster was not fully
+   * connected.
+   */
   private changedMs = 0
-  /** When a member last took a live one for dead, or a dead one for live. */
+  /** The last time at which a member considered a live member dead, or a dead member alive. */
   private wrongViewMs = 0
   private blockingFaults = 0
-  /** Nodes that nobody reaches at the address that they advertise. */
+  /** The nodes that are unreachable at their advertised address. */
   private readonly hidden = new Set<number>()
-  /** The links that are broken, as a hash. */
+  /** A hash of the set of broken links, used to detect changes. */
   private links = 0
 
   constructor(world: CheckedWorld) {
@@ -39,8 +48,8 @@ export class ConnectivityTracker implements RunningCheck {
   }
 
   /**
-   * For how long all has been so, in milliseconds. Members first get the time to find each other, and to
-   * notice who has died.
+   * How long the cluster has been stable and fully connected, in milliseconds. The time that
+   * members need to find each other and to detect failures is not counted.
    */
   get stableMs(): number {
     return this.world.now - Math.max(this.changedMs, this.wrongViewMs)
@@ -84,11 +93,15 @@ export class ConnectivityTracker implements RunningCheck {
     )
     const mayBeApart = now - this.changedMs <= knownMs
     if (mayBeApart && !this.areViewsCorrect(up)) this.wrongViewMs = now
-    // A member that is left alone waits for others to come back.
+    // A member that is left alone waits for other members to return, so the cluster is not treated
+    // as stable.
     if (up.length < 2) this.changedMs = now
   }
 
-  /** A hash over the broken links; −1: two members do not reach each other, or it is not known. */
+  /**
+   * Returns a hash of the broken links. Returns -1 if some pair of members cannot communicate even
+   * through a relay, or if a fault makes the outcome unpredictable.
+   */
   private hashBrokenLinks(up: readonly number[]): number {
     const { network } = this.world
     const reached = new Set<number>()
@@ -109,7 +122,7 @@ export class ConnectivityTracker implements RunningCheck {
     return missing.reduce((hash, pair) => fmix32(hash ^ this.keyOf(...pair)) >>> 0, 0)
   }
 
-  /** Whether the members know who lives, and who does not. */
+  /** Returns true if every running member knows which members are alive and which are dead. */
   private areViewsCorrect(up: readonly number[]): boolean {
     const { world } = this
     const isRight = (one: number, other: number): boolean => {

@@ -15,7 +15,8 @@ export const counterCheck: Check = {
         datagrams[source]++
         bytes[source] += length
         const { counters } = world.engine(source)
-        // What it sends to an address without a node is counted, and not seen here.
+        // The engine's counters may be higher than the totals here, because they include datagrams
+        // sent to addresses at which there is no node.
         if (counters.datagramsSent >= datagrams[source] && counters.bytesSent >= bytes[source])
           return
         const counted = `${counters.datagramsSent} datagrams with ${counters.bytesSent} bytes`

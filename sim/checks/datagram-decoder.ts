@@ -1,10 +1,13 @@
 import * as core from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
 
-/** Decodes datagrams for the checks: each only once, however many checks need it. */
+/**
+ * Decodes datagrams for the checks, and caches the result so that each datagram is decoded only
+ * once.
+ */
 export class DatagramDecoder {
   readonly packet: core.PacketReader = new core.PacketReader()
-  /** Whether the last datagram could be decoded. */
+  /** True if the last datagram was decoded successfully. */
   ok = false
   private last: Datagram | undefined
 
@@ -16,12 +19,18 @@ export class DatagramDecoder {
     return this.ok
   }
 
-  /** Forgets the last datagram: the next one is another, though it may be in the same object. */
+  /**
+   * Clears the cached result. Call this before each new datagram, because the simulator reuses the
+   * same object for different datagrams.
+   */
   reset(): void {
     this.last = undefined
   }
 
-  /** The update about a member of this id, if there is one. */
+  /**
+   * Returns the decoded packet's update about the member with this id, or undefined if there is
+   * none.
+   */
   updateOf(id: string, bytes: Uint8Array): { readonly word: number } | undefined {
     for (let i = 0; i < this.packet.updateCount; i++) {
       const { idOffset, idLength, word } = this.packet.updates[i]

@@ -3,11 +3,17 @@ import { PARTITIONING_FAULTS } from '../plans/plan.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import type { CheckedWorld } from './check.js'
 
-/** Tracks when the network could hold a member record back, behind a partition or in a late datagram. */
+/**
+ * Tracks when the network could have delayed a member record, either behind a partition or in a
+ * late datagram.
+ */
 export class DelayTracker implements Observer {
   private readonly world: CheckedWorld
   private openPartitions = 0
-  /** When the last partition ended or the last delayed datagram arrives, in virtual milliseconds. */
+  /**
+   * The virtual time, in milliseconds, at which the last partition ended or the last delayed
+   * datagram arrives.
+   */
   private untilMs = -Infinity
 
   constructor(world: CheckedWorld) {
@@ -25,7 +31,10 @@ export class DelayTracker implements Observer {
     this.untilMs = Math.max(this.untilMs, arrivalMs)
   }
 
-  /** Whether a record could have been held back at any time since `ms`. */
+  /**
+   * Returns true if a member record could have been delayed at any time since the virtual time
+   * `ms`.
+   */
   occurredSince(ms: number): boolean {
     return this.openPartitions > 0 || this.untilMs >= ms
   }

@@ -1,7 +1,10 @@
 import { LIVENESS } from './liveness.js'
 import { SAFETY } from './safety.js'
 
-/** Checks that compare whole runs (see `compareTwins`), and those of rings. */
+/**
+ * Descriptions of the checks that are not in `SAFETY` or `LIVENESS`. These include the ring checks
+ * and the checks that compare whole runs.
+ */
 const OTHER_CHECKS = {
   S21: 'another scheduler or layout of tables gives the same run (--twins)',
   S23: 'setting a wall clock does not change the views (--twins)',
@@ -33,7 +36,10 @@ const OTHER_CHECKS = {
   R24: 'a state transfer hook is not called again for a slot while it runs; only with slotChecks',
 }
 
-/** Says for each check, by its name, what must hold: for errors, reports and `gyre sim list`. */
+/**
+ * The description of every check, keyed by its name. Used in errors, in reports and by `gyre sim
+ * list`.
+ */
 export const CHECK_DESCRIPTIONS: ReadonlyMap<string, string> = new Map(
   [
     ...[...SAFETY, ...LIVENESS].map(({ name, says }) => [name, says] as const),
@@ -41,7 +47,10 @@ export const CHECK_DESCRIPTIONS: ReadonlyMap<string, string> = new Map(
   ].toSorted(([one], [other]) => orderOf(one) - orderOf(other)),
 )
 
-/** First safety, then rings, then liveness, each by its numbers. */
+/**
+ * Returns a sort key that lists the safety checks first, then the ring checks, then the liveness
+ * checks, each in numerical order.
+ */
 function orderOf(name: string): number {
   return 100 * 'SRL'.indexOf(name[0]) + Number(name.slice(1))
 }

@@ -3,25 +3,36 @@ import type { Check, CheckedWorld, RunningCheck } from './check.js'
 import { NodePairTable } from './node-pair-table.js'
 
 /**
- * How long a disturbance may have an effect, in ms: after it, accusations that were raised during it are
- * refuted, or end.
+ * How long a disturbance can still have an effect after it ends. Within this time, every suspicion
+ * that it caused is refuted or expires.
  */
 const AFTERMATH_MS = 3_000
 
-/** Faults of a process that make others doubt it, or make it doubt others. */
+/**
+ * Process faults that can make other members suspect the process, or make the process suspect them.
+ */
 const DEGRADING_FAULTS = ['slow', 'cpu', 'jitter', 'drift', 'refuse', 'address']
 
-/** Knows, from what really happened, which nodes have been well and in touch with each other. */
+/**
+ * Tracks which pairs of nodes have been healthy and able to communicate, according to the
+ * simulator's true state.
+ */
 export class DisturbanceTracker implements RunningCheck {
   private readonly world: CheckedWorld
-  /** For each pair: when packets between them were last in danger. Cuts of under a second may be missed. */
+  /**
+   * For each pair of nodes, the last time at which a fault affected the packets between them. Links
+   * are sampled once per second, so shorter outages may be missed.
+   */
   private readonly linkDisturbedAt: Float64Array
-  /** For each pair: since when both have known each other; Infinity: they have not met. */
+  /**
+   * For each pair of nodes, the time since which both have known each other, or Infinity if they
+   * have not met.
+   */
   private readonly metAt: Float64Array
-  /** For each node: when it was started, or last had a fault of its own. */
+  /** For each node, the last time at which it started or was affected by a process fault. */
   private readonly nodeDisturbedAt: Float64Array
   private readonly bootedAt: Float64Array
-  /** How many faults it has now. */
+  /** For each node, the number of process faults that are currently active. */
   private readonly activeFaults: Int32Array
 
   constructor(world: CheckedWorld) {
@@ -35,8 +46,8 @@ export class DisturbanceTracker implements RunningCheck {
   }
 
   /**
-   * Whether both run well, and nothing has been between them: neither now nor so recently that it could
-   * still have an effect.
+   * Returns true if both nodes are running and healthy, and no fault has affected their link within
+   * the last `AFTERMATH_MS`.
    */
   isUndisturbed(one: number, other: number): boolean {
     const { truth, nodes, now } = this.world
@@ -47,8 +58,8 @@ export class DisturbanceTracker implements RunningCheck {
   }
 
   /**
-   * Whether they have known each other for a while, and nothing has been between them since both were
-   * started.
+   * Returns true if the nodes have known each other for at least `AFTERMATH_MS`, and no fault has
+   * affected their link since they started.
    */
   wasNeverDisturbed(one: number, other: number): boolean {
     const pair = one * this.world.nodes + other
@@ -68,7 +79,8 @@ export class DisturbanceTracker implements RunningCheck {
   }
 
   fault(name: string, concerned: readonly number[], begins: boolean): void {
-    // Pairs are looked at each second: what parted some of them until now may end with this fault.
+    // Links are sampled only once per second, so a link that was broken at the last sample may have
+    // stayed broken until this fault ended.
     const { now } = this.world
     if (!begins)
       this.linkDisturbedAt.forEach(
@@ -84,7 +96,7 @@ export class DisturbanceTracker implements RunningCheck {
   second(): void {
     const { world } = this
     for (let one = 0; one < world.nodes; one++) {
-      // It is still joining, and cannot refute yet.
+      // A node that is still joining cannot refute suspicions yet, so it is treated as disturbed.
       if (world.up(one) && !world.engine(one).started) this.nodeDisturbedAt[one] = world.now
       for (let other = one + 1; other < world.nodes; other++) {
         this.sampleLink(one, other)
@@ -131,9 +143,15 @@ export const falseDeathCheck: Check = {
   maxNodes: 64,
   start({ world, report }) {
     const tracker = new DisturbanceTracker(world)
-    /** 1 if the observer's current suspicion of the subject began during a disturbance. */
+    /**
+     * Holds 1 if the observer's current suspicion of the subject began during a disturbance, and 0
+     * otherwise.
+     */
     const disturbed = new NodePairTable(world.nodes, 0)
-    /** Until when the observer had forgotten the subject; Infinity while it still has. */
+    /**
+     * The time at which the observer learned of the subject again after forgetting it, or Infinity
+     * while the subject is still forgotten.
+     */
     const forgottenUntil = new NodePairTable(world.nodes, -Infinity)
     // A member sends no refutation to an accuser whose tombstone has expired. A suspicion that began in a
     // partition longer than `tombstoneMs` can therefore run out after the partition has healed.

@@ -3,39 +3,59 @@ import { nodesOf, type Plan } from '../plans/plan.js'
 import type { World } from '../world/world.js'
 import type { CheckContext } from './check.js'
 
-/** What the liveness checks judge at the end of a run: the world, and what was measured. */
+/** The final state and the measurements of a run, which the liveness checks evaluate. */
 export interface RunSummary {
   readonly plan: Plan
   readonly world: World
-  /** When each condition was met, in milliseconds after the end of all faults; −1: it was not. */
+  /**
+   * For each condition, the number of milliseconds after the last fault at which it was met, or -1
+   * if it was never met.
+   */
   readonly restedMs: Readonly<Record<SettleCondition, number>>
-  /** Why the ring is not at rest, if there is one and it is not. */
+  /**
+   * The reason why the ring has not converged. Undefined if it has converged or if the plan has no
+   * ring.
+   */
   readonly ringUnrest?: string
   readonly boundMs: number
-  /** How often a member that was up was held suspect, and how often it was held faulty. */
+  /**
+   * How many times a running member was wrongly suspected, and how many times one was wrongly
+   * declared faulty.
+   */
   readonly falseSuspects: number
   readonly falseDeaths: number
   /**
-   * For each crash: after how many milliseconds the last survivor held the member faulty; −1: one never
-   * did.
+   * For each crash, the number of milliseconds until the last survivor declared the member faulty,
+   * or -1 if a survivor never did.
    */
   readonly crashMs: readonly number[]
-  /** Bytes that each node sends per second at rest, and what probing alone takes. */
+  /**
+   * The bytes per second that each node sends after the cluster has settled (`restBytes`), and the
+   * bytes per second that probing alone needs (`quietBytes`).
+   */
   readonly restBytes: number
   readonly quietBytes: number
-  /** Nodes that sent no more probes after all faults had ended. */
+  /** The nodes that sent no further probes after all faults had ended. */
   readonly asleep: readonly number[]
-  /** The most datagrams that one node sent within 100 ms after a stall. */
+  /** The highest number of datagrams that one node sent within 100 ms after a stall. */
   readonly burst: number
 }
 
 /**
- * The conditions that the running members must meet after the faults: all hold each other alive, views
- * are equal, no rumours are left, local health is 0, each slot has its owner.
+ * The conditions that the running members must meet after the faults have ended:
+ *
+ * - `alive`: all members consider each other alive.
+ * - `equal`: all membership views are equal.
+ * - `quiet`: no rumours are left to gossip.
+ * - `well`: every local health score is back to 0.
+ * - `owned`: every slot has its owner.
  */
 export type SettleCondition = 'alive' | 'equal' | 'quiet' | 'well' | 'owned'
 
-/** A rule that must come true once the faults are over. */
+/**
+ * A liveness check, which verifies a condition that must eventually hold after the faults have
+ * ended.
+ */
 export interface LivenessCheck {
   readonly name: string
   readonly says: string
@@ -46,14 +66,18 @@ function hasOnlyFaults(plan: Plan, ...kinds: readonly string[]): boolean {
   return plan.faults.every((fault) => kinds.includes(fault.kind))
 }
 
-/** Whether the links themselves lose at most this part of all packets; faults come on top. */
+/**
+ * Returns true if the network's baseline packet loss, not counting injected faults, is at most
+ * `most`.
+ */
 function isLossAtMost(plan: Plan, most: number): boolean {
   return (plan.network.loss ?? 0) <= most
 }
 
 /**
- * The milliseconds within which all members must notice a crash: the longest wait for a probe, the
- * longest suspicion, the gossip, and 10 s for one sync.
+ * Returns the time in milliseconds within which all members must detect a crash. It is the sum of
+ * the longest wait for a probe, the longest suspicion timeout, the gossip time, and 10 s for one
+ * full sync.
  */
 export function detectionBoundMs(world: World): number {
   const { periodMs, suspicionMult, suspicionMaxMult, gossipIntervalMs } = world.protocol
@@ -65,8 +89,9 @@ export function detectionBoundMs(world: World): number {
 }
 
 /**
- * The milliseconds within which the nodes must be at rest after the faults: reconnects, and probes that
- * are slowed down by local health, come on top.
+ * Returns the time in milliseconds within which the cluster must settle after the last fault. In
+ * addition to crash detection, it allows for reconnect attempts and for probes that are slowed down
+ * by poor local health.
  */
 export function settleBoundMs(world: World): number {
   const { periodMs, reconnectMs, healthMax } = world.protocol
@@ -92,7 +117,7 @@ function requireSettled(
   }
 }
 
-/** Whether nodes send much more than probing takes. */
+/** Returns true if the nodes send at least 50 % more bytes than probing alone needs. */
 export function isLoaded(sent: Pick<RunSummary, 'restBytes' | 'quietBytes'>): boolean {
   return sent.restBytes > 1.5 * sent.quietBytes
 }
@@ -155,7 +180,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
         ({ kind, with: w }) => kind === 'loss' && Number(w?.rate ?? 1) > 0.1,
       )
       if (lossy || !isLossAtMost(plan, 0.1)) return
-      // One false suspicion in a thousand may end in death.
+      // At most one in a thousand false suspicions may end with the member being declared faulty.
       if (falseDeaths > Math.max(0, Math.floor(falseSuspects / 1_000))) {
         report('L7', -1, -1, `${falseDeaths} of ${falseSuspects} false suspicions ended in death`)
       }
@@ -193,7 +218,8 @@ export const LIVENESS: readonly LivenessCheck[] = [
     name: 'L14',
     says: 'after overload the load falls back to that of probing',
     evaluate({ plan, restBytes, quietBytes, restedMs }, { report }) {
-      // In the other modes owners renew their rights to slots for ever, which takes more traffic.
+      // In the other ring modes, owners renew their leases continuously, so traffic stays above
+      // that of probing.
       if (plan.ring !== undefined && plan.ring.mode !== 'available') return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {
         const figures = `${Math.round(restBytes)} bytes a node a second, not ${Math.round(quietBytes)}`

@@ -1,8 +1,11 @@
-/** A number for each pair of observer and subject. Only subjects that were ever written take memory. */
+/**
+ * Stores one number for each pair of an observing node and an observed member (the subject). Memory
+ * is allocated only for subjects that have been written.
+ */
 export class NodePairTable {
   private readonly columns = new Map<number, Float64Array>()
   private readonly defaultValue: number
-  /** For each observer: the number of subjects that were never written. */
+  /** For each observer, the value of all subjects that have never been written. */
   private readonly initial: Float64Array
 
   constructor(nodes: number, initial: number) {
@@ -23,7 +26,9 @@ export class NodePairTable {
     column[observer] = value
   }
 
-  /** Sets all numbers of an observer, by default to what they were first. */
+  /**
+   * Sets all values of one observer to `value`, which defaults to the initial value of the table.
+   */
   clear(observer: number, value: number = this.defaultValue): void {
     this.initial[observer] = value
     for (const column of this.columns.values()) column[observer] = value

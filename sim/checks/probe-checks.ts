@@ -3,9 +3,12 @@ import type { Check, CheckedWorld, RunningCheck } from './check.js'
 import { NodePairTable } from './node-pair-table.js'
 import { textAt } from './datagram-decoder.js'
 
-// Checks of how members probe each other; they look at each datagram.
+// Safety checks of how members probe each other. These checks inspect every datagram.
 
-/** How many requests to relays are remembered, to check their answers. */
+/**
+ * Maximum number of indirect probe requests that are remembered in order to validate their
+ * responses.
+ */
 const MAX_TRACKED_REQUESTS = 4_096
 
 export const relayCheck: Check = {
@@ -13,7 +16,7 @@ export const relayCheck: Check = {
   says: 'relays are distinct, and neither prober nor target; acks and nacks answer a request',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
-    /** asker, relay, sequence → target */
+    /** The target of each indirect probe request, keyed by requester, relay and sequence number. */
     const requests = new Map<string, string>()
     let pending = false
     const recordRequest = (source: number, relay: number, bytes: Uint8Array): void => {
@@ -63,14 +66,14 @@ export const probeFairnessCheck: Check = {
   start({ world, report, decoder: wire }) {
     const probes = new Int32Array(world.nodes)
     /**
-     * Probes made in turn. A member whose stream has ended is probed between two of them, which does not
-     * count.
+     * Returns how many regular, scheduled probes a node has sent. The extra probes that a closed
+     * connection triggers are not counted.
      */
     const regularProbes = (index: number): number =>
       probes[index] - world.engine(index).counters.resets
     /**
-     * The value of `turns` when the observer last probed the subject, was pinged by it, or changed what it
-     * holds of it.
+     * The observer's count of regular probes at the time when it last probed the subject, received
+     * a ping from the subject, or changed the subject's state.
      */
     const last = new NodePairTable(world.nodes, 0)
     let ticking = -1
@@ -84,7 +87,8 @@ export const probeFairnessCheck: Check = {
       },
       fault(name, concerned, begins) {
         if (name !== 'address' || begins) return
-        // Probes to an address at which it was not have not been seen.
+        // While the nodes advertised a wrong address, this check could not see the probes sent to
+        // them, so the count restarts now.
         for (const source of world.running()) {
           for (const index of concerned) last.set(source, index, regularProbes(source))
         }
@@ -101,7 +105,8 @@ export const probeFairnessCheck: Check = {
         const { source } = datagram
         if (source !== ticking || world.protocolOf(source).probeOrder === 'random') return
         if (!wire.read(datagram) || wire.packet.kind !== core.PACKET.ping) return
-        // The member that the probe is for: by now another one may have its address.
+        // Use the probe's intended target, because another member may have taken over the
+        // destination address.
         const subject = world.engine(source).inside.probe.target
         probes[source]++
         last.set(source, subject, regularProbes(source))
@@ -120,7 +125,8 @@ export const probeFairnessCheck: Check = {
 function isProbeCandidate(world: CheckedWorld, source: number, other: number): boolean {
   const standing = world.standing(source, other)
   if (other === source || (standing !== core.ALIVE && standing !== core.SUSPECT)) return false
-  // A ping to an address at which it is not, or no longer, is not seen here.
+  // This check cannot see pings to a wrong or outdated address, so it ignores members that are
+  // known under such an address.
   const member = other as core.MemberIndex
   const { table } = world.engine(other)
   const endpoint = world.engine(source).table.endpoint(member)

@@ -1,15 +1,16 @@
 import * as core from '../../lib/core/index.js'
 import type { Check } from './check.js'
 
-// Checks of what is sent and stored, and of what bad input may do.
+// Safety checks that bound what a node sends and stores, and that limit the effect of malformed or
+// reordered input.
 
 export const sendLimitsCheck: Check = {
   name: 'S11',
   says: 'no datagram is longer than the mtu, no rumour is sent beyond its budget',
   frequency: 'second',
   start({ world, report }) {
-    // The budget depends on the members that an engine counts. Corrupted packets can invent members, so
-    // that count can exceed the number of nodes.
+    // The retransmit budget depends on how many members an engine knows. Corrupted packets can
+    // invent members, so that count can exceed the number of nodes.
     const peakMemberCounts = new Int32Array(world.nodes).fill(world.nodes)
     return {
       booted: (index) => void (peakMemberCounts[index] = world.nodes),
@@ -27,7 +28,7 @@ export const sendLimitsCheck: Check = {
         if (world.nodes > 256) return
         for (const index of world.running()) {
           const { rumours } = world.engine(index).inside
-          // Packet loss raises the budget, at most to twice as much.
+          // Packet loss raises the retransmit budget by at most a factor of two.
           const formula = world.protocolOf(index).rumourBudget
           const budget = 2 * core.rumourBudget(formula, peakMemberCounts[index])
           for (let member = 0; member < world.nodes && rumours.size > 0; member++) {
@@ -87,9 +88,12 @@ export const amplificationCheck: Check = {
   },
 }
 
-/** The most scheduler entries per node: far more than were ever seen. */
+/** Maximum number of scheduled events per node. Healthy runs stay far below this limit. */
 const MAX_ENTRIES_PER_NODE = 1_000
-/** How many nodes are checked each second, in turn: what grows without end is still there later. */
+/**
+ * Number of nodes that are checked per second. Rotating through the nodes is enough, because a
+ * queue that grows without bound is still too large when its turn comes.
+ */
 const NODES_PER_SECOND = 1_000
 
 export const boundedQueuesCheck: Check = {
@@ -131,7 +135,7 @@ export const stoppedProcessCheck: Check = {
 
 const noop = (): void => {}
 
-/** An outbox that does nothing, for an engine that only takes records in. */
+/** An outbox that discards all output, for an engine that only merges member records. */
 const NULL_OUTBOX: core.Outbox = {
   send: noop,
   streamPing: noop,
@@ -157,7 +161,8 @@ export const mergeOrderCheck: Check = {
       const epochSeconds = 2 ** 29
       const fresh = { incarnation: 1, epochSeconds, seed: [1, 2] as const, outbox: NULL_OUTBOX }
       const reader = new core.SwimNode({ protocol, ...options, ...fresh })
-      // A member that is not known yet is added only by a record in which it is alive or suspect.
+      // An unknown member is only added by a record in which it is alive or suspect, so every
+      // member is introduced as alive first.
       reader.learn(0, introductions)
       reader.learn(0, records)
       return `${reader.viewLow} ${reader.viewHigh}`
@@ -183,7 +188,10 @@ export const mergeOrderCheck: Check = {
   },
 }
 
-/** For each member a record in which it is alive, with the least incarnation that any record has. */
+/**
+ * Returns one record per member, in state alive and with the lowest incarnation that `records`
+ * contains for that member.
+ */
 function introductionsOf(records: readonly core.MemberRecord[]): core.MemberRecord[] {
   const least = new Map<string, core.MemberRecord>()
   for (const record of records) {

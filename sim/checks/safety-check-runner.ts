@@ -9,23 +9,26 @@ import type {
 import { SAFETY } from './safety.js'
 import { DatagramDecoder } from './datagram-decoder.js'
 
-/** Violations that are kept; those that follow from the first few say nothing new. */
+/**
+ * Maximum number of violations that are recorded. Later violations are usually consequences of the
+ * first few.
+ */
 const MAX_VIOLATIONS = 20
-/** In worlds with more nodes than this, the checks of each `packet` are left out. */
+/** The per-packet checks are skipped in simulations with more nodes than this. */
 const MAX_NODES_FOR_PACKET_CHECKS = 256
 
 /**
- * The checks that must hold even if the network forges datagrams. The others cannot: an unsealed packet
- * may say anything.
+ * The checks that must pass even if the network forges datagrams. The other checks are skipped in
+ * that case, because an unauthenticated packet can claim anything.
  */
 const FORGERY_PROOF_CHECKS = ['S10', 'S11', 'S17', 'S18', 'S19', 'S20']
 
-/** Runs the checks on a world, and keeps what they report. */
+/** Runs the safety checks on a simulation and collects the violations that they report. */
 export class SafetyCheckRunner implements CheckContext {
   readonly world: CheckedWorld
   readonly decoder: DatagramDecoder = new DatagramDecoder()
   readonly violations: Violation[] = []
-  /** How many violations were reported, including those not kept. */
+  /** The total number of reported violations, including those beyond `MAX_VIOLATIONS`. */
   count = 0
   private readonly running: RunningCheck[]
 

@@ -18,8 +18,8 @@ import { falseDeathCheck } from './disturbance-tracker.js'
 import * as Words from './view-checks.js'
 
 /**
- * The safety checks that run along with a world. S21, S23 and S24 compare whole runs: see
- * `compareTwins`.
+ * The safety checks that observe a simulation while it runs. S21, S23 and S24 are not listed here,
+ * because they compare whole runs (see `compareTwins`).
  */
 export const SAFETY: readonly Check[] = [
   Words.incarnationBoundCheck,

@@ -2,11 +2,15 @@ import type { Observer } from '../world/observer.js'
 import type { World } from '../world/world.js'
 import type { CheckContext } from './check.js'
 
-/** S27: no member of one cluster ever learns of a member of another one. It must observe the extras too. */
+/**
+ * Verifies that no member of one cluster ever learns of a member of another cluster (S27). Register
+ * the returned observer with `observeAll`, so that it also sees the extra processes of a prelude.
+ */
 export function separationCheck(world: World, report: CheckContext['report']): Observer {
   return {
     changed(observer, subject) {
-      // Slots beyond the processes belong to members that corrupted packets have invented.
+      // Member indexes beyond the last process belong to members that corrupted packets have
+      // invented.
       if (subject >= world.capacity || world.clusterOf(observer) === world.clusterOf(subject))
         return
       const what = `${world.id(observer)} knows ${world.id(subject)} of ${world.clusterOf(subject)}`

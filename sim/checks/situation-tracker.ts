@@ -9,8 +9,9 @@ const PACKET_KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as
 const PACKET_FATES = ['lost', 'duplicated', 'reordered', 'corrupted'] as const
 
 /**
- * Situations, by name, that a scenario can require of a sweep: a sweep that never met them was too weak
- * a test.
+ * The situations that a scenario can list under `sometimes`, with their descriptions. A sweep over
+ * many seeds fails if none of its runs encounters a listed situation, because the sweep has then
+ * not tested that case.
  */
 export const SITUATIONS: Readonly<Record<string, string>> = {
   'relay saved': 'the direct ack was lost, but a relay or a stream saved the probe',
@@ -32,15 +33,17 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
   ),
 }
 
-/** Notes which situations a run has met. */
+/** Records which of the `SITUATIONS` have occurred in a run. */
 export class SituationTracker implements RunningCheck {
   readonly met: Set<string> = new Set<string>()
   private readonly world: World
   private readonly wire = new DatagramDecoder()
   private readonly forgotten = new Set<number>()
-  /** Whether an engine is handling a datagram or a tick. */
+  /** True while an engine is handling a datagram or a tick. */
   private isHandlingInput = false
-  /** Suspicions in all views: without any, there are none to look at. */
+  /**
+   * The number of open suspicions across all nodes. While it is 0, the scan in `second` is skipped.
+   */
   private openSuspicions = 0
 
   constructor(world: World) {
@@ -120,7 +123,7 @@ export class SituationTracker implements RunningCheck {
     }
   }
 
-  /** The faults end now. */
+  /** Called at the moment when all faults end. */
   healed(): void {
     const openSuspicions = this.world
       .running()

@@ -3,7 +3,7 @@ import type { Check, CheckedWorld } from './check.js'
 import { NodePairTable } from './node-pair-table.js'
 import { textAt, type DatagramDecoder } from './datagram-decoder.js'
 
-// Checks of how suspicions begin, end, and are refuted.
+// Safety checks of how suspicions start, expire and are refuted.
 
 export const refutationCheck: Check = {
   name: 'S5',
@@ -54,12 +54,15 @@ export const refutationCheck: Check = {
   },
 }
 
-/** How many members must have heard nothing of a host before that ends a suspicion early. */
+/**
+ * The number of members whose TCP pings to a host must go unanswered before a suspicion may end
+ * early.
+ */
 const MIN_UNANSWERED_MEMBERS = 3
 
 /**
- * Whether an engine would accept a packet: it is from its own cluster, and a ping is meant for this
- * member.
+ * Returns true if the target's engine would accept the decoded packet. The packet must come from
+ * the same cluster, and a ping must be addressed to the target's id.
  */
 function isAccepted(
   world: CheckedWorld,
@@ -79,8 +82,9 @@ export const suspicionTimeoutCheck: Check = {
   frequency: 'change',
   start({ world, report }) {
     const verdicts = new Int32Array(world.nodes)
-    // Evidence may end a suspicion early, but only if the suspected process has exited. A suspicion can
-    // begin just after a restart and still concern the previous process, so incarnations are compared too.
+    // Evidence such as a refused connection may end a suspicion early, but only if the suspected
+    // process has exited. A suspicion can begin just after a restart and still concern the previous
+    // process, so incarnations are compared too.
     const isRunning = (observer: number, subject: core.MemberIndex): boolean => {
       const incarnation = core.incarnationOf(world.engine(observer).table.word(subject))
       const isSameProcess = world.truth.boot[subject] === boots.get(observer, subject)
@@ -88,23 +92,37 @@ export const suspicionTimeoutCheck: Check = {
     }
     const since = new NodePairTable(world.nodes, -1)
     const minTimeoutMs = new NodePairTable(world.nodes, 0)
-    /** Which life of the subject is suspected: how often it had been started. */
+    /**
+     * The subject's start count when the suspicion began, which identifies the suspected process
+     * instance.
+     */
     const boots = new NodePairTable(world.nodes, 0)
     const unheard = new UnansweredPingTracker(world)
     /**
-     * The number of live members when the suspicion began: how many must have heard nothing depends on
-     * it.
+     * The number of live members when the suspicion began. It determines how many unanswered pings
+     * are needed as evidence.
      */
     const live = new NodePairTable(world.nodes, 0)
-    /** Members that some other one has declared faulty, each in one incarnation: see `keyOf`. */
+    /**
+     * The members that any node has declared faulty, each identified by index and incarnation (see
+     * `keyOf`).
+     */
     const declaredFaulty = new Set<string>()
-    /** Behind a firewall a process that stands still looks as if it had ended: docs/internals/protocol.md says so. */
+    /**
+     * The nodes behind a firewall that refuses connections. A paused process behind such a firewall
+     * looks as if it had exited, so an early verdict is allowed (see docs/internals/protocol.md).
+     */
     const refusing = new Set<number>()
-    /** Firewalls on single links do the same: how many there are, and when one last was. */
+    /**
+     * A firewall that rejects packets on a link also makes a live process look dead. These
+     * variables hold the number of such firewalls and the last time at which one was added or
+     * removed.
+     */
     let [rejects, rejectedMs] = [0, -Infinity]
     return {
       unheard: (source, target) => {
-        // Its last streams may fail after its end.
+        // A process's last connection attempts can fail after it has exited. Those failures are not
+        // evidence.
         if (world.up(source)) unheard.record(source, target)
       },
       fault(name, nodes, begins) {
@@ -144,7 +162,8 @@ export const suspicionTimeoutCheck: Check = {
         const askingMs = probeTimeoutMs + relayBudgetMs + 3 * gossipIntervalMs
         const least = Math.min(
           minTimeoutMs.get(observer, subject),
-          // It was told of the verdict, and has asked the accused.
+          // If another node has already declared the subject faulty, the observer only waits for
+          // its own verification probe.
           isKnown ? askingMs : Infinity,
           unheard.hasEnoughEvidence(observer, subject, live.get(observer, subject))
             ? unheardMult * periodMs
@@ -161,7 +180,10 @@ export const suspicionTimeoutCheck: Check = {
   },
 }
 
-/** For each member and incarnation: the members that got no answer from its host. */
+/**
+ * Records, for each member and incarnation, which nodes got no response to a TCP ping from that
+ * member's host.
+ */
 class UnansweredPingTracker {
   private readonly world: CheckedWorld
   private readonly sources = new Map<string, Set<number>>()
@@ -176,20 +198,25 @@ class UnansweredPingTracker {
     this.sources.set(key, known.add(source))
   }
 
-  /** Whether enough members got no answer from the subject's host to end a suspicion early. */
+  /**
+   * Returns true if enough members got no response from the subject's host to end a suspicion
+   * early.
+   */
   hasEnoughEvidence(observer: number, subject: number, live: number): boolean {
     const needed = Math.min(MIN_UNANSWERED_MEMBERS, Math.max(1, live - 1))
     return (this.sources.get(keyOf(this.world, observer, subject))?.size ?? 0) >= needed
   }
 }
 
-/** The subject, and the incarnation in which a node knows it. */
+/**
+ * Returns a key made of the subject's index and the incarnation that `node` knows for the subject.
+ */
 function keyOf(world: CheckedWorld, node: number, subject: number): string {
   const word = world.engine(node).table.word(subject as core.MemberIndex)
   return `${subject}/${core.incarnationOf(word)}`
 }
 
-/** How long after its deadline a suspicion may still stand: the node may have a lot to do. */
+/** How long a suspicion may remain open after its deadline, to allow for an overloaded node. */
 const MAX_LATENESS_MS = 2_000
 
 export const suspicionDeadlineCheck: Check = {
@@ -197,12 +224,18 @@ export const suspicionDeadlineCheck: Check = {
   says: 'the deadline of a suspicion never moves later, and ends it; each accuser counts once',
   frequency: 'second',
   start({ world, report }) {
-    /** For each observer and suspect: when the suspicion started, and its deadline when last seen. */
+    /**
+     * For each observer and suspect, the start time of the suspicion and its deadline at the
+     * previous check.
+     */
     const started = new NodePairTable(world.nodes, -1)
     const ends = new NodePairTable(world.nodes, -1)
-    /** By how much the engine's clock of each observer is behind its process's. */
+    /** For each observer, how far the engine's clock lags behind the process's clock. */
     const behindMs = new Float64Array(world.nodes)
-    /** When each observer was last seen without ticks, since it had not joined yet. */
+    /**
+     * For each observer, the last time at which it was still joining. An engine runs no timers
+     * until it has joined.
+     */
     const joiningAt = new Float64Array(world.nodes)
     const checkSuspicion = (observer: number, subject: core.MemberIndex): void => {
       const suspicion = world.engine(observer).inside.suspicions.of(subject)
@@ -221,14 +254,15 @@ export const suspicionDeadlineCheck: Check = {
       ends.set(observer, subject, deadline)
       const { known, accusers } = suspicion
       const { confirmations } = world.protocolOf(observer)
-      // Accusers with evidence count up to that many, too.
+      // Accusers that report an unanswered TCP ping are recorded too, up to
+      // `MIN_UNANSWERED_MEMBERS`.
       const most = Math.max(confirmations + 1, MIN_UNANSWERED_MEMBERS)
       if (!areDistinct(accusers, known) || known > most) {
         const named = accusers.subarray(0, known).join(', ')
         report('S7', observer, subject, `confirmed by ${named}`)
       }
     }
-    /** Observers that may have a suspicion under way. */
+    /** The nodes that may have an open suspicion. */
     const suspectingNodes = new Set<number>()
     return {
       ended(index) {
@@ -240,7 +274,8 @@ export const suspicionDeadlineCheck: Check = {
         const { suspicions } = world.engine(observer).inside
         if (to === core.SUSPECT) {
           suspectingNodes.add(observer)
-          // Each such change starts a suspicion, even in the millisecond in which another one began.
+          // Every change to the suspect state starts a new suspicion, even if the previous one
+          // started in the same millisecond.
           started.set(observer, subject, -1)
           const startedAt = suspicions.of(subject)?.startedAt ?? 0
           behindMs[observer] = world.clockOf(observer) - startedAt

@@ -4,9 +4,13 @@ import type { Check, CheckedWorld } from './check.js'
 import { DelayTracker } from './delay-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
 
-// Checks of each change of a word (a member's incarnation and state) in a view.
+// Safety checks that run on every change in a node's membership view. A status word is a member's
+// incarnation and state packed into one number.
 
-/** Words are compared as unsigned numbers; −1: there was no word yet. */
+/**
+ * Marks a member whose status is not known yet. Status words are compared as unsigned numbers, so
+ * -1 is lower than all of them.
+ */
 const UNKNOWN = -1
 
 function wordIn(world: CheckedWorld, observer: number, subject: number): number {
@@ -14,7 +18,8 @@ function wordIn(world: CheckedWorld, observer: number, subject: number): number 
 }
 
 /**
- * The last word that each observer held of each subject, kept apart from the tables that are checked.
+ * Creates a table for the last status word (packed incarnation and state) that each observer held
+ * for each member. The table is independent of the engine's own tables, which are under test.
  */
 function createStatusHistory(world: CheckedWorld): NodePairTable {
   const first = core.wordOf(EPOCH_SECONDS, core.ALIVE) >>> 0
@@ -70,7 +75,7 @@ export const stateOrderCheck: Check = {
         words.set(observer, subject, word)
         if (from === core.ABSENT || to === core.ABSENT || subject === observer) return
         const same = core.incarnationOf(held) === core.incarnationOf(word)
-        // Equal states: its address has changed, and nothing else.
+        // Skip changes with `from === to`, because they only update the member's address.
         if (same && from !== to && core.stateOf(word) <= core.stateOf(held)) {
           const [before, after] = [core.stateOf(held), core.stateOf(word)]
           const names = `${core.STATE_NAMES[before]} became ${core.STATE_NAMES[after]}`
@@ -103,13 +108,20 @@ export const resurrectionCheck: Check = {
   start({ world, report }) {
     const words = createStatusHistory(world)
     const forgotten = new NodePairTable(world.nodes, UNKNOWN)
-    /** When each tombstone was created, in virtual time and on the observer's clock. */
+    /**
+     * The time at which each tombstone was created, both in virtual time and on the observer's
+     * clock.
+     */
     const tombstoneAt = new NodePairTable(world.nodes, 0)
     const tombstoneAtLocal = new NodePairTable(world.nodes, 0)
     const delays = new DelayTracker(world)
-    /** The incarnations that came back after a delay, which gossip then spreads like any other update. */
+    /**
+     * The incarnations that reappeared because the network delayed a record. Gossip then spreads
+     * them like any other update.
+     */
     const delayed = new Set<string>()
-    // A tombstone protects for `tombstoneMs` only, so a fault that holds a record back for longer defeats it.
+    // A tombstone protects for only `tombstoneMs`, so a record that a fault delays for longer may
+    // legitimately bring the member back.
     const wasDelayed = (observer: number, subject: number, word: number): boolean => {
       const ageMs = world.clockOf(observer) - tombstoneAtLocal.get(observer, subject)
       if (ageMs < world.protocolOf(observer).tombstoneMs) return false
@@ -149,14 +161,14 @@ export const leaveIsFinalCheck: Check = {
   says: 'a member known to have left gets no other state in the same incarnation',
   frequency: 'change',
   start({ world, report }) {
-    /** The incarnation in which an observer has known a member to have left. */
+    /** For each observer and member, the incarnation in which the observer saw the member leave. */
     const leftIn = new NodePairTable(world.nodes, 0)
     return {
       changed(observer, subject, from, to) {
         if (to === core.ABSENT || subject >= world.nodes || subject === observer) return
         const incarnation = core.incarnationOf(wordIn(world, observer, subject))
         if (to === core.LEFT) leftIn.set(observer, subject, incarnation)
-        // In a later life it may have any state.
+        // A member that rejoins with a higher incarnation may have any state.
         else if (from === core.LEFT && incarnation <= leftIn.get(observer, subject)) {
           report('S14', observer, subject, `had left, now ${core.STATE_NAMES[to]}`)
         }
@@ -165,7 +177,7 @@ export const leaveIsFinalCheck: Check = {
   },
 }
 
-/** The states that may follow each state in the events about one member. */
+/** For each state, the states that the next event about the same member may report. */
 const NEXT_STATES: readonly (readonly core.Standing[])[] = [
   /* alive */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],
   /* suspect */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],

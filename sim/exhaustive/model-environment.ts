@@ -1,13 +1,19 @@
 import type { OwnershipHost, RingMessage, RingView, SlotWork } from '../../lib/ownership/index.js'
 import { IDS, type PendingHook, type Id, type State } from './ownership-state.js'
 
-/** The wall clock of `a` is a minute fast: its terms are above those of the others. */
+/**
+ * The wall clock of member `a` is one minute ahead, so its terms are higher than those of the other
+ * members.
+ */
 const SKEW_MS = 60_000
 
-/** What members of the model see of each other and of their own code, in the state that is being changed. */
+/**
+ * Provides the network, the application hooks and the membership view for the members of the
+ * ownership model. All of them operate on the `state` that is currently being modified.
+ */
 export class ModelEnvironment {
   state!: State
-  /** Messages of a member to itself. */
+  /** Messages that a member has sent to itself and that have not been delivered yet. */
   readonly toSelf: RingMessage[] = []
 
   hostOf(id: Id): OwnershipHost & SlotWork {
@@ -23,7 +29,8 @@ export class ModelEnvironment {
         const { messages: letters, now, dueAt, cutOff } = this.state
         if (cutOff === id || cutOff === to || dueAt[to as Id] < 0) return
         letters.push({ from: id, to: to as Id, message, dueAt: now })
-        // What happens at two members in either order is to end in one state.
+        // Sort the messages so that independent events at two members lead to the same state in
+        // either order.
         letters.sort((a, b) => compare(a.from + a.to, b.from + b.to))
       }
     }
@@ -48,7 +55,10 @@ export class ModelEnvironment {
     }
   }
 
-  /** The slot is for `a`, then for `b`; for the first member that is left where that one is gone. */
+  /**
+   * Returns a member's view of the ring. The slot is placed on `a` at first and on `b` later. If
+   * that member is considered dead, the slot is placed on the first remaining member.
+   */
   viewOf(id: Id): RingView {
     const present = (): Id[] => IDS.filter((other) => other === id || other !== this.state.gone)
     const target = (): Id => {

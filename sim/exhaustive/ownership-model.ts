@@ -10,20 +10,24 @@ import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
 import { ModelEnvironment } from './model-environment.js'
 
-/** Steps until `a` owns the slot and is about to hand it over to `b`, with nothing going wrong. */
+/**
+ * The number of fault-free time steps after which `a` owns the slot and is about to hand it off to
+ * `b`.
+ */
 const WARM_UP_STEPS = 14
-/** Planned moves begin this number of steps after a change of the placement. */
+/** The number of time steps between a placement change and the start of the planned handoff. */
 const PLACEMENT_DELAY_STEPS = 3
 /**
- * Kinds of messages by which no member gets the right to act for the slot. While one of these is on its
- * way, its delivery is the only possible move; trying every order of them too would take a hundred times
- * as many states.
+ * The kinds of messages that never give a member the right to act for the slot. While such a
+ * message is in flight, its delivery is the only possible move. Exploring every order of these
+ * messages too would need about a hundred times as many states.
  */
 const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 
 /**
- * Three voters and one slot, which `a` owns and which is to move to `b`, while messages are delayed, lost and
- * doubled, and one member is cut off or crashes. Runs the very code of lib/ownership.
+ * A model for exhaustive search with three voters and one slot, which moves from member `a` to
+ * member `b`. Messages can be delayed, lost or duplicated, and a member can be partitioned or
+ * crash. The model runs the production code in lib/ownership.
  */
 export class OwnershipModel implements Model<State> {
   readonly start: State
@@ -58,7 +62,10 @@ export class OwnershipModel implements Model<State> {
     this.start = state
   }
 
-  /** A member is copied only once something happens to it: see `input`. */
+  /**
+   * Copies the state. Members are shared between the copies until `input` changes one (copy on
+   * write).
+   */
   copy(state: State): State {
     return {
       ...state,
@@ -75,7 +82,7 @@ export class OwnershipModel implements Model<State> {
     return hashOf({ ...state, members }, this.shared)
   }
 
-  /** All that can happen next. */
+  /** Yields every move that is possible in this state. */
   *moves(state: State): Generator<Move<State>> {
     const {
       messages: letters,
@@ -109,7 +116,8 @@ export class OwnershipModel implements Model<State> {
     for (const [i, { who, what }] of chores.entries()) {
       yield [`${who} has ${what}`, (next) => this.finish(next, i)]
     }
-    // Ticks of one moment come in one order: messages may arrive before, between and after them.
+    // Members that are due at the same time tick in a fixed order. Messages can still arrive
+    // before, between and after those ticks.
     const ticking = IDS.find((id) => dueAt[id] >= 0 && dueAt[id] <= now)
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
@@ -127,7 +135,10 @@ export class OwnershipModel implements Model<State> {
       yield ['time passes', (next) => this.advanceTime(next)]
   }
 
-  /** R7 and R8: at most one member acts for the slot, and under no lower term than any before. */
+  /**
+   * Checks that at most one member acts for the slot (R8), and that its term is not lower than any
+   * earlier term (R7).
+   */
   broken(state: State): string | undefined {
     const acting = IDS.filter((id) => {
       const { heldSlots } = state.members[id]
@@ -197,7 +208,7 @@ export class OwnershipModel implements Model<State> {
     this.isolate(state, id)
   }
 
-  /** What is on its way from or to a member is lost. */
+  /** Drops all in-flight messages from and to the member. */
   private isolate(state: State, id: Id): void {
     state.messages = state.messages.filter(({ from, to }) => from !== id && to !== id)
   }
@@ -214,7 +225,10 @@ export class OwnershipModel implements Model<State> {
     state.now += STEP_MS
   }
 
-  /** A fresh process: it has forgotten what it owned, and what it promised. */
+  /**
+   * Starts the member as a new process, which remembers neither its slots nor its promises as a
+   * voter.
+   */
   private boot(state: State, id: Id): void {
     state.boots++
     this.environment.state = state
@@ -241,15 +255,15 @@ export class OwnershipModel implements Model<State> {
     const member = copyOf(state.members[id], this.shared)
     state.members[id] = member
     let dueAt = run(member)
-    // What a member tells itself arrives at once.
+    // Messages that a member sends to itself are delivered immediately.
     for (let message = toSelf.shift(); message; message = toSelf.shift()) {
       dueAt = member.receive(state.now, id, message)
     }
-    // Times within a step are the same to this model.
+    // Round up to a whole step, because the model does not distinguish times within a step.
     state.dueAt[id] = Math.ceil(dueAt / STEP_MS) * STEP_MS
   }
 
-  /** Lets the members start, without faults. */
+  /** Starts the members and runs them without faults until the handoff is about to begin. */
   private warmUp(state: State): void {
     for (const id of IDS) this.boot(state, id)
     for (let step = 0; step < WARM_UP_STEPS; step++) {

@@ -3,7 +3,10 @@ import type { Ownership, OwnershipOptions, RingMessage, Term } from '../../lib/o
 export const IDS = ['a', 'b', 'c'] as const
 export type Id = (typeof IDS)[number]
 
-/** Time passes in steps of a gossip interval. A right ends after two steps, a voter's promise after three. */
+/**
+ * Time advances in steps of one gossip interval. An owner's lease expires after two steps, and a
+ * voter's promise after three.
+ */
 export const STEP_MS = 100
 export const OPTIONS: OwnershipOptions = {
   mode: 'majority',
@@ -17,20 +20,20 @@ export const OPTIONS: OwnershipOptions = {
 }
 
 /**
- * A datagram on its way. Those between the same two members arrive in order, unless one is lost or
- * doubled.
+ * A message in flight. Messages between the same two members arrive in order, although they can be
+ * lost or duplicated.
  */
 export interface InFlightMessage {
   readonly from: Id
   readonly to: Id
   readonly message: RingMessage
-  /** It arrives before time passes this one. */
+  /** The message must be delivered before time advances beyond this value. */
   readonly dueAt: number
 }
 
 /**
- * What a member's code still has to do for a move: to get ready for slots, or to finish its work for
- * them.
+ * An application hook that a member has yet to complete during a handoff. The hook either prepares
+ * for an incoming slot or drains the work of an outgoing slot.
  */
 export interface PendingHook {
   readonly who: Id
@@ -39,33 +42,35 @@ export interface PendingHook {
   readonly move: number
 }
 
-/** How often each thing may go wrong. */
+/** Limits the search by the number of time steps and the number of faults of each kind. */
 export interface Bounds {
-  /** Steps of time. */
+  /** The number of time steps. */
   readonly steps: number
   readonly lost: number
   readonly doubled: number
-  /** Datagrams that take a step longer. */
+  /** The number of messages that may be delayed by one step. */
   readonly late: number
-  /** Members that are cut off, or crash; one that has crashed starts again. */
+  /**
+   * The number of times that a member may be partitioned or crash. A crashed member can restart.
+   */
   readonly disasters: number
 }
 
 export interface State {
   now: number
   members: Record<Id, Ownership>
-  /** When each member wants to be called next; −1: it has crashed. */
+  /** The time of each member's next tick, or -1 if the member has crashed. */
   dueAt: Record<Id, number>
   messages: InFlightMessage[]
   pendingHooks: PendingHook[]
-  /** Whether the slot is to go to `b`. */
+  /** True once the placement assigns the slot to `b`. */
   moved: boolean
-  /** The member that the others hold to be gone. */
+  /** The member that the other members consider dead, if any. */
   gone: Id | ''
-  /** The member that no message reaches or leaves. */
+  /** The member that is partitioned from all others, if any. */
   cutOff: Id | ''
   remaining: { -readonly [name in keyof Bounds]: number }
   boots: number
-  /** The highest term under which a member has acted for the slot. */
+  /** The highest term under which any member has acted for the slot. */
   lastTerm: Term
 }

@@ -1,42 +1,55 @@
-/** One thing that can happen: its name, and how it changes a state. */
+/**
+ * A state transition, consisting of a name for reports and a function that modifies the state in
+ * place.
+ */
 export type Move<S> = readonly [name: string, apply: (state: S) => void]
 
-/** A system of which every behaviour is tried. */
+/** A state machine whose reachable states `searchAll` explores exhaustively. */
 export interface Model<S> {
   readonly start: S
   copy(state: S): S
-  /** Equal for equal states. */
+  /** Returns a hash of the state. Equal states must have equal hashes. */
   hash(state: S): number
   moves(state: S): Iterable<Move<S>>
-  /** What is wrong with a state; undefined: nothing. */
+  /**
+   * Returns a description of the invariant that the state violates, or undefined if the state is
+   * valid.
+   */
   broken(state: S): string | undefined
 }
 
-/** What an exhaustive search has shown. */
+/** The result of an exhaustive search. */
 export interface Searched {
-  /** States that differ from each other. */
+  /** The number of distinct states that were visited. */
   readonly states: number
-  /** Moves that were tried. */
+  /** The number of moves that were tried. */
   readonly moves: number
-  /** The most moves in a row. */
+  /** The length of the longest sequence of moves that was explored. */
   readonly depth: number
-  /** Whether all states within the bounds were reached. */
+  /** True if every reachable state was visited. */
   readonly complete: boolean
-  /** What went wrong first, and the moves that led there. */
+  /** The first violation that was found, and the sequence of moves that leads to it. */
   readonly failure?: { readonly what: string; readonly path: readonly string[] }
 }
 
-/** A state that was reached, and the way there. */
+/** A visited state, with a link to its predecessor so that the path can be reconstructed. */
 interface Reached<S> {
   readonly state: S
-  /** The state before, by its place in the trail, and the move that led here. */
+  /**
+   * The index of the previous state in the search's `trail`. `name` is the move that led from that
+   * state to this one.
+   */
   readonly before: number
   readonly name: string
 }
 
 /**
- * Reaches every state that a model can get into, the nearest first, so that a failure is found by the fewest
- * moves. Gives up after `most` states.
+ * Visits every reachable state of a model in breadth-first order, so that a violation is reported
+ * with the shortest sequence of moves. Stops after `most` states.
+ *
+ * @example
+ * const { failure } = searchAll(model, { most: 100_000 })
+ * if (failure) console.log(failure.what, failure.path)
  */
 export function searchAll<S>(model: Model<S>, { most }: { readonly most: number }): Searched {
   const search = new BreadthFirstSearch(model)
@@ -71,7 +84,10 @@ class BreadthFirstSearch<S> {
     return this.seen.size
   }
 
-  /** Tries each move in a state. Adds the states that are new to `next`; returns the first failure. */
+  /**
+   * Tries every move in a state and adds the unvisited successors to `next`. Returns the first
+   * violation, if there is one.
+   */
   expand({ state, before, name }: Reached<S>, next: Reached<S>[]): Searched['failure'] {
     const { model, seen } = this
     const place = this.trail.push({ before, name }) - 1

@@ -1,11 +1,11 @@
 import { fmix32 } from '../../lib/base/hash.js'
 
-/** Objects that a snapshot shares with the original: what they do depends on no state of their own. */
+/** Stateless objects that a copy shares with its original, and that are excluded from hashes. */
 export type Shared = WeakSet<object>
 
 /**
- * Copies an object with all that it refers to: maps, sets, arrays and instances of classes. Functions are
- * shared, and so are the objects in `shared`.
+ * Makes a deep copy of a value, including maps, sets, arrays and class instances. Functions and the
+ * objects in `shared` are not copied.
  */
 export function copyOf<T>(value: T, shared: Shared): T {
   const copies = new Map<object, object>()
@@ -38,7 +38,10 @@ export function copyOf<T>(value: T, shared: Shared): T {
   return copy(value) as T
 }
 
-/** A number of 53 bits that is equal for equal states: maps and sets count without their order. */
+/**
+ * Returns a 53-bit hash of a value's contents. The insertion order of maps and sets does not affect
+ * the hash.
+ */
 export function hashOf(value: unknown, shared: Shared): number {
   const seen = new Set<object>()
   let [low, high] = [1, 2]

@@ -1,30 +1,45 @@
-/** One operation of a client, as the client saw it. Times are in milliseconds, by one clock for all. */
+/**
+ * One operation as its client observed it. All times are in milliseconds on a single global clock.
+ */
 export interface Operation<I = unknown, O = unknown> {
   readonly client: number
-  /** What it is about: operations on other keys are judged by themselves. */
+  /** The key that the operation accesses. The operations on each key are checked independently. */
   readonly key: string
   readonly input: I
   readonly begin: number
-  /** When it ended; Infinity: the client does not know whether it ever did. */
+  /**
+   * The time at which the operation completed, or Infinity if the client never learned its outcome.
+   */
   end: number
-  /** Undefined while `end` is Infinity. */
+  /** The result of the operation. Undefined while `end` is Infinity. */
   output: O | undefined
 }
 
-/** Records what clients asked for, and what they were told. */
+/**
+ * Records the requests of clients and the responses they received, so that `unexplained` can check
+ * them for linearizability.
+ *
+ * @example
+ * const history = new History<number, number>(() => world.now)
+ * await history.call(1, 'visits', 1, () => addToCounter('visits', 1))
+ * const failure = unexplained(history.operations, COUNTER)
+ */
 export class History<I = unknown, O = unknown> {
   readonly operations: Operation<I, O>[] = []
   private readonly now: () => number
 
-  /** `now`: the clock, such as `() => world.now`. */
+  /** @param now Returns the current time in milliseconds, for example `() => world.now`. */
   constructor(now: () => number) {
     this.now = now
   }
 
   /**
-   * Performs an operation and records it. If `work` rejects, the operation may have happened or not, unless
-   * `isRefused` says of the error that it certainly has not: then it is left out. Resolves with the answer;
-   * undefined: there was none.
+   * Runs `work` and records it as an operation. Resolves with the result, or with undefined if
+   * `work` rejects.
+   *
+   * A rejected operation stays in the history with an unknown outcome, because it may still have
+   * taken effect. If `isRefused` returns true for the error, the operation is known to have had no
+   * effect and is removed.
    */
   async call(
     client: number,

@@ -1,33 +1,42 @@
 import type { Operation } from './history.js'
 
-/** What operations do to one key, if they happen one after the other. */
+/**
+ * The sequential specification of one key, which defines how operations behave when they run one at
+ * a time.
+ */
 export interface Model<S, I, O> {
   readonly initial: S
   /**
-   * The state after an operation; undefined: it cannot have had this output in this state. Where the
-   * client got no answer, `output` is undefined, and any would do.
+   * Returns the state after an operation, or undefined if the operation cannot produce `output` in
+   * this state. If the client received no response, `output` is undefined and any result is
+   * acceptable.
    */
   step(state: S, input: I, output: O | undefined): S | undefined
-  /** Equal for equal states. */
+  /** Returns a string that identifies the state. Equal states must have equal strings. */
   keyOf(state: S): string
 }
 
-/** What was found about the operations on a key that no order explains. */
+/** Describes a key whose operations are not linearizable. */
 export interface Unexplained<I, O> {
   readonly key: string
-  /** As many operations as could be put in an order, in that order. */
+  /** The longest valid sequence of operations that was found. */
   readonly explained: readonly Operation<I, O>[]
-  /** The one that does not fit behind them. */
+  /** The operation that cannot follow that sequence. */
   readonly odd: Operation<I, O>
 }
 
 /**
- * Looks for an order of the operations on each key that explains all answers, and in which none comes
- * before one that had ended when it began (Herlihy and Wing, TOPLAS 1990). Returns the first key without
- * such an order; undefined: the history is linearizable. The search is that of Wing and Gong (1993),
- * with Lowe's memory of what was tried (2017).
+ * Checks whether a history is linearizable (Herlihy and Wing, TOPLAS 1990). For each key, it
+ * searches for a sequential order that explains all responses and that respects real time, so that
+ * no operation precedes one that completed before it began. The algorithm is that of Wing and Gong
+ * (1993), with Lowe's memoisation (2017).
  *
- * @throws Error if there are more orders to try than `statesMax`: too many operations on one key overlap
+ * @returns The first key that has no such order, or undefined if the history is linearizable.
+ * @throws Error if the search exceeds `maxStates`, which happens when too many operations on one
+ * key overlap.
+ * @example
+ * const failure = unexplained(history.operations, REGISTER)
+ * if (failure) console.log(`key ${failure.key} is not linearizable`, failure.odd)
  */
 export function unexplained<S, I, O>(
   operations: readonly Operation<I, O>[],
@@ -43,25 +52,27 @@ export function unexplained<S, I, O>(
   return undefined
 }
 
-/** An operation that has been put in order, and how to take it back. */
+/**
+ * An operation that has been added to the order, together with the previous state for backtracking.
+ */
 interface Step<S> {
   readonly index: number
   readonly before: S
 }
 
 /**
- * Puts the operations on one key in order, and goes back where that leads nowhere. First come those that
- * have ended. Those without an answer may have happened at any time after their begin, or never: they
- * are tried last, and only the first one of equal ones.
+ * Searches for a valid order of the operations on one key by backtracking. Completed operations are
+ * tried first. An operation without a response may have taken effect at any time after it began, or
+ * never, so such operations are tried last. Of several identical ones, only the earliest is tried.
  */
 class LinearizationSearch<S, I, O> {
   private readonly ended: readonly Operation<I, O>[]
-  /** All of them: those that have ended, then those that may never have happened. */
+  /** All operations on the key, with the completed ones first and those without a response last. */
   private readonly all: readonly Operation<I, O>[]
   private readonly inputs: readonly string[]
   private readonly model: Model<S, I, O>
   private readonly done: Uint8Array
-  /** Sets of ordered operations with the state after them that led nowhere. */
+  /** The combinations of ordered operations and resulting state that have already been explored. */
   private readonly tried = new Set<string>()
   private readonly steps: Step<S>[] = []
   private best: readonly number[] = []
@@ -97,7 +108,10 @@ class LinearizationSearch<S, I, O> {
     return undefined
   }
 
-  /** Puts the first operation from place `from` on that fits next in order; undefined: none does. */
+  /**
+   * Appends the first valid operation at or after index `from` to the order. Returns the new state,
+   * or undefined if no operation is valid.
+   */
   private advance(state: S, from: number): S | undefined {
     const { all, ended, done, model } = this
     const firstEnd = ended.reduce((first, { end }, index) => {
@@ -109,7 +123,8 @@ class LinearizationSearch<S, I, O> {
       const isOpen = index >= ended.length
       if (isOpen && this.isRepeated(index)) continue
       const next = model.step(state, input, isOpen ? undefined : output)
-      // Without an answer and without an effect, it makes no difference whether it happened.
+      // Skip an operation that has no response and does not change the state, because it cannot
+      // explain anything.
       if (next === undefined || (isOpen && model.keyOf(next) === model.keyOf(state))) continue
       done[index] = 1
       const key = `${this.signature()} ${model.keyOf(next)}`
@@ -127,7 +142,10 @@ class LinearizationSearch<S, I, O> {
     return undefined
   }
 
-  /** Whether an equal operation without an answer, which began earlier, can be taken instead. */
+  /**
+   * Returns true if an identical, earlier operation without a response is still available and can
+   * be used instead.
+   */
   private isRepeated(index: number): boolean {
     for (let other = this.ended.length; other < index; other++) {
       if (this.done[other] === 0 && this.inputs[other] === this.inputs[index]) return true
@@ -135,7 +153,7 @@ class LinearizationSearch<S, I, O> {
     return false
   }
 
-  /** The operations that are in order, as a short text. */
+  /** Encodes the set of operations that are already ordered as a short string. */
   private signature(): string {
     const first = this.done.indexOf(0)
     const last = this.done.lastIndexOf(1)
@@ -150,10 +168,13 @@ class LinearizationSearch<S, I, O> {
   }
 }
 
-/** Reads and writes of one value. */
+/** An operation on a register, which is either a write of a value or a read. */
 export type RegisterInput = { readonly write: unknown } | 'read'
 
-/** A register: a read returns what was written last; at first undefined. */
+/**
+ * The model of a register. A read returns the last value written, or undefined before the first
+ * write.
+ */
 export const REGISTER: Model<unknown, RegisterInput, unknown> = {
   initial: undefined,
   step(state, input, output) {
@@ -166,7 +187,10 @@ export const REGISTER: Model<unknown, RegisterInput, unknown> = {
   keyOf: (state) => `${JSON.stringify(state)}`,
 }
 
-/** A counter: each operation adds a number, 0 to read, and returns the sum; at first 0. */
+/**
+ * The model of a counter that starts at 0. Each operation adds a number and returns the new total,
+ * so adding 0 is a read.
+ */
 export const COUNTER: Model<number, number, number> = {
   initial: 0,
   step: (sum, add, output) => {

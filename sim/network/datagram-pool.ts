@@ -1,25 +1,30 @@
-/** Words of 4 bytes in a block: one line of a cache. */
+/** The number of 32-bit words in a block. One block fills a 64-byte cache line. */
 const BLOCK = 16
-/** The words before the bytes of a datagram. In a free place, the first one has the next free place. */
+/**
+ * Offsets of the header words that precede a datagram's bytes. In a free entry, the first word
+ * links to the next free entry.
+ */
 const SOURCE = 0
 const NEXT = 0
 const TARGET = 1
 const LENGTH = 2
 const SIZE_CLASS = 3
 const HEADER = 4
-/** The number of blocks at the start. */
+/** The number of blocks that the pool starts with. */
 const INITIAL_BLOCKS = 64
 const NONE = -1
 
-/** A buffer for one datagram: filled before it is put into `Mail`, and when it is read from there. */
+/**
+ * A reusable buffer for one datagram, used to copy datagrams into and out of the `DatagramPool`.
+ */
 export class DatagramBuffer {
   source = 0
   target = 0
   length = 0
-  /** Its place in `Mail`, unique among the datagrams on their way. */
+  /** The datagram's position in the pool, which is unique among the datagrams in flight. */
   place = 0
   readonly bytes: Uint8Array
-  /** The same bytes. */
+  /** A view of `bytes` as 32-bit words, for faster copying. */
   readonly words: Int32Array
 
   constructor(maxBytes: number) {
@@ -29,16 +34,17 @@ export class DatagramBuffer {
 }
 
 /**
- * The datagrams on their way, side by side in one array. After a death there are tens of thousands at
- * once, and an object and a buffer for each would cost more time than all that is done with them. A
- * place is a run of 1, 2, 4 … blocks; there is a list of free places for each of these sizes.
+ * Stores all in-flight datagrams in one typed array. After a crash in a large cluster, tens of
+ * thousands are in flight, and allocating an object and a buffer for each would cost more than
+ * processing them. An entry occupies a power-of-two number of blocks, and each size class has its
+ * own free list.
  */
 export class DatagramPool {
   private words = new Int32Array(INITIAL_BLOCKS * BLOCK)
   private used = 0
   private readonly free: number[] = []
 
-  /** Reserves a place for a datagram of `length` bytes. */
+  /** Reserves an entry for a datagram of `length` bytes, and returns its position. */
   allocate(length: number): number {
     const sizeClass = sizeClassOf(length)
     while (this.free.length <= sizeClass) this.free.push(NONE)
@@ -49,7 +55,10 @@ export class DatagramPool {
     return place
   }
 
-  /** Puts a letter, which may be shorter by now, in the place that was allocated for it. */
+  /**
+   * Copies a datagram into its reserved entry. The datagram may have been truncated since the entry
+   * was reserved.
+   */
   put(place: number, buffer: DatagramBuffer): void {
     const { words } = this
     const at = place * BLOCK
@@ -60,7 +69,7 @@ export class DatagramPool {
     for (let i = 0; i < end; i++) words[at + HEADER + i] = buffer.words[i]
   }
 
-  /** Reads what lies in a place. */
+  /** Copies the datagram at `place` into `buffer`. */
   read(place: number, buffer: DatagramBuffer): void {
     const { words } = this
     const at = place * BLOCK
@@ -72,7 +81,7 @@ export class DatagramPool {
     for (let i = 0; i < end; i++) buffer.words[i] = words[at + HEADER + i]
   }
 
-  /** The target and the source of the datagram in a place. */
+  /** Returns the target node of the datagram at `place`. */
   targetOf(place: number): number {
     return this.words[place * BLOCK + TARGET]
   }
@@ -100,7 +109,10 @@ export class DatagramPool {
   }
 }
 
-/** The kind of place for `length` bytes: the logarithm, to base 2, of the number of its blocks. */
+/**
+ * Returns the size class for a datagram of `length` bytes, which is the base-2 logarithm of the
+ * number of blocks it needs.
+ */
 function sizeClassOf(length: number): number {
   const blocks = Math.ceil((HEADER + (length + 3) / 4) / BLOCK)
   return 32 - Math.clz32(blocks - 1)

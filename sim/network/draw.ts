@@ -1,9 +1,9 @@
 import { fmix32 } from '../../lib/base/hash.js'
 
 /**
- * A random number in [0, 1) that depends only on its arguments, not on earlier draws (the idea of
- * counter-based generators, Salmon et al., SC 2011). So a fault can be taken out of a run without
- * changing the draws of the others.
+ * Returns a pseudo-random number in [0, 1) that depends only on the arguments, and not on earlier
+ * calls (a counter-based generator, see Salmon et al., SC 2011). Removing one fault from a run
+ * therefore does not change the random numbers of the other faults.
  */
 export function draw(
   seed: number,

@@ -1,18 +1,19 @@
-/** How long a packet takes one way, in milliseconds. */
+/** The distribution of a packet's one-way latency, in milliseconds. */
 export type Latency =
   | { readonly kind: 'constant'; readonly ms: number }
   | { readonly kind: 'uniform'; readonly minMs: number; readonly maxMs: number }
-  /** At least `minMs`, and an exponential wait with this mean on top. */
+  /** A fixed delay of `minMs` plus an exponentially distributed delay with the mean `meanMs`. */
   | { readonly kind: 'exponential'; readonly minMs: number; readonly meanMs: number }
   /**
-   * Half of all packets take less than the median; `sigma` is the standard deviation of the logarithm.
+   * A log-normal distribution with the median `medianMs`. `sigma` is the standard deviation of the
+   * logarithm.
    */
   | { readonly kind: 'lognormal'; readonly medianMs: number; readonly sigma: number }
 
-/** Half a millisecond to one: two machines on one site. */
+/** The default latency of 0.5 to 1 ms, which is typical of two machines in the same data centre. */
 export const SITE_LATENCY: Latency = { kind: 'uniform', minMs: 0.5, maxMs: 1 }
 
-/** Whole microseconds, from two uniform draws in [0, 1). */
+/** Samples a latency in whole microseconds, given two uniform random numbers in [0, 1). */
 export function latencyUs(latency: Latency, first: number, second: number): number {
   return Math.round(1_000 * latencyMs(latency, first, second))
 }
@@ -30,7 +31,7 @@ function latencyMs(latency: Latency, first: number, second: number): number {
   }
 }
 
-/** Box and Muller (1958): a standard normal from two uniforms. */
+/** Converts two uniform random numbers into a standard normal one (the Box-Muller transform). */
 function normal(first: number, second: number): number {
   return Math.sqrt(-2 * Math.log(1 - first)) * Math.cos(2 * Math.PI * second)
 }

@@ -4,48 +4,54 @@ import { DROP, Packet, PASS, REJECT, type Rule, type Verdict } from './packet.js
 
 export interface NetworkOptions {
   /**
-   * How long a packet takes, one way.
+   * The one-way latency of a packet.
    *
-   * @default uniform, 0.5…1 ms
+   * @default uniform between 0.5 and 1 ms
    */
   readonly latency?: Latency | undefined
   /**
-   * The part of all packets that is lost, 0…1, each independently of the others. Streams retransmit.
+   * The probability, from 0 to 1, that a packet is lost. Packets are lost independently, and TCP
+   * connections retransmit them.
    *
    * @default 0
    */
   readonly loss?: number | undefined
-  /** Until when packets are lost, in virtual milliseconds. By default until all faults end. */
+  /**
+   * The virtual time, in milliseconds, at which `loss` stops. By default, it stops when all faults
+   * end.
+   */
   readonly lossUntilMs?: number | undefined
   /**
-   * The number of sites over which the nodes are spread: node i is in site i mod `sites`.
+   * The number of sites (data centres) across which the nodes are spread. Node i is in site `i %
+   * sites`.
    *
    * @default 1
    */
   readonly sites?: number | undefined
-  /** How long a packet takes between two sites, one way. By default the same as within one. */
+  /** The one-way latency between two sites. Defaults to `latency`. */
   readonly siteLatency?: Latency | undefined
   /**
-   * Packets to a node with a greater index take this many times as long as those in the other direction.
+   * The factor by which packets to a node with a higher index take longer than packets in the
+   * opposite direction.
    *
    * @default 1
    */
   readonly asymmetry?: number | undefined
 }
 
-/** Purposes for `draw`: the draws for one of them do not change those for another. */
+/** Salts for `draw`, which give packet loss and latency independent random numbers. */
 const LOSS = 0x6c6f7373
 const FIRST = 0x6a697474
 const SECOND = 0x6a697475
 
 /**
- * The network between the nodes of a world. First its rules decide what happens to a packet, in the
- * order in which they were added, then the link itself: its loss and its latency.
+ * The simulated network between the nodes. Each packet first passes through the fault rules, in the
+ * order in which they were added. The link's own loss and latency are applied afterwards.
  */
 export class Network {
   loss: number
   readonly packet: Packet
-  /** Packets dropped so far. */
+  /** The number of packets dropped so far. */
   dropped = 0
   private readonly rules: Rule[] = []
   private latency: Latency
@@ -64,7 +70,12 @@ export class Network {
     this.sent = new Int32Array(nodes)
   }
 
-  /** Adds a rule after the others; returns a function that removes it. */
+  /**
+   * Appends a fault rule, and returns a function that removes it.
+   *
+   * @example
+   * const remove = world.network.add({ judge: ({ target }) => (target === 2 ? DROP : PASS) })
+   */
   add(rule: Rule): () => void {
     this.rules.push(rule)
     return () => {
@@ -73,23 +84,26 @@ export class Network {
     }
   }
 
-  /** Ends the loss of the links; rules stay. */
+  /** Stops the baseline packet loss. The fault rules stay in place. */
   calm(): void {
     this.loss = 0
   }
 
-  /** Ends all faults: removes all rules, and the loss of the links. */
+  /** Ends all network faults by removing every rule and stopping the baseline packet loss. */
   heal(): void {
     this.rules.length = 0
     this.loss = 0
   }
 
-  /** Whether a fault keeps all packets of `source` from `target`. */
+  /** Returns true if a rule drops all packets from `source` to `target`. */
   parts(source: number, target: number): boolean {
     return this.rules.some((rule) => rule.cuts?.(source, target) === true)
   }
 
-  /** Whether a stream that `source` opens to `target` would open, as far as is known of all faults. */
+  /**
+   * Returns true unless a rule is known to prevent `source` from opening a TCP connection to
+   * `target`.
+   */
   opens(source: number, target: number): boolean {
     return this.rules.every((rule) => {
       if (rule.bars !== undefined) return !rule.bars(source, target)
@@ -98,8 +112,8 @@ export class Network {
   }
 
   /**
-   * Whether two nodes reach each other: all packets pass, or a stream opens that one of them wants to open.
-   * Undefined: a fault may do anything to their packets.
+   * Returns true if at least one of the two nodes can open a TCP connection to the other. Returns
+   * undefined if packet loss or a rule makes the outcome unpredictable.
    */
   reaches(one: number, other: number): boolean | undefined {
     const isKnown = ({ cuts, bars }: Rule): boolean => {
@@ -109,14 +123,15 @@ export class Network {
     return this.opens(one, other) || this.opens(other, one)
   }
 
-  /** Whether all packets from `source` reach `target`, in time and unchanged, as far as faults go. */
+  /** Returns true if no fault drops, delays or modifies packets from `source` to `target`. */
   connects(source: number, target: number): boolean {
     return this.loss === 0 && this.rules.every((rule) => rule.cuts?.(source, target) === false)
   }
 
   /**
-   * Decides what happens to `packet`; its source, target, bytes, length and time must be set. True: it
-   * arrives after `packet.delayUs`, and each copy later than that by its entry in `packet.copies`.
+   * Decides whether a packet is delivered. The caller must set its source, target, bytes, length
+   * and time. If the result is true, the packet arrives after `packet.delayUs`, and each entry of
+   * `packet.copies` is the additional delay of one duplicate.
    */
   judge(packet: Packet): boolean {
     packet.count = ++this.sent[packet.source]

@@ -1,58 +1,68 @@
 import { draw } from './draw.js'
 
-/** The packet goes on to the next rule. */
+/** A verdict that passes the packet on to the next rule. */
 export const PASS = 0
-/** It arrives; no further rule is asked. */
+/** A verdict that delivers the packet and skips the remaining rules. */
 export const DELIVER = 1
-/** It is lost; no further rule is asked. */
+/** A verdict that drops the packet and skips the remaining rules. */
 export const DROP = 2
-/** As `DROP`; but a segment of a stream is answered with a reset, as by a firewall that rejects. */
+/**
+ * A verdict that drops the packet like `DROP`, but answers a TCP segment with a reset, as a
+ * rejecting firewall does.
+ */
 export const REJECT = 3
 export type Verdict = typeof PASS | typeof DELIVER | typeof DROP | typeof REJECT
 
 /**
- * A fault of the network. It looks at one packet and lets it pass, delivers it, or drops it. It may also
- * lengthen `delayUs`, change `bytes` and `length`, and ask for copies. Rules are asked in the order in
- * which they were added.
+ * A network fault. A rule inspects each packet and passes, delivers or drops it. It may also
+ * increase `delayUs`, modify `bytes` and `length`, or add duplicates to `copies`. Rules are applied
+ * in the order in which they were added.
  */
 export interface Rule {
   judge(packet: Packet): Verdict
   /**
-   * Whether it drops each packet from `source` to `target`, and does nothing to those of other pairs. A
-   * rule without this method may do anything to any packet; one that returns undefined, to those of this
-   * pair.
+   * Returns true if the rule drops every packet from `source` to `target`, false if it leaves those
+   * packets alone, and undefined if it may affect some of them. A rule without this method is
+   * assumed to affect any packet.
    */
   cuts?(source: number, target: number): boolean | undefined
-  /** Whether no stream opens from `source` to `target`. By default as `cuts` says, both ways. */
+  /**
+   * Returns true if the rule prevents `source` from opening a TCP connection to `target`. By
+   * default, a connection is prevented if `cuts` returns true for either direction.
+   */
   bars?(source: number, target: number): boolean
 }
 
 /**
- * The packet that the rules decide about. The object is reused for each packet: copy what you want to
- * keep.
+ * A packet as the network rules see it. The same object is reused for every packet, so copy any
+ * data that you want to keep.
  */
 export class Packet {
   source = 0
   target = 0
-  /** The datagram's bytes, which a rule may change. For a stream only the length is set. */
+  /**
+   * The payload of a datagram, which a rule may modify. For a TCP segment, only `length` is set.
+   */
   bytes: Uint8Array = new Uint8Array(0)
   length = 0
-  /** A segment of a stream: what it carries is retransmitted when dropped, and never changed. */
+  /**
+   * True for a TCP segment. A dropped segment is retransmitted, and its payload is never modified.
+   */
   stream = false
-  /** Of a stream: the first segment, which asks for a new one (SYN). */
+  /** True for the TCP segment that opens a connection (SYN). */
   opens = false
-  /** Virtual time, in microseconds. */
+  /** The virtual time at which the packet is sent, in microseconds. */
   time = 0
-  /** Its number among the packets of its source, from 1. */
+  /** The packet's sequence number among all packets from its source, starting at 1. */
   count = 0
-  /** How long it will take to arrive, in microseconds. */
+  /** The time until the packet arrives, in microseconds. */
   delayUs = 0
-  /** Whether a rule has changed its bytes, or has delayed it so that others can overtake it. */
+  /** True if a rule has modified the payload. */
   altered = false
-  /** Of a stream: its sender is answered with a reset. */
+  /** True if the sender of this TCP segment receives a reset. */
   rejected = false
   held = false
-  /** The delay of each further copy, in microseconds on top of the packet's own. */
+  /** One entry per duplicate of the packet, giving its additional delay in microseconds. */
   readonly copies: number[] = []
   readonly seed: number
 
@@ -60,7 +70,10 @@ export class Packet {
     this.seed = seed
   }
 
-  /** Uniform in [0, 1): always the same for this packet and purpose. */
+  /**
+   * Returns a uniform random number in [0, 1), which is always the same for this packet and
+   * `purpose`.
+   */
   draw(purpose: number): number {
     return draw(this.seed, purpose, this.source, this.target, this.count)
   }

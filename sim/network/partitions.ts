@@ -1,7 +1,8 @@
 import { DROP, PASS, type Rule } from './packet.js'
 
 /**
- * Nodes of different groups do not reach each other; nodes in no group reach all, and all reach them.
+ * Drops packets between nodes in different groups. A node that is in no group can communicate with
+ * every node.
  */
 export function partition(groups: readonly (readonly number[])[]): Rule {
   const groupOf = new Map(groups.flatMap((group, i) => group.map((node) => [node, i] as const)))
@@ -11,7 +12,10 @@ export function partition(groups: readonly (readonly number[])[]): Rule {
   })
 }
 
-/** Connects the nodes by any directed graph: packets arrive only where `reaches` is true. */
+/**
+ * Restricts the network to a directed graph. A packet is dropped unless `reaches(source, target)`
+ * is true.
+ */
 export function edges(reaches: (source: number, target: number) => boolean): Rule {
   return {
     judge: ({ source, target }) => (reaches(source, target) ? PASS : DROP),
@@ -19,7 +23,10 @@ export function edges(reaches: (source: number, target: number) => boolean): Rul
   }
 }
 
-/** Two halves that do not reach each other. The node `over` reaches both of them, and both reach it. */
+/**
+ * Splits the nodes into two halves that cannot communicate directly. The node `over` can still
+ * communicate with both halves.
+ */
 export function bridge(nodes: readonly number[], over: number): Rule {
   const rest = nodes.filter((node) => node !== over)
   const half = rest.length >> 1
@@ -27,8 +34,8 @@ export function bridge(nodes: readonly number[], over: number): Rule {
 }
 
 /**
- * Puts the nodes on a circle, where each reaches only the nearest half of them: each node sees a
- * majority, and no two see the same one.
+ * Arranges the nodes in a circle and lets each one communicate only with its nearest neighbours.
+ * Every node sees a majority, but no two nodes see the same majority.
  */
 export function ringOfMajorities(nodes: readonly number[]): Rule {
   const places = new Map(nodes.map((node, place) => [node, place]))
@@ -41,7 +48,9 @@ export function ringOfMajorities(nodes: readonly number[]): Rule {
   })
 }
 
-/** One node cannot send to the others (`out`), cannot receive from them (`in`), or neither (`both`). */
+/**
+ * Drops the outgoing packets of one node (`out`), its incoming packets (`in`), or both (`both`).
+ */
 export function isolate(node: number, way: 'in' | 'out' | 'both'): Rule {
   return edges((source, target) => {
     const out = source === node && target !== node && way !== 'in'
@@ -50,18 +59,21 @@ export function isolate(node: number, way: 'in' | 'out' | 'both'): Rule {
   })
 }
 
-/** How a NAT maps and filters (RFC 3489 §5). */
+/** The NAT types defined in RFC 3489, section 5. */
 export type NatKind = 'full-cone' | 'restricted' | 'port-restricted' | 'symmetric'
 
 /**
- * Puts each of these nodes behind a NAT of its own. A packet to such a node passes only through a
- * mapping, which the node's own packets open and keep open for `mappingMs`. Each host has one port here,
- * so `restricted` and `port-restricted` filter alike. A `symmetric` NAT has another mapping for each
- * peer, so only the answers of that peer pass.
+ * Puts each node behind its own NAT. An incoming packet passes only through an open mapping, and
+ * each outgoing packet keeps a mapping open for `mappingMs`. A simulated host has only one port, so
+ * `restricted` and `port-restricted` behave identically. A `symmetric` NAT has a separate mapping
+ * for each peer, so only that peer's responses pass.
  */
 export function nat(nodes: readonly number[], kind: NatKind, mappingMs: number): Rule {
   const behind = new Set(nodes)
-  /** Node → peer → when it was last sent to. */
+  /**
+   * For each node behind a NAT, the time of its last packet to each peer. The key -1 stands for any
+   * peer.
+   */
   const opened = new Map<number, Map<number, number>>()
   const open = (node: number, peer: number, time: number): boolean => {
     const at = opened.get(node)?.get(peer)

@@ -2,13 +2,19 @@ import { fmix32 } from '../../lib/base/hash.js'
 import { latencyUs, type Latency } from './latency.js'
 import { DROP, PASS, REJECT, type Packet, type Rule, type Verdict } from './packet.js'
 
-/** Which packets a rule is for: those from these nodes, and to those; by default all. */
+/**
+ * Selects the packets that a rule applies to by their source and target nodes. An omitted list
+ * matches every node.
+ */
 export interface Direction {
   readonly from?: readonly number[]
   readonly to?: readonly number[]
 }
 
-/** The purpose for `draw`, by the kind of rule; two rules of one kind differ by their `salt`. */
+/**
+ * Derives the `purpose` argument of `draw` from the kind of rule. Rules of the same kind use
+ * different salts, so their random numbers are independent.
+ */
 function purpose(kind: string, salt: number): number {
   let hash = salt
   for (let i = 0; i < kind.length; i++) hash = fmix32(hash ^ (kind.charCodeAt(i) + 31 * i))
@@ -21,13 +27,13 @@ function matcher(direction: Direction): (packet: Pick<Packet, 'source' | 'target
   return ({ source, target }) => (from?.has(source) ?? true) && (to?.has(target) ?? true)
 }
 
-/** Loses each packet with the probability `rate`, independently of the others. */
+/** Drops each packet independently with the probability `rate`. */
 export function lose(rate: number, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('lose', salt)]
   return { judge: (packet) => (matches(packet) && packet.draw(of) < rate ? DROP : PASS) }
 }
 
-/** Loses all packets in one direction. */
+/** Drops all packets in the given direction. */
 export function cut(direction: Direction): Rule {
   const matches = matcher(direction)
   return {
@@ -36,14 +42,18 @@ export function cut(direction: Direction): Rule {
   }
 }
 
-/** The links that a firewall is on: those from these nodes to those, or also the way back. */
+/**
+ * Selects the links that a firewall filters. With `ways: 'both'`, the reverse direction is filtered
+ * too.
+ */
 export interface Links extends Direction {
   readonly ways: 'one' | 'both'
 }
 
 /**
- * A firewall: treats what is sent over its links as `verdict` says. `bars`: which streams it keeps from
- * opening, by whether it is on the way from who opens them, or on the way back.
+ * Creates a firewall rule that applies `verdict` to every packet on the given links. `bars` returns
+ * whether a TCP connection is prevented, given whether the firewall filters the path from the
+ * client to the server (`there`) and the return path (`back`).
  */
 function firewall(
   links: Links,
@@ -62,7 +72,7 @@ function firewall(
   }
 }
 
-/** Loses all datagrams; streams pass. */
+/** Drops all UDP datagrams and passes TCP segments. */
 export function blockUdp(links: Links): Rule {
   return firewall(
     links,
@@ -72,8 +82,9 @@ export function blockUdp(links: Links): Rule {
 }
 
 /**
- * Loses what belongs to streams; datagrams pass. `open` says what becomes of streams that are open already,
- * or that the other side opens: they are `lost` too, or `stay`.
+ * Blocks TCP and passes UDP datagrams. If `open` is `lost`, every TCP segment is dropped. If it is
+ * `stay`, only connection attempts are dropped, so existing connections and those opened from the
+ * other side keep working.
  */
 export function blockTcp(links: Links, open: 'lost' | 'stay'): Rule {
   return firewall(
@@ -83,7 +94,10 @@ export function blockTcp(links: Links, open: 'lost' | 'stay'): Rule {
   )
 }
 
-/** A firewall that rejects: datagrams are lost, and each segment of a stream is answered with a reset. */
+/**
+ * Creates a rejecting firewall, which drops UDP datagrams and answers every TCP segment with a
+ * reset.
+ */
 export function reject(links: Links): Rule {
   return firewall(
     links,
@@ -93,9 +107,9 @@ export function reject(links: Links): Rule {
 }
 
 /**
- * Loses packets in bursts (Gilbert 1960). Each source is in a good or a bad state: it leaves the good
- * one `perSecond` times a second, on average, and the bad one after `burstMs`, on average. In the bad
- * state packets are lost with the probability `rate`.
+ * Drops packets in bursts (the Gilbert model, 1960). Each source alternates between a good and a
+ * bad state. On average, the good state ends `perSecond` times per second, and the bad state lasts
+ * `burstMs`. In the bad state, packets are dropped with the probability `rate`.
  */
 export function loseInBursts(
   options: { readonly perSecond: number; readonly burstMs: number; readonly rate: number },
@@ -103,7 +117,7 @@ export function loseInBursts(
   salt = 0,
 ): Rule {
   const [matches, of] = [matcher(direction), purpose('burst', salt)]
-  /** For each source: when its present state ends, and whether it is the bad one. */
+  /** For each source node, whether it is in the bad state and when its current state ends. */
   const states = new Map<number, { until: number; bad: boolean }>()
   const spanUs = (packet: Packet, bad: boolean): number => {
     const meanUs = bad ? options.burstMs * 1_000 : 1e6 / options.perSecond
@@ -123,7 +137,7 @@ export function loseInBursts(
   }
 }
 
-/** Adds latency to that of the link. */
+/** Adds extra latency on top of the link's own latency. */
 export function slowDown(latency: Latency, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('delay', salt)]
   return {
@@ -135,7 +149,10 @@ export function slowDown(latency: Latency, direction: Direction = {}, salt = 0):
   }
 }
 
-/** Delivers some datagrams twice, the copy up to `spreadMs` later. */
+/**
+ * Duplicates each datagram with the probability `rate`. The duplicate arrives up to `spreadMs`
+ * later.
+ */
 export function duplicate(
   rate: number,
   spreadMs: number,
@@ -153,7 +170,10 @@ export function duplicate(
   }
 }
 
-/** Holds some datagrams back by up to `spreadMs`, so that later ones overtake them. */
+/**
+ * Delays each datagram by up to `spreadMs` with the probability `rate`, so that later datagrams
+ * overtake it.
+ */
 export function reorder(rate: number, spreadMs: number, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('reorder', salt)]
   return {
@@ -168,8 +188,9 @@ export function reorder(rate: number, spreadMs: number, direction: Direction = {
 }
 
 /**
- * Flips one bit of some datagrams. UDP's checksum finds each such flip, so they are lost. If `checked`
- * is false they arrive, as forged datagrams would.
+ * Flips one bit in each datagram with the probability `rate`. If `checked` is true, the UDP
+ * checksum detects the error and the datagram is dropped. Otherwise it is delivered, like a forged
+ * datagram.
  */
 export function corrupt(rate: number, checked: boolean, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('corrupt', salt)]
@@ -186,7 +207,7 @@ export function corrupt(rate: number, checked: boolean, direction: Direction = {
   }
 }
 
-/** Cuts some datagrams short. */
+/** Truncates each datagram to a random length with the probability `rate`. */
 export function truncate(rate: number, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('truncate', salt)]
   return {
@@ -200,14 +221,14 @@ export function truncate(rate: number, direction: Direction = {}, salt = 0): Rul
   }
 }
 
-/** Delivers some datagrams a second time, much later. */
+/** Delivers each datagram a second time, up to `ageMs` later, with the probability `rate`. */
 export function replayOld(rate: number, ageMs: number, direction: Direction = {}, salt = 0): Rule {
   return duplicate(rate, ageMs, direction, salt ^ 0x6f6c64)
 }
 
 /**
- * A narrow link: each node sends at most `bytesPerSecond`. Further packets wait in its queue, and are
- * lost once that holds `queueBytes`. Datagrams longer than `mtuBytes` are lost.
+ * Limits each node's outgoing bandwidth to `bytesPerSecond`. Excess packets are queued, and are
+ * dropped once the queue holds `queueBytes`. Datagrams larger than `mtuBytes` are dropped.
  */
 export function limit(
   options: {
@@ -219,7 +240,7 @@ export function limit(
 ): Rule {
   const matches = matcher(direction)
   const { bytesPerSecond, queueBytes, mtuBytes = Infinity } = options
-  /** For each node: when its link has sent all that waits in its queue. */
+  /** For each node, the virtual time at which its send queue will be empty. */
   const freeAt = new Map<number, number>()
   return {
     judge(packet) {
@@ -236,10 +257,10 @@ export function limit(
   }
 }
 
-/** How much later a `late` datagram arrives: no probe waits that long. */
+/** The extra delay of a `late` datagram, which is longer than any probe timeout. */
 const LATE_US = 2_000_000
 
-/** Loses, doubles or delays a single datagram: the nth that is sent from now on. */
+/** Drops, duplicates or delays only the nth datagram that is sent after the rule is added. */
 export function single(nth: number, how: 'lost' | 'doubled' | 'late'): Rule {
   let sent = 0
   return {
@@ -253,7 +274,9 @@ export function single(nth: number, how: 'lost' | 'doubled' | 'late'): Rule {
   }
 }
 
-/** Delays all packets to and from these nodes until a time, in virtual microseconds. */
+/**
+ * Delays all packets to and from the given nodes until the virtual time `until`, in microseconds.
+ */
 export function hold(nodes: readonly number[], until: number): Rule {
   const held = new Set(nodes)
   return {

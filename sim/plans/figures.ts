@@ -1,14 +1,19 @@
-/** Figure that a run measures. */
+/** Describes a metric that every simulation run measures. */
 export interface Figure {
-  /** Its meaning, in a table. */
+  /** The definition of the metric, as shown in the reference documentation. */
   readonly says: string
-  /** Words before the value, as `healed within` 3 s. */
+  /** The text that precedes the value in a report, such as "healed within". */
   readonly label: string
-  /** Words behind the value; `ms`: it is a time in milliseconds. */
+  /**
+   * The text that follows the value in a report. The unit `ms` marks a duration, which is formatted
+   * by `formatTime`.
+   */
   readonly unit: string
 }
 
-/** The figures that a run measures, each with its meaning. */
+/**
+ * The metrics that a run measures, keyed by the names used in a scenario's `expect` and `budget`.
+ */
 export const FIGURES: Readonly<Record<string, Figure>> = {
   detectionMs: {
     says: 'from a crash until all survivors had declared the member dead, at most',
@@ -107,14 +112,17 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
   },
 }
 
-/** A figure for people: `3.4 s`, `188 a second and node`, `never`. */
+/**
+ * Formats the value of a metric for display, for example "3.4 s", "188 per node per second" or
+ * "never".
+ */
 export function formatFigure(name: string, value: number): string {
   const { unit } = FIGURES[name] ?? { unit: '' }
   if (unit === 'ms') return value < 0 ? 'never' : formatTime(value)
   return `${formatNumber(value)} ${value === 1 ? unit.replace(/^(time|member)s$/, '$1') : unit}`.trimEnd()
 }
 
-/** A time for people: `0 s`, `340 ms`, `3.4 s`, `1,200 s`. */
+/** Formats a duration for display, for example "0 s", "340 ms", "3.4 s" or "1,200 s". */
 export function formatTime(ms: number): string {
   if (ms > 0 && ms < 1_000) return `${formatNumber(ms)} ms`
   return `${formatNumber(ms / 1_000)} s`

@@ -3,7 +3,7 @@ import type { Prelude } from './prelude.js'
 import type { RingPlan } from './ring-plan.js'
 import type { NetworkOptions } from '../network/network.js'
 
-/** The kinds of faults of a process. */
+/** The kinds of faults that affect a process or its host. */
 export type ProcessFault =
   | 'crash'
   | 'kill'
@@ -27,7 +27,7 @@ export type ProcessFault =
   | 'drift'
   | 'step'
 
-/** The kinds of faults of the network. */
+/** The kinds of faults that affect the network. */
 export type NetworkFault =
   | 'partition'
   | 'bridge'
@@ -51,13 +51,15 @@ export type NetworkFault =
   | 'store'
   | 'packet'
 
-/** The kinds of faults that act on a user's program in `simulate`. */
+/** The kinds of faults that affect the application code in `simulate()`. */
 export type ProgramFault = 'misbehave' | 'weight'
 
-/** All kinds of faults; `FAULTS` describes each one and its arguments. */
+/** All kinds of faults. `FAULTS` describes each kind and its arguments. */
 export type FaultKind = ProcessFault | NetworkFault | ProgramFault
 
-/** Faults after which members may have to find each other again. */
+/**
+ * The faults that can partition the cluster, so that members must find each other again afterwards.
+ */
 export const PARTITIONING_FAULTS: ReadonlySet<string> = new Set<FaultKind>([
   'partition',
   'bridge',
@@ -72,70 +74,96 @@ export const PARTITIONING_FAULTS: ReadonlySet<string> = new Set<FaultKind>([
   'address',
 ])
 
-/** One fault of a plan. Which of the fields it uses depends on its kind; see `FAULTS`. */
+/** One fault in a plan. The fields that apply depend on its kind (see `FAULTS`). */
 export interface Fault {
   readonly kind: FaultKind
-  /** When it begins, in virtual milliseconds. */
+  /** The virtual time at which the fault begins, in milliseconds. */
   readonly atMs: number
-  /** How long it lasts, in milliseconds; if left out, until all faults end. */
+  /**
+   * The duration of the fault in milliseconds. By default, it lasts until the end of the fault
+   * phase.
+   */
   readonly forMs?: number | undefined
-  /** It lasts until no view has changed for three times the longest suspicion. */
+  /**
+   * If true, the fault lasts until no membership view has changed for three times the longest
+   * suspicion timeout.
+   */
   readonly untilSettled?: boolean | undefined
-  /** The nodes that it concerns. */
+  /** The indexes of the affected nodes. */
   readonly nodes?: readonly number[] | undefined
-  /** For a fault of the network: only packets from these nodes, and to those, are concerned. */
+  /**
+   * Restricts a network fault to packets from the nodes in `from` to the nodes in `to`. Both
+   * default to all nodes.
+   */
   readonly from?: readonly number[] | undefined
   readonly to?: readonly number[] | undefined
-  /** The sides of a partition. */
+  /** The groups of nodes into which a partition splits the cluster. */
   readonly groups?: readonly (readonly number[])[] | undefined
-  /** The arguments of its kind, by name; those left out have their defaults. */
+  /**
+   * The arguments that are specific to this kind of fault. Omitted arguments take their defaults.
+   */
   readonly with?: Readonly<Record<string, number | string>> | undefined
 }
 
-/** The nodes that a fault concerns. */
+/** Returns the nodes that a fault affects, or an empty list if it names none. */
 export function nodesOf(fault: Pick<Fault, 'nodes'>): readonly number[] {
   return fault.nodes ?? []
 }
 
 /**
- * The complete description of a run: with a seed it always gives the same run. Plain data, so that it
- * can be stored, shrunk and sent to other people.
+ * The complete description of a simulation run. The same plan and seed always produce the same run.
+ * A plan is plain data, so it can be stored, minimised and shared.
  */
 export interface Plan {
   readonly name: string
-  /** 2…100,000 */
+  /** The number of nodes, from 2 to 100,000. */
   readonly nodes: number
   readonly profile: ProfileName
   readonly protocol: Partial<ProtocolOptions>
   readonly network: NetworkOptions
-  /** Whether all nodes run and know each other at the start, or none runs yet. */
+  /**
+   * With `together`, all nodes are running and know each other at the start. With `empty`, no node
+   * is running yet.
+   */
   readonly start: 'together' | 'empty'
-  /** The number of clusters: node i is in cluster i mod `clusters`. They share only the network. */
+  /**
+   * The number of separate clusters that share the network. Node i belongs to cluster `i %
+   * clusters`.
+   */
   readonly clusters: number
-  /** Whether processes look for members that they miss, as clusters do with their seeds. */
+  /**
+   * If true, each process periodically tries to reach missing members, as a real cluster does with
+   * its seeds.
+   */
   readonly seeds: boolean
-  /** The number of hosts: node i runs on host i mod `hosts`. 0: each node has a host of its own. */
+  /**
+   * The number of hosts. Node i runs on host `i % hosts`. If this is 0, every node has its own
+   * host.
+   */
   readonly hosts: number
   /**
-   * How long the phase of faults lasts, in milliseconds. Then all faults end, and the nodes must come to
-   * rest.
+   * The duration of the fault phase in milliseconds. Afterwards, all faults end and the cluster
+   * must settle.
    */
   readonly durationMs: number
   /**
-   * How long coming to rest may take, in milliseconds. 0: the bound that follows from the protocol's
-   * options.
+   * The time in milliseconds that the cluster may take to settle. If this is 0, the limit is
+   * derived from the protocol options.
    */
   readonly settleMs: number
   readonly faults: readonly Fault[]
-  /** Situations that a sweep must have met at least once; names of `SITUATIONS`. */
+  /** The names of the `SITUATIONS` that must occur in at least one run of a sweep. */
   readonly sometimes: readonly string[]
-  /** The ring that the nodes share; if left out, they have none. */
+  /** The ring that the nodes open. By default, they open no ring. */
   readonly ring?: RingPlan | undefined
-  /** The history before the first fault. The times of the plan count from its end. */
+  /**
+   * A history of restarts and replacements to simulate before the first fault. All times in the
+   * plan are relative to its end.
+   */
   readonly prelude?: Prelude | undefined
-  /** The file of a user's simulation; the other fields say how it runs. */
+  /** The path of a user's simulation module to run with the settings in this plan. */
   readonly module?: string | undefined
-  /** The name of a bug that is planted in the engine, to see whether the checks find it. */
+  /** The name of a bug to inject (see `PLANTS`), in order to test that the checks detect it. */
   readonly plant?: string | undefined
 }
 
@@ -155,7 +183,7 @@ export const EMPTY_PLAN: Plan = {
   sometimes: [],
 }
 
-/** All nodes but these. */
+/** Returns the indexes of all nodes that are not in `except`. */
 export function others(nodes: number, except: readonly number[]): number[] {
   const out = new Set(except)
   return Array.from({ length: nodes }, (_, i) => i).filter((i) => !out.has(i))

@@ -1,20 +1,28 @@
-/** The history that a cluster goes through before the first fault of a scenario. */
+/**
+ * A history of restarts and replacements that ages a cluster before the first fault of a scenario.
+ */
 export interface Prelude {
-  /** Restarts of the scenario's nodes under the same id, three in a row for each node. */
+  /**
+   * The number of restarts under an unchanged id. Each node restarts three times in a row before
+   * the next node does.
+   */
   readonly restarts: number
-  /** Members that join under a new id and are killed. */
+  /** The number of members that join under a new id and are then killed. */
   readonly replacements: number
-  /** Members that join under a new id and leave gracefully. */
+  /** The number of members that join under a new id and then leave gracefully. */
   readonly leaves: number
-  /** Addresses of killed members that a second cluster with the same name reuses; at most `replacements`. */
+  /**
+   * The number of killed members whose addresses are reused by a second cluster with the same name.
+   * Must not exceed `replacements`.
+   */
   readonly reuses: number
 }
 
-/** The preludes that scenario files and `--prelude` can name. */
+/** The predefined preludes, which scenario files and `--prelude` can select by name. */
 export const PRELUDES: Readonly<Record<'short' | 'long', Prelude>> = {
   short: { restarts: 6, replacements: 8, leaves: 8, reuses: 2 },
   long: { restarts: 24, replacements: 200, leaves: 100, reuses: 8 },
 }
 
-/** The largest count in a prelude. */
+/** Maximum value of each count in a prelude. */
 export const MAX_PRELUDE_COUNT = 5_000

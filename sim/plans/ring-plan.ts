@@ -1,22 +1,26 @@
 import type { Mode } from '../../lib/ownership/index.js'
 
 /**
- * The options of a simulated ring; `cluster.ring` describes them. Its other options have their defaults.
+ * The options of a simulated ring. Most of them correspond to the options of `cluster.ring()`, and
+ * any option that is not listed here keeps its default.
  */
 export interface RingPlan {
   readonly mode: Mode
-  /** 1…65,536, a power of two. */
+  /** The number of slots, which must be a power of two from 1 to 65,536. */
   readonly slots: number
   readonly replicas: number
   readonly stopAfterMs: number
   readonly takeAfterMs: number
-  /** The nodes that open the ring; the others are only members of the cluster. By default all do. */
+  /**
+   * The nodes that open the ring. The remaining nodes are only members of the cluster. Defaults to
+   * all nodes.
+   */
   readonly participants?: readonly number[]
-  /** In mode `majority`: the nodes that vote. By default all that open the ring do. */
+  /** The nodes that vote in mode `majority`. Defaults to all nodes that open the ring. */
   readonly voters?: readonly number[]
   /**
-   * The longest that a node takes to prepare for slots that it gets, and to finish the work for slots
-   * that it gives away, in milliseconds.
+   * Maximum time in milliseconds that a node takes to prepare for incoming slots. `drainMs` is the
+   * corresponding limit for finishing the work of outgoing slots.
    */
   readonly prepareMs: number
   readonly drainMs: number

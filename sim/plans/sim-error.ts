@@ -1,10 +1,10 @@
 /**
- * Why a simulation has failed: `USAGE`, the caller's fault; `OUTPUT`, a file cannot be written; `UNSAFE`, a
- * safety check has found a violation.
+ * The reason for a `SimError`. `USAGE` means invalid input, `OUTPUT` means that a file could not be
+ * written, and `UNSAFE` means that a safety check found a violation.
  */
 export type SimErrorCode = 'USAGE' | 'OUTPUT' | 'UNSAFE'
 
-/** An error of the simulator. Its message is one line: where it happened, and what was expected. */
+/** An error thrown by the simulator. Use `code` to distinguish the causes. */
 export class SimError extends Error {
   readonly code: SimErrorCode
 

@@ -6,10 +6,12 @@ import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'
 import { AVAILABLE, CALM, MAJORITY } from './ring-plans.js'
 
-// Bugs of the code that connects the engine and the ownership of slots to streams and timers. Production
-// and simulator share it.
+// Injected bugs in the code that connects the protocol engine and slot ownership to connections and
+// timers. Production and the simulator share that code.
 
-/** Cuts the nodes into two halves for a while: afterwards only a sync can join the two sides again. */
+/**
+ * Partitions the cluster into two halves for long enough that only a full sync can reunite them.
+ */
 const SPLIT: Partial<Plan> = {
   seeds: false,
   faults: [

@@ -8,7 +8,9 @@ import { WIRE_PLANTS } from './wire-plants.js'
 
 export type { Plant } from './plant.js'
 
-/** Every bug that can be planted. */
+/**
+ * All bugs that can be injected to test that the simulator's checks detect them (mutation testing).
+ */
 export const PLANTS: readonly Plant[] = [
   ...MEMBERSHIP_PLANTS,
   ...PROBE_PLANTS,
@@ -18,7 +20,10 @@ export const PLANTS: readonly Plant[] = [
   ...DRIVER_PLANTS,
 ]
 
-/** Plants a bug; returns a function that removes it. Callers check that the name is known. */
+/**
+ * Injects the named bug and returns a function that removes it. The caller must ensure that the
+ * name exists.
+ */
 export function injectBug(name: string): () => void {
   return (PLANTS.find((plant) => plant.name === name) as Plant).plant()
 }

@@ -10,9 +10,9 @@ import {
 import type { Plan } from '../plans/plan.js'
 import { replace, type Internals, type Plant } from './plant.js'
 
-// Bugs of the merge rule, of refuting, and of suspicions.
+// Injected bugs in merging membership updates, refuting accusations and timing suspicions.
 
-/** Takes over the word of a claim without comparing it with the word that is held. */
+/** Overwrites a member's incarnation and state without comparing them with the current ones. */
 function overwriteStatus(membership: Internals, member: core.MemberIndex, word: number): void {
   const old = membership.table.word(member)
   membership.view.subtract(membership.table.hash(member), membership.table.hashHigh(member), old)
@@ -23,7 +23,8 @@ function overwriteStatus(membership: Internals, member: core.MemberIndex, word: 
 }
 
 /**
- * Changes how updates about other known members are merged: `judge` is true if it has dealt with one.
+ * Intercepts incoming updates about other known members. If `intercept` returns true, the normal
+ * merge is skipped.
  */
 function interceptMerge(
   intercept: (
@@ -44,7 +45,7 @@ function interceptMerge(
 }
 
 const OTHERS = Array.from({ length: 13 }, (_, i) => i + 1)
-/** Many members are suspected at one time, some of them for longer than others. */
+/** A plan in which many members are suspected at the same time, with different deadlines. */
 const MANY_SUSPECTS: Partial<Plan> = {
   nodes: 16,
   faults: [
@@ -127,7 +128,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
         return function (at, known, accuser) {
-          // Only from the second accuser on.
+          // Skip the duplicate check while there is only one accuser, so that this accuser can
+          // confirm its own suspicion.
           return known > 1 && isKnown.call(this, at, known, accuser)
         }
       })
@@ -202,7 +204,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     name: 'left-revived',
     says: 'a member that has left is taken for alive again when it still answers',
     finds: ['S14', 'S2', 'S3'],
-    // A leave, while others accuse the same incarnation.
+    // Two members leave while other members suspect them in the same incarnation.
     where: {
       faults: [
         { kind: 'loss', atMs: 1_000, forMs: 20_000, with: { rate: 0.5 } },

@@ -2,9 +2,9 @@ import { RingMembers } from '../../lib/ownership/testing.js'
 import { AVAILABLE, CALM } from './ring-plans.js'
 import { replace, type Internals, type Plant } from './plant.js'
 
-// Bugs of the placement: which member should own a slot.
+// Injected bugs in the placement, which decides which member should own each slot.
 
-/** Calls `spoil` after each change of a roll. */
+/** Calls `corrupt` after every change of a ring's participants. */
 function afterChange(corrupt: (ringMembers: Internals) => void): () => void {
   return replace(RingMembers, 'change', (change) => {
     return function* (members) {

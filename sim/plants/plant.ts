@@ -1,30 +1,34 @@
 import { assert } from '../../lib/base/error.js'
 import type { Plan } from '../plans/plan.js'
 
-/** A bug that can be planted in the engine, to see whether the checks find it. */
+/**
+ * A deliberate bug that can be injected into gyre to test that the simulator's checks detect it.
+ */
 export interface Plant {
   readonly name: string
   readonly says: string
-  /** The checks of which at least one must find it. */
+  /** The names of the checks that can detect the bug. At least one of them must fail. */
   readonly finds: readonly string[]
-  /** The plan in which it shows, if a swarm of the usual faults does not show it. */
+  /** The plan that exposes the bug. Only needed if the default random faults do not expose it. */
   readonly where?: Partial<Plan>
-  /** Plants the bug; returns a function that removes it. */
+  /** Injects the bug and returns a function that removes it. */
   plant(): () => void
 }
 
-/** The methods of a class, as a planted bug sees them. */
+/** The methods of a class prototype, including the private ones. */
 // oxlint-disable-next-line typescript/no-explicit-any -- private methods have no types from outside
 export type Methods = Record<string, (...args: any[]) => any>
 
-/** A part of the engine, as a planted bug sees it. */
+/** An internal object whose private members an injected bug accesses without type checking. */
 // oxlint-disable-next-line typescript/no-explicit-any -- as above
 export type Internals = any
 
 /**
- * Replaces a method; `make` is given the original one. Returns a function that puts the original back.
- * For this, classes of gyre have `private` methods, and not `#private` ones, which cannot be replaced. Both
- * were measured to be equally fast.
+ * Replaces a method with the result of `make`, which receives the original method. Returns a
+ * function that restores the original.
+ *
+ * To make this possible, gyre's classes use TypeScript's `private` instead of `#private` methods,
+ * which cannot be replaced. Benchmarks showed no difference in speed.
  */
 export function replace(
   target: { readonly prototype: object },

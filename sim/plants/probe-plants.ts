@@ -11,7 +11,7 @@ import {
 } from '../../lib/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
-// Bugs of probing, of gossip, and of healing.
+// Injected bugs in probing, gossip and partition healing.
 
 export const PROBE_PLANTS: readonly Plant[] = [
   {
@@ -105,7 +105,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(RumourQueue, 'recordSend', (sent) => {
         return function (rumour) {
-          // `RumourQueue` has lists for fewer than 64 sends.
+          // Stop counting at 60, because the rumour queue only supports send counts below 64.
           if (this.sendsOf(this.memberOf(rumour)) < 60) sent.call(this, rumour, Infinity)
         }
       })
@@ -130,7 +130,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
     name: 'talks-to-strangers',
     says: 'strangers are answered many times over',
     finds: ['S18'],
-    // A flipped bit changes the id of a sender, which makes it a stranger.
+    // A flipped bit in the sender's id makes a datagram appear to come from an unknown member.
     where: { faults: [{ kind: 'corrupt', atMs: 1_000, with: { rate: 0.3, checksum: 'none' } }] },
     plant: () => {
       return replace(PacketSender, 'ack', (ack) => {
@@ -201,7 +201,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
         return function (now, from, bytes, length) {
           const own = this.label
           this.label = bytes[1] | (bytes[2] << 8) | (bytes[3] << 16) | (bytes[4] << 24)
-          // The check of the receiver's id would also reject these packets.
+          // Disable the check of the receiver's id too, because it would also reject these packets.
           Object.defineProperty(this, 'isMisdelivered', { value: false })
           receive.call(this, now, from, bytes, length)
           this.label = own

@@ -1,12 +1,12 @@
 import { DEFAULT_RING } from '../plans/ring-plan.js'
 import type { Fault, Plan } from '../plans/plan.js'
 
-// Plans in which the bugs of rings show.
+// The plans that expose the injected bugs in rings.
 
 export const AVAILABLE: Partial<Plan> = { ring: { ...DEFAULT_RING, slots: 64 } }
 export const MAJORITY: Partial<Plan> = { ring: { ...DEFAULT_RING, mode: 'majority', slots: 16 } }
 
-/** The voters are replaced while a member is cut off. */
+/** A plan in which the voters are replaced while one member is isolated. */
 export const NEW_VOTERS: Partial<Plan> = {
   ...MAJORITY,
   nodes: 3,
@@ -16,7 +16,10 @@ export const NEW_VOTERS: Partial<Plan> = {
     { kind: 'voters', atMs: 15_500, nodes: [0] },
   ],
 }
-/** Voters are replaced after one member stood still, and while its packets are lost. */
+/**
+ * A plan in which the voters are replaced after one member has stalled, and while packets are being
+ * dropped.
+ */
 export const SILENT_VOTERS: Partial<Plan> = {
   ...MAJORITY,
   nodes: 3,
@@ -29,13 +32,16 @@ export const SILENT_VOTERS: Partial<Plan> = {
     { kind: 'cut', atMs: 18_139, forMs: 2_261, from: [0, 2] },
   ],
 }
-/** Of the two voters that know the latest term, one is gone, and the other one starts again. */
+/**
+ * A plan in which both voters that know the latest term are killed, and only one of them restarts.
+ */
 export const OLD_VOTERS: Partial<Plan> = {
   ...MAJORITY,
   nodes: 3,
   durationMs: 40_000,
   faults: [
-    // The others take its slots, and end before it can hear of their terms: one voter alone remembers them.
+    // Nodes 1 and 2 take over the slots of node 0, and are killed before node 0 learns their terms.
+    // Only the restarted voter can remember those terms.
     { kind: 'isolate', atMs: 12_000, forMs: 15_000, nodes: [0] },
     { kind: 'kill', atMs: 26_900, nodes: [1, 2] },
     { kind: 'restart', atMs: 30_000, nodes: [1] },
@@ -47,5 +53,5 @@ export const PLANNED_CHANGES: Fault[] = [
   { kind: 'withdraw', atMs: 8_000, nodes: [2, 3] },
   { kind: 'join', atMs: 15_000, nodes: [1] },
 ]
-/** Only planned changes: members leave the ring and join it. */
+/** A plan without failures, in which members gracefully leave and rejoin the ring. */
 export const CALM: Partial<Plan> = { ...AVAILABLE, durationMs: 25_000, faults: PLANNED_CHANGES }

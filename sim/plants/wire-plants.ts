@@ -1,7 +1,7 @@
 import { PacketSender, SwimNode } from '../../lib/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
-// Bugs of what comes in and goes out.
+// Injected bugs in sending and receiving datagrams.
 
 export const WIRE_PLANTS: readonly Plant[] = [
   {

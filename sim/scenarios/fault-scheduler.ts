@@ -3,26 +3,32 @@ import type { Faultable } from '../world/faultable.js'
 import { FAULTS } from './faults.js'
 import { NETWORK_FAULTS } from './network-faults.js'
 
-/** A world that faults act on, and that tells its observers of them. */
+/** A simulation into which faults can be injected, and which notifies its observers of them. */
 export type FaultyWorld = Faultable & {
   noteFault(name: string, nodes: readonly number[], begins: boolean): void
 }
 
-/** Begins the faults of a plan at their times, and ends them. */
+/** Starts and ends the faults of a plan at their scheduled times. */
 export class FaultScheduler {
   private readonly world: FaultyWorld
   private readonly awaitSettled: (finish: () => void) => void
-  /** What ends each fault that has no end of its own. */
+  /** The functions that `heal` calls to end the faults that may still be active. */
   private readonly ends: (() => void)[] = []
   private healed = false
 
-  /** `awaitSettled`: ends a fault that lasts until the views have settled. */
+  /**
+   * @param awaitSettled Calls `finish` once the membership views have settled. Used for faults with
+   * `untilSettled`.
+   */
   constructor(world: FaultyWorld, awaitSettled: (finish: () => void) => void) {
     this.world = world
     this.awaitSettled = awaitSettled
   }
 
-  /** `salt`: tells the random draws of this fault from those of others of its kind. */
+  /**
+   * Schedules a fault. `salt` makes its random numbers independent of those of other faults of the
+   * same kind.
+   */
   schedule(fault: Fault, salt: number): void {
     const { world } = this
     const { kind, atMs, forMs } = fault
@@ -43,14 +49,15 @@ export class FaultScheduler {
         this.awaitSettled(finish)
         return
       }
-      // What is wrong with the network ends with all of its rules, at the latest.
+      // A network fault ends with the fault phase at the latest, even if its own duration is
+      // longer.
       const isNetworks = kind === 'address' || Object.hasOwn(NETWORK_FAULTS, kind)
       if (forMs === undefined || isNetworks) this.ends.push(finish)
       if (forMs !== undefined) world.at(world.now + forMs, finish)
     })
   }
 
-  /** Ends all faults; none begins any more. */
+  /** Ends the active faults and prevents any further fault from starting. */
   heal(): void {
     this.healed = true
     for (const end of this.ends) end()

@@ -2,29 +2,35 @@ import type { Rule } from '../network/packet.js'
 import type { Faultable } from '../world/faultable.js'
 import { nodesOf, type Fault } from '../plans/plan.js'
 
-/** An argument of a fault: its range, and its value if it is left out (`usual`). */
+/**
+ * Describes one argument of a fault, including its valid range (`least` to `most`) and its default
+ * (`usual`).
+ */
 export interface Argument {
   readonly says: string
   readonly least: number
   readonly most: number
   readonly usual: number
-  /** How it is written in a file: a time with its unit, a rate, a plain number, a node, one of words. */
+  /**
+   * The type of the argument in a scenario file, which is a duration, a rate, a plain number, a
+   * node index, or a list of allowed keywords. The first keyword is the default.
+   */
   readonly unit: 'ms' | 'rate' | 'number' | 'node' | readonly string[]
 }
 
-/** One kind of fault: what it does, its arguments, and how it begins and ends. */
+/** Defines one kind of fault, including its description, its arguments, and how it is injected. */
 export interface FaultSpec {
   readonly says: string
   /**
-   * What it concerns: `nodes`; packets from some nodes to others (`links`), or all packets; or the sides
-   * of a partition (`groups`).
+   * What the fault applies to: individual `nodes`, the `links` from some nodes to others, or the
+   * `groups` of a partition.
    */
   readonly about: 'nodes' | 'links' | 'groups'
-  /** Whether it lasts for a while; otherwise it happens at once, and takes no `for`. */
+  /** True if the fault has a duration. Otherwise it is instantaneous and does not accept `for`. */
   readonly lasts: boolean
-  /** Its arguments, by name. */
+  /** The arguments that the fault accepts, keyed by name. */
   readonly takes: Readonly<Record<string, Argument>>
-  /** Begins the fault; returns a function that ends it. */
+  /** Injects the fault and returns a function that ends it. */
   begin(world: Faultable, fault: Fault, salt: number): () => void
 }
 
@@ -45,7 +51,7 @@ export function count(says: string, least: number, most: number, usual: number):
   return { says, least, most, usual, unit: 'number' }
 }
 
-/** A fault with its arguments; those left out have their usual values. */
+/** A fault with accessors for its arguments, which return the default for an omitted argument. */
 export interface ResolvedFault extends Fault {
   number(name: string): number
   word(name: string): string
@@ -59,7 +65,7 @@ export function withDefaults(takes: FaultSpec['takes'], fault: Fault): ResolvedF
   }
 }
 
-/** A fault that begins, and ends, at each of its nodes by itself. */
+/** Defines a fault that begins and ends independently on each affected node. */
 export function onNodes<World extends Faultable = Faultable>(
   says: string,
   takes: FaultSpec['takes'],
@@ -79,7 +85,7 @@ export function onNodes<World extends Faultable = Faultable>(
   }
 }
 
-/** A fault that adds rules to the network for its nodes. */
+/** Defines a fault that adds network rules for the affected nodes. */
 export function byRules(
   says: string,
   takes: FaultSpec['takes'],
@@ -92,7 +98,7 @@ export function byRules(
   return { says, takes, about: 'nodes', lasts: true, begin }
 }
 
-/** A fault that adds one rule to the network, for packets from some nodes to others. */
+/** Defines a fault that adds one network rule for the packets between its `from` and `to` nodes. */
 export function onLinks(
   says: string,
   takes: FaultSpec['takes'],

@@ -4,7 +4,7 @@ import type { FaultKind } from '../plans/plan.js'
 import { PROCESS_FAULTS } from './process-faults.js'
 import { PROGRAM_FAULTS } from './program-faults.js'
 
-/** Every kind of fault. */
+/** The definitions of all kinds of faults, keyed by the names used in scenarios. */
 export const FAULTS: Readonly<Record<FaultKind, FaultSpec>> = {
   ...PROCESS_FAULTS,
   ...NETWORK_FAULTS,

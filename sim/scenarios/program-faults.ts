@@ -3,7 +3,10 @@ import { SimError } from '../plans/sim-error.js'
 import type { Faultable } from '../world/faultable.js'
 import { count, withDefaults, ms, rate, type FaultSpec, type ResolvedFault } from './fault-spec.js'
 
-/** The ways in which a callback can misbehave. `mixed` picks one of the others for each call. */
+/**
+ * The ways in which an application callback can misbehave. `mixed` picks one of the other ways for
+ * each call.
+ */
 export const MISBEHAVIOURS: readonly string[] = [
   'mixed',
   'slow',
@@ -15,7 +18,7 @@ export const MISBEHAVIOURS: readonly string[] = [
   'twice',
 ]
 
-/** The groups of callbacks that the fault `misbehave` can select. */
+/** The groups of callbacks that the `misbehave` fault can select. */
 export const CALLBACKS: readonly string[] = [
   'all',
   'acquire',
@@ -28,7 +31,10 @@ export const CALLBACKS: readonly string[] = [
   'runs',
 ]
 
-/** A world that runs real clusters and users' code. Each method returns a function that ends the fault. */
+/**
+ * A simulation that runs real clusters and application code. Each method injects a fault and
+ * returns a function that ends it.
+ */
 export interface FaultablePrograms extends Faultable {
   misbehave(index: number, fault: ResolvedFault): () => void
   weight(index: number, fault: ResolvedFault): () => void
@@ -48,7 +54,7 @@ function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes'])
   }
 }
 
-/** The faults that act on the program of a process. */
+/** The definitions of the faults that affect the application code of a process. */
 export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
   misbehave: onPrograms('misbehave', 'the callbacks that the program passes to gyre misbehave', {
     how: { ...ms('in which way', 0), unit: MISBEHAVIOURS },
@@ -61,7 +67,10 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
   }),
 }
 
-/** @throws SimError `USAGE` if the fault needs a program, which a scenario does not have. */
+/**
+ * @throws SimError `USAGE` if this kind of fault needs application code, which a scenario does not
+ * run.
+ */
 export function checkEngineFault(kind: string): void {
   if (!Object.hasOwn(PROGRAM_FAULTS, kind)) return
   const reason = 'a scenario runs no user code. Use it in the faults of simulate()'

@@ -3,59 +3,80 @@ import type { Span } from '../../lib/terminal/index.js'
 import type { Budget, Entry, NodeSet, Scenario } from './scenario.js'
 import type { Swarm } from './swarm.js'
 
-/** The options of `scenario`; all but the name have defaults. Times are virtual milliseconds. */
+/** The options of `scenario()`. Only `name` is required. All times are in virtual milliseconds. */
 export interface ScenarioOptions {
   readonly name: string
-  /** What happens, in one line. */
+  /** A one-line description of what happens in the scenario. */
   readonly says?: string
-  /** Where the scenario, or its figures, come from. */
+  /** The paper, issue or project that the scenario or its limits are based on. */
   readonly source?: string
-  /** The expected outcome, for people. */
+  /** A description of the expected outcome, which is shown in reports. */
   readonly expected?: string
-  /** @default 8 */
+  /**
+   * The number of nodes.
+   *
+   * @default 8
+   */
   readonly nodes?: number
   readonly profile?: Plan['profile']
   readonly protocol?: Plan['protocol']
   readonly network?: Plan['network']
   /**
-   * `together`: all nodes run and know each other at the start. `empty`: none runs yet. @default
-   * 'together'
+   * With `together`, all nodes are running and know each other at the start. With `empty`, no node
+   * is running yet.
+   *
+   * @default 'together'
    */
   readonly start?: Plan['start']
-  /** The number of clusters that share the network: node i is in cluster i mod `clusters`. @default 1 */
+  /**
+   * The number of separate clusters that share the network. Node i belongs to cluster `i %
+   * clusters`.
+   *
+   * @default 1
+   */
   readonly clusters?: number
-  /** How long the phase of faults lasts. @default 60,000 */
+  /**
+   * The duration of the fault phase, in milliseconds.
+   *
+   * @default 60_000
+   */
   readonly durationMs?: number
   /**
-   * How long coming to rest may take after the faults. By default the bound that follows from the
-   * protocol's options.
+   * The time in milliseconds that the cluster may take to settle after the faults end. By default,
+   * the limit is derived from the protocol options.
    */
   readonly settleMs?: number
-  /** The history that the cluster goes through first, such as `PRELUDES.long`. */
+  /**
+   * A history of restarts and replacements to simulate before the first fault, such as
+   * `PRELUDES.long`.
+   */
   readonly prelude?: Plan['prelude']
-  /** Random faults, on top of those that are added one by one. */
+  /** Random faults to inject in addition to those added with `at` and `every`. */
   readonly swarm?: Swarm
-  /** Upper bounds of figures of the outcome, as `{ falseDeaths: 0 }`. */
+  /** Upper limits for the metrics of each run, for example `{ falseDeaths: 0 }`. */
   readonly expect?: Scenario['expect']
-  /** Upper bounds of figures over all runs of a sweep, as `{ detectionMs: { p99: 1_000 } }`. */
+  /**
+   * Upper limits for statistics across all runs of a sweep, for example `{ detectionMs: { p99:
+   * 1_000 } }`.
+   */
   readonly budget?: Budget
-  /** Situations that a sweep must have met at least once; names of `SITUATIONS`. */
+  /** The names of the `SITUATIONS` that must occur in at least one run of a sweep. */
   readonly sometimes?: readonly string[]
 }
 
-/** The nodes that a fault concerns, how long it lasts, and its arguments. */
+/** The affected nodes, the duration and the arguments of a fault. */
 export interface FaultOptions {
   readonly nodes?: NodeSet
   readonly from?: NodeSet
   readonly to?: NodeSet
   readonly groups?: readonly (readonly number[])[]
-  /** A time, or the range from which the seed chooses one. */
+  /** The duration in milliseconds, or a range from which the seed selects a duration. */
   readonly forMs?: Span
   readonly untilSettled?: boolean
   readonly with?: Readonly<Record<string, Span | string>>
 }
 
-/** Builds a scenario in code: `scenario({ name }).at(2_000, 'crash', { nodes: [1] }).build()`. */
+/** Builds a scenario in code. Create a builder with `scenario()`. */
 export class ScenarioBuilder {
   private readonly options: ScenarioOptions
   private readonly entries: Entry[] = []
@@ -64,14 +85,22 @@ export class ScenarioBuilder {
     this.options = options
   }
 
-  /** Adds a fault that begins at `atMs`. */
+  /**
+   * Adds a fault that begins at the virtual time `atMs`.
+   *
+   * @example
+   * builder.at(2_000, 'stall', { nodes: [1], forMs: 500 })
+   */
   at(atMs: number, kind: FaultKind, faultOptions: FaultOptions = {}): this {
     return this.add({ atMs }, kind, faultOptions)
   }
 
   /**
-   * Adds a fault that begins every `everyMs`, for the first time after one interval, until `untilMs`; by
-   * default until the phase of faults ends.
+   * Adds a fault that repeats every `everyMs`, starting after the first interval. It repeats until
+   * `untilMs`, which defaults to the end of the fault phase.
+   *
+   * @example
+   * builder.every(10_000, 'restart', { nodes: { random: 1 } })
    */
   every(everyMs: number, kind: FaultKind, faultOptions: FaultOptions = {}, untilMs?: number): this {
     return this.add({ atMs: everyMs, everyMs, untilMs }, kind, faultOptions)
@@ -103,7 +132,13 @@ export class ScenarioBuilder {
   }
 }
 
-/** Starts to build a scenario: add faults with `at` and `every`, then call `build`. */
+/**
+ * Creates a scenario builder. Add faults with `at` and `every`, then call `build`.
+ *
+ * @example
+ * const crash = scenario({ name: 'crash', nodes: 5 }).at(2_000, 'crash', { nodes: [1] }).build()
+ * const outcome = run(planOf(crash, 1), 1)
+ */
 export function scenario(options: ScenarioOptions): ScenarioBuilder {
   return new ScenarioBuilder(options)
 }

@@ -22,8 +22,14 @@ const refuse = (message: string): never => {
 }
 
 /**
- * Reads a scenario as docs/guides/simulator.md describes it.
- * @throws SimError `USAGE`: what is wrong, with file, line and column.
+ * Parses a scenario in the YAML format described in docs/guides/simulator.md.
+ *
+ * @param file The file name, which is used in error messages and as the default name of the
+ * scenario.
+ * @throws SimError `USAGE` if the scenario is invalid. The message includes the file, line and
+ * column.
+ * @example
+ * const crash = readScenario('timeline: [{ at: 2s, crash: 1 }]', 'crash.yaml')
  */
 export function readScenario(text: string, file: string): Scenario {
   const fields = readDocument(text, file, refuse).fields(
@@ -90,7 +96,7 @@ export function readScenario(text: string, file: string): Scenario {
   }
 }
 
-/** `short`, `long`, or a mapping of counts that default to 0. */
+/** Parses a prelude, which is `short`, `long`, or a mapping of counts that default to 0. */
 function preludeOf(value: Value): Prelude {
   if (!value.isMapping) return PRELUDES[value.oneOf(['short', 'long'])]
   const fields = value.fields(...Object.keys(PRELUDES.short))
@@ -113,7 +119,7 @@ const RING_FIELDS = [
   'drain',
 ] as const
 
-/** `nodes`: participants are below this. */
+/** Parses the `ring` section. The index of every participant must be lower than `nodes`. */
 function ringOf(value: Value | undefined, nodes: number): RingPlan | undefined {
   if (value === undefined) return undefined
   const fields = value.fields(...RING_FIELDS)
@@ -148,7 +154,7 @@ function optionsOf(value: Value | undefined, profile: ProfileName): Partial<Prot
     }
   }
   for (const [name, option] of fields) check(option, { [name]: options[name] })
-  // Some options must fit each other.
+  // Validate the options together too, because some of them constrain each other.
   if (value !== undefined) check(value, options)
   return options
 }
@@ -167,7 +173,10 @@ function networkOf(value: Value | undefined): NetworkOptions {
   }
 }
 
-/** `2ms`, or a mapping with the shape and its numbers. */
+/**
+ * Parses a latency, which is either a constant such as `2ms` or a mapping that describes a
+ * distribution.
+ */
 function latencyOf(value: Value): Latency {
   if (!value.isMapping) return { kind: 'constant', ms: value.ms() }
   const fields = value.fields('uniform', 'min', 'exponential', 'lognormal', 'sigma')

@@ -4,47 +4,58 @@ import { SimError } from '../plans/sim-error.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import { swarmFaults, type Swarm } from './swarm.js'
 
-/** The nodes of a fault: a list, all, or a number of random ones, which the seed chooses. */
+/**
+ * Selects the nodes of a fault, as a list of indexes, all nodes, or a number of nodes that the seed
+ * picks at random.
+ */
 export type NodeSet = readonly number[] | 'all' | { readonly random: number }
 
-/** One entry of a timeline: a fault once, or again and again. */
+/** One entry of a timeline, which injects a fault once or repeatedly. */
 export interface Entry {
   readonly fault: Omit<Fault, 'atMs' | 'forMs' | 'nodes' | 'from' | 'to' | 'with'>
   readonly atMs: Span
   readonly forMs?: Span
   readonly everyMs?: number
   readonly untilMs?: number
-  /** One fault for each of these nodes, `everyMs` apart; instead of `nodes`. */
+  /** Injects the fault into each of these nodes in turn, `everyMs` apart. Replaces `nodes`. */
   readonly each?: readonly number[]
   readonly nodes?: NodeSet
   readonly from?: NodeSet
   readonly to?: NodeSet
-  /** The arguments of the fault, by name; times may be ranges. */
+  /** The arguments of the fault, keyed by name. A duration may be a range. */
   readonly with?: Readonly<Record<string, Span | string>>
 }
 
-/** Faults on a cluster, and the expected outcome. Build one with `scenario()`, or in YAML. */
+/**
+ * A cluster, the faults to inject into it, and the expected outcome. Create a scenario with
+ * `scenario()` or `readScenario()`.
+ */
 export interface Scenario {
   readonly name: string
   readonly says: string
-  /** Where the figures come from. */
+  /** The paper, issue or project that the scenario or its limits are based on. */
   readonly source: string
-  /** What is expected, for people. */
+  /** A description of the expected outcome, which is shown in reports. */
   readonly expected: string
   readonly plan: Omit<Plan, 'faults' | 'name'>
-  /** The seed chooses the number of nodes, from this one up to that of the plan. */
+  /**
+   * The minimum number of nodes. If set, the seed selects a number between this value and
+   * `plan.nodes`.
+   */
   readonly nodesLeast?: number
-  /** The voters of the ring, in mode `majority`. */
+  /** The voters of the ring in mode `majority`. */
   readonly voters?: NodeSet
   readonly timeline: readonly Entry[]
   readonly swarm?: Swarm
-  /** Upper bounds of figures of each run. */
+  /** Upper limits for the metrics of each run. */
   readonly expect: Readonly<Record<string, number>>
-  /** Upper bounds of figures over all runs of a sweep; see `Budget`. */
+  /** Upper limits for statistics across all runs of a sweep. */
   readonly budget: Budget
 }
 
-/** For each figure: the most that its mean, median or 99th percentile over the runs of a sweep may be. */
+/**
+ * Upper limits for the mean, median or 99th percentile of each metric across all runs of a sweep.
+ */
 export type Budget = Readonly<
   Record<string, { readonly mean?: number; readonly p50?: number; readonly p99?: number }>
 >
@@ -53,7 +64,12 @@ const PURPOSE = 0x73636e72
 const SPANS = 0x7370616e
 const SIZE = 0x73697a65
 
-/** The plan of a scenario for one seed: all that the seed decides is written out. */
+/**
+ * Resolves every random choice in a scenario for one seed, and returns the resulting plan.
+ *
+ * @example
+ * const outcome = run(planOf(myScenario, 42), 42)
+ */
 export function planOf(scenario: Scenario, seed: number): Plan {
   const { durationMs, ring } = scenario.plan
   const nodes = sizeOf(scenario, seed)
@@ -72,7 +88,7 @@ function sizeOf({ plan, nodesLeast = plan.nodes }: Scenario, seed: number): numb
   return nodesLeast + Math.floor(draw(seed, SIZE, 0, 0, 0) * (plan.nodes - nodesLeast + 1))
 }
 
-/** What the seed decides about one entry of a timeline. */
+/** Makes the random choices for one timeline entry, deterministically from the seed. */
 class SeededChoices {
   private readonly seed: number
   private readonly entry: number
@@ -96,7 +112,10 @@ class SeededChoices {
     return [...chosen]
   }
 
-  /** `what`: tells the ranges of one entry apart. */
+  /**
+   * Selects a duration from a range. `what` distinguishes the ranges within one entry, so that they
+   * are independent.
+   */
   msOf(span: Span, turn: number, what: number): number {
     if (typeof span === 'number') return span
     const [least, most] = span
@@ -104,7 +123,7 @@ class SeededChoices {
   }
 }
 
-/** The faults of one entry, each at its own time. */
+/** Expands a timeline entry into one fault per repetition. */
 function faultsOf(entry: Entry, durationMs: number, choices: SeededChoices): Fault[] {
   const { fault, atMs, forMs, everyMs, untilMs = durationMs, each } = entry
   const turnsOf = (firstMs: number): number => {
@@ -131,7 +150,7 @@ function faultsOf(entry: Entry, durationMs: number, choices: SeededChoices): Fau
 
 function checkNodes(name: string, nodes: number, faults: readonly Fault[]): void {
   for (const { kind, nodes: on = [], from = [], to = [], groups = [], with: given } of faults) {
-    // The other node of a takeover.
+    // The `takeover` fault names a second node in its `of` argument.
     const other = Number(given?.of ?? 0)
     const beyond = [...on, ...from, ...to, ...groups.flat(), other].find((node) => node >= nodes)
     if (beyond === undefined) continue

@@ -4,7 +4,7 @@ import type { Scenario } from './scenario.js'
 
 const FILES = new URL('./files/', import.meta.url)
 
-/** The scenarios that come with the package, by name. */
+/** Returns the scenarios that are included in the package, sorted by file name. */
 export function shippedScenarios(): Scenario[] {
   return readdirSync(FILES)
     .toSorted()

@@ -2,17 +2,20 @@ import { draw } from '../network/draw.js'
 import { FAULTS } from './faults.js'
 import { others, type Fault, type FaultKind } from '../plans/plan.js'
 
-/** Random faults: how many, of which kinds, and when. The seed decides the rest. */
+/**
+ * Describes a set of random faults by their number, kinds and time window. The seed determines the
+ * individual faults.
+ */
 export interface Swarm {
   readonly faults: number
   readonly kinds: readonly FaultKind[]
   readonly fromMs: number
   readonly untilMs: number
-  /** Each lasts 500 ms, and a random time below this on top. */
+  /** Each fault lasts 500 ms plus a random time of up to this many milliseconds. */
   readonly forMs: number
 }
 
-/** Faults that slow a process down, shift its clock, or split the network. */
+/** Faults that slow down a process, disturb its clock, or partition the network. */
 export const DISTURBING_KINDS: readonly FaultKind[] = [
   'stall',
   'suspend',
@@ -27,10 +30,10 @@ export const DISTURBING_KINDS: readonly FaultKind[] = [
   'address',
 ]
 
-/** Faults that keep all packets of a kind from some links. */
+/** Faults that block all packets of one protocol, or of both, on some links. */
 const BLOCKING_KINDS: readonly FaultKind[] = ['cut', 'noudp', 'notcp', 'reject']
 
-/** Faults of links between nodes. */
+/** Faults that affect the links between nodes. */
 export const LINK_KINDS: readonly FaultKind[] = [
   'swizzle',
   ...BLOCKING_KINDS,
@@ -41,7 +44,7 @@ export const LINK_KINDS: readonly FaultKind[] = [
   'reorder',
 ]
 
-/** The kinds of faults that a swarm draws from by default. */
+/** The kinds of faults that a swarm selects from by default. */
 export const USUAL_KINDS: readonly FaultKind[] = [
   'crash',
   'kill',
@@ -61,14 +64,14 @@ export const USUAL_KINDS: readonly FaultKind[] = [
 const PURPOSE = 0x73776172
 
 /**
- * Seconds by which wall clocks are set. A few in a row stay below a day: beyond it, no process that starts is
- * let in.
+ * The amounts, in seconds, by which a random fault shifts a wall clock. Several shifts in a row
+ * must total less than a day, because a process whose clock is off by more cannot join.
  */
 const CLOCK_STEPS_SECONDS: readonly number[] = [3, 600, 10_800]
 
 /**
- * The faults of a swarm, sorted by time. Each has random draws of its own, so that it does not depend on
- * the others.
+ * Generates the random faults of a swarm, sorted by start time. Each fault uses its own random
+ * numbers, so it does not depend on the other faults.
  */
 export function swarmFaults(swarm: Swarm, nodes: number, seed: number): Fault[] {
   const faults = Array.from({ length: swarm.faults }, (_, i) => randomFault(swarm, nodes, seed, i))
@@ -86,7 +89,8 @@ function randomFault(swarm: Swarm, nodes: number, seed: number, i: number): Faul
   if (about === 'groups') return { kind, ...lasts, groups: sidesOf(nodes, some, random) }
   if (about === 'nodes') {
     const all = kind === 'swizzle' || kind === 'majorities'
-    // A wrong address is one machine's: members that are all out of reach cannot vouch for each other.
+    // Give only one node a wrong address, because several unreachable members could not relay
+    // probes for each other.
     const concerned = kind === 'address' ? some.slice(0, 1) : some
     const fault = { kind, ...lasts, nodes: all ? others(nodes, []) : concerned }
     if (kind !== 'step') return fault
@@ -103,15 +107,18 @@ function randomFault(swarm: Swarm, nodes: number, seed: number, i: number): Faul
   return { ...fault, from: some }
 }
 
-/** How many nodes a fault is for: in half of all cases up to three, else any number but all. */
+/**
+ * Chooses how many nodes a fault affects. Half of all faults affect at most three nodes, and the
+ * rest affect any number short of all nodes.
+ */
 function sizeOf(nodes: number, at: number): number {
   const few = Math.max(1, Math.min(3, nodes >> 2))
   return 1 + Math.floor(at < 0.5 ? 2 * at * few : (2 * at - 1) * (nodes - 1))
 }
 
 /**
- * The sides of a partition: some nodes and all others; or three sides; or some that reach both sides, so
- * that it is partial.
+ * Chooses the groups of a random partition. The result is a two-way split, a three-way split, or a
+ * partial partition in which some nodes still reach both sides.
  */
 function sidesOf(nodes: number, some: number[], random: (what: number) => number): number[][] {
   const rest = others(nodes, some)

@@ -5,15 +5,19 @@ import type { Entry, NodeSet } from './scenario.js'
 
 export const KINDS: readonly FaultKind[] = Object.keys(FAULTS) as FaultKind[]
 
-/** What the entries of a timeline must fit into. */
+/** The limits against which the entries of a timeline are validated. */
 interface TimelineLimits {
-  /** Nodes are below this. */
+  /** The number of nodes. Every node index must be lower than this. */
   readonly nodes: number
-  /** When all faults end, in milliseconds. */
+  /** The duration of the fault phase in milliseconds. Every fault must begin before it ends. */
   readonly durationMs: number
 }
 
-/** Reads one entry of a timeline. @throws SimError `USAGE` */
+/**
+ * Parses one entry of a scenario's timeline.
+ *
+ * @throws SimError `USAGE` if the entry is invalid.
+ */
 export function readEntry(value: Value, limits: TimelineLimits): Entry {
   const fields = value.fields('at', 'every', 'until', 'each', 'for', ...KINDS)
   const kinds = KINDS.filter((kind) => fields.has(kind))
@@ -66,7 +70,10 @@ function groupsOf(
   return { groups }
 }
 
-/** Reads the nodes and arguments of a fault: a mapping, or only its nodes. */
+/**
+ * Parses the value of a fault, which is either a mapping of its nodes and arguments or just its
+ * nodes.
+ */
 function readTargetsAndArguments(
   value: Value,
   kind: FaultKind,
@@ -97,7 +104,7 @@ function readTargetsAndArguments(
   return { with: given, nodes: set('nodes'), from: set('from'), to: set('to') }
 }
 
-/** `3`, `[1, 4]`, `0..7`, `all`, `random 2`. */
+/** Parses a set of nodes, written as `3`, `[1, 4]`, `0..7`, `all` or `random 2`. */
 export function nodesOf(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): NodeSet {
   const numbers = numbersOf(value)
   if (numbers !== undefined) return inRange(value, numbers, nodes)
@@ -108,7 +115,7 @@ export function nodesOf(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>):
   return value.fail('nodes, as 3, [1, 4], 0..7, all or random 2')
 }
 
-/** `3`, `[1, 4]`, `0..7`. */
+/** Parses an explicit list of nodes, written as `3`, `[1, 4]` or `0..7`. */
 export function nodeList(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): number[] {
   const numbers = numbersOf(value) ?? value.fail('nodes, as 3, [1, 4] or 0..7')
   return inRange(value, numbers, nodes)

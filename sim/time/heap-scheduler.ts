@@ -1,13 +1,13 @@
 import type { Scheduler } from './scheduler.js'
 
 /**
- * The second scheduler: a 4-ary heap on (time, order of scheduling), in typed arrays. It is slower than
- * the wheel, but so simple that the wheel is checked against it.
+ * A scheduler implemented as a 4-ary heap in typed arrays, ordered by time and then by insertion
+ * order. It is slower than the timing wheel, but simple enough to serve as the reference in tests.
  */
 export class HeapScheduler implements Scheduler {
   private times = new Float64Array(1_024)
   private orders = new Int32Array(1_024)
-  /** value * 4 + kind */
+  /** The kind and value of each event, packed as `value * 4 + kind`. */
   private payloads = new Int32Array(1_024)
   private size = 0
   private order = 0
@@ -25,7 +25,7 @@ export class HeapScheduler implements Scheduler {
     const order = (this.order = (this.order + 1) | 0)
     while (position > 0) {
       const parent = (position - 1) >> 2
-      // An equal time was scheduled earlier, so it stays above.
+      // A parent with the same time was scheduled earlier, so it stays above the new event.
       if (this.times[parent] <= time) break
       this.move(parent, position)
       position = parent
@@ -57,14 +57,19 @@ export class HeapScheduler implements Scheduler {
     return true
   }
 
-  /** Returns only the next entry. */
+  /**
+   * Writes only the next event to `out`, because the later ones are expensive to find in a heap.
+   */
   peek(out: Int32Array): number {
     if (this.size === 0 || out.length === 0) return 0
     out[0] = this.payloads[0]
     return 1
   }
 
-  /** The child that is due first; 0 if there is none. Four children halve the depth of two. */
+  /**
+   * Returns the position of the child that is due first, or 0 if there is no child. With four
+   * children per node, the heap is half as deep as a binary heap.
+   */
   private firstChild(position: number): number {
     const { times } = this
     const start = 4 * position + 1
@@ -78,7 +83,7 @@ export class HeapScheduler implements Scheduler {
     return first
   }
 
-  /** Orders may wrap around: what counts is their difference. */
+  /** Compares insertion counters by their difference, because the counters can wrap around. */
   private isOlder(position: number, order: number): boolean {
     return ((this.orders[position] - order) | 0) < 0
   }

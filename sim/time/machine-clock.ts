@@ -1,8 +1,8 @@
 import { SteadyClock } from '../../lib/base/steady-clock.js'
 
 /**
- * A machine's own clock: it may run fast or slow against virtual time, stand still, and its wall clock may be
- * stepped. Local time is monotonic and starts level with virtual time.
+ * The clock of a simulated machine. It can drift relative to virtual time or stop, and its wall
+ * clock can be set. Local time is monotonic and initially equals virtual time.
  *
  *     local = base + (time − since) · rate
  */
@@ -10,17 +10,23 @@ export class MachineClock {
   private rate = 1
   private since = 0
   private base = 0
-  /** All clocks of the machine stand still before this virtual time. */
+  /** All clocks of the machine are frozen until this virtual time. */
   private thawsAt = 0
-  /** How long the machine was suspended, in microseconds of local time. */
+  /** The total time for which the machine has been suspended, in microseconds of local time. */
   private suspendedUs = 0
   private time = 0
   private wakesAt = 0
-  /** The clock of a process: what gyre makes of those that its system has. */
+  /**
+   * The production clock, which derives the process's time from the machine's monotonic, wall and
+   * uptime clocks.
+   */
   private readonly steady: SteadyClock
-  /** The seconds by which the wall clock was stepped. They do not change `ms`. */
+  /**
+   * The total number of seconds by which the wall clock has been shifted. The offset does not
+   * affect `ms()`.
+   */
   wallOffsetSeconds = 0
-  /** How often the monotonic clock has stood still. */
+  /** The number of times that the monotonic clock has been stopped. */
   stops = 0
 
   constructor() {
@@ -30,20 +36,23 @@ export class MachineClock {
     this.steady = new SteadyClock({ clocks: { monotonic, wall, uptime } }, { resolutionMs: 100 })
   }
 
-  /** Whole milliseconds of local time, at a virtual time in microseconds. */
+  /** Converts a virtual time in microseconds to the process's local time in whole milliseconds. */
   ms(time: number): number {
     this.time = time
     return this.steady.now()
   }
 
-  /** Milliseconds of the system's monotonic clock, by which timers fire: it stands still while suspended. */
+  /**
+   * Returns the operating system's monotonic time in milliseconds. Timers use this clock, which
+   * stops while the machine is suspended.
+   */
   monotonicMs(time: number): number {
     return (this.localUs(time) - this.suspendedUs) / 1_000
   }
 
   /**
-   * Makes the callback of a timer for `ms`: where the monotonic clock has stood still meanwhile, it calls
-   * `again` with the time that is left.
+   * Wraps the callback of a timer that is set for `ms`. If the monotonic clock has been stopped in
+   * the meantime, the wrapper calls `again` with the remaining time instead of calling `callback`.
    */
   timer(
     world: { readonly time: number },
@@ -55,39 +64,46 @@ export class MachineClock {
     const end = this.monotonicMs(world.time) + ms
     return () => {
       const leftMs = this.stops === stops ? 0 : end - this.monotonicMs(world.time)
-      // Less than a microsecond is an error of rounding.
+      // A remainder of less than a microsecond is a rounding error.
       if (leftMs > 0.001) again(leftMs)
       else callback()
     }
   }
 
-  /** The virtual time in microseconds at which local time reaches `ms` milliseconds. */
+  /** Returns the virtual time, in microseconds, at which local time reaches `ms` milliseconds. */
   timeOf(ms: number): number {
-    // The process has not seen the shortest suspensions: its clock is late by them.
+    // The process does not detect very short suspensions, so its clock lags by their total
+    // duration.
     const unseenUs = Math.max(0, this.suspendedUs - 1_000 * this.steady.suspendedMs)
     return Math.ceil(this.since + (ms * 1_000 + unseenUs - this.base) / this.rate)
   }
 
-  /** From this virtual time on the clock runs fast by `ppm` millionths; slow if negative. */
+  /**
+   * Makes the clock run fast by `ppm` parts per million from the virtual time `time`. A negative
+   * value makes it run slow.
+   */
   drift(time: number, ppm: number): void {
     this.base = this.localUs(time)
     this.since = Math.max(this.thawsAt, time)
     this.rate = 1 + ppm / 1e6
   }
 
-  /** The machine is suspended from this virtual time on: its monotonic clock does not count `us`. */
+  /**
+   * Suspends the machine for `us` microseconds from the virtual time `time`. The monotonic clock
+   * does not advance during that period.
+   */
   suspend(time: number, us: number): void {
     this.suspendedUs += this.sleep(time, us).us * this.rate
   }
 
-  /** All clocks of the machine stand still from this virtual time on, for `us`. */
+  /** Freezes all clocks of the machine for `us` microseconds from the virtual time `time`. */
   freeze(time: number, us: number): void {
     const sleep = this.sleep(time, us)
     this.base = this.localUs(sleep.from)
     this.since = this.thawsAt = sleep.from + sleep.us
   }
 
-  /** Returns the part of a sleep that is new: the machine may sleep already. */
+  /** Records a pause, and returns the part of it that does not overlap an earlier pause. */
   private sleep(time: number, us: number): { readonly from: number; readonly us: number } {
     const from = Math.max(time, this.wakesAt)
     this.wakesAt = Math.max(from, time + us)

@@ -1,25 +1,27 @@
 /**
- * A queue of entries by time. Times are whole microseconds of virtual time, at most 2⁴⁸ (8.9 years). Of
- * entries for the same time, the one scheduled first comes first. Each entry carries a kind and one
- * number for its owner.
+ * A priority queue of events, ordered by virtual time. Times are whole microseconds up to 2⁴⁸ (8.9
+ * years). Events with the same time are returned in insertion order. Each event carries a kind and
+ * one numeric value for the caller.
  */
 export interface Scheduler {
-  /** Entries that wait. */
+  /** The number of pending events. */
   readonly length: number
-  /** The entry taken out last. */
+  /**
+   * The time of the event that `next` removed last. `kind` and `value` belong to the same event.
+   */
   readonly time: number
   readonly kind: number
   readonly value: number
   /**
-   * Adds an entry. `kind` is 0…3, `value` below 2²⁹. `time` is no earlier than the last entry taken out,
-   * nor than any `limit` so far.
+   * Adds an event. `kind` must be between 0 and 3, and `value` must be below 2²⁹. `time` must not
+   * precede the last removed event or any `limit` passed to `next`.
    */
   push(time: number, kind: number, value: number): void
-  /** Takes out the next entry that is due by `limit`; false if there is none. */
+  /** Removes the next event that is due at or before `limit`. Returns false if there is none. */
   next(limit: number): boolean
   /**
-   * Writes the next entries to `out`, as value * 4 + kind, without taking them out: those that are quick
-   * to find, at most as many as `out` has room for. Returns how many.
+   * Writes upcoming events to `out` as `value * 4 + kind`, without removing them, and returns how
+   * many it wrote. An implementation may write only the events that are cheap to find.
    */
   peek(out: Int32Array): number
 }

@@ -1,49 +1,60 @@
 import type { Scheduler } from './scheduler.js'
 
 const LEVELS = 4
-/** Each level has 2¹² places. */
+/** Each level of the wheel has 2¹² buckets. */
 const BITS = 12
 const BUCKETS = 1 << BITS
 const MASK = BUCKETS - 1
-/** Microseconds in a place of level 2. */
+/** The time span of one level 2 bucket, in microseconds. */
 const HIGH_US = 2 ** (2 * BITS)
-/** Words of one level's bitmap, and of the summary above it. */
+/**
+ * The sizes, in 32-bit words, of one level's occupancy bitmap and of the summary of that bitmap.
+ */
 const WORDS = BUCKETS >> 5
 const SUMMARY = WORDS >> 5
-/** Offsets within an entry; offset 0 has the number of the next entry. */
+/** Offsets of the fields within an entry. Offset 0 holds the link to the next entry. */
 const HIGH = 1
 const LOW = 2
 const PAYLOAD = 3
 
 /**
- * A hierarchical timing wheel (Varghese and Lauck, SOSP 1987) in typed arrays: constant time for
- * each entry however many wait.
+ * A hierarchical timing wheel (Varghese and Lauck, SOSP 1987) in typed arrays. Adding or removing
+ * an event takes constant time, regardless of how many are pending.
  *
- *     level 0   4,096 places of 1 µs         the window that time stands in
- *     level 1   4,096 places of 4.1 ms       its places are emptied into level 0, one by one,
- *     level 2   4,096 places of 16.8 s       as time comes to them; and so on
- *     level 3   4,096 places of 19 hours
+ *     level 0   4,096 buckets of 1 µs       the current window
+ *     level 1   4,096 buckets of 4.1 ms     when time reaches a bucket, its events
+ *     level 2   4,096 buckets of 16.8 s     cascade to the lower levels
+ *     level 3   4,096 buckets of 19 hours
  *
- * A place is a list in order of scheduling. An entry goes to level 0 only once time stands in its
- * window, and by then all that was scheduled earlier has been emptied into it: so entries for one
- * time stay in order.
+ * Each bucket is a linked list in insertion order. An event is inserted directly into level 0 only
+ * if it falls in the current window, and by then all earlier events for that window have cascaded.
+ * Events with the same time therefore keep their order.
  */
 export class TimingWheel implements Scheduler {
   time = 0
   kind = 0
   value = 0
   length = 0
-  /** The window of level 0: time / 2²⁴, and its place in level 1. */
+  /**
+   * The current window of level 0, given as time / 2²⁴ (`high`) and as a bucket of level 1
+   * (`middle`).
+   */
   private high = 0
   private middle = 0
-  /** Where the search in level 0 goes on. */
+  /** The level 0 bucket at which the next search starts. */
   private position = 0
   private readonly heads = new Int32Array(LEVELS * BUCKETS).fill(-1)
   private readonly tails = new Int32Array(LEVELS * BUCKETS)
-  /** A bit for each place in use, and a bit for each word of those that is not 0. */
+  /**
+   * `maps` has one bit per non-empty bucket, and `summaries` has one bit per non-zero word of
+   * `maps`.
+   */
   private readonly maps = new Int32Array(LEVELS * WORDS)
   private readonly summaries = new Int32Array(LEVELS * SUMMARY)
-  /** Four numbers an entry: the next one, time / 2²⁴, time mod 2²⁴, value * 4 + kind. */
+  /**
+   * Each entry consists of four integers: the link to the next entry, time / 2²⁴, time mod 2²⁴, and
+   * `value * 4 + kind`.
+   */
   private entries = new Int32Array(4 * 1_024)
   private free = -1
   private used = 0
@@ -72,7 +83,7 @@ export class TimingWheel implements Scheduler {
     }
   }
 
-  /** Returns only entries in the present window of level 0. */
+  /** Writes only the events in the current window of level 0 to `out`. */
   peek(out: Int32Array): number {
     let count = 0
     for (let at = this.find(0, this.position); at >= 0; at = this.find(0, at + 1)) {
@@ -84,7 +95,10 @@ export class TimingWheel implements Scheduler {
     return count
   }
 
-  /** Moves on to the next window with something in it, if that starts by `limit`. */
+  /**
+   * Advances to the next non-empty window. Returns false if there is none that starts at or before
+   * `limit`.
+   */
   private advance(limit: number): boolean {
     const middle = this.find(1, this.middle + 1)
     if (middle >= 0) {
@@ -118,7 +132,7 @@ export class TimingWheel implements Scheduler {
     this.length--
   }
 
-  /** Puts an entry where it belongs as seen from the present window. */
+  /** Inserts an entry into the level and bucket that match its distance from the current window. */
   private insert(entry: number): void {
     const high = this.entries[entry + HIGH]
     const low = this.entries[entry + LOW]
@@ -139,7 +153,7 @@ export class TimingWheel implements Scheduler {
     this.tails[at] = entry
   }
 
-  /** Spreads the entries of one place over the levels below it, in their order. */
+  /** Moves the entries of one bucket to the lower levels, preserving their order. */
   private cascade(at: number): void {
     let entry = this.heads[at]
     this.heads[at] = -1
@@ -156,7 +170,9 @@ export class TimingWheel implements Scheduler {
     if (this.maps[at >> 5] === 0) this.summaries[at >> 10] &= ~(1 << ((at >> 5) & 31))
   }
 
-  /** The first place in use of a level, from a position on; −1 if there is none. */
+  /**
+   * Returns the first non-empty bucket of a level at or after `position`, or -1 if there is none.
+   */
   private find(level: number, position: number): number {
     if (position >= BUCKETS) return -1
     const word = position >> 5

@@ -1,7 +1,10 @@
 import type { Ownership } from '../../../lib/ownership/index.js'
 import type { CheckedWorld } from '../check.js'
 
-/** Whether enough voters run for a slot to have an owner; without voters, whether any member does. */
+/**
+ * Returns true if enough voters are running for the slot to have an owner. In a ring without
+ * voters, one running member is enough.
+ */
 export function canOwn(
   world: Pick<CheckedWorld, 'id' | 'running'>,
   members: readonly { readonly ownership: Pick<Ownership, 'voterConfig'> }[],

@@ -3,10 +3,10 @@ import { isConsideredGone, type SimulatedRing } from '../../world/rings/simulate
 import type { Report } from './slot-ownership-check.js'
 import type { SimulatedRingMember } from '../../world/rings/simulated-ring-member.js'
 
-/** The default load bound of a cluster's rings. */
+/** The default value of the ring option `loadBound`. */
 const LOAD_BOUND = 1.25
 
-/** The ring of a node at the last check. */
+/** The placement that a node had at the previous check. */
 interface PlacementSnapshot {
   readonly boot: number
   readonly participants: readonly string[]
@@ -14,16 +14,19 @@ interface PlacementSnapshot {
 }
 
 /**
- * Checks R1 to R6, and R17: the placement in the ring of each node, by itself, against the node's last one,
- * and against those of other nodes.
+ * Verifies the slot placement that each node computes (checks R1 to R6, and R17). Each placement is
+ * validated on its own, against the node's previous placement, and against the placements of other
+ * nodes.
  */
 export class PlacementCheck {
   private readonly owners: SimulatedRing
   private readonly report: Report
   private readonly last: (PlacementSnapshot | undefined)[] = []
-  /** Nodes that were wrong a second ago about how many voters they see. */
+  /** The nodes whose `minority` flag was wrong at the previous check, one second ago. */
   private readonly miscounts = new Set<number>()
-  /** The owners in a newly made ring, by its participants. */
+  /**
+   * Caches the slot owners that a newly created ring computes, keyed by the list of participants.
+   */
   private readonly fresh = new Map<string, string>()
 
   constructor(owners: SimulatedRing, report: Report) {
@@ -37,7 +40,7 @@ export class PlacementCheck {
       { readonly node: SimulatedRingMember; readonly owners: string }
     >()
     for (const node of this.owners.all()) {
-      // Skip a ring that has not yet taken in the latest change.
+      // Skip a node whose ring has not processed the latest membership change yet.
       if (!this.owners.world.engine(node.index).started || node.isStale) continue
       const assignment = node.ring.assignment()
       const owners = assignment.owners.join()
@@ -54,8 +57,8 @@ export class PlacementCheck {
   }
 
   /**
-   * R2, R3, R5: each slot has an owner, no member that is gone takes part, and none exceeds the load
-   * bound.
+   * Verifies that every slot is assigned (R2), that no departed member participates (R3), and that
+   * no member exceeds the load bound (R5).
    */
   private checkCoverageAndLoad(node: SimulatedRingMember): void {
     const { world } = this.owners
@@ -74,7 +77,7 @@ export class PlacementCheck {
     if (Math.max(0, ...loads) > most) this.report('R5', node.index, -1, `loads ${loads}`)
   }
 
-  /** R17: a member knows whether it sees too few voters to own anything. */
+  /** Verifies that a member knows whether it sees a quorum of the voters (R17). */
   private checkMinority({ index, id, ownership, ringMembers }: SimulatedRingMember): void {
     const { voterConfig } = ownership
     if (voterConfig === undefined) return
@@ -88,12 +91,16 @@ export class PlacementCheck {
     const isMinority = lists.some((list) => 2 * list.filter(sees).length <= list.length)
     const wasWrong = this.miscounts.delete(index)
     if (ringMembers.minority === isMinority) return
-    // It may be just about to take in a change.
+    // The node may be about to process a membership change, so only a second mismatch in a row is
+    // reported.
     if (!wasWrong) return void this.miscounts.add(index)
     this.report('R17', index, -1, `minority: ${ringMembers.minority}, and should be ${isMinority}`)
   }
 
-  /** R1: the placement depends only on who takes part, not on what was before. */
+  /**
+   * Verifies that the placement depends only on the current participants, and not on earlier
+   * placements (R1).
+   */
   private checkDeterminism(node: SimulatedRingMember, owners: string): void {
     const participants = node.ringMembers.participants.toSorted()
     const key = participants.join()
@@ -108,8 +115,8 @@ export class PlacementCheck {
   }
 
   /**
-   * R4: if a single member joins or leaves, a slot moves between the others only if the load bound
-   * forces it.
+   * Verifies that when one member joins or leaves, slots move between the other members only if the
+   * load bound requires it (R4).
    */
   private checkMinimalMovement(node: SimulatedRingMember, assignment: Assignment): void {
     const { boot } = node
@@ -130,7 +137,8 @@ export class PlacementCheck {
     }
     for (const { slot, from, to } of diff(before.assignment, assignment)) {
       if (to === joined[0] || from === left[0]) continue
-      // The load bound forces it: its old owner is full now, or its new owner was full before.
+      // The load bound requires the move if the old owner is now full, or if the new owner was full
+      // before.
       const forced =
         full(assignment.owners, from, participants.length) ||
         full(before.assignment.owners, to, before.participants.length)

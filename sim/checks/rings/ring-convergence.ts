@@ -2,15 +2,16 @@ import type { SimulatedRing } from '../../world/rings/simulated-ring.js'
 import { canOwn } from './can-own.js'
 
 /**
- * L10: why a ring is not at rest; undefined: it is. At rest each slot has one owner that may act for it.
- * It is the owner by placement, and all members know it: so a request sent to any member is executed
- * within one hop (R11).
+ * Returns the reason why the ring has not converged, or undefined if it has (check L10). In a
+ * converged ring, every slot has exactly one active owner, that owner matches the placement, and
+ * all members know it. A request sent to any member therefore reaches the owner within one hop
+ * (R11).
  */
 export function whyNotConverged(owners: SimulatedRing): string | undefined {
   const { world, plan } = owners
   const up = world.running().filter((index) => world.truth.leaving[index] === 0)
   const nodes = up.map((index) => owners.node(index)).filter((node) => node !== undefined)
-  // All that still run are leaving the ring: there is no member to hand over to.
+  // If every running member is leaving the ring, there is no member to hand the slots to.
   if (nodes.every((node) => node.ringMembers.participants.length === 0)) return undefined
   if (nodes.some((node) => node.ownership.moving)) return 'slots are on their way'
   for (let slot = 0; slot < plan.slots; slot++) {

@@ -11,18 +11,22 @@ import type { SimulatedRingMember } from '../../world/rings/simulated-ring-membe
 import { ownedMs, SlotOwnershipCheck, type Report } from './slot-ownership-check.js'
 
 /**
- * Checks R1 to R17 throughout a run. What holds only without failures (no gap, no overlap) is checked
- * only if the plan has nothing but planned changes.
+ * Runs the placement and ownership checks on a simulated ring throughout a run. The invariants that
+ * hold only without failures (no gap and no overlap in ownership) are checked only if the plan
+ * contains nothing but planned joins and leaves.
  */
 export class RingInvariantCheck implements RunningCheck, RingObserver {
   private readonly owners: SimulatedRing
   private readonly report: Report
   private readonly placement: PlacementCheck
   private readonly slotOwnership: SlotOwnershipCheck
-  /** The longest time until all knew the voters that were asked for. */
+  /**
+   * The longest time between a request to change the voters and the moment when all members knew
+   * the new voters.
+   */
   private votersMs = 0
 
-  /** `calm`: the plan has only planned changes. */
+  /** Set `isFaultFree` if the plan contains only planned joins and leaves. */
   constructor(owners: SimulatedRing, report: Report, calm: boolean, isAgeing: boolean = false) {
     const { world, plan } = owners
     this.owners = owners
@@ -69,7 +73,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     this.slotOwnership.contested(slot)
   }
 
-  /** See `RightsCheck.endPrelude`. */
+  /** Resets the ownership measurements at the end of the prelude. */
   endPrelude(calm: boolean): void {
     this.slotOwnership.endPrelude(calm)
   }
@@ -92,7 +96,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     this.slotOwnership.end()
   }
 
-  /** Looks whether all members know the voters that were asked for. */
+  /** Measures how long it takes until all members know the voters that were last requested. */
   private measureVoterChange(): void {
     const { requestedVoters: asked, world } = this.owners
     if (asked === undefined) return
@@ -104,8 +108,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   }
 
   /**
-   * R9 and R10: slots are taken only from a member that is held to be gone, and only by its first
-   * replica.
+   * Verifies that slots are taken over only from a member that is considered gone (R10), and only
+   * by the slot's first replica (R9).
    */
   private checkFailover(node: SimulatedRingMember, slots: readonly number[], from: string): void {
     const { world, plan } = this.owners
@@ -116,7 +120,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
     before.update([...new Set([...node.ringMembers.participants, from])].map((id) => ({ id })))
-    // If the first replica does not take the slots in time, their owner by placement does.
+    // If the first replica does not take the slots in time, the member that the placement selects
+    // may take them instead.
     if (node.ringMembers.isOverdue(world.clockOf(node.index), from)) return
     for (const slot of slots) {
       const [owner, replica] = before.ownersOfSlot(slot)

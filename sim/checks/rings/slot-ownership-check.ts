@@ -11,59 +11,86 @@ import { ConnectivityTracker } from '../connectivity-tracker.js'
 import { DisturbanceTracker } from '../disturbance-tracker.js'
 import { canOwn } from './can-own.js'
 
-/** Reports a violation: the check's name, the observer, the subject (−1: none), and a description. */
+/**
+ * Reports a violation with the name of the check, the observing node, the member concerned (or -1),
+ * and a description.
+ */
 export type Report = (check: string, observer: number, subject: number, what: string) => void
 
-/** A member of a ring, as the checks see it. */
+/** The parts of a ring member that the ownership checks inspect. */
 export interface CheckedMember {
   readonly index: number
   readonly id: string
   readonly ownership: Ownership
-  /** The placement of its ring. */
+  /** The slot placement that this member has computed. */
   readonly ring: Pick<Ring, 'ownerOfSlot'>
-  /** Whether it believes that it may act for a slot now. */
+  /** Returns true if the member believes that it may act as the owner of the slot right now. */
   acts(slot: number): boolean
 }
 
-/** The ring that is checked. */
+/** Describes the ring whose slot ownership is checked. */
 export interface CheckedRing {
   readonly world: CheckedWorld
   readonly slots: number
-  /** Whether the mode guarantees at most one owner that may act: `majority` and `lease` do. */
+  /**
+   * True if the ring's mode guarantees at most one active owner per slot, as `majority` and `lease`
+   * do.
+   */
   readonly sure: boolean
-  /** Whether there are only planned changes: then there must be no gap and no overlap. */
+  /**
+   * True if the run has only planned joins and leaves. Slots must then never have zero or two
+   * owners.
+   */
   readonly calm: boolean
-  /** Whether a prelude runs first; see `endPrelude`. */
+  /**
+   * True if a prelude (a simulated history of restarts and replacements) runs first. See
+   * `endPrelude`.
+   */
   readonly isAgeing?: boolean
-  /** How long after a change each slot may take to have one owner, in ms. */
+  /**
+   * The time in milliseconds within which every slot must have exactly one owner after a change.
+   */
   readonly ownedMs: number
-  /** Its members that run. */
+  /** Returns the running members of the ring. */
   actors(): Iterable<CheckedMember>
 }
 
-/** The longest that slots may take to have one owner again, in ms, while rights last for `RIGHT_MS`. */
+/**
+ * Maximum time for every slot to have exactly one owner again, assuming that leases last
+ * `DEFAULT_LEASE_MS`.
+ */
 const MAX_RECOVERY_MS = 10_000
 const DEFAULT_LEASE_MS = 3_000
 
-/** `takeAfterMs`: that of the ring. A right may have to end twice: that of an owner, and that of its heir. */
+/**
+ * Returns the time within which every slot must have exactly one owner, given the ring's
+ * `takeAfterMs`. Two leases may have to expire in a row, first the owner's and then its
+ * successor's.
+ */
 export function ownedMs(takeAfterMs: number): number {
   return MAX_RECOVERY_MS + 2 * Math.max(0, takeAfterMs - DEFAULT_LEASE_MS)
 }
 
-/** Above this number of nodes it is not followed who is in touch with whom. */
+/** Connectivity between pairs of nodes is not tracked in simulations with more nodes than this. */
 const MAX_TRACKED_NODES = 64
-/** The longest that a slot may be on its way to its next owner, in ms. */
+/** Maximum time between a slot's release in a handoff and its acquisition by the next owner. */
 const MAX_IN_FLIGHT_MS = 1_000
-/** The time in which a ring opens: slots that have no owner after it have missed one since the opening. */
+/**
+ * Time allowed for the first assignment of slots after the ring is opened. If a slot takes longer,
+ * the whole wait is recorded as time without an owner.
+ */
 const OPENING_MS = 10_000
-/** A request that is given up sooner may just have met a move. */
+/**
+ * A request that fails sooner than this may simply have coincided with a handoff, so it is not
+ * reported.
+ */
 const MIN_LOOKUP_MS = 1_000
-/** The longest that two members may both own a slot that nothing has ever parted, in ms. */
+/** Maximum time for which two members that were never partitioned may both own a slot. */
 const MAX_OVERLAP_MS = 3_000
 
 /**
- * How long slots had no owner, or two: the sum over all slots, and the longest time, in ms. A slot on
- * its way to its next owner is not `unowned` but `inFlight`.
+ * The total and the longest time, in milliseconds, for which slots had no owner or two owners. Time
+ * spent in a handoff is recorded as `inFlight` instead of `unowned`.
  */
 interface OwnershipGaps {
   unownedMs: number
@@ -73,7 +100,10 @@ interface OwnershipGaps {
   inFlightMaxMs: number
 }
 
-/** Checks who acts for the slots of a ring: R7, R8 and R12 to R16. */
+/**
+ * Verifies which members act as the owners of a ring's slots (checks R7, R8, R12 to R16, R18 and
+ * R19), and measures gaps and overlaps in ownership.
+ */
 export class SlotOwnershipCheck {
   readonly spans: OwnershipGaps = {
     unownedMs: 0,
@@ -82,33 +112,39 @@ export class SlotOwnershipCheck {
     dualMaxMs: 0,
     inFlightMaxMs: 0,
   }
-  /** How often two claims on one slot have met. */
+  /** The number of times that a member detected a competing claim on one of its slots. */
   conflicts = 0
-  /** How often a member became the owner of a slot that another one had had. */
+  /** The number of times that a slot was acquired after it had already had an owner. */
   private moves = 0
   private scene: CheckedRing
   private readonly report: Report
   /**
-   * For each slot: the nodes that own it, each with since when; since when it has no owner, or two;
-   * whether it is on its way to its next owner.
+   * For each slot, the nodes that own it and the time at which each acquired it. The three arrays
+   * below record since when each slot has had no owner, since when it has had two, and whether it
+   * is being handed off.
    */
   private readonly holders: Map<number, number>[]
   private readonly unownedSince: Float64Array
   private readonly dualSince: Float64Array
   private readonly inFlight: Uint8Array
-  /** Whether a member has opened the ring, and which slots have not had an owner since. */
-  /** The present voters, and when they became that; 0: the ring has none. */
+  /**
+   * The epoch of the current set of voters (0 if the ring has no voters), and the time at which
+   * that epoch began.
+   */
   private epoch = 0
   private votersMs = 0
   private isOpen = false
   private readonly neverOwned: Uint8Array
   private readonly lastTerm: Term[]
-  /** Of each slot: when a conflict over it was told last, and when a member last gave way without. */
+  /**
+   * For each slot, when a conflict was last reported, and when an owner last gave the slot up to a
+   * higher claim.
+   */
   private readonly conflictReportedAt: Float64Array
   private readonly supersededAt: Float64Array
-  /** In small worlds: who has been in touch with whom. */
+  /** Tracks which pairs of nodes have been disturbed by faults. Undefined in large simulations. */
   private disturbances: DisturbanceTracker | undefined
-  /** Likewise: since when all reach each other. */
+  /** Tracks how long the cluster has been fully connected. Undefined in large simulations. */
   private connectivity: ConnectivityTracker | undefined
 
   constructor(scene: CheckedRing, report: Report) {
@@ -126,7 +162,10 @@ export class SlotOwnershipCheck {
     if (!scene.isAgeing) this.trackPairs()
   }
 
-  /** Ends a prelude: resets the figures, and starts the checks that need to know who reaches whom. */
+  /**
+   * Resets the measurements at the end of the prelude, and starts the checks that depend on
+   * connectivity.
+   */
   endPrelude(calm: boolean): void {
     this.scene = { ...this.scene, calm }
     for (const name of Object.keys(this.spans) as (keyof OwnershipGaps)[]) this.spans[name] = 0
@@ -150,7 +189,7 @@ export class SlotOwnershipCheck {
     from: string | undefined,
     reason: Reason,
   ): void {
-    // A hand-off was called off: it was the owner all the time.
+    // If a handoff was cancelled, the member has been the owner all along.
     if (reason === 'kept' && this.holders[slots[0]].has(actor.index)) return
     if (reason === 'failure') this.checkTakeover(actor, slots, from as string)
     for (const slot of slots) {
@@ -174,31 +213,34 @@ export class SlotOwnershipCheck {
     for (const { slot } of slots) this.removeOwner(actor.index, slot, reason === 'moved' && !!to)
   }
 
-  /** A member has been told that another one claims a slot of its own. */
+  /** Records that a member was notified of a competing claim on one of its slots. */
   contested(slot: number): void {
     this.conflicts++
     this.conflictReportedAt[slot] = this.now
   }
 
-  /** R19: a request for a slot has found no owner, after `waitedMs`. */
+  /**
+   * Called when a request has not found the slot's owner within `waitedMs`. Reports R19 if the
+   * owner should have been reachable.
+   */
   ownerNotFound(index: number, slot: number, waitedMs: number): void {
     const { scene, connectivity: reach } = this
     const [owner, another] = this.holders[slot].keys()
-    // Where there is no owner, or two, R18 tells of it.
+    // A slot with no owner or with two owners is reported by check R18 instead.
     if (reach === undefined || owner === undefined || another !== undefined) return
     if (waitedMs < MIN_LOOKUP_MS || reach.stableMs < scene.ownedMs + waitedMs) return
     const what = `a request has not found the owner of slot ${slot} in ${Math.round(waitedMs)} ms`
     this.report('R19', index, owner, `${what}, though all members reach each other`)
   }
 
-  /** The process of a member has ended. */
+  /** Records that a member's process has exited, so that it no longer owns any slot. */
   gone(actor: CheckedMember): void {
     for (let slot = 0; slot < this.scene.slots; slot++) this.removeOwner(actor.index, slot, false)
   }
 
   /**
-   * What can go wrong while time passes, without any change of owners: rights are renewed, and end.
-   * Called several times a second.
+   * Checks for violations that arise from the passage of time alone, because leases are renewed and
+   * expire without any change of owner. Called several times per second.
    */
   sample(): void {
     const { scene, disturbances: touch } = this
@@ -206,7 +248,8 @@ export class SlotOwnershipCheck {
     if (scene.sure) return this.checkSingleOwner()
     if (touch === undefined) return
     for (let slot = 0; slot < scene.slots; slot++) {
-      // `dualSince` is NaN where there is one owner.
+      // `dualSince` is NaN unless the slot has two owners, so this comparison skips all other
+      // slots.
       if (!(this.now - this.dualSince[slot] > MAX_OVERLAP_MS)) continue
       const holders = [...this.holders[slot]].filter(
         ([, since]) => this.now - since > MAX_OVERLAP_MS,
@@ -229,13 +272,13 @@ export class SlotOwnershipCheck {
     if (this.scene.calm) this.checkHandoffsArrive()
   }
 
-  /** The figures of the ring, for the outcome of the run. */
+  /** The ownership measurements that are included in the outcome of the run. */
   get figures(): Record<string, number> {
     const spans = Object.entries(this.spans).map(([name, ms]) => [name, Math.round(ms)])
     return { ...Object.fromEntries(spans), conflicts: this.conflicts, moves: this.moves }
   }
 
-  /** Closes the open spans. */
+  /** Adds the gaps and overlaps that are still in progress to the measurements. */
   end(): void {
     for (let slot = 0; slot < this.holders.length; slot++) {
       this.endUnownedPeriod(slot)
@@ -247,7 +290,7 @@ export class SlotOwnershipCheck {
     return this.scene.world.time / 1_000
   }
 
-  /** The time of slots without an owner begins with the first member of the ring. */
+  /** Starts measuring the time without an owner as soon as the first member has opened the ring. */
   private open(): void {
     const [first] = this.scene.actors()
     if (first === undefined) return
@@ -259,7 +302,10 @@ export class SlotOwnershipCheck {
     }
   }
 
-  /** R7 and R8 at this moment. */
+  /**
+   * Verifies that at most one member may currently act for each slot (R8), and that its term is not
+   * lower than an earlier one (R7).
+   */
   private checkSingleOwner(): void {
     const acting = new Map<number, CheckedMember>()
     for (const actor of this.scene.actors()) {
@@ -278,12 +324,18 @@ export class SlotOwnershipCheck {
     }
   }
 
-  /** Whether a member acts for a slot, though it could know whether it may. */
+  /**
+   * Returns true if the member acts as the slot's owner. A member whose clocks were recently frozen
+   * is exempt, because it cannot know that its lease has expired.
+   */
   private mayAct(actor: CheckedMember, slot: number): boolean {
     return !this.wasRecentlyFrozen(actor) && actor.acts(slot)
   }
 
-  /** R14: nothing is taken from a member that runs, and that nothing has ever parted from the taker. */
+  /**
+   * Verifies that slots are never taken over from a running member that has always been reachable
+   * (R14).
+   */
   private checkTakeover(actor: CheckedMember, slots: readonly number[], from: string): void {
     const subject = this.scene.world.engine(actor.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(actor.index, subject) !== true) return
@@ -291,13 +343,18 @@ export class SlotOwnershipCheck {
     this.report('R14', actor.index, subject, what)
   }
 
-  /** Whether all clocks of a member have stood still, so that rights seem to last which have ended. */
+  /**
+   * Returns true if all of the member's clocks were recently frozen, so that expired leases still
+   * look valid to it.
+   */
   private wasRecentlyFrozen({ index }: CheckedMember): boolean {
     const { time, truth } = this.scene.world
     return truth.blindUntil[index] > time
   }
 
-  /** R8 and R12: no other node may still act for a slot that has just been acquired. */
+  /**
+   * Verifies that no other node may still act for a slot that has just been acquired (R8 and R12).
+   */
   private checkOverlap(actor: CheckedMember, other: number, slot: number): void {
     const { sure, calm, world } = this.scene
     const before = [...this.scene.actors()].find(({ index }) => index === other)
@@ -308,7 +365,10 @@ export class SlotOwnershipCheck {
     else if (calm) this.report('R12', actor.index, other, what)
   }
 
-  /** R18: where all members reach each other, each slot has one owner. */
+  /**
+   * Verifies that every slot has exactly one owner once the cluster has been fully connected for
+   * long enough (R18).
+   */
   private checkAllSlotsOwned(): void {
     const { scene, connectivity: reach } = this
     const actors = [...scene.actors()]
@@ -318,13 +378,14 @@ export class SlotOwnershipCheck {
     )
     if (epoch !== this.epoch) this.votersMs = this.now
     this.epoch = epoch
-    // Voters that were asked for during the faults may take over after them.
+    // A change of voters that was requested during the faults may complete after they end, so the
+    // wait restarts with each change.
     const votersMs = this.now - this.votersMs
     if (reach === undefined || !(Math.min(reach.stableMs, votersMs) > scene.ownedMs)) return
     for (let slot = 0; slot < scene.slots; slot++) {
       const owners = [...this.holders[slot].keys()]
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
-      // It may be on its way to its next owner.
+      // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
       const isWanted = actors.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
       if (!isWanted || !canOwn(scene.world, actors, slot)) continue
@@ -334,7 +395,10 @@ export class SlotOwnershipCheck {
     }
   }
 
-  /** R16: in `available` two may own a slot after a partition, but never in silence. */
+  /**
+   * Verifies that every case of two owners is reported as a conflict (R16). Mode `available` allows
+   * two owners after a partition, but the application must be notified.
+   */
   private checkConflictsReported(): void {
     for (let slot = 0; slot < this.scene.slots; slot++) {
       const at = this.supersededAt[slot]
@@ -345,7 +409,9 @@ export class SlotOwnershipCheck {
     }
   }
 
-  /** R13: a member that knows of a higher claim on a slot has let go of it. */
+  /**
+   * Verifies that a member releases a slot as soon as it knows of a claim with a higher term (R13).
+   */
   private checkHigherClaimsRespected({ ownership, id, index }: CheckedMember): void {
     const { heldSlots, claims } = ownership
     for (const slot of heldSlots.keys()) {
@@ -355,8 +421,11 @@ export class SlotOwnershipCheck {
     }
   }
 
-  /** R7: each new owner of a slot has a higher term. In `available` this holds only without failures. */
-  /** `isSame`: the lease of the last owner was renewed, so no other member has had the slot since. */
+  /**
+   * Verifies that each new owner of a slot has a higher term (R7). In mode `available`, this is
+   * only guaranteed in runs without failures. If `isSame` is true, the previous owner has renewed
+   * its lease and no other member has owned the slot in between, so the term may stay the same.
+   */
   private checkTermIncreases(
     actor: CheckedMember,
     slot: number,
@@ -407,7 +476,10 @@ export class SlotOwnershipCheck {
     this.spans.dualMaxMs = Math.max(this.spans.dualMaxMs, ms)
   }
 
-  /** R12: a slot that was handed over reaches its next owner within `FLIGHT_MS`. */
+  /**
+   * Verifies that a slot that was handed off reaches its next owner within `MAX_IN_FLIGHT_MS`
+   * (R12).
+   */
   private checkHandoffsArrive(): void {
     for (let slot = 0; slot < this.holders.length; slot++) {
       if (this.inFlight[slot] === 1 && this.now - this.unownedSince[slot] > MAX_IN_FLIGHT_MS) {
