@@ -4,20 +4,26 @@ const PREFIX = '10.'
 const SUFFIX = ':7946'
 const DOT = 46
 
-/** The endpoint of node `index`: 10.0.0.0:7946, 10.0.0.1:7946 and so on. */
+/**
+ * Returns the default endpoint of a node: 10.0.0.0:7946 for node 0, 10.0.0.1:7946 for node 1, and
+ * so on.
+ */
 export function endpointAt(index: number): Endpoint {
   const [high, middle, low] = [index >> 16, (index >> 8) & 255, index & 255]
   return [PREFIX, high, '.', middle, '.', low, SUFFIX].join('') as Endpoint
 }
 
-/** An endpoint that `endpointAt` never gives: a port of its own on one of a few hosts. */
+/**
+ * Returns an endpoint with a non-default port on the given host. It never collides with a result of
+ * `endpointAt`.
+ */
 export function endpointOn(host: number, port: number): Endpoint {
   return endpointAt(host).replace(SUFFIX, `:${port}`) as Endpoint
 }
 
 /**
- * The node index in an endpoint that `endpointAt` made; −1 for any other. Parsed from the text, so no
- * table is kept.
+ * Returns the node index encoded in a default endpoint, or -1 for any other endpoint. Parsing the
+ * string avoids a lookup table.
  */
 export function indexAt(endpoint: Endpoint): number {
   const end = endpoint.length - SUFFIX.length
@@ -35,16 +41,25 @@ export function indexAt(endpoint: Endpoint): number {
   return index * 256 + part
 }
 
-/** The port from which the packets of a node come that advertises another endpoint. */
+/** The source port of packets from a node that advertises a wrong address. */
 const HIDDEN_PORT = 9_000
 
-/** Which node has which endpoint: as `endpointAt` gives it, unless it was moved. */
+/**
+ * Maps endpoints to nodes. Each node has its default endpoint (see `endpointAt`) unless that has
+ * been reassigned.
+ */
 export class AddressTable {
-  /** Endpoints that were moved, each with the index of its node. */
+  /** The endpoints that have been reassigned, each with the index of its current node. */
   private readonly moved = new Map<Endpoint, number>()
-  /** Endpoints that are advertised and lead nowhere, each with the index of the node that does so. */
+  /**
+   * The advertised endpoints that are unreachable, each with the index of the node that advertises
+   * it.
+   */
   private readonly unreachable = new Map<Endpoint, number>()
-  /** Cache: the sender of the last datagram, so that the answer to it needs no parsing. */
+  /**
+   * Caches the sender of the last datagram, so that the response can be routed without parsing the
+   * endpoint.
+   */
   private endpoint = '' as Endpoint
   private index = -1
   private readonly nodes: number
@@ -53,7 +68,7 @@ export class AddressTable {
     this.nodes = nodes
   }
 
-  /** The node that has an endpoint; −1: none. */
+  /** Returns the index of the node at this endpoint, or -1 if there is none. */
   indexOf(endpoint: Endpoint): number {
     if (endpoint === this.endpoint) return this.index
     if (this.moved.size > 0 && this.moved.has(endpoint)) return this.moved.get(endpoint) as number
@@ -61,41 +76,45 @@ export class AddressTable {
     return index < this.nodes ? index : -1
   }
 
-  /** Notes the sender of a datagram that has arrived. */
+  /** Caches the endpoint and index of the sender of an incoming datagram. */
   cacheSender(endpoint: Endpoint, index: number): void {
-    // After a takeover the endpoint may belong to another node by now, so nothing is cached.
+    // Once any endpoint has been reassigned, the sender's endpoint may belong to another node, so
+    // caching is unsafe.
     if (this.moved.size > 0) return
     this.endpoint = endpoint
     this.index = index
   }
 
-  /** From now on an endpoint belongs to another node; −1: to none. */
+  /** Reassigns an endpoint to another node, or to no node if `index` is -1. */
   move(endpoint: Endpoint, index: number): void {
     this.moved.set(endpoint, index)
     this.endpoint = '' as Endpoint
     this.index = -1
   }
 
-  /** From now on no packet reaches a node at the endpoint that it advertises. */
+  /** Makes a node unreachable at its advertised endpoint. */
   hide(index: number, advertised: Endpoint): void {
     this.unreachable.set(advertised, index)
     this.move(advertised, -1)
     this.move(endpointOn(index, HIDDEN_PORT), index)
   }
 
-  /** Ends what `hide` began. */
+  /** Makes a node reachable at its advertised endpoint again. */
   show(index: number, advertised: Endpoint): void {
     this.unreachable.delete(advertised)
     this.move(endpointOn(index, HIDDEN_PORT), -1)
     this.move(advertised, index)
   }
 
-  /** The endpoint that a node's packets come from. */
+  /** Returns the source endpoint of the packets that a node sends. */
   sourceOf(index: number, advertised: Endpoint): Endpoint {
     return this.unreachable.get(advertised) === index ? endpointOn(index, HIDDEN_PORT) : advertised
   }
 
-  /** The node that advertises an endpoint at which it is not; −1: none. */
+  /**
+   * Returns the node that advertises this endpoint but is unreachable there, or -1 if there is
+   * none.
+   */
   hiddenAt(endpoint: Endpoint): number {
     return this.unreachable.get(endpoint) ?? -1
   }

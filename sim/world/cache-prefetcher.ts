@@ -1,27 +1,29 @@
 import type { Directory, SwimNode, MemberIndex } from '../../lib/core/index.js'
 import type { EngineProcess } from './engine-process.js'
 
-/** Smaller worlds do without it: their data fits into the caches of a processor anyway. */
+/** Smaller simulations do not prefetch, because their data already fits in the CPU cache. */
 export const MIN_NODES_FOR_PREFETCH = 2_000
 /**
- * A node whose deadline is further away than this, in ms, has nothing to do when it is woken: it is
- * skipped.
+ * A timer event is not prefetched if the node's deadline is more than this many milliseconds away,
+ * because the node will have nothing to do.
  */
 const SOON_MS = 5
 
 /**
- * Reads the data of the next nodes into the processor's cache before their turn. With thousands of nodes
- * an event waits longer for memory than it works, one load after another; read ahead, the loads of many
- * nodes overlap. It changes nothing. Without it, runs of 10,000 nodes took 1.3 times as long.
+ * Loads the data of the nodes that will run next into the CPU cache. With thousands of nodes, an
+ * event spends more time waiting for memory than computing. Prefetching lets the loads of many
+ * nodes overlap, and does not affect the results. Without it, runs with 10,000 nodes took 1.3 times
+ * as long.
  *
- * `SwimNode.warm` must read what an input reads. If it falls behind, that costs speed, not correctness.
+ * The engine's prefetch methods must read the same fields as its input handlers. If they get out of
+ * date, runs become slower but stay correct.
  */
 export class CachePrefetcher {
   private readonly processes: readonly EngineProcess[]
   private readonly deadlines: Float64Array
   private readonly directory: Directory
   private readonly engines: SwimNode[] = []
-  /** The result of all reads: it is kept so that they cannot be optimised away. */
+  /** Accumulates all values that are read, so that the compiler cannot optimise the reads away. */
   private sum = 0
 
   constructor(processes: readonly EngineProcess[], deadlines: Float64Array, directory: Directory) {
@@ -31,8 +33,8 @@ export class CachePrefetcher {
   }
 
   /**
-   * Reads ahead for the next `count` entries: `nodes[i]` receives a datagram from `sources[i]`, or is
-   * woken by its timer if that is negative.
+   * Prefetches the data for the next `count` events. In event i, `nodes[i]` receives a datagram
+   * from `sources[i]`, or its timer fires if `sources[i]` is negative.
    */
   prefetch(nodes: Int32Array, sources: Int32Array, count: number, now: number): void {
     const { engines, processes, deadlines, directory } = this
@@ -44,7 +46,8 @@ export class CachePrefetcher {
       const { engine } = processes[node]
       if (engine !== undefined) engines[found++] = engine
     }
-    // One step for all nodes, then the next step: within a step no load depends on another one.
+    // Each loop performs one step for all nodes. The loads within a loop are independent, so the
+    // CPU can overlap them.
     for (let i = 0; i < found; i++) sum ^= engines[i].self
     for (let i = 0; i < found; i++) sum ^= engines[i].warm()
     for (let i = 0; i < found; i++) sum ^= engines[i].warmInside()

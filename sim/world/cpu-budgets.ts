@@ -1,8 +1,8 @@
 import type { SimulatedMachine } from './simulated-machine.js'
 
 /**
- * The CPU time of each operation on a whole core, in microseconds. The values are a rough model of a
- * Node.js process on a crowded host, where caches are cold. A connection is charged at both ends.
+ * The CPU time of each operation on a full core, in microseconds. The values roughly model a
+ * Node.js process on a busy host with cold caches. A connection is charged to both of its ends.
  */
 export const CPU_COST_US = { input: 100, send: 100, connection: 1_000 } as const
 
@@ -26,14 +26,17 @@ export class CpuBudgets {
     this.timeline = timeline
   }
 
-  /** Sets the share of a process. Infinity removes the limit. */
+  /** Sets the share of one core that a process may use. Infinity removes the limit. */
   limit(index: number, machine: SimulatedMachine, share: number): void {
     machine.inputUs = Math.round(CPU_COST_US.input / share)
     if (share === Infinity) this.limited.delete(index)
     else this.limited.set(index, { machine, share })
   }
 
-  /** Keeps a limited process busy for as long as its share needs for `us` microseconds of CPU time. */
+  /**
+   * Charges `us` microseconds of CPU time to a process. A limited process then stays busy for `us /
+   * share` microseconds.
+   */
   charge(index: number, us: number): void {
     // This runs for every datagram, and most simulations limit no process.
     const budget = this.limited.size === 0 ? undefined : this.limited.get(index)

@@ -3,26 +3,35 @@ import type { SimulatedMachine } from './simulated-machine.js'
 import type { MemberRecordCache } from './member-record-cache.js'
 import { EPOCH_SECONDS, type Memory } from './world-options.js'
 
-/** What a process has saved on disk: its own incarnation, and the members that it knew. */
+/**
+ * The state that a process has persisted, which consists of its own incarnation and the members
+ * that it knew.
+ */
 export interface SavedState {
   readonly incarnation: number
   readonly records: readonly core.MemberRecord[]
 }
 
-/** One simulated process: its engine, the machine that it runs on, and what it has saved on disk. */
+/** One simulated process, with its protocol engine, its machine and its persisted state. */
 export class EngineProcess {
   engine: core.SwimNode | undefined
-  /** The machine that it runs on, made when a fault first concerns it; undefined: none has. */
+  /**
+   * The machine on which the process runs. It stays undefined until a fault first affects the
+   * machine.
+   */
   machine: SimulatedMachine | undefined
-  /** How often it has been started. */
+  /** The number of times that the process has been started. */
   boot = 0
   endpoint: core.Endpoint
-  /** What it had saved when it was last started, and when it last ended. */
+  /** The state that was persisted at the last start, and at the last exit. */
   savedAtBoot: SavedState | undefined
   savedAtEnd: SavedState | undefined
-  /** Receives the users' messages, here those of the ring. The bytes are valid only during the call. */
+  /**
+   * Receives application messages, which in this simulation are the ring's messages. The bytes are
+   * valid only during the call.
+   */
   onMessage: ((from: core.MemberIndex, bytes: Uint8Array, isDetoured: boolean) => void) | undefined
-  /** Disk of what runs beside its engine, here that of a voter. */
+  /** The disk on which the process persists its state as a ring voter. */
   disk: { losePower(): void } | undefined
   readonly index: number
 
@@ -35,22 +44,25 @@ export class EngineProcess {
     return this.engine as core.SwimNode
   }
 
-  /** Its own clock at a virtual time, in milliseconds. */
+  /** Converts a virtual time in microseconds to the process's local time in milliseconds. */
   localMs(time: number): number {
     return this.machine === undefined ? Math.floor(time / 1_000) : this.machine.clock.ms(time)
   }
 
-  /** Its wall clock, in seconds since 2026-01-01. */
+  /** Returns the process's wall clock time, in seconds since 2026-01-01. */
   wallSeconds(time: number): number {
     return EPOCH_SECONDS + Math.floor(time / 1e6) + (this.machine?.clock.wallOffsetSeconds ?? 0)
   }
 
-  /** Another life begins. */
+  /** Records that a new instance of the process has started. */
   begin(): void {
     this.boot++
   }
 
-  /** What it finds on disk when it starts again; undefined: nothing. */
+  /**
+   * Returns the state that the process finds on disk when it restarts, or undefined if it finds
+   * none.
+   */
   loadSavedState(memory: Memory): SavedState | undefined {
     const { savedAtEnd: end } = this
     if (memory === 'lost' || end === undefined) return undefined
@@ -58,7 +70,10 @@ export class EngineProcess {
     return this.savedAtBoot ?? { ...end, incarnation: EPOCH_SECONDS }
   }
 
-  /** Its own incarnation, and the records of the members that it holds alive or suspect. */
+  /**
+   * Captures the process's own incarnation and the records of all members that it considers alive
+   * or suspect.
+   */
   save(records: MemberRecordCache): SavedState {
     const { table, self, record } = this.running
     const live: core.MemberRecord[] = []

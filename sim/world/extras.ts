@@ -1,11 +1,12 @@
 import type { Datagram, Observer } from './observer.js'
 
-/** What `World.clusterOf` returns for the processes of the second cluster. */
+/** The name that `World.clusterOf` returns for the processes of a prelude's second cluster. */
 export const SECOND_CLUSTER = 'the second cluster'
 
 /**
- * Hides the events of extra processes, whose indexes start at `nodes`, from an observer. Checks and
- * measurements keep state for each pair of nodes, which would be too costly for hundreds of extras.
+ * Wraps an observer so that it does not see the events of a prelude's extra processes, whose
+ * indexes start at `nodes`. Checks and measurements keep state for each pair of nodes, which would
+ * be too expensive for hundreds of extra processes.
  */
 export function withoutExtras(observer: Observer, nodes: number): Observer {
   const filtered: Observer = { fault: observer.fault?.bind(observer) }
@@ -26,7 +27,8 @@ export function withoutExtras(observer: Observer, nodes: number): Observer {
     changed: changed && ((index, ...change) => void (index < nodes && changed(index, ...change))),
     unheard: unheard && ((source, target) => void (source < nodes && unheard(source, target))),
     streamed: streamed && ((source, ...rest) => void (source < nodes && streamed(source, ...rest))),
-    // Extras have exited before any fault alters a datagram.
+    // This hook needs no filter, because the extra processes exit before any fault modifies a
+    // datagram.
     touched: observer.touched?.bind(observer),
   }
 }

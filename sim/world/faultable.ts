@@ -2,39 +2,47 @@ import type { Network } from '../network/network.js'
 import type { StoreTrouble } from './store-trouble.js'
 import type { Memory } from './world-options.js'
 
-/** What faults act on: the engines of `gyre sim`, or the processes of a user's simulation. */
+/**
+ * The operations through which faults are injected. Both the engines of `gyre sim` and the
+ * processes of `simulate()` support them.
+ */
 export interface Faultable {
   readonly nodes: number
-  /** Virtual milliseconds since the start. */
+  /** The current virtual time, in milliseconds since the start. */
   readonly now: number
   readonly network: Network
   readonly store: StoreTrouble
   at(nowMs: number, action: () => void): void
   up(index: number): boolean
-  /** Running members that a node can join over. */
+  /** Returns the running members through which a node can join. */
   peersOf(index: number): readonly number[]
-  /** The nodes on the same host, this one included. */
+  /** Returns the nodes on the same host, including the given node. */
   neighboursOf(index: number): readonly number[]
-  /** The host is gone, with its process. */
+  /** Stops a process together with its host, so that packets to it go unanswered. */
   crash(index: number): void
-  /** As `crash`, and what was not synced is gone from its disk. */
+  /** Crashes a process and its host, and discards the writes that were not synced to disk. */
   cutPower(index: number): void
-  /** The process ends; its host goes on. */
+  /** Kills a process while its host keeps running. */
   kill(index: number): void
-  /** A firewall ends a node's streams, and refuses new ones, until `admit`. */
+  /**
+   * Closes a node's connections and refuses new ones, as a firewall would, until `admit` is called.
+   */
   refuse(index: number): void
   admit(index: number): void
-  /** No packet reaches a node at the address that it advertises, until `show`; it reaches all. */
+  /**
+   * Makes a node unreachable at its advertised address until `show` is called. The node can still
+   * reach other nodes.
+   */
   hide(index: number): void
   show(index: number): void
   boot(index: number, seed?: number, memory?: Memory): void
   leave(index: number): void
-  /** Hands over all slots, then leaves. */
+  /** Makes a node hand off all its slots and then leave the cluster. */
   withdraw(index: number): void
   stall(index: number, ms: number): void
-  /** As `stall`, and its monotonic clock stands still. */
+  /** Pauses a process like `stall`, and also stops its monotonic clock. */
   suspend(index: number, ms: number): void
-  /** As `stall`, and all of its clocks stand still. */
+  /** Pauses a process like `stall`, and also stops all of its clocks. */
   freeze(index: number, ms: number): void
   slow(index: number, ms: number): void
   /** Limits a process to a share of one core. Infinity removes the limit. */
@@ -44,11 +52,14 @@ export interface Faultable {
   stepClock(index: number, seconds: number): void
 }
 
-/** What only the engines of `gyre sim` can suffer: a user's processes keep their addresses. */
+/**
+ * Additional faults that only the engines of `gyre sim` support. For example, the processes of
+ * `simulate()` cannot change their addresses.
+ */
 export interface FaultableEngines extends Faultable {
   takeOver(index: number, from: number, seed?: number): void
   moveOn(index: number, seed?: number, memory?: Memory): void
   setMeta(index: number, meta: Uint8Array): void
-  /** Has the ring's voters be replaced by these nodes. */
+  /** Replaces the ring's voters with the given nodes. */
   elect(indexes: readonly number[]): void
 }

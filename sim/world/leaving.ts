@@ -1,4 +1,4 @@
-/** The metadata of a node that is leaving the ring. */
+/** The metadata that a node publishes while it is leaving the ring. */
 export const LEAVING: Uint8Array = Uint8Array.of(0xfd, 1)
 
 export function isLeaving(meta: Uint8Array): boolean {

@@ -2,8 +2,9 @@ import { sameBytes } from '../../lib/base/utf8.js'
 import type * as core from '../../lib/core/index.js'
 
 /**
- * Shares equal records between the saved states of processes. In a large world thousands of processes
- * may end, each with a record of every member, and nearly all records of one member are equal.
+ * Deduplicates the member records in the persisted states of processes. In a large simulation,
+ * thousands of processes may each persist a record of every member, and nearly all records of one
+ * member are identical.
  */
 export class MemberRecordCache {
   private readonly last: (core.MemberRecord | undefined)[] = []

@@ -19,8 +19,8 @@ const HOOKS = [
 type ObserverWith<K extends keyof Observer> = Observer & Required<Pick<Observer, K>>
 
 /**
- * The observers of a world, one list for each hook: with millions of datagrams it matters that only
- * those which want to see them are called.
+ * Holds the observers of a simulation in one list per hook. A run can have millions of datagrams,
+ * so each event visits only the observers that implement its hook.
  */
 export class ObserverRegistry {
   readonly changed: ObserverWith<'changed'>[] = []

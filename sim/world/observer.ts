@@ -1,45 +1,58 @@
 import type { Packet } from '../network/packet.js'
 import type { Standing, MemberIndex } from '../../lib/core/index.js'
 
-/** A datagram on its way. Observers must copy what they want to keep: the object is reused. */
+/**
+ * A datagram in flight. The object is reused, so an observer must copy any data that it wants to
+ * keep.
+ */
 export interface Datagram {
   readonly source: number
   readonly target: number
   readonly length: number
   readonly bytes: Uint8Array
-  /** Unique among the datagrams on their way; −1 where an engine in `simulate` sends or receives it. */
+  /**
+   * An id that is unique among the datagrams in flight. It is -1 for datagrams that an engine sends
+   * or receives in `simulate()`.
+   */
   readonly place: number
 }
 
 /**
- * Hooks that a world calls as things happen: for checks, measurements and exports. They must not change
- * anything.
+ * Hooks that the simulation calls as events occur, for use in checks, measurements and exports. A
+ * hook must not modify the simulation.
  */
 export interface Observer {
   /**
-   * `observer` has changed the state of `subject`, or (equal states) its incarnation, endpoint or
-   * metadata. Its table holds the new word already.
+   * Called after node `observer` has changed the state of member `subject` in its table. If `from`
+   * equals `to`, the member's incarnation, endpoint or metadata has changed instead.
    */
   changed?(observer: number, subject: MemberIndex, from: Standing, to: Standing): void
-  /** A process has started; it may not have joined a cluster yet. */
+  /** Called when a process has started. It may not have joined a cluster yet. */
   booted?(index: number): void
-  /** A process ended; its engine can no longer be asked. */
+  /** Called when a process has exited. Its engine is no longer accessible. */
   ended?(index: number): void
-  /** A datagram leaves its sender. Then it is lost, or arrives, or arrives more than once. */
+  /**
+   * Called when a datagram is sent. The datagram may then be lost, or arrive once or several times.
+   */
   sent?(datagram: Datagram): void
   lost?(datagram: Datagram): void
-  /** The network has duplicated it, changed it, or holds it back. */
+  /** Called when the network has duplicated, modified or reordered a datagram. */
   touched?(datagram: Datagram, packet: Packet): void
-  /** A ping over a stream got no answer from the host of its target. */
+  /** Called when a TCP ping gets no response from the target's host. */
   unheard?(source: number, target: number): void
-  /** Just before and just after the engine of its target handles it. */
+  /**
+   * Called just before the target's engine processes a datagram. `arrived` is called just after.
+   */
   arriving?(datagram: Datagram): void
   arrived?(datagram: Datagram): void
-  /** Just before and just after a tick of the engine. */
+  /** Called just before an engine's tick. `ticked` is called just after. */
   ticking?(index: number): void
   ticked?(index: number): void
-  /** A process sends a message over a stream; sealed, if its cluster has keys. */
+  /**
+   * Called when a process sends a message over a TCP connection. The bytes are encrypted if the
+   * cluster has keys.
+   */
   streamed?(source: number, target: number, bytes: Uint8Array): void
-  /** A fault begins or ends; for reports. */
+  /** Called when a fault begins or ends. */
   fault?(name: string, nodes: readonly number[], begins: boolean): void
 }

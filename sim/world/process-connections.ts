@@ -25,25 +25,28 @@ import {
   type SocketListener,
 } from './virtual-socket.js'
 
-/** A process that has not joined after this time asks another member. */
+/** A process that has not joined after this time retries with another member. */
 const JOIN_RETRY_US = 1_000_000
 const SEEDS = 0x73656564
 
 /**
- * The streams of one process: runs the production code of `lib/conversations` on virtual streams instead
- * of sockets.
+ * Manages the TCP connections of one simulated process. It runs the production code in
+ * `lib/conversations` on virtual sockets.
  */
 export class ProcessConnections implements SocketHost, Dialer {
   readonly ends: Set<VirtualSocket> = new Set()
-  /** Whether its host, or a firewall, refuses streams. */
+  /** True if the host or a firewall refuses incoming connections. */
   refuses = false
-  /** The conversations of the current life of the process; made when they are first needed. */
+  /** The conversations of the current process instance, created on first use. */
   private current: ConversationManager | undefined
-  /** Streams that were open when the host disappeared; see `StreamEnd.revive`. */
+  /**
+   * The sockets that were open when the host crashed. Their peers are reset after the host
+   * restarts.
+   */
   private abandoned: VirtualSocket[] = []
   private readonly process: EngineProcess
   private readonly processes: ProcessScheduler
-  /** Finds the streams of another process by its index. */
+  /** Returns the connections of another process, given its index. */
   private readonly hostOf: (index: number) => SocketHost
 
   constructor(
@@ -73,7 +76,10 @@ export class ProcessConnections implements SocketHost, Dialer {
     return this.process.engine === undefined ? 'nothing' : 'takes'
   }
 
-  /** The process starts again: its host does not know the streams of its previous life. */
+  /**
+   * Resets the state when the process restarts. The host does not recognise the connections of the
+   * previous process instance.
+   */
   begin(): void {
     this.refuses = false
     this.current = undefined
@@ -82,8 +88,8 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 
   /**
-   * The process has ended. A host that still runs resets its streams; if the host is gone too, the other
-   * ends hear nothing.
+   * Called when the process has exited. If the host is still running, it closes the process's
+   * connections. If the host has crashed too, the peers are not notified.
    */
   end(): void {
     for (const end of this.ends) {
@@ -95,7 +101,7 @@ export class ProcessConnections implements SocketHost, Dialer {
     }
   }
 
-  /** A firewall ends all streams and refuses new ones. */
+  /** Closes all connections and refuses new ones, as a firewall would. */
   refuse(): void {
     this.refuses = true
     for (const end of this.ends) end.cut()
@@ -138,8 +144,8 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 
   /**
-   * Asks a member to let the process join; asks other members in turn until one does. Where none is left,
-   * the processes that wait found a cluster.
+   * Joins the cluster through the node `seed`, and retries with other members until the join
+   * succeeds. If no member is running, one of the waiting processes starts a new cluster.
    */
   join(seed: number, boot: number = this.process.boot, isRetry = false): void {
     const { process, processes } = this
@@ -156,8 +162,8 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 
   /**
-   * As a cluster's `Joiner`: from time to time syncs with one of the processes that should be members and
-   * are not, so that clusters merge which have forgotten each other, or never met.
+   * Periodically syncs with a random node that should be a member but is missing, as a real cluster
+   * does with its seeds. This merges clusters that have forgotten each other or have never met.
    */
   watchSeeds(boot: number = this.process.boot): void {
     const { process, processes } = this
@@ -189,13 +195,16 @@ export class ProcessConnections implements SocketHost, Dialer {
     return this.process.localMs(this.processes.time)
   }
 
-  /** Calls `call` after `ms` virtual milliseconds; returns a function that cancels it. */
+  /**
+   * Schedules `call` to run after `ms` virtual milliseconds, and returns a function that cancels
+   * it.
+   */
   after(ms: number, call: () => void): () => void {
     return this.processes.after(ms * 1_000, () => this.when(call))
   }
 }
 
-/** A conversation on a virtual stream. */
+/** Connects a conversation (one exchange of protocol messages) to a virtual socket. */
 class ConversationSocket implements Connection, SocketListener {
   private readonly streams: ProcessConnections
   private readonly end: VirtualSocket
@@ -231,7 +240,7 @@ class ConversationSocket implements Connection, SocketListener {
   heard(bytes: Uint8Array): void {
     if (this.closed) return
     const message = decodeStream(bytes) as StreamMessage
-    // Simulated datagrams and streams are not encrypted, so there are no keys to change.
+    // Simulated traffic is not encrypted, so the callback for key changes does nothing.
     this.conversation ??= this.streams.conversations.createResponder(message, () => {})
     if (this.conversation === undefined) return this.close()
     this.conversation.receive(this.streams.now, message, this)

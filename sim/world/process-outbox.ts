@@ -3,14 +3,17 @@ import type { EngineProcess } from './engine-process.js'
 import type { ProcessConnections } from './process-connections.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 
-/** The world as the engines of its processes need it. */
+/** The parts of the simulation that an engine's outbox uses. */
 type OutboxWorld = Pick<ProcessScheduler, 'indexOf' | 'post' | 'noteChange'> & {
-  /** Observers are not told yet. */
+  /** True during the initial setup, when changes are not reported to observers. */
   readonly beginning: boolean
   streamsOf(index: number): ProcessConnections
 }
 
-/** What leaves a process's engine goes to the world's network, streams and observers. */
+/**
+ * Forwards the output of a process's protocol engine to the simulated network, connections and
+ * observers.
+ */
 export class ProcessOutbox implements core.Outbox {
   private readonly process: EngineProcess
   private readonly world: OutboxWorld

@@ -5,10 +5,10 @@ import type { ProcessScheduler } from './process-scheduler.js'
 import { EPOCH_SECONDS } from './world-options.js'
 
 const PURPOSE = 0x72696e67
-/** 2026-01-01, where the simulator's wall clocks begin. */
+/** The Unix time of 2026-01-01, which is the epoch of the simulator's wall clocks. */
 const EPOCH_MS = 1_767_225_600_000
 
-/** Clock, timers and randomness of one life of a process, for what runs in it beside its engine. */
+/** Provides the clock, timers and random numbers for the ring code of one process instance. */
 export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
   private readonly process: EngineProcess
   private readonly processes: ProcessScheduler
@@ -46,13 +46,14 @@ export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
     return Math.floor(this.part() * 4_294_967_296) | 0
   }
 
-  /** A random number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   part(): number {
     return draw(this.processes.seed, PURPOSE, this.process.index, this.boot, ++this.drawn)
   }
 
   /**
-   * Runs a callback now, or once the process gets processor time; never after this life of it has ended.
+   * Runs a callback as soon as the process has CPU time. The callback is dropped if this process
+   * instance has exited.
    */
   private run(callback: () => void): void {
     const { process, processes } = this

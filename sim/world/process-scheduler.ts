@@ -8,29 +8,29 @@ import type { Datagram } from './observer.js'
 
 export interface ProcessSchedulerOptions extends KernelOptions {
   readonly protocol: core.ProtocolOptions
-  /** The name of each node's cluster. */
+  /** Returns the name of the cluster to which a node belongs. */
   readonly clusterOf: (index: number) => string
 }
 
 /**
- * Runs the processes of a world: each engine is called when a datagram arrives or its deadline is
- * reached, on its own clock and once its machine gets to it.
+ * Schedules the processes of a simulation. Each engine is called when a datagram arrives or when
+ * its own clock reaches its deadline, provided that its machine is not paused or busy.
  */
 export abstract class ProcessScheduler extends SimulationKernel {
   readonly protocol: core.ProtocolOptions
-  /** The name of a node's cluster. */
+  /** Returns the name of the cluster to which a node belongs. */
   readonly clusterOf: (index: number) => string
   protected readonly processes: EngineProcess[] = []
   /** @internal The indexes of all nodes. */
   readonly everyNode: readonly number[] = Array.from({ length: this.nodes }, (_, i) => i)
-  /** Shared by all nodes, so that a member has the same slot in every table: slot i is node i. */
+  /** All nodes share one id directory, so member index i refers to node i in every member table. */
   protected readonly directory: core.Directory = new core.Directory(true)
   protected readonly addresses: AddressTable = new AddressTable(this.capacity)
-  /** The machines that a fault has concerned; undefined for all others. */
+  /** The machine of each node, or undefined if no fault has affected that machine yet. */
   private readonly machines: (SimulatedMachine | undefined)[] = Array(this.capacity).fill(undefined)
-  /** When each engine wants to be woken, in local milliseconds. */
+  /** The time of each engine's next tick, in milliseconds on the node's local clock. */
   private readonly deadlines: Float64Array = new Float64Array(this.capacity).fill(Infinity)
-  /** When the next scheduler entry of each node is due, in virtual microseconds. */
+  /** The time of each node's next timer event in the scheduler, in virtual microseconds. */
   private readonly wakeTimes: Float64Array = new Float64Array(this.capacity).fill(Infinity)
 
   constructor(options: ProcessSchedulerOptions) {
@@ -42,7 +42,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     this.prefetch = (nodes, sources, count) => prefetcher.prefetch(nodes, sources, count, this.now)
   }
 
-  /** The engine of a node that is up. */
+  /** Returns the protocol engine of a running node. */
   engine(index: number): core.SwimNode {
     return this.processes[index].running
   }
@@ -51,12 +51,12 @@ export abstract class ProcessScheduler extends SimulationKernel {
     return this.processes[index].engine !== undefined
   }
 
-  /** The nodes that are up. */
+  /** Returns the indexes of the running nodes. */
   running(): number[] {
     return this.everyNode.filter((index) => this.up(index))
   }
 
-  /** Running members of a node's own cluster, any of which could let it join. */
+  /** Returns the other running members of a node's cluster, through which the node could join. */
   peersOf(index: number): number[] {
     const ours = this.clusterOf(index)
     return this.running().filter((other) => {
@@ -65,20 +65,23 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Where all that run still wait to be let in: the one of them that begins; undefined: there is a
-   * member.
+   * Returns the node that should start the cluster if all running nodes are still waiting to join.
+   * Returns undefined if the cluster already has a member.
    */
   founderOf(index: number): number | undefined {
     if (this.peersOf(index).length > 0) return undefined
     return this.running().find((other) => this.clusterOf(other) === this.clusterOf(index))
   }
 
-  /** The node that has an endpoint; −1: none. */
+  /** Returns the index of the node at this endpoint, or -1 if there is none. */
   indexOf(endpoint: core.Endpoint): number {
     return this.addresses.indexOf(endpoint)
   }
 
-  /** The node that advertises an endpoint at which it is not; −1: none. */
+  /**
+   * Returns the node that advertises this endpoint but is unreachable there, or -1 if there is
+   * none.
+   */
   hiddenAt(endpoint: core.Endpoint): number {
     return this.addresses.hiddenAt(endpoint)
   }
@@ -92,7 +95,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     return this.processes[index]
   }
 
-  /** Stops a process for `ms` virtual milliseconds: it gets no processor time. */
+  /** Pauses a process for `ms` virtual milliseconds. Its clocks keep running. */
   stall(index: number, ms: number): void {
     const machine = this.machine(index)
     machine.frozenUntil = Math.max(machine.frozenUntil, this.time + Math.round(ms * 1_000))
@@ -100,20 +103,26 @@ export abstract class ProcessScheduler extends SimulationKernel {
     this.thawAt(machine.frozenUntil, index)
   }
 
-  /** Suspends its machine: as `stall`, and its monotonic clock stands still. */
+  /**
+   * Suspends a node's machine for `ms` virtual milliseconds. The process is paused and its
+   * monotonic clock stops.
+   */
   suspend(index: number, ms: number): void {
     this.stall(index, ms)
     this.machine(index).clock.suspend(this.time, 1_000 * ms)
   }
 
-  /** Pauses its virtual machine: as `stall`, and all of its clocks stand still. */
+  /**
+   * Pauses a node's virtual machine for `ms` virtual milliseconds. The process is paused and all of
+   * its clocks stop.
+   */
   freeze(index: number, ms: number): void {
     this.stall(index, ms)
     this.machine(index).clock.freeze(this.time, 1_000 * ms)
     this.truth.frozen(index)
   }
 
-  /** From now on the process takes `ms` milliseconds for each input; 0 ends that. */
+  /** Makes a process take `ms` milliseconds for each input. Pass 0 to restore normal speed. */
   slow(index: number, ms: number): void {
     this.machine(index).slowUs = Math.round(ms * 1_000)
   }
@@ -123,12 +132,15 @@ export abstract class ProcessScheduler extends SimulationKernel {
     this.cpu.limit(index, this.machine(index), share)
   }
 
-  /** From now on the timers of the process fire up to `ms` milliseconds late. */
+  /** Makes the timers of a process fire up to `ms` milliseconds late. */
   jitter(index: number, ms: number): void {
     this.machine(index).jitterUs = Math.round(ms * 1_000)
   }
 
-  /** From now on the clock of the process runs fast by `ppm` millionths; slow if negative. */
+  /**
+   * Makes the clock of a process run fast by `ppm` parts per million. A negative value makes it run
+   * slow.
+   */
   drift(index: number, ppm: number): void {
     const process = this.processes[index]
     this.machine(index).clock.drift(this.time, ppm)
@@ -136,19 +148,21 @@ export abstract class ProcessScheduler extends SimulationKernel {
     this.schedule(process.index, this.deadlines[index])
   }
 
-  /** Sets the wall clock of a process forward by `seconds`; back if negative. */
+  /** Moves the wall clock of a process forward by `seconds`. A negative value moves it back. */
   stepClock(index: number, seconds: number): void {
     const process = this.processes[index]
     this.machine(index).clock.wallOffsetSeconds += seconds
     process.engine?.setClock(process.localMs(this.time), process.wallSeconds(this.time))
   }
 
-  /** A node's own clock, in milliseconds. */
+  /** Returns the current time on a node's local clock, in milliseconds. */
   clockOf(index: number): number {
     return this.processes[index].localMs(this.time)
   }
 
-  /** Inputs lost to a full buffer. */
+  /**
+   * Returns the number of datagrams that a node has dropped because its receive buffer was full.
+   */
   overflowed(index: number): number {
     return this.processes[index].machine?.overflowed ?? 0
   }
@@ -161,8 +175,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Ignores an entry that an earlier one has replaced; schedules one that comes before the deadline
-   * again.
+   * Handles a timer event. The event is ignored if another one has superseded it, and rescheduled
+   * if it fires before the engine's deadline.
    */
   protected wake(index: number, thaws: boolean): void {
     if (thaws) return this.thaw(index)
@@ -181,7 +195,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     for (const one of this.observers.ticked) one.ticked(process.index)
   }
 
-  /** Nothing is due: its process has ended, or not yet begun. */
+  /** Cancels the timer of a node whose process has exited or has not started yet. */
   protected unschedule(index: number): void {
     this.deadlines[index] = this.wakeTimes[index] = Infinity
   }
@@ -206,7 +220,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     if (process.engine === undefined) this.release(place)
     else if (process.machine?.takesTime(this.time) !== true) this.receive(process, datagram)
     else {
-      // The datagram keeps its place in the mail until the machine gets to it.
+      // The datagram stays in the pool until the machine processes it.
       const later = (): void => this.receive(process, this.open(place))
       if (!this.handle(process, length, later)) this.release(place)
     }
@@ -224,7 +238,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Handles an input now, or later if the machine is busy. False: its buffer is full, the input is lost.
+   * Processes an input immediately, or queues it if the machine is busy. Returns false if the input
+   * was dropped because the receive buffer is full.
    */
   private handle(process: EngineProcess, length: number, run: () => void): boolean {
     const { machine } = process
@@ -236,8 +251,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * The machine runs again: first the inputs that waited, as far as it gets, then the late tick. So
-   * evidence counts before verdicts.
+   * Resumes a paused machine. The queued inputs are processed before the overdue tick, so that an
+   * ack that is waiting in the queue is seen before its probe times out.
    */
   private thaw(index: number): void {
     const process = this.processes[index]
@@ -250,7 +265,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     else this.schedule(process.index, this.deadlines[index])
   }
 
-  /** The machine of a node; made when a fault first concerns it. */
+  /** Returns the machine of a node, creating it on first use. */
   private machine(index: number): SimulatedMachine {
     this.machines[index] ??= new SimulatedMachine()
     return (this.processes[index].machine = this.machines[index])

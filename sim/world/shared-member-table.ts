@@ -11,7 +11,7 @@ import {
 } from '../../lib/core/index.js'
 import type { SharedViewStore } from './shared-view-store.js'
 
-/** The member table of one engine: its part of the `SharedViews` of all engines. */
+/** The member table of one engine, backed by the `SharedViewStore` that all engines share. */
 export class SharedMemberTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound: number

@@ -12,10 +12,13 @@ import {
   type Word,
 } from '../../lib/core/index.js'
 
-/** Subjects in dispute that share a block: an observer's entries for them are two cache lines. */
+/**
+ * The number of disputed members that share a block. One observer's entries in a block fill two
+ * cache lines.
+ */
 const BLOCK = 16
 
-/** The endpoint and metadata of a subject, stored once for all observers that hold them. */
+/** The endpoint and metadata of a member, stored once for all observers that know them. */
 interface Address {
   readonly incarnation: number
   readonly endpoint: Uint8Array
@@ -34,42 +37,46 @@ const NO_ADDRESS: Address = {
 }
 
 /**
- * The views of all nodes of a simulation, in memory that grows with their disagreements and not with n².
- * A subject that all observers hold alike takes one word and one address. A subject in dispute has a
- * place in a block, with one entry for each observer.
+ * Stores the membership views of all simulated nodes, using memory in proportion to their
+ * disagreements instead of n². If all observers agree about a member (the subject), only one status
+ * word (packed incarnation and state) and one address are stored. A disputed subject gets a place
+ * in a block, which has one entry per observer.
  *
  *     subject      0      1      2      3                 block 0: observer 0   1   2   3
  *     word         a      a      ·      a                 subject 2         s   a   a   ·
- *     in dispute   −      −      0      −
+ *     disputed     −      −      0      −
  *
- * When all observers hold the same again, the subject leaves its block.
+ * The subject leaves its block when all observers agree again.
  *
- * With tables of their own, 10,000 nodes would need 600 MB and more, and each event would wait for memory.
- * test/sim/shared-view-store.test.ts makes the same random changes here and in separate tables. The directory never
- * forgets an id, so a simulation must not make up new ones without end.
+ * With separate tables, 10,000 nodes would need more than 600 MB, and every event would cause cache
+ * misses. The id directory never removes an id, so a simulation must not create an unbounded number
+ * of ids.
  */
 export class SharedViewStore {
   readonly directory: Directory
   private readonly nodes: number
-  /** Whether the table of each observer is in use, and how many are. */
+  /** A flag for each observer whose table is in use. `active` is the number of such observers. */
   private readonly inUse: Uint8Array
   private active = 0
   private words: Int32Array
-  /** Indexes into the subject's addresses. */
+  /** For each undisputed member, an index into its list in `addresses`. */
   private addressOf: Int32Array
-  /** The address of each subject that all observers hold, while there is no dispute. */
+  /** For each undisputed member, the address on which all observers agree. */
   private readonly agreed: Address[] = []
-  /** The endpoints in `agreed`, by themselves: each datagram needs one. */
+  /**
+   * The endpoint strings from `agreed`, kept in a separate array because every datagram needs one.
+   */
   private readonly agreedTexts: Endpoint[] = []
   private readonly addresses: Address[][] = []
-  /** The subject's place in the blocks, or −1. */
+  /** For each member, its place in the blocks, or -1 if all observers agree about it. */
   private places: Int32Array
   private readonly free: number[] = []
   private readonly blocks: Int32Array[] = []
   private placesUsed = 0
   /**
-   * For each subject in dispute: the greatest word that is held, how many observers hold it, and how
-   * many do not know the subject.
+   * For each disputed member, the highest status word (packed incarnation and state) that any
+   * observer holds, the number of observers that hold it, and the number of observers that do not
+   * know the member.
    */
   private latest: Int32Array
   private holders: Int32Array
@@ -87,12 +94,12 @@ export class SharedViewStore {
     this.absent = new Int32Array(nodes)
   }
 
-  /** How many subjects are in dispute. */
+  /** The number of members about which the observers disagree. */
   get disputes(): number {
     return this.placesUsed - this.free.length
   }
 
-  /** Sets the view that all observers share before time starts: node i is alive at endpoint i. */
+  /** Sets the initial view of all observers, in which node i is alive at `endpoints[i]`. */
   begin(endpoints: readonly Endpoint[], word: Word): KnownView {
     const bytes = new Uint8Array(ENDPOINT_BYTES_MAX)
     const view = new ViewHash()
@@ -112,13 +119,16 @@ export class SharedViewStore {
     return { live: endpoints.length, viewLow: view.low, viewHigh: view.high }
   }
 
-  /** An observer's table comes into use. Allowed only before the first dispute. */
+  /** Marks an observer's table as in use. This is only allowed before the first disagreement. */
   admit(observer: number): void {
     this.inUse[observer] = 1
     this.active++
   }
 
-  /** An observer's table is no longer used: the remaining observers may agree now. */
+  /**
+   * Marks an observer's table as unused, and ends any dispute in which the remaining observers
+   * agree.
+   */
   retire(observer: number): void {
     if (this.inUse[observer] !== 1) return
     this.inUse[observer] = 0
@@ -170,7 +180,10 @@ export class SharedViewStore {
     this.settle(subject)
   }
 
-  /** The index of an address among the known addresses of the subject; adds it if it is new. */
+  /**
+   * Returns the index of an address in the member's list of known addresses, adding the address if
+   * it is new.
+   */
   intern(subject: number, incarnation: number, view: AddressView, bytes: Uint8Array): number {
     const { endpointOffset, endpointLength, metaOffset, metaLength, degraded } = view
     const known = this.addresses[subject] ?? []
@@ -234,7 +247,7 @@ export class SharedViewStore {
     this.absent[subject] = known ? 0 : this.active
   }
 
-  /** Ends a dispute when all hold the same. */
+  /** Ends the dispute about a member if all observers hold the same status and address. */
   private settle(subject: number): void {
     const { active } = this
     const agreed = this.holders[subject] === active || this.absent[subject] === active
@@ -245,7 +258,7 @@ export class SharedViewStore {
       if (this.inUse[observer] === 1 && this.address(observer, subject) !== address) return
     }
     this.words[subject] = this.word(first, subject)
-    // No observer holds another address any more, so the others are dropped.
+    // All observers hold the same address, so the member's other addresses can be discarded.
     this.agree(subject, this.addresses[subject]?.[address] ?? NO_ADDRESS)
     this.addresses[subject] = [NO_ADDRESS, this.agreed[subject]]
     this.addressOf[subject] = 1
@@ -253,7 +266,10 @@ export class SharedViewStore {
     this.places[subject] = -1
   }
 
-  /** Makes room for ids that did not exist at the start: forged ones, and those of corrupted packets. */
+  /**
+   * Grows the arrays for ids that did not exist at the start, such as ids in forged or corrupted
+   * packets.
+   */
   private grow(subject: number): void {
     const capacity = Math.max(subject + 1, 2 * this.places.length)
     const larger = (old: Int32Array, fill: number): Int32Array => {
@@ -270,7 +286,10 @@ export class SharedViewStore {
   }
 }
 
-/** Where a block has the entry of an observer: 16 words, then 16 addresses, each one cache line. */
+/**
+ * Returns the offset of an observer's entry in a block. Each observer has one cache line of 16
+ * status words, followed by one of 16 address indexes.
+ */
 function cellOf(observer: number, place: number): number {
   return observer * 2 * BLOCK + (place & (BLOCK - 1))
 }

@@ -1,49 +1,53 @@
 import { draw } from '../network/draw.js'
 import { MachineClock } from '../time/machine-clock.js'
 
-/** Linux's default receive buffer, and the least that it charges for a datagram; in bytes. */
+/**
+ * The default size of a socket receive buffer on Linux, and the minimum that one datagram occupies
+ * in it, both in bytes.
+ */
 const RECEIVE_BUFFER_BYTES = 212_992
 const DATAGRAM_CHARGE = 768
 const LATENESS = 0x6c617465
 
-/** An input that waits until the machine gets to it. */
+/** An input that is queued until the machine can process it. */
 interface QueuedInput {
   readonly bytes: number
   readonly run: () => void
 }
 
 /**
- * What a process runs on: its clock, and whether it gets processor time. While it stands still, inputs
- * wait in a buffer of the size that a socket has; those that do not fit are lost.
+ * Models the clock and the CPU availability of the machine on which a process runs. While the
+ * machine is paused or busy, inputs are queued. Datagrams that do not fit in the socket's receive
+ * buffer are dropped.
  */
 export class SimulatedMachine {
   readonly clock: MachineClock = new MachineClock()
-  /** It does nothing before this virtual time, in microseconds. */
+  /** The machine processes no input before this virtual time, in microseconds. */
   frozenUntil = 0
-  /** Time that it takes for each input, in microseconds. */
+  /** The processing time of each input, in microseconds. */
   slowUs = 0
-  /** The time that each input takes under a CPU budget, in microseconds, in addition to `slowUs`. */
+  /** The additional processing time of each input under a CPU limit, in microseconds. */
   inputUs = 0
-  /** Timers fire up to this many microseconds late. */
+  /** Maximum delay with which timers fire, in microseconds. */
   jitterUs = 0
-  /** Inputs that were lost because the buffer was full. */
+  /** The number of datagrams dropped because the receive buffer was full. */
   overflowed = 0
   private queue: QueuedInput[] = []
   private bytes = 0
 
-  /** Whether inputs must wait. */
+  /** Returns true if a new input must be queued. */
   isBusy(time: number): boolean {
     return this.frozenUntil > time || this.queue.length > 0
   }
 
-  /** Whether an input that arrives now must wait, or takes time. */
+  /** Returns true if a new input must be queued or needs processing time. */
   takesTime(time: number): boolean {
     return this.slowUs + this.inputUs > 0 || this.isBusy(time)
   }
 
   /**
-   * Keeps an input for later. `length` is that of a datagram: false if its buffer is full. 0: a timer or
-   * something from a stream, which are never lost.
+   * Queues an input. For a datagram, `length` is its size, and the result is false if the receive
+   * buffer is full. Pass 0 for timers and TCP data, which are never dropped.
    */
   defer(length: number, run: () => void): boolean {
     const bytes = length === 0 ? 0 : Math.max(DATAGRAM_CHARGE, length)
@@ -56,7 +60,10 @@ export class SimulatedMachine {
     return true
   }
 
-  /** Handles the inputs that wait, until the machine stands still again; true if none is left. */
+  /**
+   * Processes queued inputs until the machine is busy again. Returns true if the queue was fully
+   * drained.
+   */
   catchUp(time: number): boolean {
     while (this.frozenUntil <= time) {
       const waiting = this.queue.shift()
@@ -68,19 +75,22 @@ export class SimulatedMachine {
     return false
   }
 
-  /** Accounts for an input that is being handled: a slow or CPU-limited machine is then busy. */
+  /** Charges the processing time of one input, which keeps a slow or CPU-limited machine busy. */
   spend(time: number): void {
     const us = this.slowUs + this.inputUs
     if (us > 0) this.frozenUntil = time + us
   }
 
-  /** How many microseconds late the timer for `deadline` fires, as on a busy event loop. */
+  /**
+   * Returns the delay, in microseconds, with which the timer for `deadline` fires. This models a
+   * busy event loop.
+   */
   lateUs(seed: number, index: number, deadline: number): number {
     if (this.jitterUs === 0) return 0
     return Math.floor(draw(seed, LATENESS, index, 0, deadline | 0) * this.jitterUs)
   }
 
-  /** The process has ended: nothing waits for it any more. */
+  /** Discards the queued inputs after the process has exited. */
   clear(): void {
     this.queue = []
     this.bytes = 0

@@ -11,60 +11,65 @@ import { EPOCH_SECONDS } from './world-options.js'
 import { ObserverRegistry } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
 
-/** Kinds of entries in the scheduler. */
+/** The kinds of events in the scheduler. */
 const TICK = 0
 const DATAGRAM = 1
 const THAW = 2
 const ACTION = 3
 
 /**
- * Entries that may follow each other without time moving on: a base, and more for each node. Beyond that
- * the run is aborted: without latency, nodes that keep answering each other would never end.
+ * Limits the number of events that may occur at the same virtual time, as a base value plus an
+ * allowance per node. The run is aborted beyond that limit, because nodes that keep responding to
+ * each other with zero latency would loop forever.
  */
 const MAX_EVENTS_PER_INSTANT = 50_000
 const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
 /**
- * How many entries are announced to `expect` before they are handled: few enough that their data is
- * still in the processor's cache by then, and that hardly any new entry comes in between.
+ * The number of upcoming events whose data is prefetched in one batch. The batch is small so that
+ * the data is still in the CPU cache when it is needed, and so that few new events are scheduled in
+ * between.
  */
 const PREFETCH_EVENTS = 32
 
-/** See `Fabric.judgeStream`. */
+/** The result of `judgeStream` for a TCP segment that a firewall answers with a reset. */
 export const REJECTED = -2
 
 export interface KernelOptions {
   readonly nodes: number
-  /** The number of processes, if there are extras besides the nodes. */
+  /**
+   * The total number of processes, including the extra processes of a prelude. Defaults to `nodes`.
+   */
   readonly capacity?: number
   readonly seed: number
   readonly network?: NetworkOptions
   readonly scheduler?: 'wheel' | 'heap'
-  /** The longest datagram, in bytes. */
+  /** Maximum size of a datagram, in bytes. */
   readonly datagramBytes: number
 }
 
 /**
- * Virtual time and a simulated network. Subclasses add what runs in it: `World` protocol engines,
- * `SimulatedWorld` the clusters of a user's test.
+ * The discrete-event core of the simulator, which provides virtual time and a simulated network.
+ * Subclasses supply the processes. `World` runs bare protocol engines, and `SimulatedWorld` runs
+ * the clusters of a user's test.
  *
  *     post ─► network: rules, link ─► scheduler ─► deliver
- *     wakeAt, thawAt, at ───────────► scheduler ─► wake, thaw, the action
+ *     wakeAt, thawAt, at ───────────► scheduler ─► wake, or the action
  */
 export abstract class SimulationKernel {
-  /** A hash over all datagrams and changes of views: equal for equal runs. */
+  /** A hash of all datagrams and membership changes. Identical runs have identical hashes. */
   readonly trace: Trace = new Trace()
-  /** Like `trace`, but only over changes of views, not over the datagrams that caused them. */
+  /** A hash of the membership changes only, without the datagrams that caused them. */
   readonly story: Trace = new Trace()
   readonly network: Network
   readonly truth: Truth
   readonly nodes: number
-  /** The number of processes: the nodes, and the extras of a prelude. */
+  /** The total number of processes, including the extra processes of a prelude. */
   readonly capacity: number
   readonly seed: number
-  /** Entries of the scheduler that were handled so far. */
+  /** The number of events processed so far. */
   events = 0
-  /** Virtual microseconds. */
+  /** The current virtual time, in microseconds. */
   time = 0
   /** @internal */
   readonly observers: ObserverRegistry = new ObserverRegistry()
@@ -72,21 +77,24 @@ export abstract class SimulationKernel {
   readonly cpu: CpuBudgets = new CpuBudgets(this)
   private readonly scheduler: Scheduler
   private readonly datagrams = new DatagramPool()
-  /** Buffers for the datagram that is being sent, and for the one that is being delivered. */
+  /**
+   * Reusable buffers for the datagram that is being sent and the datagram that is being delivered.
+   */
   private readonly sendBuffer: DatagramBuffer
   private readonly receiveBuffer: DatagramBuffer
   private readonly actions = new Map<number, () => void>()
   private serial = 0
-  /** Entries handled since time last moved on. */
+  /** The number of events processed since virtual time last advanced. */
   private eventsThisInstant = 0
   /**
-   * Called ahead of time with the nodes that the next entries concern, and with the source of each
-   * datagram (−1: a timer).
+   * If set, this function is called before each batch of events so that it can prefetch their data.
+   * It receives the target node of each event, and the source node of each datagram (-1 for a
+   * timer).
    */
   protected prefetch: ((nodes: Int32Array, sources: Int32Array, count: number) => void) | undefined
   private readonly prefetchedNodes = new Int32Array(PREFETCH_EVENTS)
   private readonly sources = new Int32Array(PREFETCH_EVENTS)
-  /** How many of the announced entries are not handled yet. */
+  /** The number of prefetched events that have not been processed yet. */
   private prefetchedCount = 0
 
   constructor(options: KernelOptions) {
@@ -102,27 +110,36 @@ export abstract class SimulationKernel {
     if (network.lossUntilMs !== undefined) this.at(network.lossUntilMs, () => this.network.calm())
   }
 
-  /** Virtual milliseconds since the start. */
+  /** The current virtual time, in whole milliseconds since the start. */
   get now(): number {
     return Math.floor(this.time / 1_000)
   }
 
-  /** Entries that wait in the scheduler. */
+  /** The number of pending events in the scheduler. */
   get waiting(): number {
     return this.scheduler.length
   }
 
-  /** Shows an observer what happens from now on. */
+  /** Registers an observer for all future events. */
   observe(observer: Observer): void {
     this.observers.add(observer)
   }
 
-  /** Calls `action` at a time in virtual milliseconds, now if that is past. */
+  /**
+   * Schedules `action` for the virtual time `nowMs`, in milliseconds. A time in the past is treated
+   * as the current time.
+   *
+   * @example
+   * world.at(2_000, () => world.crash(3))
+   */
   at(nowMs: number, action: () => void): void {
     this.after(Math.max(0, Math.round(nowMs * 1_000) - this.time), action)
   }
 
-  /** Calls `action` after `us` virtual microseconds; returns a function that cancels it. */
+  /**
+   * Schedules `action` to run after `us` virtual microseconds, and returns a function that cancels
+   * it.
+   */
   after(us: number, action: () => void): () => void {
     const serial = this.serial++
     this.actions.set(serial, action)
@@ -130,14 +147,18 @@ export abstract class SimulationKernel {
     return () => void this.actions.delete(serial)
   }
 
-  /** Runs the world for `ms` virtual milliseconds. */
+  /** Advances the simulation by `ms` virtual milliseconds. */
   run(ms: number): void {
     const end = this.time + Math.round(ms * 1_000)
     while (this.stepBy(end));
   }
 
   /**
-   * Runs the world until `holds()` is true; false if that takes longer than `ms` virtual milliseconds.
+   * Advances the simulation until `holds()` returns true. Returns false if that does not happen
+   * within `ms` virtual milliseconds.
+   *
+   * @example
+   * const converged = world.runUntil(() => world.viewsEqual(), 30_000)
    */
   runUntil(holds: () => boolean, ms: number): boolean {
     const end = this.time + Math.round(ms * 1_000)
@@ -147,12 +168,12 @@ export abstract class SimulationKernel {
     return true
   }
 
-  /** Tells the observers that a fault begins or ends. */
+  /** Notifies the observers that a fault has begun or ended. */
   noteFault(name: string, nodes: readonly number[], begins: boolean): void {
     for (const one of this.observers.fault) one.fault(name, nodes, begins)
   }
 
-  /** @internal Notes that an engine has changed what it holds of a member. */
+  /** @internal Records a change in an engine's view of a member, and notifies the observers. */
   noteChange(
     { table }: core.SwimNode,
     observer: number,
@@ -169,8 +190,8 @@ export abstract class SimulationKernel {
   }
 
   /**
-   * @internal Sends a datagram; the bytes are copied. `isShown`: the observers were already shown it,
-   * before it was sealed.
+   * @internal Sends a copy of `bytes` as a datagram. Set `isShown` if the observers have already
+   * seen the datagram in plaintext, before it was encrypted.
    */
   post(
     source: number,
@@ -215,8 +236,9 @@ export abstract class SimulationKernel {
   }
 
   /**
-   * @internal The delay of one segment of a stream in microseconds; −1: it is lost; `REJECTED`: it is
-   * answered with a reset. `opens`: it asks for a new stream.
+   * @internal Passes one TCP segment through the network and returns its delay in microseconds.
+   * Returns -1 if the segment is lost, or `REJECTED` if it is answered with a reset. Set `opens`
+   * for a SYN.
    */
   judgeStream(source: number, target: number, length: number, opens: boolean = false): number {
     const { packet } = this.network
@@ -230,13 +252,14 @@ export abstract class SimulationKernel {
     return packet.rejected ? REJECTED : -1
   }
 
-  /** Whether nothing is to come. */
+  /** True if no events are pending. */
   protected get isEmpty(): boolean {
     return this.scheduler.length === 0
   }
 
   /**
-   * Handles the next entry if it is due by `end`; otherwise sets the time to `end` and returns false.
+   * Processes the next event if it is due at or before `end`. Otherwise, advances the time to `end`
+   * and returns false.
    */
   protected stepBy(end: number): boolean {
     if (this.prefetch !== undefined && --this.prefetchedCount < 0) this.prefetchNext(this.prefetch)
@@ -246,7 +269,10 @@ export abstract class SimulationKernel {
     return found
   }
 
-  /** Passes the next entries to `expect`, which loads the memory that all of them need at once. */
+  /**
+   * Passes the next batch of events to the prefetch function, which loads their data into the CPU
+   * cache.
+   */
   private prefetchNext(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
     const { prefetchedNodes: announced, sources, datagrams: mail, scheduler } = this
     this.prefetchedCount = scheduler.peek(announced)
@@ -261,13 +287,13 @@ export abstract class SimulationKernel {
     to(announced, sources, count)
   }
 
-  /** Reads an arrived datagram into a shared buffer: valid until the next call. */
+  /** Reads a delivered datagram into a shared buffer, which is valid until the next call. */
   protected open(place: number): Datagram {
     this.datagrams.read(place, this.receiveBuffer)
     return this.receiveBuffer
   }
 
-  /** Frees the place of a datagram that has been handled. */
+  /** Frees the pool entry of a datagram that has been processed. */
   protected release(place: number): void {
     this.datagrams.release(place)
   }
@@ -276,14 +302,17 @@ export abstract class SimulationKernel {
     this.scheduler.push(time, TICK, index)
   }
 
-  /** @internal Has `wake` called once a machine that stands still goes on. */
+  /** @internal Schedules a call to `wake` for the time at which a paused machine resumes. */
   thawAt(time: number, index: number): void {
     this.scheduler.push(time, THAW, index)
   }
 
-  /** Handles an arrived datagram. The implementation must `release` its place afterwards. */
+  /**
+   * Processes a datagram that has arrived. The implementation must call `release(place)`
+   * afterwards.
+   */
   protected abstract deliver(place: number): void
-  /** Called at a time that was set with `wakeAt`, or with `thawAt` (`thaws`). */
+  /** Called at a time scheduled with `wakeAt` or `thawAt`. `thaws` is true for the latter. */
   protected abstract wake(index: number, thaws: boolean): void
 
   private step(): void {

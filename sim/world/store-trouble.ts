@@ -1,14 +1,17 @@
-/** How messages between nodes and the store of leases fare. */
+/** Tracks the faults that delay or drop messages between the nodes and the lease store. */
 export class StoreTrouble {
-  /** For each fault: the nodes that it concerns, and how much longer a message takes; Infinity: for ever. */
+  /**
+   * The active faults, each with the affected nodes and the extra delay. A delay of Infinity means
+   * that messages are dropped.
+   */
   private readonly faults = new Set<{
     readonly nodes: readonly number[]
     readonly slowMs: number
   }>()
 
   /**
-   * From now on a message of these nodes takes `slowMs` longer; Infinity: it is lost. Returns a function
-   * that ends it.
+   * Delays the messages between these nodes and the store by `slowMs`, or drops them if `slowMs` is
+   * Infinity. Returns a function that ends the fault.
    */
   trouble(nodes: readonly number[], slowMs: number): () => void {
     const fault = { nodes, slowMs }
@@ -16,7 +19,10 @@ export class StoreTrouble {
     return () => void this.faults.delete(fault)
   }
 
-  /** How much longer a message to or from a node takes now, in milliseconds; Infinity: it is lost. */
+  /**
+   * Returns the current extra delay of a node's messages in milliseconds, or Infinity if they are
+   * dropped.
+   */
   delayMs(node: number): number {
     let delay = 0
     for (const { nodes, slowMs } of this.faults) if (nodes.includes(node)) delay += slowMs

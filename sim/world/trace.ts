@@ -1,7 +1,7 @@
 import { fmix32, hash32 } from '../../lib/base/hash.js'
 
 /**
- * A hash chained over everything that happens in a world: equal hashes mean equal runs, byte for
+ * A running hash of all events in a simulation. Two runs with the same hash are identical, byte for
  * byte.
  */
 export class Trace {
@@ -17,7 +17,7 @@ export class Trace {
     this.mix(time, fmix32(Math.imul(source, 0x85ebca6b) ^ target) + what)
   }
 
-  /** 16 hexadecimal digits. */
+  /** The current hash, as 16 hexadecimal digits. */
   get hash(): string {
     const hex = (value: number): string => (value >>> 0).toString(16).padStart(8, '0')
     return hex(this.low) + hex(this.high)

@@ -1,29 +1,33 @@
-/** The longest right of an owner in the simulator, in microseconds: `stopAfterMs`. */
+/** The longest lease that an owner holds in the simulator (`stopAfterMs`), in microseconds. */
 const BLIND_US = 2_000_000
 
-/** The true state of each process, as opposed to what other members hold of it. */
+/**
+ * The ground truth about each process, against which the checks compare the members' views. Each
+ * array is indexed by node.
+ */
 export class Truth {
-  /** Whether the process runs. */
+  /** Holds 1 for each running process, and 0 otherwise. */
   readonly up: Uint8Array
-  /** How often it has been started. */
+  /** The number of times that each process has been started. */
   readonly boot: Int32Array
-  /** It stands still until this virtual time, in microseconds. */
+  /** The virtual time, in microseconds, until which each process is paused. */
   readonly stalledUntil: Float64Array
   /**
-   * Until this virtual time it may act under rights that have ended: all of its clocks have stood still.
+   * The virtual time until which each process may act on an expired lease, because all of its
+   * clocks were frozen.
    */
   readonly blindUntil: Float64Array
-  /** Whether it has announced its leave in this life. */
+  /** Holds 1 if the current instance of a process has announced that it is leaving. */
   readonly leaving: Uint8Array
-  /** The incarnation in which it announced its leave; −1: it has not. */
+  /** The incarnation in which each process announced that it is leaving, or -1 if it has not. */
   readonly leftIn: Int32Array
-  /** The incarnation with which its present life began. */
+  /** The incarnation with which the current instance of each process started. */
   private readonly bootIncarnation: Int32Array
-  /** The greatest incarnation that it ever had. */
+  /** The highest incarnation that each process has ever had. */
   readonly incarnation: Int32Array
-  /** All incarnations in which it called itself alive. */
+  /** For each process, all incarnations in which it has announced itself as alive. */
   private readonly announced: (Set<number> | undefined)[] = []
-  /** The incarnation that all started with. */
+  /** The incarnation with which all nodes start. */
   private readonly initialIncarnation: number
 
   constructor(nodes: number, initialIncarnation: number) {
@@ -48,20 +52,20 @@ export class Truth {
     this.spoke(index, incarnation)
   }
 
-  /** All clocks of its machine stand still until it runs again. */
+  /** Records that all clocks of a process's machine are frozen until the process resumes. */
   frozen(index: number): void {
     this.blindUntil[index] = this.stalledUntil[index] + BLIND_US
   }
 
   /**
-   * Whether news of a member in this incarnation concern a process that runs, rather than an earlier
-   * life.
+   * Returns true if the incarnation belongs to the running instance of the process, and not to an
+   * earlier instance.
    */
   runsIn(index: number, incarnation: number): boolean {
     return this.up[index] === 1 && incarnation >= this.bootIncarnation[index]
   }
 
-  /** It announces its leave. */
+  /** Records that a process has announced that it is leaving. */
   left(index: number): void {
     this.leaving[index] = 1
     this.leftIn[index] = this.incarnation[index]
@@ -73,7 +77,7 @@ export class Truth {
       (this.announced[index] ??= new Set()).add(incarnation)
   }
 
-  /** Whether the process ever called itself alive in this incarnation. */
+  /** Returns true if the process has ever announced itself as alive in this incarnation. */
   hasSpoken(index: number, incarnation: number): boolean {
     if (incarnation === this.initialIncarnation) return this.boot[index] > 0
     return this.announced[index]?.has(incarnation) ?? false

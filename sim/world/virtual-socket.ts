@@ -2,89 +2,98 @@ import { CPU_COST_US } from './cpu-budgets.js'
 import { REJECTED, type SimulationKernel } from './simulation-kernel.js'
 
 /**
- * The first wait before a lost segment is sent again, doubled each time (RFC 6298): for a SYN, and for
- * data.
+ * The initial retransmission timeouts for a SYN and for data. The timeout doubles after each
+ * attempt (RFC 6298).
  */
 const OPEN_RETRY_US = 1_000_000
 const DATA_RETRY_US = 200_000
-/** A segment that has not got through for this long breaks the stream. */
+/** The connection fails if a segment cannot be delivered within this time. */
 const RETRANSMISSION_LIMIT_US = 30_000_000
 /**
- * After this long without traffic an operating system checks whether the other end still knows the
- * stream.
+ * The idle time after which a TCP keep-alive detects that the peer no longer knows the connection.
  */
 const KEEP_ALIVE_US = 30_000_000
-/** How soon the reset of a firewall comes back. */
+/** The time that a firewall's reset takes to reach the sender. */
 const RESET_US = 1_000
 
-/** The process and the host at one end of a stream. */
+/** The process and host at one end of a virtual TCP connection. */
 export interface SocketHost {
   readonly index: number
-  /** How the host answers a new stream. `nothing`: the host is gone. */
+  /**
+   * How the host responds to a connection attempt. It accepts the connection (`takes`), refuses it
+   * (`refuses`), or is down and does not respond (`nothing`).
+   */
   readonly answers: 'takes' | 'refuses' | 'nothing'
-  /** The ends that its process has open. */
+  /** The open sockets of the process. */
   readonly ends: Set<VirtualSocket>
-  /** Another process has opened a stream: set `end.user` to receive from it. */
+  /** Called for an incoming connection. Set `end.listener` to receive its data. */
   accept(end: VirtualSocket): void
-  /** Has the process handle an input of `length` bytes, once it gets processor time. */
+  /** Runs a callback as soon as the process has CPU time. */
   when(run: () => void): void
 }
 
-/** The host at the address of a node that is not there: streams to it get no answer. */
+/** Returns a host that never responds, which stands in for a wrongly advertised address. */
 export function unreachableHost(index: number): SocketHost {
   const noop = (): void => {}
   return { index, answers: 'nothing', ends: new Set(), accept: noop, when: noop }
 }
 
-/** Receives what arrives at one end of a stream. */
+/** Receives the data and events of a virtual socket. */
 export interface SocketListener {
   heard(bytes: Uint8Array): void
-  /** The other end has closed it, or it is broken: nothing more comes. */
+  /**
+   * Called when the peer has closed the connection or the connection has failed. No more data
+   * follows.
+   */
   ended(): void
 }
 
-/** Something that is on its way to the other end. */
+/** A TCP segment that is queued for the peer. */
 interface Segment {
   readonly length: number
-  /** The first wait before it is sent again. */
+  /** The initial retransmission timeout, in microseconds. */
   readonly retryUs: number
   readonly arrived: () => void
-  /** Whether the segment asks for the stream. */
+  /** True if the segment is a SYN. */
   readonly opens?: boolean
-  /** Called once it is on its way, and not lost. */
+  /** Called once the segment has been sent without being lost. */
   readonly left?: () => void
-  /** A firewall has answered it with a reset; by default the stream ends. */
+  /** Called if a firewall answers the segment with a reset. By default, the socket is closed. */
   readonly rejected?: () => void
 }
 
-/** The outcome of opening a stream: at most one of these is called. */
+/** The possible outcomes of a connection attempt. At most one of these callbacks is called. */
 export interface OpenEvents {
   opened(end: VirtualSocket): void
-  /** The host runs, but refuses the stream. */
+  /** Called if the host is running but refuses the connection. */
   refused(): void
-  /** The host has not answered in time. */
+  /** Called if the host does not respond before the timeout. */
   unanswered(): void
 }
 
 /**
- * One end of a virtual stream: messages in order, over the same network as the datagrams. Lost segments
- * are sent again, after longer and longer waits, until the stream counts as broken.
+ * One end of a simulated TCP connection, which delivers messages in order over the same network as
+ * the datagrams. Lost segments are retransmitted with exponential backoff until the connection
+ * times out.
  */
 export class VirtualSocket {
   listener: SocketListener | undefined
   private peer!: VirtualSocket
   private readonly host: SocketHost
   private readonly kernel: SimulationKernel
-  /** Its process has ended. */
+  /** True once the process that owns this socket has exited. */
   private gone = false
   private closed = false
-  /** Whether the other end's system has ended the stream in order (a FIN), not by a reset or a time-out. */
+  /** True if the peer closed the connection cleanly (FIN), as opposed to a reset or a timeout. */
   isFinished = false
-  /** Its host no longer knows it, since a firewall has reset it. */
+  /** True if a firewall has reset this socket, so that its host no longer knows the connection. */
   private isForgotten = false
-  /** Segments that have not got through yet; sent one after the other. */
+  /** The segments that have not been sent successfully yet. They are sent one at a time. */
   private readonly queue: Segment[] = []
-  /** When the last segment arrives. Later segments arrive no earlier, so the order is kept. */
+  /**
+   * The arrival time of the most recent segment. Later segments never arrive earlier, which
+   * preserves their order.
+   */
   private busyUntil = 0
 
   private constructor(host: SocketHost, kernel: SimulationKernel) {
@@ -92,7 +101,10 @@ export class VirtualSocket {
     this.kernel = kernel
   }
 
-  /** Opens a stream with a SYN and a SYN-ACK; the first message is the third segment. */
+  /**
+   * Opens a connection with a SYN and a SYN-ACK. The first message serves as the final ACK of the
+   * handshake.
+   */
   static open(
     kernel: SimulationKernel,
     own: SocketHost,
@@ -113,7 +125,8 @@ export class VirtualSocket {
       cancel()
       near.when(tell)
     }
-    // A process that stands still is told once it goes on: what is abandoned before tells it nothing.
+    // Abandon the socket only inside the callback. A paused process runs the callback when it
+    // resumes, and an abandoned socket would drop it.
     const cancel = kernel.after(withinMs * 1_000, () => {
       end(() => (near.abandon(), events.unanswered()))
     })
@@ -127,8 +140,8 @@ export class VirtualSocket {
         return
       }
       other.ends.add(far)
-      // The host accepts the stream even while the process stands still; but where its answer does not get
-      // through, there is none.
+      // The kernel accepts a connection even while the process is paused. The process only receives
+      // the connection if the SYN-ACK gets through.
       const accept = (): void => {
         kernel.cpu.charge(other.index, CPU_COST_US.connection)
         other.accept(far)
@@ -157,14 +170,15 @@ export class VirtualSocket {
   }
 
   /**
-   * The process at this end has been killed; its operating system ends the stream in order, and says so once.
+   * Called when the owning process is killed. Its kernel sends a single FIN, which is not
+   * retransmitted.
    */
   kill(): void {
     this.abandon()
     this.tell(() => this.peer.finish())
   }
 
-  /** Answers a segment for a stream that is no longer known here. */
+  /** Responds with a reset to a segment for a connection that this host no longer knows. */
   private reset(): void {
     this.abandon()
     this.tell(() => this.peer.end())
@@ -176,21 +190,21 @@ export class VirtualSocket {
     if (delay >= 0) fabric.after(delay, arrived)
   }
 
-  /** The process at this end has ended, and its host too: the other end is not told. */
+  /** Discards the socket without notifying the peer, as happens when the host crashes. */
   abandon(): void {
     this.gone = true
     this.host.ends.delete(this)
   }
 
-  /** A firewall ends the stream and tells both ends. */
+  /** Closes both ends of the connection, as a firewall does when it resets them. */
   cut(): void {
     this.end()
     this.peer.end()
   }
 
   /**
-   * The host of an abandoned end runs again and does not know the stream; the other end notices it
-   * later.
+   * Schedules the keep-alive timeout through which the peer discovers that this host no longer
+   * knows the connection.
    */
   revive(): void {
     this.kernel.after(KEEP_ALIVE_US, () => this.peer.end())
@@ -217,7 +231,10 @@ export class VirtualSocket {
     })
   }
 
-  /** Has the process at this end handle an input, unless it has ended. */
+  /**
+   * Runs a callback as soon as the owning process has CPU time, unless the process has exited by
+   * then.
+   */
   when(run: () => void): void {
     if (this.gone) return
     this.host.when(() => {
@@ -225,7 +242,10 @@ export class VirtualSocket {
     })
   }
 
-  /** A firewall has reset this end alone: the other one notices it once it sends, or later. */
+  /**
+   * Handles a firewall's reset of this end only. The peer finds out when it next sends data, or
+   * through a keep-alive.
+   */
   private reject(): void {
     this.end()
     this.isForgotten = true
@@ -237,7 +257,10 @@ export class VirtualSocket {
     if (this.queue.length === 1) this.transmitNext()
   }
 
-  /** Sends the first segment until it gets through, then the next one. */
+  /**
+   * Transmits the first queued segment, retrying until it gets through, and then continues with the
+   * next one.
+   */
   private transmitNext(): void {
     const { kernel: fabric, host, peer, queue } = this
     const since = fabric.time

@@ -2,69 +2,79 @@ import type * as core from '../../lib/core/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Observer } from './observer.js'
 
-/** Seconds between 2026-01-01 and the start of virtual time. */
+/** The number of seconds between 2026-01-01 and the start of virtual time. */
 export const EPOCH_SECONDS = 10_000_000
 export interface WorldOptions {
-  /** How many nodes: 1…100,000. */
+  /** The number of nodes, from 1 to 100,000. */
   readonly nodes: number
   /**
-   * The same seed gives the same run, byte for byte.
+   * The seed for all random choices. The same seed produces the same run, byte for byte.
+   *
    * @default 1
    */
   readonly seed?: number
-  /** @default 'lan' */
+  /**
+   * The preset of protocol timings that every node uses.
+   *
+   * @default 'lan'
+   */
   readonly profile?: core.ProfileName
-  /** Options of the protocol that differ from those of the profile. */
+  /** Protocol options that override those of the profile. */
   readonly protocol?: Partial<core.ProtocolOptions>
-  /** Latency and loss of the network; by default 0.5…1 ms one way, without loss. */
+  /**
+   * The latency and packet loss of the network. By default, the one-way latency is 0.5 to 1 ms and
+   * no packets are lost.
+   */
   readonly network?: NetworkOptions
   /**
-   * `together`: all nodes run and know each other when time starts. `empty`: no process runs yet; see
-   * `World.boot`.
+   * With `together`, all nodes are running and know each other at the start. With `empty`, no
+   * process runs until you call `World.boot`.
    *
    * @default 'together'
    */
   readonly start?: 'together' | 'empty'
   /**
-   * Extra processes for a prelude, whose indexes follow those of the nodes: first `members` of the cluster of
-   * node 0, then `strangers`, which form a second cluster with the same name and no common seed.
+   * The numbers of extra processes for a prelude. Their indexes follow those of the regular nodes.
+   * The `members` come first and belong to the cluster of node 0. The `strangers` form a second
+   * cluster with the same name but no common seed.
    */
   readonly extras?: { readonly members: number; readonly strangers: number }
-  /** Checks, measurements, exports. */
+  /** Observers to register from the start, such as checks, measurements and exporters. */
   readonly observers?: readonly Observer[]
   /**
-   * Both give equal runs; `heap` exists to prove that.
+   * The implementation of the event queue. Both produce identical runs, and `heap` exists to verify
+   * that.
    *
    * @default 'wheel'
    */
   readonly scheduler?: 'wheel' | 'heap'
   /**
-   * How nodes that start together keep their tables: `shared`, in memory that grows with their
-   * disagreements; or `dense`, each by itself as in production. Both give equal runs.
+   * How member tables are stored when the nodes start together. `shared` uses memory in proportion
+   * to the nodes' disagreements. `dense` gives each node its own table, as in production. Both
+   * produce identical runs.
    *
    * @default 'shared'
    */
   readonly layout?: 'shared' | 'dense'
   /**
-   * The name of each node's cluster. Clusters with different names share only the network.
-   *
-   * @default all in one
+   * Returns the name of a node's cluster. Clusters with different names share only the network. By
+   * default, all nodes belong to one cluster.
    */
   readonly clusterOf?: (index: number) => string
   /**
-   * Whether processes look for members that they miss, as clusters do with their seeds; up to 256 nodes.
+   * If true, each process periodically tries to reach missing members, as a real cluster does with
+   * its seeds. This option has no effect above 256 nodes.
    *
    * @default true
    */
   readonly seeds?: boolean
   /**
-   * The number of hosts: node i runs on host i mod `hosts`, on a port of its own.
-   *
-   * @default a host for each node
+   * The number of hosts. Node i runs on host `i % hosts`, on its own port. By default, every node
+   * has its own host.
    */
   readonly hosts?: number
   /**
-   * The id of each node.
+   * Returns the member id of a node.
    *
    * @default `node-<index>`
    */
@@ -72,8 +82,12 @@ export interface WorldOptions {
 }
 
 /**
- * State that a process finds on disk when it starts again: that of its end (`kept`), that of its last start
- * (`stale`), or nothing (`lost`). `synced`: as `stale`, and of the memory of voters all that had been
- * synced when the power failed.
+ * The state that a process finds on disk when it restarts:
+ *
+ * - `kept`: the state at its last exit.
+ * - `stale`: the state at its last start.
+ * - `lost`: no state.
+ * - `synced`: the same as `stale`, plus the voter state that had been synced before a power
+ *   failure.
  */
 export type Memory = 'kept' | 'stale' | 'lost' | 'synced'

@@ -16,32 +16,44 @@ import { SharedViewStore } from './shared-view-store.js'
 import { EPOCH_SECONDS, type Memory, type WorldOptions } from './world-options.js'
 
 /**
- * Up to this many nodes watch each other over streams. In larger worlds, to save memory, the members that
- * would have watched a node are worked out when it ends.
+ * Up to this many nodes keep idle TCP connections to each other to detect killed processes. To save
+ * memory, larger simulations compute a node's watchers only when it is killed.
  */
 const MAX_WATCHING_NODES = 256
-/** Ports of nodes that share hosts, and of processes that come back on another one. */
+/**
+ * The first port for nodes that share a host, and the first port for processes that restart on a
+ * new port.
+ */
 const FIRST_PORT = 10_000
 const FRESH_PORTS = 30_000
 
 /**
- * A cluster in virtual time: any number of protocol engines that exchange their real bytes over a
- * simulated network. Single-threaded and deterministic: it reads no clock, and each random number is a
- * function of the seed.
+ * A simulated cluster of protocol engines, which exchange real packets over a simulated network in
+ * virtual time. The simulation is single-threaded and deterministic. It never reads the real clock,
+ * and every random number is derived from the seed.
+ *
+ * @example
+ * const world = new World({ nodes: 100, seed: 1 })
+ * world.at(2_000, () => world.crash(3))
+ * world.run(30_000)
+ * console.log(world.viewsEqual())
  */
 export class World extends ProcessScheduler implements FaultableEngines {
   private readonly records: MemberRecordCache = new MemberRecordCache()
-  /** @internal True while nodes learn the first members, before time starts: observers are not told. */
+  /**
+   * @internal True while the nodes learn their initial members, before time starts. Observers are
+   * not notified of those changes.
+   */
   beginning = false
-  /** The links to the store of leases, if a ring has one. */
+  /** The faults on the links to the lease store, which matter only for a ring in mode `lease`. */
   readonly store: StoreTrouble = new StoreTrouble()
-  /** Nodes that are to become the voters of the ring: see `elect`. */
+  /** The nodes that should become the ring's voters. See `elect`. */
   elected: readonly number[] = []
   private readonly options: WorldOptions
   private readonly views: SharedViewStore
-  /** How often a process has come back on another port. */
+  /** The number of times that a process has restarted on a new port. */
   private portChanges = 0
-  /** The streams of each process that ever had any. */
+  /** The connections of each process, created on first use. */
   private readonly streams = new Map<number, ProcessConnections>()
 
   constructor(options: WorldOptions) {
@@ -65,22 +77,25 @@ export class World extends ProcessScheduler implements FaultableEngines {
     if (options.start !== 'empty') this.startTogether()
   }
 
-  /** Shows an observer what the nodes do from now on. Events of extra processes are left out. */
+  /** Registers an observer for all future events, except those of a prelude's extra processes. */
   override observe(observer: Observer): void {
     this.observeAll(this.capacity > this.nodes ? withoutExtras(observer, this.nodes) : observer)
   }
 
-  /** @internal As `observe`, including the events of extra processes. */
+  /**
+   * @internal Registers an observer for all future events, including those of a prelude's extra
+   * processes.
+   */
   observeAll(observer: Observer): void {
     super.observe(observer)
   }
 
-  /** Whether all knew each other at the start. */
+  /** True if all nodes were running and knew each other at the start. */
   get startedTogether(): boolean {
     return this.options.start !== 'empty'
   }
 
-  /** The options of a node's protocol: here all have the same. */
+  /** Returns the protocol options of a node. In a `World`, all nodes have the same options. */
   protocolOf(_index: number): core.ProtocolOptions {
     return this.protocol
   }
@@ -89,14 +104,20 @@ export class World extends ProcessScheduler implements FaultableEngines {
     return this.options.idOf?.(index) ?? `node-${index}`
   }
 
-  /** The state in which `observer` holds `subject`; `ABSENT`: it does not know it. */
+  /**
+   * Returns the state of `subject` in the view of `observer`, or `ABSENT` if the observer does not
+   * know that member.
+   */
   standing(observer: number, subject: number): core.Standing {
     const { table } = this.engine(observer)
     const member = subject as core.MemberIndex
     return table.has(member) ? core.stateOf(table.word(member)) : core.ABSENT
   }
 
-  /** Whether these nodes, all that are up by default, have equal view hashes. */
+  /**
+   * Returns true if the given nodes have identical membership views. Compares all running nodes by
+   * default.
+   */
   viewsEqual(among: readonly number[] = this.running()): boolean {
     const [first, ...others] = among.map((index) => this.engine(index))
     return others.every((engine) => {
@@ -105,8 +126,13 @@ export class World extends ProcessScheduler implements FaultableEngines {
   }
 
   /**
-   * Starts a process. It joins over the node `seed`; without one it begins by itself. A process that has
-   * run before gets its saved state back as `memory` says.
+   * Starts a process. It joins through the node `seed`, or starts on its own if no seed is given.
+   * If the process has run before, `memory` selects the persisted state that it recovers.
+   *
+   * @example
+   * const world = new World({ nodes: 2, start: 'empty' })
+   * world.boot(0)
+   * world.boot(1, 0)
    */
   boot(index: number, seed?: number, memory: Memory = 'lost'): void {
     const process = this.processes[index]
@@ -119,7 +145,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     process.savedAtBoot = process.save(this.records)
   }
 
-  /** Starts a process that is down on another port of its host. */
+  /** Restarts a stopped process on a new port of the same host. */
   moveOn(index: number, seed?: number, memory?: Memory): void {
     const process = this.processes[index]
     this.addresses.move(process.endpoint, -1)
@@ -128,7 +154,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.boot(index, seed, memory)
   }
 
-  /** The nodes that run on the same host, this one included. */
+  /** Returns the nodes on the same host, including the given node. */
   neighboursOf(index: number): number[] {
     const host = this.hostOf(index)
     return this.options.hosts === undefined
@@ -136,7 +162,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
       : this.everyNode.filter((other) => this.hostOf(other) === host)
   }
 
-  /** Starts a process on the address of another one that is down. */
+  /** Starts a process at the address of the stopped node `from`. */
   takeOver(index: number, from: number, seed?: number): void {
     const endpoint = this.endpointOf(from)
     this.processes[index].endpoint = endpoint
@@ -144,7 +170,10 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.boot(index, seed)
   }
 
-  /** Ends a process without a leave, and its host with it: open streams are not reset. */
+  /**
+   * Stops a process together with its host. The process does not leave the cluster, and its peers'
+   * connections are not reset.
+   */
   crash(index: number): void {
     const process = this.processes[index]
     if (process.engine === undefined) return
@@ -159,14 +188,18 @@ export class World extends ProcessScheduler implements FaultableEngines {
     for (const one of this.observers.ended) one.ended(index)
   }
 
-  /** Ends a process by a loss of power: as `crash`, and what was not synced is gone from its disk. */
+  /**
+   * Simulates a power failure. The process crashes, and the writes that were not synced to its disk
+   * are lost.
+   */
   cutPower(index: number): void {
     this.crash(index)
     this.processes[index].disk?.losePower()
   }
 
   /**
-   * Ends a process without a leave; its host keeps running, resets open streams and refuses new ones.
+   * Kills a process without a graceful leave. Its host keeps running, closes the open connections
+   * and refuses new ones.
    */
   kill(index: number): void {
     this.streamsOf(index).refuses = true
@@ -174,23 +207,23 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.crash(index)
   }
 
-  /** A firewall ends a node's streams, and refuses new ones. */
+  /** Closes a node's connections and refuses new ones, as a firewall would. */
   refuse(index: number): void {
     if (this.nodes > MAX_WATCHING_NODES) this.resetWatchers(index)
     this.streamsOf(index).refuse()
   }
 
-  /** Ends what `refuse` began: the node accepts streams again. */
+  /** Undoes `refuse`, so that the node accepts connections again. */
   admit(index: number): void {
     this.streamsOf(index).refuses = false
   }
 
-  /** No packet reaches a node any more at the address that it advertises; it reaches all. */
+  /** Makes a node unreachable at its advertised address. The node can still reach other nodes. */
   hide(index: number): void {
     this.addresses.hide(index, this.endpointOf(index))
   }
 
-  /** Ends what `hide` began. */
+  /** Undoes `hide`, so that the node is reachable at its advertised address again. */
   show(index: number): void {
     this.addresses.show(index, this.endpointOf(index))
   }
@@ -207,19 +240,21 @@ export class World extends ProcessScheduler implements FaultableEngines {
     return streams
   }
 
-  /** Has a node announce its leave; it keeps answering until `crash` ends it. */
+  /**
+   * Makes a node announce that it is leaving. The process keeps responding until `crash` stops it.
+   */
   leave(index: number): void {
     const process = this.processes[index]
     this.truth.left(index)
     this.schedule(process.index, process.running.leave(process.localMs(this.time)))
   }
 
-  /** Has a node hand over all that it owns in the ring, then leave. */
+  /** Makes a node hand off all its slots and then leave the cluster. */
   withdraw(index: number): void {
     this.setMeta(index, LEAVING)
   }
 
-  /** Has the ring's voters be replaced by these nodes: the first of them asks for that. */
+  /** Replaces the ring's voters with the given nodes. One of these nodes requests the change. */
   elect(indexes: readonly number[]): void {
     this.elected = indexes
   }
@@ -250,7 +285,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.unschedule(index)
     process.engine = new core.SwimNode({
       protocol: this.protocol,
-      // The second cluster has the same name as the first one.
+      // A prelude's second cluster uses the same name as the first cluster.
       cluster: this.clusterOf(index < this.nodes ? index : 0),
       id: this.id(index),
       endpoint,
@@ -268,7 +303,10 @@ export class World extends ProcessScheduler implements FaultableEngines {
     if (seeds && this.nodes <= MAX_WATCHING_NODES) this.streamsOf(index).watchSeeds()
   }
 
-  /** Members keep silent streams open to each other, as in production. */
+  /**
+   * Makes members keep idle connections to each other, as in production, so that they notice a
+   * killed process quickly.
+   */
   private watchEachOther(): void {
     const watches = (index: number): CrashWatches => this.streamsOf(index).conversations.watches
     this.observeAll({
@@ -279,8 +317,8 @@ export class World extends ProcessScheduler implements FaultableEngines {
   }
 
   /**
-   * In a large world no streams are kept open for watching: finds the members that would watch this
-   * node, and tells them that its stream has ended.
+   * Finds the members that would be watching this node, and notifies them that the connection has
+   * closed. Large simulations use this instead of keeping the connections open.
    */
   private resetWatchers(index: number): void {
     const hash = (of: number): number => this.directory.hash(of as core.MemberIndex)

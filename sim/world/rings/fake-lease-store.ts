@@ -1,10 +1,13 @@
 import { LeaseGrants, type Ask, type Grant } from '../../../lib/ownership/index.js'
 import type { World } from '../world.js'
 
-/** How long a message between a node and the store takes, in milliseconds. */
+/** The one-way latency between a node and the lease store, in milliseconds. */
 const STORE_LATENCY_MS = 1
 
-/** A store of leases. Its messages may be late or lost (`World.store`); what it has granted never is. */
+/**
+ * An in-memory lease store for simulations. Faults can delay or drop its requests and responses
+ * (see `World.store`), but it never loses a lease that it has granted.
+ */
 export class FakeLeaseStore {
   private readonly world: World
   private readonly grants: LeaseGrants

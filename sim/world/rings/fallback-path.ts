@@ -1,12 +1,13 @@
 import type { MemberIndex } from '../../../lib/core/index.js'
 import type { World } from '../world.js'
 
-/** How often a segment that may be lost is sent. */
+/** Maximum number of attempts to send a segment over a lossy link. */
 const MAX_ATTEMPTS = 3
 
 /**
- * Passes a ring's message on where datagrams do not get through: over a stream, else over a third node that
- * has streams with both. Lost if there is no such way. The bytes are copied.
+ * Delivers a copy of a ring message over the fallback path that members use when UDP is blocked.
+ * The path is a direct TCP connection if possible, and otherwise a relay that can connect to both
+ * nodes. The message is dropped if neither path exists.
  */
 export function detour(world: World, from: number, to: number, bytes: Uint8Array): void {
   const copy = bytes.slice()
@@ -22,7 +23,10 @@ export function detour(world: World, from: number, to: number, bytes: Uint8Array
   })
 }
 
-/** The delay of the way from one node to another, in microseconds; −1: there is none. */
+/**
+ * Returns the delay of the direct or relayed path between two nodes in microseconds, or -1 if there
+ * is no path.
+ */
 function pathDelayUs(world: World, from: number, to: number, length: number): number {
   const direct = linkDelayUs(world, from, to, length)
   if (direct >= 0) return direct
@@ -37,7 +41,10 @@ function pathDelayUs(world: World, from: number, to: number, length: number): nu
   return -1
 }
 
-/** The delay of a stream between two nodes, whichever of them can open it; −1: neither. */
+/**
+ * Returns the delay of a TCP connection between two nodes in microseconds. Returns -1 if neither
+ * node can open the connection, or if every attempt is lost.
+ */
 function linkDelayUs(world: World, from: number, to: number, length: number): number {
   if (!canConnect(world, from, to) && !canConnect(world, to, from)) return -1
   for (let i = 0; i < MAX_ATTEMPTS; i++) {
@@ -47,7 +54,7 @@ function linkDelayUs(world: World, from: number, to: number, length: number): nu
   return -1
 }
 
-/** Whether a stream that one node opens to another one would open. */
+/** Returns true if node `from` could open a TCP connection to node `to`. */
 export function canConnect(world: World, from: number, to: number): boolean {
   const isThere = world.up(to) && world.hiddenAt(world.endpointOf(to)) < 0
   return isThere && world.streamsOf(to).answers === 'takes' && world.network.opens(from, to)

@@ -28,7 +28,7 @@ import { detour } from './fallback-path.js'
 import type { FakeLeaseStore } from './fake-lease-store.js'
 import { VoterDiskWriter, type VoterDisk } from './voter-disk.js'
 
-/** What the ring nodes of a world share. */
+/** The dependencies of a `SimulatedRingMember`. */
 export interface RingMemberDeps {
   readonly world: World
   readonly plan: RingPlan
@@ -38,7 +38,7 @@ export interface RingMemberDeps {
   readonly events: RingMemberEvents
 }
 
-/** Events about the slots of a node. */
+/** Events that report changes in the slots that a member owns. */
 export interface RingMemberEvents {
   acquired(
     node: SimulatedRingMember,
@@ -56,13 +56,13 @@ export interface RingMemberEvents {
   conflict(node: SimulatedRingMember, conflict: Conflict): void
 }
 
-/** The ring's name; it is also the seed of its placement. */
+/** The name of the simulated ring, which is also the seed of its placement. */
 export const RING_NAME = 'ring'
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
 
 /**
- * One life of one node as a member of the ring: runs the production ownership code on the view of its
- * engine, over the engine's datagrams.
+ * The ring membership of one process instance. It runs the production ownership code on top of the
+ * engine's membership view, and sends ring messages in the engine's datagrams.
  */
 export class SimulatedRingMember implements RingSurroundings, SlotWork {
   readonly index: number
@@ -139,26 +139,29 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
     this.ownershipDriver.changeVoters(ids)
   }
 
-  /** Whether this node believes that it may act for a slot now. */
+  /** Returns true if this member believes that it may act as the owner of the slot right now. */
   acts(slot: number): boolean {
     const { ownership, runtime } = this
     const held = ownership.heldSlots.get(slot)
     return held !== undefined && ownership.check(runtime.now(), slot, held.term)
   }
 
-  /** Whether it is leaving the ring and has handed over all of its slots. */
+  /** True if this member is leaving the ring and has handed off all its slots. */
   get isDone(): boolean {
     const { table, self } = this.process.running
     const { heldSlots, moving } = this.ownership
     return isLeaving(table.meta(self)) && heldSlots.size === 0 && !moving
   }
 
-  /** Whether its ring has not yet taken in the latest change of its view. */
+  /** True if the ring has not processed the latest membership change yet. */
   get isStale(): boolean {
     return this.refreshing || this.ownershipDriver.follower.busy
   }
 
-  /** Updates the ring after a change of the view, once the engine has returned. */
+  /**
+   * Schedules an update of the ring after a membership change. The update is deferred until the
+   * current call into the engine has returned.
+   */
   refreshSoon(): void {
     if (this.refreshing) return
     this.refreshing = true
@@ -169,7 +172,8 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
   }
 
   /**
-   * Handles a user packet. The bytes are valid only during the call. `isDetoured`: it has come over a stream.
+   * Handles an incoming ring message. The bytes are valid only during the call. `isDetoured` is
+   * true if the message arrived over the TCP fallback path.
    */
   receive(from: number, bytes: Uint8Array, isDetoured: boolean = false): void {
     const packet = decodeUserPacket(bytes)?.ring
@@ -186,13 +190,14 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
     this.deps.world.input(process, 0, (now) => process.running.message(now, slot, bytes))
   }
 
-  /** Sends a message to a live member over a stream, or over another member that reaches both. */
+  /** Sends a message to a member over the TCP fallback path, either directly or through a relay. */
   detour(to: string, bytes: Uint8Array): void {
     const slot = this.process.running.table.findId(to)
     if (slot !== core.NO_MEMBER) detour(this.deps.world, this.index, slot, bytes)
   }
 
-  // `SlotWork`: the work done for slots. Here it only takes time.
+  // The methods below implement the application's handoff hooks. In the simulation, they do no work
+  // and only take a random time.
 
   prepare(from: string, move: number): void {
     const { runtime, ownershipDriver } = this
@@ -201,7 +206,10 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
     })
   }
 
-  /** Half of the slots are free at once, and go together. Each of the others takes its own time. */
+  /**
+   * Drains about half of the slots immediately in one batch, and each remaining slot after its own
+   * random delay.
+   */
   drain(move: number, slots: readonly number[]): void {
     const { runtime, ownershipDriver } = this
     const drained = (ended: readonly number[]): void => ownershipDriver.drained(move, ended)
@@ -237,7 +245,7 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
 
   votersChanged(): void {}
 
-  /** Nobody listens here, either. */
+  /** The simulation ignores this event too, so it reuses the empty handler above. */
   readonly begunWithout: () => void = this.votersChanged
 
   failed(error: unknown): void {

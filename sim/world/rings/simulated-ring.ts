@@ -12,20 +12,20 @@ import {
   type RingMemberDeps,
 } from './simulated-ring-member.js'
 
-/** Hooks for changes of ownership in a simulated ring. */
+/** Hooks that are called when slot ownership changes in a simulated ring. */
 export interface RingObserver extends Partial<RingMemberEvents> {
-  /** The process of a node has ended; it no longer owns anything. */
+  /** Called when a member's process has exited, so that it no longer owns any slot. */
   gone?(node: SimulatedRingMember): void
 }
 
-/** A node that has left keeps answering for this long, in microseconds. */
+/** How long a process keeps responding after it has left the cluster, in microseconds. */
 const LINGER_US = 2_000_000
-/** How often it is checked whether a new process has joined, in microseconds. */
+/** The interval at which a new process is polled until it has joined, in microseconds. */
 const JOIN_POLL_US = 10_000
 
 /**
- * A ring over the nodes of a world: each node runs the production ownership code on the view of its
- * engine.
+ * A ring that spans the nodes of a simulation. Each node runs the production ownership code on top
+ * of its engine's membership view.
  */
 export class SimulatedRing implements RingMemberEvents {
   readonly world: World
@@ -33,7 +33,7 @@ export class SimulatedRing implements RingMemberEvents {
   private readonly nodes = new Map<number, SimulatedRingMember>()
   private readonly observers: RingObserver[] = []
   private readonly parts: RingMemberDeps
-  /** The voters that were asked for last, and when. */
+  /** The voters in the most recent change request, and the time of that request. */
   requestedVoters: { readonly ids: readonly string[]; readonly atUs: number } | undefined
 
   constructor(world: World, plan: RingPlan) {
@@ -59,7 +59,9 @@ export class SimulatedRing implements RingMemberEvents {
     this.observers.push(observer)
   }
 
-  /** The ring node of a process; undefined while it is down or has not joined. */
+  /**
+   * Returns the ring member of a node, or undefined if the node is down or has not opened the ring.
+   */
   node(index: number): SimulatedRingMember | undefined {
     return this.nodes.get(index)
   }
@@ -69,8 +71,8 @@ export class SimulatedRing implements RingMemberEvents {
   }
 
   /**
-   * Called each second: nodes that are leaving the ring and have handed over all slots leave the
-   * cluster.
+   * Called once per virtual second. Starts any pending change of voters, and makes each departing
+   * node leave the cluster once it has handed off all its slots.
    */
   second(): void {
     this.requestVoterChange()
@@ -97,7 +99,7 @@ export class SimulatedRing implements RingMemberEvents {
     for (const observer of this.observers) observer.conflict?.(...event)
   }
 
-  /** Has one node ask for new voters, if a fault wants that. */
+  /** Makes one node request new voters if a `voters` fault is pending. */
   private requestVoterChange(): void {
     const { elected } = this.world
     if (elected.length === 0) return
@@ -108,7 +110,10 @@ export class SimulatedRing implements RingMemberEvents {
     this.world.elected = []
   }
 
-  /** Opens the ring on a process once it has joined: before that it knows no member to share it with. */
+  /**
+   * Opens the ring on a process once it has joined the cluster. Before that, the process knows no
+   * members with which to share the slots.
+   */
   private begin(index: number, boot: number = this.world.process(index).boot): void {
     const { world, plan } = this
     if (!world.up(index) || world.process(index).boot !== boot) return
@@ -127,7 +132,7 @@ export class SimulatedRing implements RingMemberEvents {
   }
 }
 
-/** The options of the ring, as `Cluster.ring` would have them. */
+/** Converts a plan into the settings that `cluster.ring()` would produce. */
 function settingsOf(world: World, plan: RingPlan): RingSettings {
   const { mode, slots, replicas, stopAfterMs, takeAfterMs } = plan
   const voters =
@@ -139,12 +144,15 @@ function settingsOf(world: World, plan: RingPlan): RingSettings {
     stopAfterMs,
     takeAfterMs,
     voters: mode === 'majority' ? voters.map((index) => world.id(index)) : undefined,
-    // Each node asks the world's store by itself: see `RingNode.askStore`.
+    // This placeholder is never called, because each `SimulatedRingMember` sends its lease requests
+    // to the fake store directly.
     leases: mode === 'lease' ? ({} as LeaseStore) : undefined,
   })
 }
 
-/** Whether a node holds another one as faulty or left, or does not know it. */
+/**
+ * Returns true if `observer` considers `subject` faulty or departed, or does not know it at all.
+ */
 export function isConsideredGone(world: World, observer: number, subject: number): boolean {
   const standing = world.standing(observer, subject)
   return standing === core.FAULTY || standing === core.LEFT || standing === core.ABSENT

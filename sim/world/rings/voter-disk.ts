@@ -1,18 +1,19 @@
 import type { VoterMemory } from '../../../lib/ownership/index.js'
 import type { ProcessRuntime } from '../process-runtime.js'
 
-/** The longest that each of the two steps of a write takes. */
+/** Maximum duration of each of the two steps of a write (rename and directory sync). */
 const MAX_STEP_MS = 2.5
 
 /**
- * Disk of a voter. A write has two steps, as in lib/files: once the new file has its name, the next process
- * finds it; once the folder is synced, it outlasts a loss of power.
+ * The simulated disk of a voter. As in lib/files, a write has two steps. After the rename, a
+ * restarted process reads the new file (`found`). After the directory sync, the file also survives
+ * a power failure (`synced`).
  */
 export class VoterDisk {
   found: VoterMemory | undefined
   synced: VoterMemory | undefined
 
-  /** Forgets the names that were not synced. */
+  /** Simulates a power failure by undoing any rename that has not been synced. */
   losePower(): void {
     this.found = this.synced
   }
@@ -23,7 +24,10 @@ interface DiskWriterParts {
   readonly runtime: Pick<ProcessRuntime, 'after' | 'part'>
 }
 
-/** Writes the memory of one life of a voter to its disk. A process that ends earlier has not written. */
+/**
+ * Persists the voter state of one process instance to its simulated disk. If the process exits
+ * during a write, the remaining steps never happen.
+ */
 export class VoterDiskWriter {
   private readonly parts: DiskWriterParts
   private memory: VoterMemory | undefined
@@ -43,7 +47,7 @@ export class VoterDiskWriter {
     this.memory = memory
   }
 
-  /** Writes the memory of now, after the write before it. */
+  /** Persists the current state after any write in progress has finished, and then calls `then`. */
   whenKept(then: (isKept: boolean) => void): void {
     this.waiting.push(then)
     if (!this.isWriting) this.write()
