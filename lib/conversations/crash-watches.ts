@@ -15,8 +15,8 @@ import {
   type Connection,
   MESSAGE_TIMEOUT_MS,
   type Initiator,
-  type StreamMessage,
-} from './messages.js'
+} from './conversation.js'
+import type { StreamMessage } from './messages.js'
 
 /**
  * Keeps an idle stream open to a member. When the member's process is killed, its operating system ends

@@ -5,9 +5,9 @@ export {
   type Dialer,
   type Connection,
   type Initiator,
-} from './messages.js'
+} from './conversation.js'
 export { ConversationManager } from './conversations.js'
-export { KeyChangeInitiator, type ChangeKeys } from './conversations.js'
+export { KeyChangeInitiator, type ChangeKeys } from './key-change.js'
 export type {
   Call,
   ChannelOpen,

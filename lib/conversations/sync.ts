@@ -16,8 +16,8 @@ import {
   type Connection,
   MESSAGE_TIMEOUT_MS,
   type Initiator,
-  type StreamMessage,
-} from './messages.js'
+} from './conversation.js'
+import type { StreamMessage } from './messages.js'
 
 /** Maximum of pages in one sync, about 1 MiB each; the rest comes with the next sync. */
 const MAX_PAGES = 256

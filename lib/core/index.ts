@@ -15,15 +15,15 @@ export {
 } from '../base/endpoint.js'
 export { CONNECT_PART, EVIDENCE, REFUSED, UNHEARD, type Evidence } from './suspicion/evidence.js'
 export type { KnownView } from './membership/membership.js'
-export type { Inside, ProbeView, SuspicionView } from './telemetry/counters.js'
-export { Histogram, type HistogramView } from './telemetry/counters.js'
+export type { Inside, ProbeView, SuspicionView } from './telemetry/engine-views.js'
+export { Histogram, type HistogramView } from './telemetry/histogram.js'
 export { Journal, NOTES, type Note, type NoteName } from './telemetry/journal.js'
 export { SwimNode } from './swim-node.js'
 export type { SwimNodeOptions } from './swim-node.js'
 export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
 export { PROFILES, type ProfileName } from './options/protocol-options.js'
 export { protocolOptions } from './options/protocol-options.js'
-export type { Outbox } from './seam/agenda.js'
+export type { Outbox } from './packets/outbox.js'
 export {
   ACK,
   GOSSIP,
@@ -46,13 +46,12 @@ export {
 export { Rng } from '../base/hash.js'
 export type {
   MemberRecord,
-  SyncRefusal,
-  /** @deprecated Use `SyncRefusal`. */
+  SyncRefusal /** @deprecated Use `SyncRefusal`. */,
   SyncRefusal as Refusal,
   SyncAnswer,
   SyncClose,
   SyncOffer,
-} from './sync/anti-entropy.js'
+} from './sync/sync-messages.js'
 export type { Difference } from './sync/view-comparison.js'
 export { rumourBudget } from './gossip/rumours.js'
 export { suspicionSpan } from './suspicion/suspicion-timeout.js'
@@ -64,10 +63,11 @@ export {
   /** @deprecated Use `MemberIndex`. */
   type MemberIndex as TableSlot,
 } from './view/member-ids.js'
-export { DenseTable, NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
+export { DenseTable } from './view/dense-table.js'
+export { NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
 export { ViewHash } from './view/view-hash.js'
 export { SKEW_SECONDS_MAX } from './view/incarnation-word.js'
-export { watchedBy } from './probing/relayer.js'
+export { watchedBy } from './probing/watch-targets.js'
 export { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/wire-constants.js'
 export {
   ABSENT,

@@ -1,34 +1,35 @@
-import * as W from './view/incarnation-word.js'
-import { TIMER, type Outbox, createTimers, nextDeadline } from './seam/agenda.js'
-import type { Evidence } from './suspicion/evidence.js'
-import { type Counters, type Inside, newCounters } from './telemetry/counters.js'
-import { FailureDetector, LagMonitor } from './probing/detector.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { GossipScheduler } from './gossip/gossip.js'
-import { type Difference, Reconnector } from './sync/view-comparison.js'
-import { PacketHandler, type ToldView } from './packet-handler.js'
-import type { Journal } from './telemetry/journal.js'
-import { type KnownView, Membership, FROM_SYNC } from './membership/membership.js'
-import type { ProtocolOptions } from './options/protocol-options.js'
-import { type Identity, SignedRecords, checkId, checkMeta } from './membership/signed-records.js'
-import { ProbeRelay } from './probing/relayer.js'
-import { IdConflictResolver } from './probing/id-conflict.js'
 import { Rng } from '../base/hash.js'
-import { PacketSender, type SendingParts } from './probing/packet-sender.js'
-import {
-  type MemberRecord,
-  AntiEntropy,
-  type SyncAnswer,
-  type SyncClose,
-  type SyncOffer,
-} from './sync/anti-entropy.js'
-import { Directory, type MemberIndex, NO_MEMBER } from './view/member-ids.js'
-import { DenseTable, type MemberTable } from './view/member-table.js'
-import { WIRE_VERSIONS, type WireVersions, labelOf } from './packets/wire-constants.js'
+import { GossipRounds } from './gossip-rounds.js'
+import { GossipScheduler } from './gossip/gossip.js'
+import { FROM_SYNC, Membership, type KnownView } from './membership/membership.js'
 import type { NodeParts } from './membership/node-parts.js'
-import { ProbeOrder } from './view/probe-order.js'
-import { SKEW_SECONDS_MAX, SUSPECT, stateOf } from './view/incarnation-word.js'
+import { checkId, checkMeta } from './membership/record-validation.js'
+import { SignedRecords, type Identity } from './membership/signed-records.js'
+import type { ProtocolOptions } from './options/protocol-options.js'
+import { PacketHandler, type ToldView } from './packet-handler.js'
+import { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/wire-constants.js'
+import { FailureDetector } from './probing/detector.js'
+import { LagMonitor } from './probing/lag-monitor.js'
+import { IdConflictResolver } from './probing/id-conflict.js'
+import { PacketSender } from './probing/packet-sender.js'
+import { ProbeRelay } from './probing/relayer.js'
+import { createTimers, nextDeadline, TIMER } from './seam/agenda.js'
+import type { Outbox } from './packets/outbox.js'
+import type { Evidence } from './suspicion/evidence.js'
+import { AntiEntropy } from './sync/anti-entropy.js'
+import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer } from './sync/sync-messages.js'
+import { Reconnector } from './sync/reconnector.js'
+import type { Difference } from './sync/view-comparison.js'
+import { newCounters, type Counters } from './telemetry/counters.js'
+import type { Inside } from './telemetry/engine-views.js'
+import type { Journal } from './telemetry/journal.js'
+import * as W from './view/incarnation-word.js'
+import { SKEW_SECONDS_MAX } from './view/incarnation-word.js'
+import { Directory, NO_MEMBER, type MemberIndex } from './view/member-ids.js'
+import { DenseTable } from './view/dense-table.js'
+import type { MemberTable } from './view/member-table.js'
 
 /** Between two searches for tombstones to forget, at most. */
 const FORGET_INTERVAL_MS = 60_000
@@ -522,41 +523,4 @@ export interface SwimNodeOptions {
   readonly versions?: WireVersions | undefined
   /** Totals of a `table` that is already filled, and contains this member too. */
   readonly known?: KnownView | undefined
-}
-
-/** Sends rounds of gossip: rumours in packets of their own, to a few members each time. */
-class GossipRounds {
-  private readonly order: ProbeOrder
-  private readonly parts: SendingParts
-
-  constructor(parts: SendingParts) {
-    this.parts = parts
-    this.order = new ProbeOrder(parts, { shuffled: false })
-  }
-
-  next(now: number): void {
-    const { options, membership, gossip, rng, sender } = this.parts
-    const { fanout, gossipOrder } = options
-    const { liveMembers: living } = membership
-    const inTurn = gossipOrder === 'round-robin'
-    const count = inTurn ? Math.min(fanout, living.size) : living.sample(fanout, rng)
-    for (let i = 0; i < count && gossip.rumours.size > 0; i++) {
-      sender.rumours(inTurn ? this.nextRecipient() : (living.picked[i] as MemberIndex))
-    }
-    gossip.finishRound(now, count)
-  }
-
-  /**
-   * The member whose turn it is. Where most are suspected, as after a failure of many, those are passed
-   * over: they hardly listen, and the others would hear too little of each other to agree.
-   */
-  private nextRecipient(): MemberIndex {
-    const { liveMembers: living, suspicions } = this.parts.membership
-    let member = this.order.next()
-    if (2 * suspicions.size <= living.size) return member
-    for (let i = 0; i < living.size && stateOf(this.parts.table.word(member)) === SUSPECT; i++) {
-      member = this.order.next()
-    }
-    return member
-  }
 }

@@ -1,5 +1,5 @@
 import { gyre } from '#proto/gyre'
-import { safeDecode } from './user-packet-codec.js'
+import { safeDecode } from './safe-decode.js'
 
 // The messages that transfer the state of a slot. proto/gyre.proto describes their fields.
 

@@ -8,7 +8,7 @@ import {
 } from '../../lib/cluster/diagnostics/explain-member.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import * as core from '../../lib/core/index.js'
-import { Histogram } from '../../lib/core/telemetry/counters.js'
+import { Histogram } from '../../lib/core/telemetry/histogram.js'
 import { Journal } from '../../lib/core/telemetry/journal.js'
 import type { MemberIndex } from '../../lib/core/view/member-ids.js'
 import * as W from '../../lib/core/view/incarnation-word.js'

@@ -6,7 +6,7 @@ import * as core from '../../lib/core/index.js'
 import { PACKET, PacketReader } from '../../lib/core/packets/packet-reader.js'
 import { PacketWriter } from '../../lib/core/packets/packet-writer.js'
 import { Directory } from '../../lib/core/view/member-ids.js'
-import { DenseTable } from '../../lib/core/view/member-table.js'
+import { DenseTable } from '../../lib/core/view/dense-table.js'
 import { rounds } from '../base/rounds.js'
 import { alive, claim, endpointOfName, packet, Rig } from '../core/rig.js'
 

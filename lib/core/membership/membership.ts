@@ -1,31 +1,27 @@
-import * as W from '../view/incarnation-word.js'
-import type { NodeParts } from './node-parts.js'
-import type { Counters } from '../telemetry/counters.js'
-import {
-  EVIDENCE,
-  type Evidence,
-  accuserOf,
-  evidenceOf,
-  indicatesProcessExit,
-} from '../suspicion/evidence.js'
 import { readEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
+import { utf8Read } from '../../base/utf8.js'
 import type { GossipScheduler } from '../gossip/gossip.js'
-import { type Journal, NOTE } from '../telemetry/journal.js'
-import { LiveMembers } from '../view/live-members.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import type { Identity, SignedRecords } from './signed-records.js'
-import { type InitialRecord, OwnRecord } from './own-record.js'
 import type { UpdateView } from '../packets/packet-reader.js'
-import { FlapDamper, type SuspicionSpan, suspicionSpan } from '../suspicion/suspicion-timeout.js'
+import type { Outbox } from '../packets/outbox.js'
+import { accuserOf, EVIDENCE, type Evidence } from '../suspicion/evidence.js'
+import { FlapDamper } from '../suspicion/flap-damper.js'
+import { suspicionSpan, type SuspicionSpan } from '../suspicion/suspicion-timeout.js'
 import { SuspicionTracker } from '../suspicion/suspicions.js'
-import { type Directory, type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
+import type { Counters } from '../telemetry/counters.js'
+import { NOTE, type Journal } from '../telemetry/journal.js'
+import * as W from '../view/incarnation-word.js'
+import { WallClock } from '../time/wall-clock.js'
+import { LiveMembers } from '../view/live-members.js'
+import { NO_MEMBER, type Directory, type MemberIndex } from '../view/member-ids.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ViewHash } from '../view/view-hash.js'
-import { WallClock } from '../view/incarnation-word.js'
-import type { Outbox } from '../seam/agenda.js'
+import type { NodeParts } from './node-parts.js'
+import { OwnRecord, type InitialRecord } from './own-record.js'
+import type { Identity, SignedRecords } from './signed-records.js'
+import { SuspectNotifier } from './suspect-notifier.js'
 import { Tombstones } from './tombstones.js'
-import { utf8Read } from '../../base/utf8.js'
 
 /** Allowance for clock skew and detection time when a restart is distinguished from a refutation. */
 const RESTART_SLACK_SECONDS = 5
@@ -386,85 +382,5 @@ export class Membership {
     this.tombstones.delete(member)
     this.flapDamper?.forget(member)
     this.proofs?.forget(member)
-  }
-}
-
-/** How many members, about, tell one that it is suspected; and how many suspects one member reminds. */
-const NOTIFIERS = 4
-/** How many tell it so for the last time. */
-const FINAL_NOTIFIERS = 32
-const MAX_REMINDERS = 4
-/** How many of our accusations are repeated at a time. */
-const MAX_REPEATS = 4
-
-/**
- * Tells suspects what is said of them, so that they can refute it: their accusers may not reach them. In a
- * large cluster some members do that, by chance.
- */
-class SuspectNotifier {
-  /** Members that are to be told now. */
-  readonly accused: MemberIndex[] = []
-  private readonly parts: NodeParts
-  private readonly liveMembers: LiveMembers
-  private readonly suspicions: SuspicionTracker
-
-  constructor(
-    parts: NodeParts & { readonly liveMembers: LiveMembers; readonly suspicions: SuspicionTracker },
-  ) {
-    this.parts = parts
-    this.liveMembers = parts.liveMembers
-    this.suspicions = parts.suspicions
-  }
-
-  /** A member is suspected, or called faulty. `isSure`: it is told in any case. */
-  enqueue(member: MemberIndex, isUnconditional: boolean): void {
-    if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
-      this.accused.push(member)
-  }
-
-  /**
-   * Tells some of the suspects again what is said of them, once a period: contact may have returned
-   * since, and they have no other way to know.
-   */
-  remind(): void {
-    const { suspicions, accused } = this
-    const few = Math.min(suspicions.size, MAX_REMINDERS)
-    for (let i = 0; i < few; i++) {
-      if (this.shouldNotify(suspicions.memberAt(i))) accused.push(suspicions.memberAt(i))
-    }
-  }
-
-  /** Has some of those who suspect a member tell it so for a last time, before its suspicion ends. */
-  sendFinalNotice(): void {
-    const member = this.suspicions.takeFinalNotice()
-    if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
-  }
-
-  /**
-   * Gossips some of our rumours again where most members are suspected, as after a failure of many, so that
-   * suspicions are confirmed: most accusations were sent to members that are down, and their sends are used
-   * up. Those with evidence that a process is gone are repeated in any case, also for the last few of many.
-   */
-  repeatAccusations(now: number): void {
-    const { suspicions, liveMembers: living } = this
-    const { options, rng, gossip, table, self } = this.parts
-    if (!options.challenge) return
-    const isMajoritySuspected = 2 * suspicions.size > living.size
-    const count = isMajoritySuspected ? MAX_REPEATS : Math.min(suspicions.size, MAX_REPEATS)
-    for (let i = 0; i < count; i++) {
-      const member = suspicions.memberAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
-      const ours = suspicions.accusationBy(member, table.hash(self))
-      const isRepeated = isMajoritySuspected || indicatesProcessExit(evidenceOf(ours))
-      if (ours !== 0 && isRepeated) gossip.confirm(now, member, ours, living.size + 1)
-    }
-  }
-
-  /** Whether we are one of those who tell a suspect. */
-  private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
-    const { options, table, rng } = this.parts
-    // One that is degraded has more than enough to do.
-    if (!options.challenge || table.degraded(member)) return false
-    const live = this.liveMembers.size + 1
-    return live <= notifiers || rng.below(live) < notifiers
   }
 }

@@ -1,4 +1,5 @@
-import type { Timers, Outbox } from '../seam/agenda.js'
+import type { Timers } from '../seam/agenda.js'
+import type { Outbox } from '../packets/outbox.js'
 import type { Counters } from '../telemetry/counters.js'
 import type { GossipScheduler } from '../gossip/gossip.js'
 import type { Journal } from '../telemetry/journal.js'

@@ -1,20 +1,21 @@
+import type { Endpoint } from '../../base/endpoint.js'
+import { assert } from '../../base/error.js'
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
-import { Directory, MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
 import type { UpdateView } from '../packets/packet-reader.js'
-import { DenseTable, MAX_META_BYTES, type MemberTable, setAddress } from '../view/member-table.js'
+import { PacketWriter } from '../packets/packet-writer.js'
 import {
   ALIVE,
-  LEFT,
-  type State,
-  type Word,
   incarnationOf,
+  LEFT,
   outranks,
   stateOf,
   wordOf,
+  type State,
+  type Word,
 } from '../view/incarnation-word.js'
-import type { Endpoint } from '../../base/endpoint.js'
-import { GyreError, assert, badOption } from '../../base/error.js'
-import { PacketWriter } from '../packets/packet-writer.js'
+import { Directory, type MemberIndex } from '../view/member-ids.js'
+import { DenseTable } from '../view/dense-table.js'
+import { setAddress, type MemberTable } from '../view/member-table.js'
 
 /** Length of a proof: a public key and a signature made with it. */
 export const PROOF_BYTES = 96
@@ -240,27 +241,4 @@ export function encodeAhead(record: RecordAhead): Uint8Array {
   const fits = writer.update(table, member, 0)
   assert(fits, 'a record that fits into a packet', meta.length)
   return writer.bytes.slice(from, writer.length)
-}
-
-/**
- * Checks that an id has 1 to 128 bytes of UTF-8.
- * @throws GyreError `BAD_ID`
- */
-export function checkId(id: string): void {
-  const length = utf8Length(id)
-  if (length >= 1 && length <= MAX_ID_BYTES) return
-  const got = length < 0 ? 'a lone surrogate' : `${length}`
-  throw new GyreError('BAD_ID', `expected an id of 1…${MAX_ID_BYTES} bytes of UTF-8, got ${got}`)
-}
-
-/**
- * Checks that metadata is short enough: our record must fit into one packet, beside the header, the
- * endpoint and our id, which is in the packet twice.
- * @throws GyreError `BAD_OPTION`
- */
-export function checkMeta(meta: Uint8Array, id: string, mtuBytes: number, isSigned: boolean): void {
-  const proofBytes = isSigned ? PROOF_BYTES + 2 : 0
-  const most = Math.min(MAX_META_BYTES, mtuBytes - 64 - proofBytes - 2 * utf8Length(id))
-  if (meta.length <= most) return
-  throw badOption(`meta: expected at most ${most} bytes, got ${meta.length}`)
 }

@@ -1,11 +1,11 @@
-import { TIMER } from '../seam/agenda.js'
 import type { Endpoint } from '../../base/endpoint.js'
-import type { FailureDetector } from './detector.js'
+import { TIMER } from '../seam/agenda.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
+import { incarnationOf } from '../view/incarnation-word.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
+import type { FailureDetector } from './detector.js'
 import type { SendingParts } from './packet-sender.js'
-import type { MemberTable } from '../view/member-table.js'
-import { incarnationOf, isLive } from '../view/incarnation-word.js'
-import { type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
+import { RelayedProbePool, type RelayedProbe } from './relayed-probe-pool.js'
 
 /** A relay sends its nack after this part of the budget given by the asker. */
 const NACK_FRACTION = 0.8
@@ -121,121 +121,5 @@ export class ProbeRelay {
 
   private updateTimer(): void {
     this.parts.agenda[TIMER.relayed] = this.probes?.nextDeadline ?? Infinity
-  }
-}
-
-/**
- * The members that `self` keeps a stream open to, which ends at once when their process is killed: the
- * next `count` live members on the circle of id hashes. So, where all have the same view, each member
- * is watched by the same number of others.
- */
-export function watchedBy(table: MemberTable, self: MemberIndex, count: number): MemberIndex[] {
-  const nearest: MemberIndex[] = []
-  const own = table.hash(self)
-  const distance = (member: MemberIndex): number => (table.hash(member) - own) >>> 0
-  for (let member = 0; member < table.bound; member++) {
-    if (member === self || !table.has(member) || !isLive(table.word(member))) continue
-    let place = nearest.length
-    while (place > 0 && distance(nearest[place - 1]) > distance(member)) place--
-    nearest.splice(place, 0, member)
-    if (nearest.length > count) nearest.pop()
-  }
-  return nearest
-}
-
-/** Maximum number of probes relayed at one time; further ping-reqs are dropped, and counted. */
-const MAX_RELAYED_PROBES = 128
-
-/** A probe that we do for another member. */
-interface RelayedProbe {
-  /** The sequence number of our ping; 0: this entry is free. */
-  sequence: number
-  target: MemberIndex
-  /** The target's incarnation when we were asked. */
-  incarnation: number
-  asker: Endpoint
-  askerSequence: number
-  /** Time at which a nack is due; Infinity once it has gone. */
-  nackAt: number
-  /** Evidence from our stream ping to the target. */
-  observed: Evidence
-  /**
-   * Time at which the probe ends without an answer: late enough for the asker's accusation to have
-   * arrived.
-   */
-  endsAt: number
-}
-
-/** The probes that this node relays: a small pool, searched in order, as it is nearly always empty. */
-export class RelayedProbePool {
-  private readonly pool: RelayedProbe[] = []
-  private active = 0
-
-  /** An entry for a new probe; undefined if there are too many already. */
-  open(now: number): RelayedProbe | undefined {
-    let entry = this.pool.find((relayed) => relayed.sequence === 0)
-    if (entry === undefined) {
-      if (this.pool.length === MAX_RELAYED_PROBES) return undefined
-      entry = {
-        sequence: 0,
-        target: NO_MEMBER,
-        incarnation: 0,
-        asker: '' as Endpoint,
-        askerSequence: 0,
-        observed: EVIDENCE.silent,
-        nackAt: now,
-        endsAt: now,
-      }
-      this.pool.push(entry)
-    }
-    this.active++
-    return entry
-  }
-
-  /** The probe that this ack answers, if any; it is closed. */
-  close(sequence: number, target: MemberIndex): RelayedProbe | undefined {
-    if (this.active === 0) return undefined
-    return this.release((entry) => entry.sequence === sequence && entry.target === target)
-  }
-
-  /** The probe whose target has answered this ping over a stream; it is closed. */
-  answered(sequence: number): RelayedProbe | undefined {
-    return this.release((entry) => entry.sequence === sequence)
-  }
-
-  /** The stream for this ping could not be opened. */
-  streamFailed(sequence: number, seen: Evidence): void {
-    const entry = this.pool.find((relayed) => relayed.sequence === sequence)
-    if (entry !== undefined) entry.observed = seen
-  }
-
-  /** The next probe whose nack is due; its nack is then taken as sent. */
-  due(now: number): RelayedProbe | undefined {
-    const entry = this.pool.find(({ sequence, nackAt }) => sequence !== 0 && nackAt <= now)
-    if (entry !== undefined) entry.nackAt = Infinity
-    return entry
-  }
-
-  /** The next probe that has ended without an ack; it is closed. */
-  ended(now: number): RelayedProbe | undefined {
-    return this.release(({ sequence, endsAt }) => sequence !== 0 && endsAt <= now)
-  }
-
-  get nextDeadline(): number {
-    let next = Infinity
-    if (this.active === 0) return next
-    for (const entry of this.pool) {
-      if (entry.sequence !== 0) next = Math.min(next, entry.nackAt, entry.endsAt)
-    }
-    return next
-  }
-
-  /** Closes the first probe that is meant, if any. */
-  private release(matches: (entry: RelayedProbe) => boolean): RelayedProbe | undefined {
-    const entry = this.pool.find(matches)
-    if (entry === undefined) return undefined
-    entry.sequence = 0
-    this.active--
-    return entry
   }
 }

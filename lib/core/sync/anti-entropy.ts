@@ -1,25 +1,32 @@
-import {
-  FROM_GOSSIP,
-  type MembershipParts,
-  FROM_SYNC,
-  type UpdateSource,
-} from '../membership/membership.js'
-import { type UpdateView, emptyUpdate, isValidUpdate } from '../packets/packet-reader.js'
-import { MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
-import { MAX_META_BYTES } from '../view/member-table.js'
 import { ENDPOINT_BYTES_MAX } from '../../base/endpoint.js'
 import { utf8Bytes, utf8Read } from '../../base/utf8.js'
-import { BUCKETS, bucketHashes, bucketOf } from '../view/view-hash.js'
-import type { WireVersions } from '../packets/wire-constants.js'
+import {
+  FROM_GOSSIP,
+  FROM_SYNC,
+  type MembershipParts,
+  type UpdateSource,
+} from '../membership/membership.js'
 import { PROOF_BYTES } from '../membership/signed-records.js'
+import { emptyUpdate, isValidUpdate, type UpdateView } from '../packets/packet-reader.js'
+import type { WireVersions } from '../packets/wire-constants.js'
 import {
   FAULTY,
-  type Word,
   incarnationOf,
   isLive,
   stateOf,
   wordOf,
+  type Word,
 } from '../view/incarnation-word.js'
+import { MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
+import { MAX_META_BYTES } from '../view/member-table.js'
+import { bucketHashes, bucketOf, BUCKETS } from '../view/view-hash.js'
+import type {
+  MemberRecord,
+  SyncAnswer,
+  SyncClose,
+  SyncOffer,
+  SyncRefusal,
+} from './sync-messages.js'
 
 /** A message takes records, or whole buckets of them, until they exceed this length on the wire. */
 const PAGE_BYTES = 1_048_576
@@ -285,60 +292,4 @@ function differingBuckets(ours: Uint8Array, theirs: Uint8Array): Uint8Array {
     if (ours[i] !== theirs[i]) bits[i >> 6] |= 1 << ((i >> 3) & 7)
   }
   return bits
-}
-
-// The three messages of a sync: offer, answer and close. `Sync` shows how they follow each other.
-
-/** A member's record as it travels in a stream: `Update` of proto/gyre.proto. */
-export interface MemberRecord {
-  readonly word: Word
-  readonly id: Uint8Array
-  readonly endpoint: Uint8Array
-  readonly meta: Uint8Array
-  readonly accuser: number
-  readonly degraded: boolean
-  /** The member's public key and its signature; empty without identities. */
-  readonly proof: Uint8Array
-}
-
-/** `SyncOffer` of proto/gyre.proto: who we are, and the hashes of our view. */
-export interface SyncOffer {
-  readonly label: number
-  /** The lowest and the highest version of the wire that the sender speaks. */
-  readonly version: number
-  readonly versionMost: number
-  readonly cluster: string
-  readonly from: MemberRecord
-  readonly joining: boolean
-  readonly buckets: Uint8Array
-  /** The genesis of its cluster (see `SwimNode.genesis`); 0: none yet. */
-  readonly genesis: number
-}
-
-/** Code of the reason why a sync was refused. */
-export type SyncRefusal =
-  | 'CLUSTER_MISMATCH'
-  | 'VERSION_MISMATCH'
-  | 'CLOCK_SKEW'
-  | 'MEMBERS_MAX'
-  | 'FOREIGN_GENESIS'
-  | 'BAD_IDENTITY'
-  | 'BAD_REQUEST'
-
-/** `SyncAnswer` of proto/gyre.proto: a refusal, or the records that differ. */
-export interface SyncAnswer {
-  /** A `SyncRefusal`, or empty. */
-  readonly refusal: string
-  readonly reason: string
-  readonly from: MemberRecord
-  readonly differing: Uint8Array
-  readonly records: readonly MemberRecord[]
-  /** Whether more buckets differ than `differing` names: the opener should ask again. */
-  readonly more: boolean
-  readonly genesis: number
-}
-
-/** `SyncClose` of proto/gyre.proto: the records that the answerer lacks, the opener's own last. */
-export interface SyncClose {
-  readonly records: readonly MemberRecord[]
 }

@@ -1,5 +1,6 @@
 import type { MemberIndex } from '../view/member-ids.js'
-import { Histogram, type SuspicionView } from './counters.js'
+import { Histogram } from './histogram.js'
+import type { SuspicionView } from './engine-views.js'
 import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/incarnation-word.js'
 
 /** Notes about a member, in words. A note's number is its index here. */

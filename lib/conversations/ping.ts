@@ -1,0 +1,98 @@
+import { utf8Bytes } from '../base/utf8.js'
+import { CONNECT_PART, type Evidence, type MemberIndex, type SwimNode } from '../core/index.js'
+import {
+  NO_BYTES,
+  type Connection,
+  type Conversation,
+  type Dialer,
+  type Initiator,
+} from './conversation.js'
+import type { ConversationDeps } from './crash-watches.js'
+import type { StreamMessage, StreamPing } from './messages.js'
+
+/** Pings a member over a stream, since some networks lose datagrams but not streams. */
+export class PingInitiator implements Initiator {
+  readonly isPing: boolean = true
+  readonly connectTimeoutMs: number
+  readonly receiveTimeoutMs: number
+  /** Whether the ping has ended, answered or not. */
+  isDone = false
+  private readonly node: SwimNode
+  private readonly ping: StreamPing
+  private readonly member: MemberIndex
+  private readonly dialler: Dialer
+  private startedAt = 0
+  private isRetry = false
+
+  constructor(
+    { node, dialler }: ConversationDeps,
+    {
+      member,
+      ...ping
+    }: StreamPing & { readonly relayBudgetMs: number; readonly member: MemberIndex },
+  ) {
+    this.node = node
+    this.dialler = dialler
+    this.member = member
+    this.ping = ping
+    this.connectTimeoutMs = CONNECT_PART * ping.relayBudgetMs
+    this.receiveTimeoutMs = ping.relayBudgetMs
+  }
+
+  begin(now: number, connection: Connection): void {
+    const { node, member } = this
+    this.startedAt = now
+    const { sequence, target } = this.ping
+    const from = utf8Bytes(node.table.id(node.self))
+    connection.send({ ping: { sequence: sequence >>> 0, target, from, ...node.tellOf(member) } })
+  }
+
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
+    this.isDone = true
+    connection.close()
+    if (message === undefined && now < this.startedAt + this.receiveTimeoutMs) return this.retry()
+    const { sequence } = this.ping
+    const ack = message && 'ack' in message ? message.ack : undefined
+    if (ack === undefined || (ack.sequence | 0) !== sequence) return
+    this.node.streamAck(now, sequence)
+    this.node.told(now, this.member, ack)
+  }
+
+  /**
+   * Tries once more: the system of a process that is being killed takes streams for a moment, and then ends
+   * them. It refuses the next one.
+   */
+  private retry(): void {
+    const { table } = this.node
+    if (this.isRetry || !table.has(this.member)) return
+    this.isRetry = true
+    this.isDone = false
+    this.dialler.dial(table.endpoint(this.member), this, table.id(this.member))
+  }
+
+  failed(now: number, evidence: Evidence | undefined): void {
+    this.isDone = true
+    if (evidence !== undefined) this.node.streamFailed(now, this.ping.sequence, evidence)
+  }
+}
+
+/** Answers a ping that names us. */
+export class PingResponder implements Conversation {
+  readonly receiveTimeoutMs: number = 0
+  private readonly node: SwimNode
+
+  constructor({ node }: { readonly node: SwimNode }) {
+    this.node = node
+  }
+
+  receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
+    if (message && 'ping' in message) {
+      const { node } = this
+      const { sequence, from = NO_BYTES } = message.ping
+      const member = node.table.find(from, 0, from.length)
+      connection.send({ ack: { sequence, ...node.tellOf(member) } })
+      node.told(now, member, message.ping)
+    }
+    connection.close()
+  }
+}

@@ -1,0 +1,22 @@
+import { isLive } from '../view/incarnation-word.js'
+import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberTable } from '../view/member-table.js'
+
+/**
+ * The members that `self` keeps a stream open to, which ends at once when their process is killed: the
+ * next `count` live members on the circle of id hashes. So, where all have the same view, each member
+ * is watched by the same number of others.
+ */
+export function watchedBy(table: MemberTable, self: MemberIndex, count: number): MemberIndex[] {
+  const nearest: MemberIndex[] = []
+  const own = table.hash(self)
+  const distance = (member: MemberIndex): number => (table.hash(member) - own) >>> 0
+  for (let member = 0; member < table.bound; member++) {
+    if (member === self || !table.has(member) || !isLive(table.word(member))) continue
+    let place = nearest.length
+    while (place > 0 && distance(nearest[place - 1]) > distance(member)) place--
+    nearest.splice(place, 0, member)
+    if (nearest.length > count) nearest.pop()
+  }
+  return nearest
+}
