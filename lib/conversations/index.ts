@@ -6,7 +6,7 @@ export {
   type Connection,
   type Initiator,
 } from './conversation.js'
-export { ConversationManager } from './conversations.js'
+export { ConversationManager } from './conversation-manager.js'
 export { KeyChangeInitiator, type ChangeKeys } from './key-change.js'
 export type {
   Call,

@@ -1,6 +1,6 @@
 import type { SendingParts } from './probing/packet-sender.js'
-import { stateOf, SUSPECT } from './view/incarnation-word.js'
-import type { MemberIndex } from './view/member-ids.js'
+import { stateOf, SUSPECT } from './view/status-word.js'
+import type { MemberIndex } from './view/directory.js'
 import { ProbeOrder } from './view/probe-order.js'
 
 /** Sends rounds of gossip: rumours in packets of their own, to a few members each time. */

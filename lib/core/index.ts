@@ -52,8 +52,8 @@ export type {
   SyncClose,
   SyncOffer,
 } from './sync/sync-messages.js'
-export type { Difference } from './sync/view-comparison.js'
-export { rumourBudget } from './gossip/rumours.js'
+export type { Difference } from './sync/view-comparator.js'
+export { rumourBudget } from './gossip/rumour-queue.js'
 export { suspicionSpan } from './suspicion/suspicion-timeout.js'
 export {
   Directory,
@@ -62,11 +62,11 @@ export {
   type MemberIndex,
   /** @deprecated Use `MemberIndex`. */
   type MemberIndex as TableSlot,
-} from './view/member-ids.js'
+} from './view/directory.js'
 export { DenseTable } from './view/dense-table.js'
 export { NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
 export { ViewHash } from './view/view-hash.js'
-export { SKEW_SECONDS_MAX } from './view/incarnation-word.js'
+export { SKEW_SECONDS_MAX } from './view/status-word.js'
 export { watchedBy } from './probing/watch-targets.js'
 export { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/wire-constants.js'
 export {
@@ -84,7 +84,7 @@ export {
   type State,
   type StateName,
   type Word,
-} from './view/incarnation-word.js'
-export type { KnownEndpoint } from './view/member-ids.js'
+} from './view/status-word.js'
+export type { KnownEndpoint } from './view/directory.js'
 export type { UpdateView } from './packets/packet-reader.js'
 export type { SuspicionSpan } from './suspicion/suspicion-timeout.js'

@@ -1,4 +1,4 @@
-import { ViewComparator } from '../../lib/core/sync/view-comparison.js'
+import { ViewComparator } from '../../lib/core/sync/view-comparator.js'
 import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from './rig.js'

@@ -1,10 +1,10 @@
 import { Rng } from '../../lib/base/hash.js'
-import { Directory, type MemberIndex } from '../../lib/core/view/member-ids.js'
+import { Directory, type MemberIndex } from '../../lib/core/view/directory.js'
 import { DenseTable } from '../../lib/core/view/dense-table.js'
 import { ProbePairing } from '../../lib/core/probing/probe-pairing.js'
 import { ProbeOrder } from '../../lib/core/view/probe-order.js'
 import { ViewHash } from '../../lib/core/view/view-hash.js'
-import * as W from '../../lib/core/view/incarnation-word.js'
+import * as W from '../../lib/core/view/status-word.js'
 import t from 'tap'
 
 const slot = (n: number): MemberIndex => n as MemberIndex

@@ -1,6 +1,6 @@
 import { badOption, GyreError } from '../../base/error.js'
 import { utf8Length } from '../../base/utf8.js'
-import { MAX_ID_BYTES } from '../view/member-ids.js'
+import { MAX_ID_BYTES } from '../view/directory.js'
 import { MAX_META_BYTES } from '../view/member-table.js'
 import { PROOF_BYTES } from './signed-records.js'
 

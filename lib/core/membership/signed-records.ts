@@ -12,8 +12,8 @@ import {
   wordOf,
   type State,
   type Word,
-} from '../view/incarnation-word.js'
-import { Directory, type MemberIndex } from '../view/member-ids.js'
+} from '../view/status-word.js'
+import { Directory, type MemberIndex } from '../view/directory.js'
 import { DenseTable } from '../view/dense-table.js'
 import { setAddress, type MemberTable } from '../view/member-table.js'
 

@@ -1,7 +1,7 @@
 import { evidenceOf, indicatesProcessExit } from '../suspicion/evidence.js'
-import type { SuspicionTracker } from '../suspicion/suspicions.js'
+import type { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
 import type { LiveMembers } from '../view/live-members.js'
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 import type { NodeParts } from './node-parts.js'
 
 /** How many members, about, tell one that it is suspected; and how many suspects one member reminds. */

@@ -1,6 +1,6 @@
-import { TIMER } from '../seam/agenda.js'
-import { FAULTY, type Word, outranks, stateOf } from '../view/incarnation-word.js'
-import { type MemberIndex, NO_MEMBER } from '../view/member-ids.js'
+import { TIMER } from '../time/timers.js'
+import { FAULTY, type Word, outranks, stateOf } from '../view/status-word.js'
+import { type MemberIndex, NO_MEMBER } from '../view/directory.js'
 import type { NodeParts } from './node-parts.js'
 
 /** Number of left members, and minimum number of faulty members, that keep their full records. */

@@ -1,9 +1,9 @@
 import type { MembershipParts } from '../membership/membership.js'
 import type { OwnRecord } from '../membership/own-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import { TIMER, type Timers } from '../seam/agenda.js'
-import { ALIVE } from '../view/incarnation-word.js'
-import type { FailureDetector } from './detector.js'
+import { TIMER, type Timers } from '../time/timers.js'
+import { ALIVE } from '../view/status-word.js'
+import type { FailureDetector } from './failure-detector.js'
 
 /** A delay longer than a tenth of `probeTimeoutMs` counts as slow. */
 const LAG_DIVISOR = 10

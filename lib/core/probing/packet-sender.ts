@@ -1,12 +1,12 @@
 import type { Counters } from '../telemetry/counters.js'
 import type { Endpoint } from '../../base/endpoint.js'
-import type { GossipScheduler } from '../gossip/gossip.js'
+import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { Membership, MembershipParts } from '../membership/membership.js'
 import type { Outbox } from '../packets/outbox.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
-import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
+import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
-import { ALIVE, incarnationOf, stateOf } from '../view/incarnation-word.js'
+import { ALIVE, incarnationOf, stateOf } from '../view/status-word.js'
 
 /** Shared by all engines of a process: the outbox is done with a packet before the next one begins. */
 const sharedWriter = new PacketWriter()

@@ -1,6 +1,6 @@
-import { isLive } from '../view/incarnation-word.js'
+import { isLive } from '../view/status-word.js'
 import type { WallClock } from '../time/wall-clock.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from '../view/member-ids.js'
+import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import type { ViewHash } from '../view/view-hash.js'
 

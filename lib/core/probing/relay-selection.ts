@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 
 /** The members that were asked to ping a target for us, and which of them had no answer either. */
 export class RelaySelection {

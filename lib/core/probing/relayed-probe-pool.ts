@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
-import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
+import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 
 /** Maximum number of probes relayed at one time; further ping-reqs are dropped, and counted. */
 const MAX_RELAYED_PROBES = 128

@@ -1,5 +1,5 @@
-import { isLive } from '../view/incarnation-word.js'
-import type { MemberIndex } from '../view/member-ids.js'
+import { isLive } from '../view/status-word.js'
+import type { MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 
 /**

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 
 /**
  * The members whose watched stream has ended without a goodbye. That is the strongest sign that a

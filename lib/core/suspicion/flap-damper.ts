@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 import type { SuspicionSpan } from './suspicion-timeout.js'
 
 /** A member is flapping if it came back this often, each time within `WINDOW_MS` of the last. */

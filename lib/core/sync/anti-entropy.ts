@@ -9,15 +9,8 @@ import {
 import { PROOF_BYTES } from '../membership/signed-records.js'
 import { emptyUpdate, isValidUpdate, type UpdateView } from '../packets/packet-reader.js'
 import type { WireVersions } from '../packets/wire-constants.js'
-import {
-  FAULTY,
-  incarnationOf,
-  isLive,
-  stateOf,
-  wordOf,
-  type Word,
-} from '../view/incarnation-word.js'
-import { MAX_ID_BYTES, type MemberIndex } from '../view/member-ids.js'
+import { FAULTY, incarnationOf, isLive, stateOf, wordOf, type Word } from '../view/status-word.js'
+import { MAX_ID_BYTES, type MemberIndex } from '../view/directory.js'
 import { MAX_META_BYTES } from '../view/member-table.js'
 import { bucketHashes, bucketOf, BUCKETS } from '../view/view-hash.js'
 import type {

@@ -1,5 +1,5 @@
 import type { MembershipParts } from '../membership/membership.js'
-import { TIMER } from '../seam/agenda.js'
+import { TIMER } from '../time/timers.js'
 
 /** A member that is cut off tries again after this part of `reconnectMs`. */
 const MINORITY_INTERVAL_FACTOR = 0.25

@@ -1,4 +1,4 @@
-import type { Word } from '../view/incarnation-word.js'
+import type { Word } from '../view/status-word.js'
 
 // The three messages of a sync: offer, answer and close. `Sync` shows how they follow each other.
 

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 
 /** A suspicion that has not ended. Times are on the engine's clock, in milliseconds. */
 export interface SuspicionView {

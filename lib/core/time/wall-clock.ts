@@ -1,4 +1,4 @@
-import { MAX_INCARNATION, SKEW_SECONDS_MAX } from '../view/incarnation-word.js'
+import { MAX_INCARNATION, SKEW_SECONDS_MAX } from '../view/status-word.js'
 
 /** The wall clock in milliseconds is told modulo this, about 12 days, so that it stays within int32. */
 const WALL_MODULUS_MS = 2 ** 30

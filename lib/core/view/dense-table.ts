@@ -1,7 +1,7 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import type { Word } from './incarnation-word.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from './member-ids.js'
+import type { Word } from './status-word.js'
+import { NO_MEMBER, type Directory, type MemberIndex } from './directory.js'
 import { NO_WORD, type AddressView, type MemberTable } from './member-table.js'
 
 const NO_META = new Uint8Array(0)

@@ -1,7 +1,7 @@
 import type { Rng } from '../../base/hash.js'
-import { NO_MEMBER, type MemberIndex } from './member-ids.js'
+import { NO_MEMBER, type MemberIndex } from './directory.js'
 import type { MemberTable } from './member-table.js'
-import { isLive } from './incarnation-word.js'
+import { isLive } from './status-word.js'
 
 /** The largest sample. */
 export const MAX_SAMPLE_SIZE = 16

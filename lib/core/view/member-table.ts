@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, writeEndpoint, type Endpoint } from '../../base/endpoint.js'
-import type { State, Word } from './incarnation-word.js'
-import type { MemberIndex } from './member-ids.js'
+import type { State, Word } from './status-word.js'
+import type { MemberIndex } from './directory.js'
 
 export const MAX_META_BYTES = 1_024
 

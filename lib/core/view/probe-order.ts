@@ -1,6 +1,6 @@
 import type { Rng } from '../../base/hash.js'
-import { ALIVE, isLive, stateOf } from './incarnation-word.js'
-import { NO_MEMBER, type MemberIndex } from './member-ids.js'
+import { ALIVE, isLive, stateOf } from './status-word.js'
+import { NO_MEMBER, type MemberIndex } from './directory.js'
 import type { MemberTable } from './member-table.js'
 import { Permutation } from './permutation.js'
 

@@ -1,6 +1,6 @@
 import { fmix32 } from '../../base/hash.js'
 import type { MemberTable } from './member-table.js'
-import { isLive, type Word } from './incarnation-word.js'
+import { isLive, type Word } from './status-word.js'
 
 export const BUCKETS = 256
 

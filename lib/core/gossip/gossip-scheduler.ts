@@ -1,8 +1,8 @@
-import { type Timers, TIMER } from '../seam/agenda.js'
+import { type Timers, TIMER } from '../time/timers.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
-import { NO_RUMOUR, RumourQueue, rumourBudget, type Rumour } from './rumours.js'
-import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
+import { NO_RUMOUR, RumourQueue, rumourBudget, type Rumour } from './rumour-queue.js'
+import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { MAX_UPDATES } from '../packets/wire-constants.js'
 

@@ -1,4 +1,4 @@
-import { TIMER } from '../seam/agenda.js'
+import { TIMER } from '../time/timers.js'
 import type { SendingParts } from './packet-sender.js'
 
 /** Pings that a rival leaves unanswered before the claim counts as false. */

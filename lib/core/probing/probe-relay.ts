@@ -1,9 +1,9 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { TIMER } from '../seam/agenda.js'
+import { TIMER } from '../time/timers.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
-import { incarnationOf } from '../view/incarnation-word.js'
-import { NO_MEMBER, type MemberIndex } from '../view/member-ids.js'
-import type { FailureDetector } from './detector.js'
+import { incarnationOf } from '../view/status-word.js'
+import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import type { FailureDetector } from './failure-detector.js'
 import type { SendingParts } from './packet-sender.js'
 import { RelayedProbePool, type RelayedProbe } from './relayed-probe-pool.js'
 

@@ -1,8 +1,8 @@
-import { createTimers, TIMER, type Timers } from '../seam/agenda.js'
+import { createTimers, TIMER, type Timers } from '../time/timers.js'
 import type { SuspicionView } from '../telemetry/engine-views.js'
 import { DEADLINE, DeadlineHeap, PAYLOAD } from '../time/deadline-heap.js'
 import { MemberHashMap } from '../view/member-hash-map.js'
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 import { EVIDENCE, evidenceOf, indicatesProcessExit, isSameAccuser } from './evidence.js'
 import { suspicionTimeoutMs, type SuspicionSpan } from './suspicion-timeout.js'
 

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/member-ids.js'
+import type { MemberIndex } from '../view/directory.js'
 import { MemberHashMap } from '../view/member-hash-map.js'
 
 /** Upper bound of budgets: with 10⁶ members `ln` gives 24, at most doubled for loss, and `swim` 42. */
