@@ -1,4 +1,5 @@
 import { Rng } from '../../lib/base/hash.js'
+import { WallClock } from '../../lib/core/time/wall-clock.js'
 import { Directory, type MemberIndex } from '../../lib/core/view/directory.js'
 import { DenseTable } from '../../lib/core/view/dense-table.js'
 import { ProbePairing } from '../../lib/core/probing/probe-pairing.js'
@@ -22,7 +23,7 @@ t.test('pairs are the same for all who hold the same view, whatever its indexes'
     }
     const view = new ViewHash()
     view.low = n
-    const clock = new W.WallClock(1_000.25)
+    const clock = new WallClock(1_000.25)
     const parts = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
     const pairing = new ProbePairing(parts, { periodMs: PERIOD_MS })
     return { pairing, view, clock, partner: () => Number(directory.id(pairing.partner).slice(2)) }
