@@ -22,12 +22,9 @@ export class SteadyClock {
   private wallOffsetMs: number
 
   /** `leastMs`: the shortest suspension that the time since the start of the machine can show. */
-  constructor(
-    { clocks }: { readonly clocks: SystemClocks },
-    { resolutionMs: leastMs }: { readonly resolutionMs: number },
-  ) {
+  constructor(clocks: SystemClocks, resolutionMs: number) {
     this.clocks = clocks
-    this.resolutionMs = leastMs
+    this.resolutionMs = resolutionMs
     this.startedMs = clocks.uptime() - clocks.monotonic()
     this.wallOffsetMs = clocks.wall() - clocks.monotonic()
   }

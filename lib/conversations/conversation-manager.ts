@@ -1,7 +1,8 @@
+import type { Endpoint } from '../base/endpoint.js'
 import { utf8Bytes } from '../base/utf8.js'
-import type { MemberIndex, ProtocolOptions } from '../core/index.js'
-import { isAddressedToUs, type Conversation } from './conversation.js'
-import { CrashWatches, WatchResponder, type ConversationDeps } from './crash-watches.js'
+import type { MemberIndex, ProtocolOptions, SwimNode } from '../core/index.js'
+import { isAddressedToUs, type Conversation, type Dialer } from './conversation.js'
+import { CrashWatches, WatchResponder } from './crash-watches.js'
 import { KeyChangeResponder, type ChangeKeys } from './key-change.js'
 import type { StreamMessage } from './messages.js'
 import { PingInitiator, PingResponder } from './ping.js'
@@ -11,6 +12,14 @@ import { SyncInitiator, SyncResponder } from './sync.js'
 const MAX_PINGS = 8
 /** Members that may watch us at one time; further ones are turned away. */
 const MAX_WATCHERS = 64
+
+/** Collaborators of all conversations of a member. */
+interface ConversationDeps {
+  readonly node: SwimNode
+  readonly dialer: Dialer
+  /** Called before a sync merges a view with another founder and no common member, with its oldest id. */
+  readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
+}
 
 /**
  * The protocol's conversations with other members over streams, with a limit for each kind:
@@ -22,44 +31,46 @@ const MAX_WATCHERS = 64
  */
 export class ConversationManager {
   readonly watches: CrashWatches
-  private readonly parts: ConversationDeps
   private readonly protocol: ProtocolOptions
   private pings: PingInitiator[] = []
   private repairing: SyncInitiator | undefined
   private watchers = 0
+  private readonly deps: ConversationDeps
 
-  constructor(parts: ConversationDeps, protocol: ProtocolOptions) {
-    this.parts = parts
+  constructor(deps: ConversationDeps, protocol: ProtocolOptions) {
+    this.deps = deps
     this.protocol = protocol
-    this.watches = new CrashWatches(parts, protocol)
+    this.watches = new CrashWatches(deps.node, deps.dialer, protocol)
   }
 
   /** Implements `Outbox.streamPing`: pings a member over a stream. */
   ping(member: MemberIndex, sequence: number): void {
     this.pings = this.pings.filter(({ isDone: over }) => !over)
     if (this.pings.length === MAX_PINGS) return
-    const { table } = this.parts.node
+    const { node, dialer } = this.deps
+    const { table } = node
     const { relayBudgetMs } = this.protocol
     const target = utf8Bytes(table.id(member))
-    const initiator = new PingInitiator(this.parts, { sequence, target, relayBudgetMs, member })
+    const initiator = new PingInitiator(node, dialer, member, { sequence, target }, relayBudgetMs)
     this.pings.push(initiator)
-    this.parts.dialler.dial(table.endpoint(member), initiator, table.id(member))
+    dialer.dial(table.endpoint(member), initiator, table.id(member))
   }
 
   /** Implements `Outbox.sync`: repairs what differs between our view and a member's, one sync at a time. */
   repair(member: MemberIndex): void {
     if (this.repairing?.isDone === false) return
-    const { table } = this.parts.node
+    const { table } = this.deps.node
     const to = table.endpoint(member)
-    const openMs = 2 * this.protocol.periodMs
+    const connectTimeoutMs = 2 * this.protocol.periodMs
     const id = table.id(member)
-    this.repairing = new SyncInitiator(this.parts, {
+    this.repairing = new SyncInitiator(this.deps.node, {
+      onOtherCluster: this.deps.onOtherCluster,
       to,
       joining: false,
-      openMs,
+      connectTimeoutMs,
       expectedIds: [id],
     })
-    this.parts.dialler.dial(to, this.repairing, id)
+    this.deps.dialer.dial(to, this.repairing, id)
   }
 
   /**
@@ -68,19 +79,18 @@ export class ConversationManager {
    * for another member, or too many members watch us.
    */
   createResponder(first: StreamMessage, changeKeys: ChangeKeys): Conversation | undefined {
-    const { node } = this.parts
+    const { node } = this.deps
     if (!node.started) return undefined
-    if ('offer' in first) return new SyncResponder({ node })
-    if ('ping' in first && isAddressedToUs(node, first.ping.target))
-      return new PingResponder({ node })
+    if ('offer' in first) return new SyncResponder(node)
+    if ('ping' in first && isAddressedToUs(node, first.ping.target)) return new PingResponder(node)
     if (
       'watch' in first &&
       isAddressedToUs(node, first.watch.target) &&
       this.watchers < MAX_WATCHERS
     ) {
       this.watchers++
-      return new WatchResponder({ onClosed: () => void this.watchers-- })
+      return new WatchResponder(() => void this.watchers--)
     }
-    return 'keyChange' in first ? new KeyChangeResponder({ node, changeKeys }) : undefined
+    return 'keyChange' in first ? new KeyChangeResponder(node, changeKeys) : undefined
   }
 }

@@ -4,16 +4,15 @@ import {
   LEFT,
   NO_MEMBER,
   watchedBy,
-  type Endpoint,
+  type MemberIndex,
   type ProtocolOptions,
   type SwimNode,
-  type MemberIndex,
 } from '../core/index.js'
 import {
+  MESSAGE_TIMEOUT_MS,
+  type Connection,
   type Conversation,
   type Dialer,
-  type Connection,
-  MESSAGE_TIMEOUT_MS,
   type Initiator,
 } from './conversation.js'
 import type { StreamMessage } from './messages.js'
@@ -33,7 +32,7 @@ class WatchInitiator implements Initiator {
   private readonly node: SwimNode
   private readonly id: string
 
-  constructor({ node }: { readonly node: SwimNode }, { id }: { readonly id: string }) {
+  constructor(node: SwimNode, id: string) {
     this.node = node
     this.id = id
   }
@@ -76,30 +75,24 @@ class WatchInitiator implements Initiator {
   }
 }
 
-/** Collaborators of all conversations of a member. */
-export interface ConversationDeps {
-  readonly node: SwimNode
-  readonly dialler: Dialer
-  /** Called before a sync merges a view with another founder and no common member, with its oldest id. */
-  readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
-}
-
 /**
  * The streams to the members that we watch: see `watchedBy`. One that has ended is opened again within a
  * protocol period.
  */
 export class CrashWatches {
-  private readonly parts: ConversationDeps
-  private readonly protocol: ProtocolOptions
   /** Watches by the member's id. */
   private readonly initiators = new Map<string, WatchInitiator>()
   /** Time at which the members to watch are chosen anew; Infinity: they have not changed. */
   private chooseAt = Infinity
   /** Time at which streams that have ended are opened again. */
   private retryAt = Infinity
+  private readonly node: SwimNode
+  private readonly dialer: Dialer
+  private readonly protocol: ProtocolOptions
 
-  constructor(parts: ConversationDeps, protocol: ProtocolOptions) {
-    this.parts = parts
+  constructor(node: SwimNode, dialer: Dialer, protocol: ProtocolOptions) {
+    this.node = node
+    this.dialer = dialer
     this.protocol = protocol
   }
 
@@ -119,7 +112,7 @@ export class CrashWatches {
 
   /** Opens the streams that are due. Call it after each tick of the engine. */
   tick(now: number): void {
-    if (this.parts.node.state === LEFT) return this.stop()
+    if (this.node.state === LEFT) return this.stop()
     if (now < this.chooseAt && now < this.retryAt) return
     if (now >= this.chooseAt) this.choose()
     this.retryAt = now + this.protocol.periodMs
@@ -133,7 +126,7 @@ export class CrashWatches {
   }
 
   private choose(): void {
-    const { node } = this.parts
+    const { node } = this
     this.chooseAt = Infinity
     const chosen = watchedBy(node.table, node.self, this.protocol.watches)
     const ids = new Set(chosen.map((member) => node.table.id(member)))
@@ -146,12 +139,12 @@ export class CrashWatches {
   }
 
   private dial(id: string): void {
-    const { node, dialler } = this.parts
+    const { node, dialer } = this
     const member = findLiveMember(node, id)
     if (member === NO_MEMBER) return
-    const initiator = new WatchInitiator({ node }, { id })
+    const initiator = new WatchInitiator(node, id)
     this.initiators.set(id, initiator)
-    dialler.dial(node.table.endpoint(member), initiator)
+    dialer.dial(node.table.endpoint(member), initiator)
   }
 }
 
@@ -161,8 +154,8 @@ export class WatchResponder implements Conversation {
   /** Called when the watch has ended. */
   private readonly onClosed: () => void
 
-  constructor({ onClosed: ended }: { readonly onClosed: () => void }) {
-    this.onClosed = ended
+  constructor(onClosed: () => void) {
+    this.onClosed = onClosed
   }
 
   receive(_now: number, message: StreamMessage | undefined, connection: Connection): void {

@@ -35,8 +35,7 @@ export class KeyChangeInitiator implements Initiator {
   private readonly change: KeyChange
   private greeted = false
 
-  constructor(options: { readonly change: KeyChange; readonly timeoutMs: number }) {
-    const { change, timeoutMs } = options
+  constructor(change: KeyChange, timeoutMs: number) {
     this.change = change
     this.connectTimeoutMs = timeoutMs
     this.receiveTimeoutMs = timeoutMs
@@ -71,11 +70,13 @@ export type ChangeKeys = (change: KeyChange, done: (refusal: string) => void) =>
 /** Answers a `KeyChangeOpener`: first its hello, then the change. */
 export class KeyChangeResponder implements Conversation {
   receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
-  private readonly parts: { readonly node: SwimNode; readonly changeKeys: ChangeKeys }
   private greeted = false
+  private readonly node: SwimNode
+  private readonly changeKeys: ChangeKeys
 
-  constructor(parts: { readonly node: SwimNode; readonly changeKeys: ChangeKeys }) {
-    this.parts = parts
+  constructor(node: SwimNode, changeKeys: ChangeKeys) {
+    this.node = node
+    this.changeKeys = changeKeys
   }
 
   receive(_now: number, message: StreamMessage | undefined, connection: Connection): void {
@@ -91,14 +92,14 @@ export class KeyChangeResponder implements Conversation {
     if (!this.isTarget(request)) return end('another member is meant')
     if (this.greeted) {
       this.receiveTimeoutMs = ROTATION_TIMEOUT_MS
-      return this.parts.changeKeys(request, end)
+      return this.changeKeys(request, end)
     }
     this.greeted = true
     connection.send({ keyDone: { refusal: '' } })
   }
 
   private isTarget({ op, target }: KeyChange): boolean {
-    if (target.length > 0) return isAddressedToUs(this.parts.node, target)
+    if (target.length > 0) return isAddressedToUs(this.node, target)
     return op === HELLO.op || CLUSTER_WIDE_OPS.has(op)
   }
 }

@@ -7,7 +7,6 @@ import {
   type Dialer,
   type Initiator,
 } from './conversation.js'
-import type { ConversationDeps } from './crash-watches.js'
 import type { StreamMessage, StreamPing } from './messages.js'
 
 /** Pings a member over a stream, since some networks lose datagrams but not streams. */
@@ -20,23 +19,23 @@ export class PingInitiator implements Initiator {
   private readonly node: SwimNode
   private readonly ping: StreamPing
   private readonly member: MemberIndex
-  private readonly dialler: Dialer
+  private readonly dialer: Dialer
   private startedAt = 0
   private isRetry = false
 
   constructor(
-    { node, dialler }: ConversationDeps,
-    {
-      member,
-      ...ping
-    }: StreamPing & { readonly relayBudgetMs: number; readonly member: MemberIndex },
+    node: SwimNode,
+    dialer: Dialer,
+    member: MemberIndex,
+    ping: StreamPing,
+    timeoutMs: number,
   ) {
     this.node = node
-    this.dialler = dialler
+    this.dialer = dialer
     this.member = member
     this.ping = ping
-    this.connectTimeoutMs = CONNECT_PART * ping.relayBudgetMs
-    this.receiveTimeoutMs = ping.relayBudgetMs
+    this.connectTimeoutMs = CONNECT_PART * timeoutMs
+    this.receiveTimeoutMs = timeoutMs
   }
 
   begin(now: number, connection: Connection): void {
@@ -67,7 +66,7 @@ export class PingInitiator implements Initiator {
     if (this.isRetry || !table.has(this.member)) return
     this.isRetry = true
     this.isDone = false
-    this.dialler.dial(table.endpoint(this.member), this, table.id(this.member))
+    this.dialer.dial(table.endpoint(this.member), this, table.id(this.member))
   }
 
   failed(now: number, evidence: Evidence | undefined): void {
@@ -81,7 +80,7 @@ export class PingResponder implements Conversation {
   readonly receiveTimeoutMs: number = 0
   private readonly node: SwimNode
 
-  constructor({ node }: { readonly node: SwimNode }) {
+  constructor(node: SwimNode) {
     this.node = node
   }
 

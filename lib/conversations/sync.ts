@@ -1,26 +1,39 @@
 import { GyreError } from '../base/error.js'
 import { utf8Read } from '../base/utf8.js'
 import {
+  incarnationOf,
+  isLive,
+  NO_MEMBER,
   type Endpoint,
   type Evidence,
   type MemberRecord,
-  NO_MEMBER,
   type SwimNode,
   type SyncAnswer,
-  incarnationOf,
-  isLive,
 } from '../core/index.js'
-import type { ConversationDeps } from './crash-watches.js'
 import {
-  type Conversation,
-  type Connection,
   MESSAGE_TIMEOUT_MS,
+  type Connection,
+  type Conversation,
   type Initiator,
 } from './conversation.js'
 import type { StreamMessage } from './messages.js'
 
 /** Maximum of pages in one sync, about 1 MiB each; the rest comes with the next sync. */
 const MAX_PAGES = 256
+
+interface SyncOptions {
+  readonly to: Endpoint
+  /** Whether we are no member yet, and want to be let in. */
+  readonly joining: boolean
+  readonly connectTimeoutMs: number
+  /**
+   * Set if the address is remembered rather than a seed, so that another cluster may have reused it.
+   * The sync continues only with one of these members, or with another peer of this cluster.
+   */
+  readonly expectedIds?: readonly string[] | undefined
+  /** Called before two clusters merge. */
+  readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
+}
 
 /**
  * Compares our view with another member's and repairs what differs, page by page. A process also joins
@@ -38,31 +51,18 @@ export class SyncInitiator implements Initiator {
   private readonly node: SwimNode
   private readonly to: Endpoint
   private readonly joining: boolean
-  private readonly onOtherCluster: ConversationDeps['onOtherCluster']
+  private readonly onOtherCluster: SyncOptions['onOtherCluster']
   /** Undefined for a seed, and once the peer has been verified. */
   private expectedIds: readonly string[] | undefined
   private pages = 0
 
-  constructor(
-    { node, onOtherCluster: metOtherCluster }: Omit<ConversationDeps, 'dialler'>,
-    of: {
-      readonly to: Endpoint
-      /** Whether we are no member yet, and want to be let in. */
-      readonly joining: boolean
-      readonly openMs: number
-      /**
-       * Set if the address is remembered rather than a seed, so that another cluster may have reused it.
-       * The sync continues only with one of these members, or with another peer of this cluster.
-       */
-      readonly expectedIds?: readonly string[] | undefined
-    },
-  ) {
+  constructor(node: SwimNode, options: SyncOptions) {
     this.node = node
-    this.to = of.to
-    this.joining = of.joining
-    this.connectTimeoutMs = of.openMs
-    this.expectedIds = of.expectedIds
-    this.onOtherCluster = metOtherCluster
+    this.to = options.to
+    this.joining = options.joining
+    this.connectTimeoutMs = options.connectTimeoutMs
+    this.expectedIds = options.expectedIds
+    this.onOtherCluster = options.onOtherCluster
   }
 
   begin(_now: number, connection: Connection): void {
@@ -163,7 +163,7 @@ export class SyncResponder implements Conversation {
   private readonly node: SwimNode
   private pages = 0
 
-  constructor({ node }: { readonly node: SwimNode }) {
+  constructor(node: SwimNode) {
     this.node = node
   }
 

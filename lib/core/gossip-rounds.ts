@@ -1,26 +1,41 @@
-import type { SendingParts } from './probing/packet-sender.js'
-import { stateOf, SUSPECT } from './view/status-word.js'
+import type { Rng } from '../base/hash.js'
+import type { GossipScheduler } from './gossip/gossip-scheduler.js'
+import type { Membership } from './membership/membership.js'
+import type { ProtocolOptions } from './options/protocol-options.js'
+import type { PacketSender } from './probing/packet-sender.js'
 import type { MemberIndex } from './view/directory.js'
+import type { MemberTable } from './view/member-table.js'
 import { ProbeOrder } from './view/probe-order.js'
+import { stateOf, SUSPECT } from './view/status-word.js'
+
+interface GossipRoundsDeps {
+  readonly options: ProtocolOptions
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly membership: Membership
+  readonly gossip: GossipScheduler
+  readonly sender: PacketSender
+  readonly rng: Rng
+}
 
 /** Sends rounds of gossip: rumours in packets of their own, to a few members each time. */
 export class GossipRounds {
   private readonly order: ProbeOrder
-  private readonly parts: SendingParts
+  private readonly deps: GossipRoundsDeps
 
-  constructor(parts: SendingParts) {
-    this.parts = parts
-    this.order = new ProbeOrder(parts, { shuffled: false })
+  constructor(deps: GossipRoundsDeps) {
+    this.deps = deps
+    this.order = new ProbeOrder(deps.table, deps.self, deps.rng, false)
   }
 
   next(now: number): void {
-    const { options, membership, gossip, rng, sender } = this.parts
+    const { options, membership, gossip, rng, sender } = this.deps
     const { fanout, gossipOrder } = options
-    const { liveMembers: living } = membership
+    const { liveMembers } = membership
     const inTurn = gossipOrder === 'round-robin'
-    const count = inTurn ? Math.min(fanout, living.size) : living.sample(fanout, rng)
+    const count = inTurn ? Math.min(fanout, liveMembers.size) : liveMembers.sample(fanout, rng)
     for (let i = 0; i < count && gossip.rumours.size > 0; i++) {
-      sender.rumours(inTurn ? this.nextRecipient() : (living.picked[i] as MemberIndex))
+      sender.rumours(inTurn ? this.nextRecipient() : (liveMembers.picked[i] as MemberIndex))
     }
     gossip.finishRound(now, count)
   }
@@ -30,10 +45,14 @@ export class GossipRounds {
    * over: they hardly listen, and the others would hear too little of each other to agree.
    */
   private nextRecipient(): MemberIndex {
-    const { liveMembers: living, suspicions } = this.parts.membership
+    const { liveMembers, suspicions } = this.deps.membership
     let member = this.order.next()
-    if (2 * suspicions.size <= living.size) return member
-    for (let i = 0; i < living.size && stateOf(this.parts.table.word(member)) === SUSPECT; i++) {
+    if (2 * suspicions.size <= liveMembers.size) return member
+    for (
+      let i = 0;
+      i < liveMembers.size && stateOf(this.deps.table.word(member)) === SUSPECT;
+      i++
+    ) {
       member = this.order.next()
     }
     return member

@@ -1,16 +1,16 @@
-import { ViewComparator } from './sync/view-comparator.js'
-import type { Counters } from './telemetry/counters.js'
-import type { FailureDetector } from './probing/failure-detector.js'
-import { NO_MEMBER, type MemberIndex } from './view/directory.js'
 import type { Endpoint } from '../base/endpoint.js'
 import { utf8Equals } from '../base/utf8.js'
 import { FROM_GOSSIP, type Membership } from './membership/membership.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import type { Outbox } from './packets/outbox.js'
 import { PACKET, PacketReader } from './packets/packet-reader.js'
-import type { ProbeRelay } from './probing/probe-relay.js'
+import type { FailureDetector } from './probing/failure-detector.js'
 import type { IdConflictResolver } from './probing/id-conflict-resolver.js'
-import type { PacketSender, SendingParts } from './probing/packet-sender.js'
+import type { PacketSender } from './probing/packet-sender.js'
+import type { ProbeRelay } from './probing/probe-relay.js'
+import { ViewComparator } from './sync/view-comparator.js'
+import type { Counters } from './telemetry/counters.js'
+import { NO_MEMBER, type MemberIndex } from './view/directory.js'
 import type { MemberTable } from './view/member-table.js'
 import { isLive } from './view/status-word.js'
 
@@ -32,10 +32,24 @@ export interface ToldView {
 /** Filled anew for each ping-req. */
 const request = {
   from: '' as Endpoint,
-  asker: NO_MEMBER,
-  askerSequence: 0,
+  requester: NO_MEMBER,
+  requesterSequence: 0,
   target: NO_MEMBER,
   budgetMs: 0,
+}
+
+interface PacketHandlerDeps {
+  readonly options: ProtocolOptions
+  readonly label: number
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly membership: Membership
+  readonly detector: FailureDetector
+  readonly probeRelay: ProbeRelay
+  readonly sender: PacketSender
+  readonly idConflict: IdConflictResolver
+  readonly outbox: Outbox
+  readonly counters: Counters
 }
 
 /**
@@ -51,33 +65,26 @@ export class PacketHandler {
   private readonly table: MemberTable
   private readonly membership: Membership
   private readonly detector: FailureDetector
-  private readonly relayer: ProbeRelay
+  private readonly probeRelay: ProbeRelay
   private readonly sender: PacketSender
   private readonly idConflict: IdConflictResolver
   private readonly outbox: Outbox
   private readonly counters: Counters
   readonly comparator: ViewComparator
 
-  constructor(
-    parts: SendingParts & {
-      readonly detector: FailureDetector
-      readonly relayer: ProbeRelay
-      readonly idConflict: IdConflictResolver
-    },
-    { label }: { readonly label: number },
-  ) {
-    this.options = parts.options
-    this.label = label
-    this.self = parts.self
-    this.table = parts.table
-    this.membership = parts.membership
-    this.detector = parts.detector
-    this.relayer = parts.relayer
-    this.sender = parts.sender
-    this.idConflict = parts.idConflict
-    this.outbox = parts.outbox
-    this.counters = parts.counters
-    this.comparator = new ViewComparator(parts.options)
+  constructor(deps: PacketHandlerDeps) {
+    this.options = deps.options
+    this.label = deps.label
+    this.self = deps.self
+    this.table = deps.table
+    this.membership = deps.membership
+    this.detector = deps.detector
+    this.probeRelay = deps.probeRelay
+    this.sender = deps.sender
+    this.idConflict = deps.idConflict
+    this.outbox = deps.outbox
+    this.counters = deps.counters
+    this.comparator = new ViewComparator(deps.options)
   }
 
   /** Handles a datagram, lent for the call. A malformed one is counted and changes nothing. */
@@ -152,7 +159,7 @@ export class PacketHandler {
     else if (reader.kind === PACKET.pingReq) this.relay(now, from, bytes, sender)
     else if (reader.kind === PACKET.ack) {
       const ours = this.detector.ack(now, reader.sequence, sender)
-      if (!ours) this.relayer.forwardAck(reader.sequence, sender)
+      if (!ours) this.probeRelay.forwardAck(reader.sequence, sender)
     } else if (reader.kind === PACKET.nack) {
       if (!this.detector.nack(now, reader.sequence, sender)) counters.staleAnswers++
     } else if (reader.kind === PACKET.message) this.deliverMessage(bytes, sender)
@@ -186,14 +193,14 @@ export class PacketHandler {
     return utf8Equals(this.table.id(this.self), bytes, targetOffset, targetLength)
   }
 
-  private relay(now: number, from: Endpoint, bytes: Uint8Array, asker: MemberIndex): void {
+  private relay(now: number, from: Endpoint, bytes: Uint8Array, requester: MemberIndex): void {
     const { reader } = this
     request.from = from
-    request.asker = asker
-    request.askerSequence = reader.sequence
+    request.requester = requester
+    request.requesterSequence = reader.sequence
     request.target = this.table.find(bytes, reader.targetOffset, reader.targetLength)
     request.budgetMs = reader.budgetMs >>> 0
-    this.relayer.relay(now, request, this.detector.nextSequence())
+    this.probeRelay.relay(now, request, this.detector.nextSequence())
   }
 
   private compareViews(now: number, peer: MemberIndex, low: number, high: number): void {

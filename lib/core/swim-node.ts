@@ -4,32 +4,31 @@ import { Rng } from '../base/hash.js'
 import { GossipRounds } from './gossip-rounds.js'
 import { GossipScheduler } from './gossip/gossip-scheduler.js'
 import { FROM_SYNC, Membership, type KnownView } from './membership/membership.js'
-import type { NodeParts } from './membership/node-parts.js'
 import { checkId, checkMeta } from './membership/record-validation.js'
 import { SignedRecords, type Identity } from './membership/signed-records.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import { PacketHandler, type ToldView } from './packet-handler.js'
+import type { Outbox } from './packets/outbox.js'
 import { labelOf, WIRE_VERSIONS, type WireVersions } from './packets/wire-constants.js'
 import { FailureDetector } from './probing/failure-detector.js'
-import { LagMonitor } from './probing/lag-monitor.js'
 import { IdConflictResolver } from './probing/id-conflict-resolver.js'
+import { LagMonitor } from './probing/lag-monitor.js'
 import { PacketSender } from './probing/packet-sender.js'
 import { ProbeRelay } from './probing/probe-relay.js'
-import { createTimers, nextDeadline, TIMER } from './time/timers.js'
-import type { Outbox } from './packets/outbox.js'
 import type { Evidence } from './suspicion/evidence.js'
 import { AntiEntropy } from './sync/anti-entropy.js'
-import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer } from './sync/sync-messages.js'
 import { Reconnector } from './sync/reconnector.js'
+import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer } from './sync/sync-messages.js'
 import type { Difference } from './sync/view-comparator.js'
-import { newCounters, type Counters } from './telemetry/counters.js'
+import { createCounters, type Counters } from './telemetry/counters.js'
 import type { Inside } from './telemetry/engine-views.js'
 import type { Journal } from './telemetry/journal.js'
+import { createTimers, nextDeadline, TIMER } from './time/timers.js'
+import { DenseTable } from './view/dense-table.js'
+import { Directory, NO_MEMBER, type MemberIndex } from './view/directory.js'
+import type { MemberTable } from './view/member-table.js'
 import * as W from './view/status-word.js'
 import { SKEW_SECONDS_MAX } from './view/status-word.js'
-import { Directory, NO_MEMBER, type MemberIndex } from './view/directory.js'
-import { DenseTable } from './view/dense-table.js'
-import type { MemberTable } from './view/member-table.js'
 
 /** Between two searches for tombstones to forget, at most. */
 const FORGET_INTERVAL_MS = 60_000
@@ -44,10 +43,10 @@ const FORGET_INTERVAL_MS = 60_000
  */
 export class SwimNode {
   readonly table: MemberTable
-  readonly counters: Counters = newCounters()
+  readonly counters: Counters = createCounters()
   readonly self: MemberIndex
   private readonly protocol: ProtocolOptions
-  private readonly relayer: ProbeRelay
+  private readonly probeRelay: ProbeRelay
   private readonly gossip: GossipScheduler
   private readonly membership: Membership
   /** See `SuspectNotices`. */
@@ -63,31 +62,122 @@ export class SwimNode {
   private running = false
   private hasLeft = false
   private readonly isSigned: boolean
-  private readonly agenda = createTimers()
+  private readonly timers = createTimers()
   private readonly rounds: GossipRounds
   private readonly lagMonitor: LagMonitor
 
-  constructor(options: SwimNodeOptions) {
-    const { counters, agenda } = this
-    const parts = partsOf(options, { counters, agenda })
-    this.isSigned = parts.proofs !== undefined
-    this.protocol = parts.options
-    this.label = parts.label
-    this.table = parts.table
-    this.self = parts.self
-    this.journal = parts.journal
-    this.gossip = parts.gossip
-    this.membership = parts.membership
-    this.accused = parts.membership.notifier.accused
-    this.sender = parts.sender
-    this.detector = parts.detector
-    this.lagMonitor = parts.slowness
-    this.relayer = parts.relayer
-    this.idConflict = parts.idConflict
-    this.rounds = parts.rounds
-    this.reconnector = parts.healer
-    this.sync = parts.sync
-    this.handler = parts.inbox
+  constructor(config: SwimNodeOptions) {
+    const { protocol: options, cluster, id, identity, outbox, journal } = config
+    const { meta = new Uint8Array(0), endpoint, incarnation, epochSeconds, known } = config
+    checkId(id)
+    checkMeta(meta, id, options.mtuBytes, identity !== undefined)
+    const { directory = new Directory(), versions = WIRE_VERSIONS } = config
+    const { table = new DenseTable(options.membersMax, directory) } = config
+    const { counters, timers } = this
+    const label = labelOf(cluster)
+    const self = directory.enterId(id)
+    const rng = new Rng(...config.seed)
+    const signatures = identity && new SignedRecords(table, self, identity, cluster)
+    if (signatures !== undefined) table.proofs = signatures
+    this.isSigned = signatures !== undefined
+    this.protocol = options
+    this.label = label
+    this.table = table
+    this.self = self
+    this.journal = journal
+
+    // These components hold the membership list and send updates about it.
+    const gossip = new GossipScheduler(options, table, timers)
+    const membership = new Membership(
+      {
+        options,
+        self,
+        directory,
+        table,
+        signatures,
+        gossip,
+        outbox,
+        counters,
+        timers,
+        rng,
+        journal,
+      },
+      { endpoint, meta, incarnation, epochSeconds, known },
+    )
+    const sender = new PacketSender({
+      options,
+      label,
+      self,
+      table,
+      membership,
+      gossip,
+      outbox,
+      counters,
+    })
+    const { own } = membership
+    this.gossip = gossip
+    this.membership = membership
+    this.accused = membership.notifier.accused
+    this.sender = sender
+
+    // These components detect failed members, and slowness of this process.
+    const detector = new FailureDetector({
+      options,
+      self,
+      directory,
+      table,
+      membership,
+      gossip,
+      sender,
+      outbox,
+      counters,
+      timers,
+      rng,
+      journal,
+    })
+    const probeRelay = new ProbeRelay({
+      options,
+      self,
+      table,
+      membership,
+      detector,
+      sender,
+      outbox,
+      counters,
+      timers,
+    })
+    const idConflict = new IdConflictResolver({ options, own, sender, outbox, timers, rng })
+    this.detector = detector
+    this.probeRelay = probeRelay
+    this.idConflict = idConflict
+    this.lagMonitor = new LagMonitor(options, timers, detector, own)
+
+    // These components make the membership lists of all members converge.
+    this.rounds = new GossipRounds({ options, self, table, membership, gossip, sender, rng })
+    this.reconnector = new Reconnector({ options, membership, outbox, timers, rng })
+    this.sync = new AntiEntropy({
+      options,
+      label,
+      cluster,
+      versions,
+      self,
+      table,
+      membership,
+      counters,
+    })
+    this.handler = new PacketHandler({
+      options,
+      label,
+      self,
+      table,
+      membership,
+      detector,
+      probeRelay,
+      sender,
+      idConflict,
+      outbox,
+      counters,
+    })
   }
 
   /** State of this member; `left` as soon as `leave` has been called. */
@@ -167,7 +257,7 @@ export class SwimNode {
   start(now: number, announce: boolean = true): number {
     this.running = true
     this.detector.start(now)
-    this.agenda[TIMER.forget] = now + this.forgetIntervalMs
+    this.timers[TIMER.forget] = now + this.forgetIntervalMs
     this.membership.own.announce(now, announce)
     return this.schedule(now)
   }
@@ -186,29 +276,29 @@ export class SwimNode {
   /** Does whatever is due. Probes are concluded before members are declared faulty. */
   tick(now: number): number {
     if (!this.running) return Infinity
-    const { agenda } = this
-    const lateMs = now - agenda[TIMER.expectedTick]
+    const { timers } = this
+    const lateMs = now - timers[TIMER.expectedTick]
     this.journal?.lateMs.add(Math.max(0, lateMs))
     this.lagMonitor.ticked(now, lateMs)
-    if (now >= agenda[TIMER.relayed]) this.relayer.tick(now)
+    if (now >= timers[TIMER.relayed]) this.probeRelay.tick(now)
     this.detector.tick(now)
-    if (now >= agenda[TIMER.lastCall]) this.membership.notifier.sendFinalNotice()
+    if (now >= timers[TIMER.lastCall]) this.membership.notifier.sendFinalNotice()
     if (this.accused.length > 0) this.notifyAccused()
     this.expireSuspicions(now)
-    if (now >= agenda[TIMER.gossip]) this.rounds.next(now)
-    if (now >= agenda[TIMER.reconnect]) this.reconnector.attempt(now)
+    if (now >= timers[TIMER.gossip]) this.rounds.next(now)
+    if (now >= timers[TIMER.reconnect]) this.reconnector.attempt(now)
     this.lagMonitor.updateDegraded(now)
-    if (now >= agenda[TIMER.rival]) this.idConflict.tick(now)
-    if (now >= agenda[TIMER.forget]) {
+    if (now >= timers[TIMER.rival]) this.idConflict.tick(now)
+    if (now >= timers[TIMER.forget]) {
       this.membership.expireTombstones(now)
-      agenda[TIMER.forget] = now + this.forgetIntervalMs
+      timers[TIMER.forget] = now + this.forgetIntervalMs
     }
     return this.schedule(now)
   }
 
   /** A ping that the outbox was asked to send over a stream was answered. */
   streamAck(now: number, sequence: number): number {
-    if (!this.detector.streamAck(now, sequence)) this.relayer.streamAck(sequence)
+    if (!this.detector.streamAck(now, sequence)) this.probeRelay.streamAck(sequence)
     return this.schedule(now)
   }
 
@@ -217,7 +307,7 @@ export class SwimNode {
    * (`unheard`).
    */
   streamFailed(now: number, sequence: number, how: Evidence): number {
-    if (!this.detector.streamFailed(now, sequence, how)) this.relayer.streamFailed(sequence, how)
+    if (!this.detector.streamFailed(now, sequence, how)) this.probeRelay.streamFailed(sequence, how)
     return this.schedule(now)
   }
 
@@ -377,15 +467,15 @@ export class SwimNode {
 
   /** Returns when `tick` must be called next, as the inputs do. */
   schedule(now: number): number {
-    const { agenda } = this
-    if (agenda[TIMER.superseded] <= now) this.running = false
-    if (!this.running) return (agenda[TIMER.expectedTick] = Infinity)
+    const { timers } = this
+    if (timers[TIMER.superseded] <= now) this.running = false
+    if (!this.running) return (timers[TIMER.expectedTick] = Infinity)
     if (this.hasLeft) {
       // Nobody gossips to a member that has left, so its view is stale and it must not probe or judge.
-      agenda[TIMER.nextProbe] = agenda[TIMER.reconnect] = Infinity
-      agenda[TIMER.lastCall] = agenda[TIMER.verdicts] = Infinity
+      timers[TIMER.nextProbe] = timers[TIMER.reconnect] = Infinity
+      timers[TIMER.lastCall] = timers[TIMER.verdicts] = Infinity
     }
-    return (agenda[TIMER.expectedTick] = nextDeadline(agenda, now))
+    return (timers[TIMER.expectedTick] = nextDeadline(timers, now))
   }
 
   /**
@@ -394,8 +484,8 @@ export class SwimNode {
    * The result has no meaning; it keeps the reads from being optimised away.
    */
   warm(): number {
-    const { agenda, counters, table, lagMonitor: slowness } = this
-    const times = agenda[TIMER.probeStage] < agenda[TIMER.superseded] ? 1 : 0
+    const { timers, counters, table, lagMonitor: slowness } = this
+    const times = timers[TIMER.probeStage] < timers[TIMER.superseded] ? 1 : 0
     const few = this.label ^ counters.bytesReceived ^ table.bound ^ slowness.warm()
     return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
   }
@@ -410,9 +500,9 @@ export class SwimNode {
   }
 
   private expireSuspicions(now: number): void {
-    if (now < this.agenda[TIMER.verdicts] || this.agenda[TIMER.suspicion] > now) return
+    if (now < this.timers[TIMER.verdicts] || this.timers[TIMER.suspicion] > now) return
     const { membership } = this
-    while (this.agenda[TIMER.suspicion] <= now)
+    while (this.timers[TIMER.suspicion] <= now)
       membership.declareFaulty(now, membership.suspicions.nextMember)
   }
 
@@ -423,52 +513,6 @@ export class SwimNode {
       if (this.table.has(member)) this.sender.rumours(member)
     }
     this.accused.length = 0
-  }
-}
-
-/** Makes the parts from the inside out: each gets those made before it. */
-function partsOf(of: SwimNodeOptions, made: Pick<NodeParts, 'counters' | 'agenda'>) {
-  const { protocol: options, cluster, id, identity, meta = new Uint8Array(0) } = of
-  checkId(id)
-  checkMeta(meta, id, options.mtuBytes, identity !== undefined)
-  const label = labelOf(cluster)
-  const { directory = new Directory() } = of
-  const { table = new DenseTable(options.membersMax, directory) } = of
-  const self = directory.enterId(id)
-  const proofs = identity && new SignedRecords({ table, self, identity }, { cluster })
-  if (proofs !== undefined) table.proofs = proofs
-  const gossip = new GossipScheduler({ ...made, options, table })
-  const { outbox, journal } = of
-  const rng = new Rng(...of.seed)
-  const shared = { ...made, options, self, directory, table, proofs, gossip, outbox, rng, journal }
-
-  // Who is a member, as far as we know.
-  const { endpoint, incarnation, epochSeconds, known } = of
-  const membership = new Membership(shared, { endpoint, meta, incarnation, epochSeconds, known })
-  const sender = new PacketSender({ ...shared, membership }, { label })
-  const sending = { ...shared, membership, sender }
-
-  // Which members are gone, and whether it is us who are slow.
-  const detector = new FailureDetector(sending)
-  const lagMonitor = new LagMonitor({ ...sending, detector })
-  const relayer = new ProbeRelay({ ...sending, detector })
-  const idConflict = new IdConflictResolver(sending)
-
-  // Whether all know the same.
-  const rounds = new GossipRounds(sending)
-  const reconnector = new Reconnector(sending)
-  const sync = new AntiEntropy(sending, { label, cluster, versions: of.versions ?? WIRE_VERSIONS })
-
-  const probing = { ...sending, detector, relayer, idConflict }
-  const handler = new PacketHandler(probing, { label })
-  return {
-    ...probing,
-    label,
-    slowness: lagMonitor,
-    rounds,
-    healer: reconnector,
-    sync,
-    inbox: handler,
   }
 }
 

@@ -36,13 +36,11 @@ const wallMs = Date.now
 
 const clock = new SteadyClock(
   {
-    clocks: {
-      monotonic: performance.now.bind(performance),
-      wall: wallMs,
-      uptime: () => 1_000 * uptime(),
-    },
+    monotonic: performance.now.bind(performance),
+    wall: wallMs,
+    uptime: () => 1_000 * uptime(),
   },
-  { resolutionMs: minDetectableSuspendMs(platform()) },
+  minDetectableSuspendMs(platform()),
 )
 
 export const systemRuntime: Runtime = {

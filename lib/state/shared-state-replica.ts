@@ -18,7 +18,7 @@ export class SharedStateReplica {
   private floor = 0
   private tombstones = 0
 
-  constructor({ owner, run }: { readonly owner: string; readonly run: number }) {
+  constructor(owner: string, run: number) {
     this.owner = owner
     this.run = run
   }

@@ -27,8 +27,8 @@ export class SharedStateStore {
   private readonly members = new Map<string, SharedStateReplica>()
 
   /** `run`: the incarnation with which the member `id`, which is this one, has started. */
-  constructor({ id, run }: { readonly id: string; readonly run: number }) {
-    this.own = new SharedStateReplica({ owner: id, run })
+  constructor(id: string, run: number) {
+    this.own = new SharedStateReplica(id, run)
     this.members.set(id, this.own)
   }
 
@@ -102,7 +102,7 @@ export class SharedStateStore {
   merge(update: Facts): StateChange[] {
     const { owner, run } = update
     let held = this.members.get(owner)
-    if (held === undefined) this.members.set(owner, (held = new SharedStateReplica({ owner, run })))
+    if (held === undefined) this.members.set(owner, (held = new SharedStateReplica(owner, run)))
     const renewed = held.run < run ? [...held.entries()] : []
     if (held.run < run) held.clear(run)
     /** The values before, of all keys that may have another now. */

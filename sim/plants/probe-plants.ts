@@ -48,7 +48,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
       return replace(ProbeRelay, 'tick', (tick) => {
         return function (now) {
           for (const relayed of this.probes.pool) {
-            if (relayed.sequence !== 0) relayed.asker = this.parts.table.endpoint(relayed.target)
+            if (relayed.sequence !== 0) relayed.requester = this.deps.table.endpoint(relayed.target)
           }
           tick.call(this, now)
         }
@@ -165,8 +165,8 @@ export const PROBE_PLANTS: readonly Plant[] = [
         'attempt',
         () =>
           function (now) {
-            const { agenda, options } = this.parts
-            agenda[5] = now + options.reconnectMs
+            const { timers, options } = this.deps
+            timers[5] = now + options.reconnectMs
           },
       ),
   },
@@ -178,7 +178,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
       return replace(FailureDetector, 'recordLag', (late) => {
         return function () {
           late.call(this)
-          this.agenda[1] = Infinity
+          this.timers[1] = Infinity
         }
       })
     },

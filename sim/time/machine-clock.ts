@@ -33,7 +33,7 @@ export class MachineClock {
     const uptime = (): number => this.localUs(this.time) / 1_000
     const wall = (): number => uptime() + 1_000 * this.wallOffsetSeconds
     const monotonic = (): number => this.monotonicMs(this.time)
-    this.steady = new SteadyClock({ clocks: { monotonic, wall, uptime } }, { resolutionMs: 100 })
+    this.steady = new SteadyClock({ monotonic, wall, uptime }, 100)
   }
 
   /** Converts a virtual time in microseconds to the process's local time in whole milliseconds. */

@@ -66,7 +66,7 @@ export class ProcessConnections implements SocketHost, Dialer {
   get conversations(): ConversationManager {
     const { process, processes } = this
     return (this.current ??= new ConversationManager(
-      { node: process.running, dialler: this },
+      { node: process.running, dialer: this },
       processes.protocol,
     ))
   }
@@ -154,8 +154,8 @@ export class ProcessConnections implements SocketHost, Dialer {
     if (isRetry && processes.founderOf(process.index) === process.index) {
       return processes.input(process, 0, (now) => process.running.start(now))
     }
-    const openMs = 2 * processes.protocol.periodMs
-    this.dial(to, new SyncInitiator({ node: process.engine }, { to, joining: true, openMs }))
+    const connectTimeoutMs = 2 * processes.protocol.periodMs
+    this.dial(to, new SyncInitiator(process.engine, { to, joining: true, connectTimeoutMs }))
     const others = processes.peersOf(process.index)
     const next = others.length === 0 ? seed : others[(seed + 1) % others.length]
     processes.after(JOIN_RETRY_US, () => this.join(next, boot, true))
@@ -187,8 +187,8 @@ export class ProcessConnections implements SocketHost, Dialer {
     if (missing.length === 0 || !started) return
     const part = draw(processes.seed, SEEDS, process.index, 0, Math.floor(processes.now))
     const to = processes.endpointOf(missing[Math.floor(part * missing.length)])
-    const openMs = 2 * processes.protocol.periodMs
-    this.dial(to, new SyncInitiator({ node: process.running }, { to, joining: false, openMs }))
+    const connectTimeoutMs = 2 * processes.protocol.periodMs
+    this.dial(to, new SyncInitiator(process.running, { to, joining: false, connectTimeoutMs }))
   }
 
   get now(): number {

@@ -36,7 +36,7 @@ class HandLine implements Connection {
 }
 
 /** Opens no stream by itself: the test says what becomes of each. */
-class HandDialler implements Dialer {
+class HandDialer implements Dialer {
   readonly dialled: { to: string; opener: Initiator; line: HandLine }[] = []
 
   dial(to: Endpoint, opener: Initiator): void {
@@ -55,7 +55,7 @@ const noKeys: ChangeKeys = () => t.fail('no keys are to be changed')
 
 function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', 'd']) {
   const rig = new Rig().start(...peers)
-  const dialler = new HandDialler()
+  const dialer = new HandDialer()
   const heard: unknown[] = []
   rig.node.streamAck = (_now, sequence) => heard.push(sequence)
   rig.node.streamFailed = (_now, sequence, how) => heard.push([sequence, how])
@@ -63,7 +63,7 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
     return heard.push(isFinished ? [rig.node.table.id(slot)] : rig.node.table.id(slot))
   }
   const conversations = new ConversationManager(
-    { node: rig.node, dialler },
+    { node: rig.node, dialer },
     { ...PROFILES.lan, ...protocol },
   )
   const slotOf = (name: string) => rig.node.table.findId(name)
@@ -72,7 +72,7 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
     answerer?.receive(0, first, line)
     return answerer
   }
-  return { rig, dialler, heard, conversations, slotOf, answer }
+  return { rig, dialer, heard, conversations, slotOf, answer }
 }
 
 /** Has an opener and an answerer talk until one of them closes the line; what was said, in order. */
@@ -98,30 +98,30 @@ function talk(opener: Initiator, answererOf: (first: StreamMessage) => Conversat
 }
 
 t.test('a ping over a stream tells the engine what became of it', async (t) => {
-  const { dialler, heard, conversations, slotOf } = setUp()
+  const { dialer, heard, conversations, slotOf } = setUp()
   const ping = (sequence: number): void => conversations.ping(slotOf('b'), sequence)
   ping(1)
-  const answered = dialler.open('b')
+  const answered = dialer.open('b')
   t.match(answered.line.said, [{ ping: { sequence: 1, target: Buffer.from('b') } }])
   answered.opener.receive(0, { ack: { sequence: 1 } }, answered.line)
   t.ok(answered.line.closed)
   ping(2)
-  const other = dialler.open('b')
+  const other = dialer.open('b')
   other.opener.receive(0, { ack: { sequence: 1 } }, other.line)
   ping(3)
-  dialler.dialled.at(-1)!.opener.failed(0, EVIDENCE.refused)
+  dialer.dialled.at(-1)!.opener.failed(0, EVIDENCE.refused)
   ping(4)
-  dialler.dialled.at(-1)!.opener.failed(0, undefined)
+  dialer.dialled.at(-1)!.opener.failed(0, undefined)
   t.same(heard, [1, [3, EVIDENCE.refused]], 'another ack, and an unclear failure, tell nothing')
 })
 
 t.test('at most eight stream pings are under way', async (t) => {
-  const { dialler, conversations, slotOf } = setUp()
+  const { dialer, conversations, slotOf } = setUp()
   for (let i = 0; i < 12; i++) conversations.ping(slotOf('b'), i)
-  t.equal(dialler.dialled.length, 8)
-  dialler.dialled[3].opener.failed(0, EVIDENCE.unheard)
+  t.equal(dialer.dialled.length, 8)
+  dialer.dialled[3].opener.failed(0, EVIDENCE.unheard)
   for (let i = 0; i < 3; i++) conversations.ping(slotOf('b'), i)
-  t.equal(dialler.dialled.length, 9)
+  t.equal(dialer.dialled.length, 9)
 })
 
 t.test('only the member that is meant answers', async (t) => {
@@ -139,20 +139,20 @@ t.test('only the member that is meant answers', async (t) => {
 })
 
 t.test('views are repaired one sync at a time', async (t) => {
-  const { dialler, conversations, slotOf } = setUp()
+  const { dialer, conversations, slotOf } = setUp()
   conversations.repair(slotOf('b'))
   conversations.repair(slotOf('c'))
   t.same(
-    dialler.dialled.map(({ to }) => to),
+    dialer.dialled.map(({ to }) => to),
     ['b'],
   )
-  dialler.dialled[0].opener.failed(0, EVIDENCE.unheard)
+  dialer.dialled[0].opener.failed(0, EVIDENCE.unheard)
   conversations.repair(slotOf('c'))
-  const { opener, line } = dialler.open('c')
+  const { opener, line } = dialer.open('c')
   opener.receive(0, undefined, line)
   t.ok(line.closed)
   conversations.repair(slotOf('d'))
-  t.equal(dialler.dialled.length, 3)
+  t.equal(dialer.dialled.length, 3)
 })
 
 t.test('a sync goes on, page by page, until all is known', async (t) => {
@@ -164,7 +164,11 @@ t.test('a sync goes on, page by page, until all is known', async (t) => {
   })
   teacher.rig.node.learn(0, records)
   const joiner = new Rig({ id: 'z', endpoint: endpointOfName('z') })
-  const opener = new SyncInitiator(joiner, { to: endpointOfName('a'), joining: true, openMs: 1 })
+  const opener = new SyncInitiator(joiner.node, {
+    to: endpointOfName('a'),
+    joining: true,
+    connectTimeoutMs: 1,
+  })
   const said = talk(opener, (first) => teacher.conversations.createResponder(first, noKeys)!)
   t.ok(opener.hasSucceeded && joiner.node.started)
   t.equal(joiner.node.liveCount, 3_005)
@@ -176,7 +180,11 @@ t.test('a sync is refused by either side', async (t) => {
   const { conversations, answer } = setUp()
   const other = new Rig({ id: 'z', cluster: 'other' })
   const sync = (): SyncInitiator => {
-    return new SyncInitiator(other, { to: endpointOfName('a'), joining: true, openMs: 1 })
+    return new SyncInitiator(other.node, {
+      to: endpointOfName('a'),
+      joining: true,
+      connectTimeoutMs: 1,
+    })
   }
   const refused = sync()
   talk(refused, (first) => conversations.createResponder(first, noKeys)!)
@@ -207,17 +215,17 @@ t.test('a peer that only sends offers is not answered for ever', async (t) => {
 })
 
 t.test('a stream that ends without a goodbye is told, and opened again', async (t) => {
-  const { dialler, heard, conversations } = setUp({ watches: 2 })
+  const { dialer, heard, conversations } = setUp({ watches: 2 })
   const { watches } = conversations
   watches.tick(1_000)
   watches.changed(1_000)
   watches.changed(1_050)
   watches.tick(1_099)
-  t.equal(dialler.dialled.length, 0)
+  t.equal(dialer.dialled.length, 0)
   watches.tick(1_100)
-  const [first, second] = dialler.dialled.map(({ to }) => to)
-  t.equal(dialler.dialled.length, 2)
-  const { opener, line } = dialler.open(first)
+  const [first, second] = dialer.dialled.map(({ to }) => to)
+  t.equal(dialer.dialled.length, 2)
+  const { opener, line } = dialer.open(first)
   t.same(line.take(), ['watch'])
   t.equal(opener.receiveTimeoutMs, 5_000)
   opener.receive(1_200, { watching: {} }, line)
@@ -225,61 +233,61 @@ t.test('a stream that ends without a goodbye is told, and opened again', async (
   opener.receive(2_000, undefined, line)
   t.same([heard, watches.open], [[first], 0])
   // One that never let itself be watched has nothing to tell.
-  dialler.dialled[1].opener.failed(2_000, EVIDENCE.refused)
+  dialer.dialled[1].opener.failed(2_000, EVIDENCE.refused)
   watches.tick(1_599)
-  t.equal(dialler.dialled.length, 2)
+  t.equal(dialer.dialled.length, 2)
   watches.tick(1_600)
   t.same(
-    dialler.dialled.slice(2).map(({ to }) => to),
+    dialer.dialled.slice(2).map(({ to }) => to),
     [first, second],
   )
-  const again = dialler.open(first)
+  const again = dialer.open(first)
   again.opener.receive(3_000, { ack: { sequence: 1 } }, again.line)
-  const talks = dialler.open(second)
+  const talks = dialer.open(second)
   talks.opener.receive(3_000, { watching: {} }, talks.line)
   talks.opener.receive(3_000, { watching: {} }, talks.line)
   t.ok(again.line.closed && talks.line.closed)
   t.same(heard, [first], 'nor has one that talks where nothing is to be said')
   watches.tick(3_600)
-  const killed = dialler.open(first)
+  const killed = dialer.open(first)
   killed.opener.receive(3_600, { watching: {} }, killed.line)
   killed.opener.receive(3_700, undefined, Object.assign(killed.line, { isFinished: true }))
   t.same(heard, [first, [first]], 'one that its system has ended in order is told as such')
 })
 
 t.test('a member that is gone, or has a nearer neighbour, is watched no more', async (t) => {
-  const { rig, dialler, heard, conversations } = setUp({ watches: 3 })
+  const { rig, dialer, heard, conversations } = setUp({ watches: 3 })
   const { watches } = conversations
   watches.changed(0)
   watches.tick(100)
   for (const name of ['b', 'c', 'd']) {
-    const { opener, line } = dialler.open(name)
+    const { opener, line } = dialer.open(name)
     opener.receive(200, { watching: {} }, line)
   }
   rig.receive('b', { updates: [...dead('c', 10)] })
-  const [c, d] = ['c', 'd'].map((name) => dialler.dialled.find(({ to }) => to === name)!)
+  const [c, d] = ['c', 'd'].map((name) => dialer.dialled.find(({ to }) => to === name)!)
   c.opener.receive(300, undefined, c.line)
   t.same(heard, [], 'it is dead already')
   watches.tick(1_000)
-  t.equal(dialler.dialled.length, 3, 'and not tried again')
+  t.equal(dialer.dialled.length, 3, 'and not tried again')
   rig.receive('b', { updates: [...dead('d', 10)] })
   watches.changed(1_000)
   watches.tick(1_100)
   t.ok(d.line.closed)
   watches.stop()
-  t.ok(dialler.dialled.every(({ line }) => line.closed))
+  t.ok(dialer.dialled.every(({ line }) => line.closed))
   const none = setUp({ watches: 0 })
   none.conversations.watches.changed(0)
   none.conversations.watches.tick(1_000)
-  t.equal(none.dialler.dialled.length, 0)
+  t.equal(none.dialer.dialled.length, 0)
 })
 
 t.test('one that is dropped while its stream opens is hung up on', async (t) => {
-  const { dialler, conversations } = setUp({ watches: 1 })
+  const { dialer, conversations } = setUp({ watches: 1 })
   conversations.watches.changed(0)
   conversations.watches.tick(100)
   conversations.watches.stop()
-  const { line } = dialler.open(dialler.dialled[0].to)
+  const { line } = dialer.open(dialer.dialled[0].to)
   t.ok(line.closed)
   t.same(line.said, [])
 })
@@ -314,14 +322,14 @@ t.test('a change of keys is asked for in two steps, and each may fail', async (t
     [[done(''), done('too many')], 'too many'],
     [[{ ack: { sequence: 1 } }], 'it sent an unexpected answer'],
   ] as const) {
-    const opener = new KeyChangeInitiator({ change: rotate, timeoutMs: 9 })
+    const opener = new KeyChangeInitiator(rotate, 9)
     const line = new HandLine()
     opener.begin(0, line)
     for (const reply of replies) opener.receive(0, reply, line)
     t.equal(opener.refusal, expected)
     t.ok(line.closed)
   }
-  const unreached = new KeyChangeInitiator({ change: rotate, timeoutMs: 9 })
+  const unreached = new KeyChangeInitiator(rotate, 9)
   unreached.failed(0, undefined)
   t.equal(unreached.refusal, 'it cannot be reached')
 })
@@ -362,21 +370,21 @@ t.test('and answered in two', async (t) => {
 })
 
 t.test('a stream ping that is ended without an answer is sent once more', async (t) => {
-  const { dialler, heard, conversations, slotOf } = setUp()
+  const { dialer, heard, conversations, slotOf } = setUp()
   conversations.ping(slotOf('b'), 7)
-  const { opener, line } = dialler.open('b')
+  const { opener, line } = dialer.open('b')
   opener.receive(1, undefined, line)
-  t.equal(dialler.dialled.length, 2, 'its process may be about to end')
-  dialler.dialled[1].opener.failed(2, EVIDENCE.refused)
+  t.equal(dialer.dialled.length, 2, 'its process may be about to end')
+  dialer.dialled[1].opener.failed(2, EVIDENCE.refused)
   t.same(heard, [[7, EVIDENCE.refused]])
   conversations.ping(slotOf('b'), 8)
   for (let i = 0; i < 2; i++) {
-    const again = dialler.open('b')
+    const again = dialer.open('b')
     again.opener.receive(1, undefined, again.line)
   }
-  t.equal(dialler.dialled.length, 4, 'but not for ever')
+  t.equal(dialer.dialled.length, 4, 'but not for ever')
   conversations.ping(slotOf('b'), 9)
-  const late = dialler.open('b')
+  const late = dialer.open('b')
   late.opener.receive(late.opener.receiveTimeoutMs, undefined, late.line)
-  t.equal(dialler.dialled.length, 5, 'nor after its time-out')
+  t.equal(dialer.dialled.length, 5, 'nor after its time-out')
 })

@@ -149,8 +149,8 @@ t.test('a sync with a remembered address continues only within the cluster', asy
     const [us, peer] = [new Rig().start(), new Rig({ id }).start(...peers)]
     us.node.adoptGenesis(7)
     peer.node.adoptGenesis(genesis)
-    const options = { to: endpointOfName('b'), joining, openMs: 1, expectedIds: ['b'] }
-    const [opener, answerer] = [new SyncInitiator(us, options), new SyncResponder(peer)]
+    const options = { to: endpointOfName('b'), joining, connectTimeoutMs: 1, expectedIds: ['b'] }
+    const [opener, answerer] = [new SyncInitiator(us.node, options), new SyncResponder(peer.node)]
     const back: Connection = { send: (message) => opener.receive(0, message, forth), close() {} }
     const forth: Connection = { send: (message) => answerer.receive(0, message, back), close() {} }
     opener.begin(0, forth)

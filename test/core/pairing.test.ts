@@ -24,8 +24,8 @@ t.test('pairs are the same for all who hold the same view, whatever its indexes'
     const view = new ViewHash()
     view.low = n
     const clock = new WallClock(1_000.25)
-    const parts = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
-    const pairing = new ProbePairing(parts, { periodMs: PERIOD_MS })
+    const deps = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
+    const pairing = new ProbePairing(deps, PERIOD_MS)
     return { pairing, view, clock, partner: () => Number(directory.id(pairing.partner).slice(2)) }
   }
   for (const n of [3, 4, 5, 8, 33]) {
@@ -69,7 +69,7 @@ t.test('a wish is granted once a pass, and all others have their turn too', asyn
     table.add(directory.enterId(`m-${i}`))
     table.setWord(slot(i), W.wordOf(5, W.ALIVE))
   }
-  const turns = new ProbeOrder({ table, self: slot(0), rng: new Rng(9) }, { shuffled: true })
+  const turns = new ProbeOrder(table, slot(0), new Rng(9), true)
   for (let pass = 0; pass < 3; pass++) {
     const wishes = Array.from({ length: 99 }, (_, i) => slot(i % 3 === 0 ? 7 : i))
     const served = wishes.map((wish) => turns.next(wish))

@@ -2,6 +2,7 @@ import * as core from '../../lib/core/index.js'
 import { PROFILES } from '../../lib/core/options/protocol-options.js'
 import { suspicionTimeoutMs } from '../../lib/core/suspicion/suspicion-timeout.js'
 import { SuspicionTracker } from '../../lib/core/suspicion/suspicion-tracker.js'
+import { createTimers } from '../../lib/core/time/timers.js'
 import type { MemberIndex } from '../../lib/core/view/directory.js'
 import { accuser, dead, alive, claim, endpointOfName, Rig } from './rig.js'
 import fc from 'fast-check'
@@ -342,7 +343,7 @@ t.test('suspicions end in the order of their deadlines, which only move earlier'
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
-      const suspicions = new SuspicionTracker()
+      const suspicions = new SuspicionTracker(createTimers(), 0, false)
       const naive = new Map<number, { start: number; accusers: Set<number> }>()
       const span = {
         minMs: 100,

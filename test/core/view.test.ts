@@ -77,16 +77,16 @@ t.test('turns come to each live member once a pass', async (t) => {
     }
   }
   enter(0, 20)
-  const parts = { table, self: slot(7), rng: new Rng(9) }
+  const rng = new Rng(9)
   const pass = (turns: ProbeOrder, length: number): number[] =>
     Array.from({ length }, () => turns.next())
   const live = [0, 1, 2, 3, 5, 6, 8, 10, 11, 12, 13, 15, 16, 17, 18].toSorted()
-  const shuffled = new ProbeOrder(parts, { shuffled: true })
+  const shuffled = new ProbeOrder(table, slot(7), rng, true)
   const [first, second] = [pass(shuffled, 15), pass(shuffled, 15)]
   t.same(first.toSorted(), live)
   t.same(second.toSorted(), live)
   t.not(first.join(), second.join(), 'each pass in an order of its own')
-  const kept = new ProbeOrder(parts, { shuffled: false })
+  const kept = new ProbeOrder(table, slot(7), rng, false)
   const before = pass(kept, 15)
   t.same(before.toSorted(), live)
   t.same(pass(kept, 15), before, 'or in the same one')
@@ -108,7 +108,7 @@ t.test(
         }
       }
       enter(33)
-      const turns = new ProbeOrder({ table, self: slot(0), rng: new Rng(seed) }, { shuffled: true })
+      const turns = new ProbeOrder(table, slot(0), new Rng(seed), true)
       const order = Array.from({ length: 16 }, () => turns.next())
       enter(2)
       order.push(...Array.from({ length: 18 }, () => turns.next()))
@@ -130,7 +130,7 @@ t.test(
 t.test('a sample is exact: distinct, never the excepted, all equally likely', async (t) => {
   const directory = new Directory()
   const table = new DenseTable(10_000, directory)
-  const living = new LiveMembers({ table, self: slot(7) })
+  const living = new LiveMembers(table, slot(7))
   const rng = new Rng(9)
   t.equal(living.sample(3, rng), 0, 'nobody to draw')
   for (let i = 0; i < 40; i++) {

@@ -124,7 +124,7 @@ t.test(
     let [monotonic, wall, uptime] = [100, 5_000, 90_000]
     const clocks = { monotonic: () => monotonic, wall: () => wall, uptime: () => uptime }
     t.same(['linux', 'darwin'].map(minDetectableSuspendMs), [100, 1_000])
-    const clock = new SteadyClock({ clocks }, { resolutionMs: 100 })
+    const clock = new SteadyClock(clocks, 100)
     const pass = (ms: number, isSuspended = false): number => {
       if (!isSuspended) monotonic += ms
       wall += ms

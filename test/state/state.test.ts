@@ -15,7 +15,7 @@ const news = (states: SharedStateStore, owner: string, since = 0): Facts =>
   states.of(owner)!.after(since)
 
 t.test('an entry is set, changed and deleted by its owner', async (t) => {
-  const states = new SharedStateStore({ id: 'a', run: 5 })
+  const states = new SharedStateStore('a', 5)
   t.ok(states.empty)
   t.ok(states.set('k', bytes('1')))
   t.notOk(states.set('k', bytes('1')), 'nothing has changed')
@@ -31,7 +31,7 @@ t.test('an entry is set, changed and deleted by its owner', async (t) => {
 })
 
 t.test('what is no key or value, and what is too much, is told at once', async (t) => {
-  const states = new SharedStateStore({ id: 'a', run: 5 })
+  const states = new SharedStateStore('a', 5)
   for (const key of ['', 'x'.repeat(257), '\ud800', 7 as never]) {
     t.throws(() => states.set(key, bytes('1')), { code: 'BAD_OPTION' })
     t.throws(() => states.delete(key), { code: 'BAD_OPTION' })
@@ -45,10 +45,7 @@ t.test('what is no key or value, and what is too much, is told at once', async (
 })
 
 t.test('copies take what fits, ask for what is missing, and ignore what is old', async (t) => {
-  const [a, b] = [
-    new SharedStateStore({ id: 'a', run: 5 }),
-    new SharedStateStore({ id: 'b', run: 5 }),
-  ]
+  const [a, b] = [new SharedStateStore('a', 5), new SharedStateStore('b', 5)]
   t.equal(b.classify(news(a, 'a')), 'old', 'nothing to say yet')
   a.set('k', bytes('1'))
   const first = news(a, 'a')
@@ -71,7 +68,7 @@ t.test('copies take what fits, ask for what is missing, and ignore what is old',
 })
 
 t.test('what its owner cannot have said is not taken from others', async (t) => {
-  const b = new SharedStateStore({ id: 'b', run: 5 })
+  const b = new SharedStateStore('b', 5)
   const fact = { key: 'k', version: 2, value: bytes('1'), deleted: false }
   const said = { owner: 'a', run: 5, since: 0, upto: 2, facts: [fact] }
   t.equal(b.classify(said), 'fits')
@@ -97,20 +94,17 @@ t.test('what its owner cannot have said is not taken from others', async (t) => 
 })
 
 t.test('another run of the owner replaces what the one before said', async (t) => {
-  const [a, b] = [
-    new SharedStateStore({ id: 'a', run: 5 }),
-    new SharedStateStore({ id: 'b', run: 5 }),
-  ]
+  const [a, b] = [new SharedStateStore('a', 5), new SharedStateStore('b', 5)]
   a.set('k', bytes('1'))
   a.set('l', bytes('2'))
   b.merge(news(a, 'a'))
-  const again = new SharedStateStore({ id: 'a', run: 6 })
+  const again = new SharedStateStore('a', 6)
   t.equal(b.classify(news(again, 'a')), 'fits', 'it says nothing, and that is news')
   again.set('k', bytes('1'))
   t.same(b.merge(news(again, 'a')), [{ owner: 'a', key: 'l', value: undefined }])
   t.same(shown(b, 'a'), { k: '1' })
   t.equal(b.classify(news(a, 'a')), 'old', 'the earlier run is over')
-  const silent = new SharedStateStore({ id: 'a', run: 7 })
+  const silent = new SharedStateStore('a', 7)
   t.same(b.merge(news(silent, 'a')), [{ owner: 'a', key: 'k', value: undefined }])
   b.forget('a')
   t.equal(b.of('a'), undefined)
@@ -119,14 +113,14 @@ t.test('another run of the owner replaces what the one before said', async (t) =
 })
 
 t.test('pages hold what somebody lacks, one member at the least', async (t) => {
-  const all = new SharedStateStore({ id: 'a', run: 5 })
+  const all = new SharedStateStore('a', 5)
   all.set('k', new Uint8Array(500))
   for (const name of ['b', 'c', 'd']) {
-    const other = new SharedStateStore({ id: name, run: 5 })
+    const other = new SharedStateStore(name, 5)
     other.set('k', new Uint8Array(500))
     all.merge(news(other, name))
   }
-  all.merge(news(new SharedStateStore({ id: 'e', run: 9 }), 'e'))
+  all.merge(news(new SharedStateStore('e', 9), 'e'))
   const owners = (digest: Facts[], every: boolean, most: number): string[] =>
     all.missing(digest, () => every, most).map(({ owner }) => owner)
   t.same(owners([], true, 10_000), ['a', 'b', 'c', 'd'])
@@ -140,7 +134,7 @@ t.test('pages hold what somebody lacks, one member at the least', async (t) => {
 })
 
 t.test('deleted entries are forgotten in the end, by all members', async (t) => {
-  const [a, b, c] = ['a', 'b', 'c'].map((id) => new SharedStateStore({ id, run: 5 }))
+  const [a, b, c] = ['a', 'b', 'c'].map((id) => new SharedStateStore(id, 5))
   a.set('keep', bytes('1'))
   a.set('old', bytes('1'))
   b.merge(news(a, 'a'))
@@ -170,8 +164,8 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
       fc.array(step, { maxLength: 10 }),
       fc.array(read, { maxLength: 20 }),
       (steps, reads) => {
-        const owner = new SharedStateStore({ id: 'a', run: 5 })
-        const copy = new SharedStateStore({ id: 'b', run: 5 })
+        const owner = new SharedStateStore('a', 5)
+        const copy = new SharedStateStore('b', 5)
         const told: Facts[] = [news(owner, 'a')]
         for (const { key, value } of steps) {
           const since = owner.known('a').upto
@@ -195,7 +189,7 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
 t.test(
   'what is told to others: the least told first, and a packet takes only what it has room for',
   async (t) => {
-    const states = new SharedStateStore({ id: 'own', run: 1 })
+    const states = new SharedStateStore('own', 1)
     const rumours = new StateRumours({ states })
     const owners = Array.from({ length: 500 }, (_, i) => `member-${i}`)
     for (const owner of owners) {
@@ -230,10 +224,7 @@ t.test(
 )
 
 t.test('a state whose entries were all deleted reaches a newcomer', async (t) => {
-  const [owner, copy] = [
-    new SharedStateStore({ id: 'a', run: 5 }),
-    new SharedStateStore({ id: 'b', run: 1 }),
-  ]
+  const [owner, copy] = [new SharedStateStore('a', 5), new SharedStateStore('b', 1)]
   for (const key of ['k', 'l']) owner.set(key, bytes('1'))
   for (const key of ['k', 'l']) owner.delete(key)
   const all = news(owner, 'a')

@@ -49,7 +49,7 @@ export function askKeyChange(
   const op = deed === 'rotate' ? deed : `${deed}-all`
   const change = { op, key, id, force, target: new Uint8Array(0) }
   return overStream(member, ours, async (stream) => {
-    const opener = new KeyChangeInitiator({ change, timeoutMs: ROTATION_MS })
+    const opener = new KeyChangeInitiator(change, ROTATION_MS)
     const refused = await open(stream, opener, (run) => run(0))
     const why = refused?.sentence ?? opener.refusal
     if (why !== '') throw new GyreError('KEYS_INCOMPLETE', `${member}: ${why}`)

@@ -68,7 +68,7 @@ export class Spreader {
     const { id, incarnation, runtime, messenger } = parts
     this.counters = messenger.counters
     this.broadcasts = new Broadcasts({ origin: id, run: incarnation })
-    this.states = new SharedStateStore({ id, run: incarnation })
+    this.states = new SharedStateStore(id, incarnation)
     this.rumours = new StateRumours({ states: this.states })
     this.jobs = {
       round: new CoalescingTimer(runtime, () => this.round()),

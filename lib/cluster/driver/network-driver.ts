@@ -104,9 +104,9 @@ export class Driver implements Outbox {
     this.loop = new EngineLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)
     this.lines = new Lines({ loop: this.loop, transport, fromStandby })
-    const { node, lines: dialler, metOtherCluster } = this
+    const { node, lines: dialer, metOtherCluster } = this
     this.conversations = new ConversationManager(
-      { node, dialler, onOtherCluster: metOtherCluster },
+      { node, dialer, onOtherCluster: metOtherCluster },
       protocol,
     )
   }
@@ -145,7 +145,7 @@ export class Driver implements Outbox {
   async askKeyChange(endpoint: Endpoint, change: KeyChange, timeoutMs: number): Promise<string> {
     let why = ''
     for (const keyId of this.transport.keyIds as readonly string[]) {
-      const opener = new KeyChangeInitiator({ change, timeoutMs })
+      const opener = new KeyChangeInitiator(change, timeoutMs)
       const refused = await this.lines.hold(endpoint, opener, keyId)
       why = refused?.sentence ?? opener.refusal
       // A joiner may know only a key that we no longer use.
@@ -167,12 +167,15 @@ export class Driver implements Outbox {
     keyId?: string,
     expectedIds?: readonly string[],
   ): Promise<boolean> {
-    const openMs = 2 * this.protocol.periodMs
+    const connectTimeoutMs = 2 * this.protocol.periodMs
     const { node, metOtherCluster } = this
-    const opener = new SyncInitiator(
-      { node, onOtherCluster: metOtherCluster },
-      { to, joining, openMs, expectedIds },
-    )
+    const opener = new SyncInitiator(node, {
+      onOtherCluster: metOtherCluster,
+      to,
+      joining,
+      connectTimeoutMs,
+      expectedIds,
+    })
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, sentence } = refused

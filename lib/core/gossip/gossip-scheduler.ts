@@ -1,10 +1,10 @@
-import { type Timers, TIMER } from '../time/timers.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
-import { NO_RUMOUR, RumourQueue, rumourBudget, type Rumour } from './rumour-queue.js'
+import { MAX_UPDATES } from '../packets/wire-constants.js'
+import { TIMER, type Timers } from '../time/timers.js'
 import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
-import { MAX_UPDATES } from '../packets/wire-constants.js'
+import { NO_RUMOUR, rumourBudget, RumourQueue, type Rumour } from './rumour-queue.js'
 
 /** Scratch shared by all nodes of this process: the rumours of the packet that is being filled. */
 const picked = new Int32Array(MAX_UPDATES)
@@ -45,16 +45,12 @@ export class GossipScheduler {
   private pacedUntil = 0
   private readonly options: ProtocolOptions
   private readonly table: MemberTable
-  private readonly agenda: Timers
+  private readonly timers: Timers
 
-  constructor(parts: {
-    readonly options: ProtocolOptions
-    readonly table: MemberTable
-    readonly agenda: Timers
-  }) {
-    this.options = parts.options
-    this.agenda = parts.agenda
-    this.table = parts.table
+  constructor(options: ProtocolOptions, table: MemberTable, timers: Timers) {
+    this.options = options
+    this.table = table
+    this.timers = timers
   }
 
   /** Starts a rumour about a member. With the option `forward` it is sent at once, by the next tick. */
@@ -112,14 +108,14 @@ export class GossipScheduler {
     const { forward, gossipIntervalMs } = this.options
     const earliest = this.pacedUntil - BURST * PACE * gossipIntervalMs
     const at = forward ? Math.max(now, earliest) : now + gossipIntervalMs
-    this.agenda[TIMER.gossip] = Math.min(this.agenda[TIMER.gossip], at)
+    this.timers[TIMER.gossip] = Math.min(this.timers[TIMER.gossip], at)
   }
 
   /** A round has gone out to `peers` members. If there were none, rumours wait for the next newcomer. */
   finishRound(now: number, peers: number): void {
     this.pacedUntil = Math.max(now, this.pacedUntil) + PACE * this.options.gossipIntervalMs
     const idle = this.rumours.size === 0 || peers === 0
-    this.agenda[TIMER.gossip] = idle ? Infinity : now + this.options.gossipIntervalMs
+    this.timers[TIMER.gossip] = idle ? Infinity : now + this.options.gossipIntervalMs
   }
 
   /** Adds an update about one member to a packet, out of turn, without counting it as a send. */

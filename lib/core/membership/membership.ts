@@ -1,23 +1,24 @@
 import { readEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
+import type { Rng } from '../../base/hash.js'
 import { utf8Read } from '../../base/utf8.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import type { UpdateView } from '../packets/packet-reader.js'
 import type { Outbox } from '../packets/outbox.js'
+import type { UpdateView } from '../packets/packet-reader.js'
 import { accuserOf, EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import { FlapDamper } from '../suspicion/flap-damper.js'
 import { suspicionSpan, type SuspicionSpan } from '../suspicion/suspicion-timeout.js'
 import { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
 import type { Counters } from '../telemetry/counters.js'
 import { NOTE, type Journal } from '../telemetry/journal.js'
-import * as W from '../view/status-word.js'
+import type { Timers } from '../time/timers.js'
 import { WallClock } from '../time/wall-clock.js'
-import { LiveMembers } from '../view/live-members.js'
 import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
+import { LiveMembers } from '../view/live-members.js'
 import type { MemberTable } from '../view/member-table.js'
+import * as W from '../view/status-word.js'
 import { ViewHash } from '../view/view-hash.js'
-import type { NodeParts } from './node-parts.js'
 import { OwnRecord, type InitialRecord } from './own-record.js'
 import type { Identity, SignedRecords } from './signed-records.js'
 import { SuspectNotifier } from './suspect-notifier.js'
@@ -49,9 +50,18 @@ export interface InitialState extends InitialRecord {
   readonly known: KnownView | undefined
 }
 
-/** Collaborators of the parts that know the members. */
-export interface MembershipParts extends NodeParts {
-  readonly membership: Membership
+interface MembershipDeps {
+  readonly options: ProtocolOptions
+  readonly self: MemberIndex
+  readonly directory: Directory
+  readonly table: MemberTable
+  readonly signatures: SignedRecords | undefined
+  readonly gossip: GossipScheduler
+  readonly outbox: Outbox
+  readonly counters: Counters
+  readonly timers: Timers
+  readonly rng: Rng
+  readonly journal: Journal | undefined
 }
 
 /**
@@ -60,7 +70,7 @@ export interface MembershipParts extends NodeParts {
  * known member changes:
  *
  *     merge ── bounds ── find ─┬─ unknown ──► introduce ─┐
- *                              ├─ ourselves ─► OwnRecord ├──► become ──► view hash, living,
+ *                              ├─ ourselves ─► OwnRecord ├──► become ──► view hash, liveMembers,
  *     accuse / condemn ────────┴─ outranks ──────────────┘               suspicions, rumours,
  *                                                                        Outbox.changed
  */
@@ -87,32 +97,41 @@ export class Membership {
   private readonly journal: Journal | undefined
   readonly clock: WallClock
   /** Undefined: records are not signed. */
-  private readonly proofs: SignedRecords | undefined
+  private readonly signatures: SignedRecords | undefined
 
-  constructor(parts: NodeParts, record: InitialState) {
-    const { options } = parts
-    const { probeTimeoutMs: roundTripMs, challenge: calls } = options
-    this.suspicions = new SuspicionTracker(parts, { roundTripMs, sendsFinalNotice: calls })
-    this.tombstones = new Tombstones(parts)
+  constructor(deps: MembershipDeps, record: InitialState) {
+    const { options, self, table, gossip, outbox, counters, timers, rng } = deps
+    const { view } = this
+    const liveMembers = new LiveMembers(table, self)
+    const suspicions = new SuspicionTracker(timers, options.probeTimeoutMs, options.challenge)
     this.options = options
-    this.directory = parts.directory
-    this.table = parts.table
-    this.gossip = parts.gossip
-    this.outbox = parts.outbox
-    this.counters = parts.counters
-    this.journal = parts.journal
+    this.self = self
+    this.directory = deps.directory
+    this.table = table
+    this.signatures = deps.signatures
+    this.gossip = gossip
+    this.outbox = outbox
+    this.counters = counters
+    this.journal = deps.journal
+    this.liveMembers = liveMembers
+    this.suspicions = suspicions
+    this.tombstones = new Tombstones(options, table, timers)
     this.clock = new WallClock(record.epochSeconds)
-    this.proofs = parts.proofs
-    this.self = parts.self
-    this.liveMembers = new LiveMembers(parts)
-    const { liveMembers: living, suspicions, view } = this
-    this.notifier = new SuspectNotifier({ ...parts, liveMembers: living, suspicions })
-    this.own = new OwnRecord({ ...parts, view })
+    this.notifier = new SuspectNotifier({
+      options,
+      self,
+      table,
+      liveMembers,
+      suspicions,
+      gossip,
+      rng,
+    })
+    this.own = new OwnRecord({ self, table, view, gossip, outbox, counters, timers })
     if (record.known === undefined) this.own.initialise(record)
     else {
-      this.liveMembers.size = record.known.live - 1
-      this.view.low = record.known.viewLow
-      this.view.high = record.known.viewHigh
+      liveMembers.size = record.known.live - 1
+      view.low = record.known.viewLow
+      view.high = record.known.viewHigh
     }
   }
 
@@ -132,7 +151,7 @@ export class Membership {
     const member = this.table.find(bytes, update.idOffset, update.idLength)
     if (!this.isAuthentic(member, update, bytes)) return void this.counters.refusedSignature++
     if (member === NO_MEMBER) return this.addUnknown(now, update, bytes, source)
-    this.proofs?.storeProof(member, update, bytes)
+    this.signatures?.storeProof(member, update, bytes)
     if (member === this.self) this.own.merge(now, update, bytes)
     else {
       if (update.endpointLength > 0) this.mergeAddress(now, member, update, bytes)
@@ -149,7 +168,7 @@ export class Membership {
 
   /** Whether a claim is signed as it needs to be (see `Proofs`); without identities: always. */
   isAuthentic(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
-    return this.proofs === undefined || this.proofs.isAuthentic(member, update, bytes)
+    return this.signatures === undefined || this.signatures.isAuthentic(member, update, bytes)
   }
 
   /** Raises a suspicion after our own probe of a member failed, or confirms the existing one. */
@@ -209,7 +228,7 @@ export class Membership {
   retire(now: number, member: MemberIndex, operator?: Pick<Identity, 'prove'>): void {
     if (W.stateOf(this.table.word(member)) === W.LEFT) return this.drop(member)
     const word = W.wordOf(W.incarnationOf(this.table.word(member)), W.LEFT)
-    if (operator !== undefined) this.proofs?.retire(member, word, operator)
+    if (operator !== undefined) this.signatures?.retire(member, word, operator)
     this.transition(now, member, word, 0, FROM_GOSSIP)
   }
 
@@ -250,7 +269,7 @@ export class Membership {
     const member = this.directory.enter(bytes, update.idOffset, update.idLength)
     this.table.add(member)
     this.storeAddress(member, update, bytes)
-    this.proofs?.storeProof(member, update, bytes)
+    this.signatures?.storeProof(member, update, bytes)
     this.addAlive(member, update.word & ~W.SUSPECT)
     if (source === FROM_GOSSIP) this.gossip.spread(now, member, 0)
     if (W.stateOf(update.word) === W.SUSPECT) {
@@ -381,6 +400,6 @@ export class Membership {
     this.table.remove(member)
     this.tombstones.delete(member)
     this.flapDamper?.forget(member)
-    this.proofs?.forget(member)
+    this.signatures?.forget(member)
   }
 }

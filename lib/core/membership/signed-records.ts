@@ -3,6 +3,9 @@ import { assert } from '../../base/error.js'
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
 import type { UpdateView } from '../packets/packet-reader.js'
 import { PacketWriter } from '../packets/packet-writer.js'
+import { DenseTable } from '../view/dense-table.js'
+import { Directory, type MemberIndex } from '../view/directory.js'
+import { setAddress, type MemberTable } from '../view/member-table.js'
 import {
   ALIVE,
   incarnationOf,
@@ -13,9 +16,6 @@ import {
   type State,
   type Word,
 } from '../view/status-word.js'
-import { Directory, type MemberIndex } from '../view/directory.js'
-import { DenseTable } from '../view/dense-table.js'
-import { setAddress, type MemberTable } from '../view/member-table.js'
 
 /** Length of a proof: a public key and a signature made with it. */
 export const PROOF_BYTES = 96
@@ -56,14 +56,11 @@ export class SignedRecords {
   /** Whether the last claim had a signature that holds. */
   private isLastClaimVerified = false
 
-  constructor(
-    parts: { readonly table: MemberTable; readonly self: MemberIndex; readonly identity: Identity },
-    { cluster }: { readonly cluster: string },
-  ) {
-    this.table = parts.table
+  constructor(table: MemberTable, self: MemberIndex, identity: Identity, cluster: string) {
+    this.table = table
+    this.self = self
+    this.identity = identity
     this.cluster = cluster
-    this.self = parts.self
-    this.identity = parts.identity
   }
 
   /** The proof to send with a member's record in this state; empty: none. */
@@ -231,7 +228,7 @@ export function encodeAhead(record: RecordAhead): Uint8Array {
   const member = directory.enterId(id)
   table.add(member)
   if (identity !== undefined) {
-    table.proofs = new SignedRecords({ table, self: member, identity }, { cluster })
+    table.proofs = new SignedRecords(table, member, identity, cluster)
   }
   setAddress(table, member, incarnation, { endpoint, meta, degraded: true })
   table.setWord(member, wordOf(incarnation, ALIVE))

@@ -1,7 +1,8 @@
-import { TIMER } from '../time/timers.js'
-import { FAULTY, type Word, outranks, stateOf } from '../view/status-word.js'
-import { type MemberIndex, NO_MEMBER } from '../view/directory.js'
-import type { NodeParts } from './node-parts.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
+import { TIMER, type Timers } from '../time/timers.js'
+import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import type { MemberTable } from '../view/member-table.js'
+import { FAULTY, outranks, stateOf, type Word } from '../view/status-word.js'
 
 /** Number of left members, and minimum number of faulty members, that keep their full records. */
 const MAX_RECENT = 256
@@ -21,10 +22,14 @@ export class Tombstones {
   private readonly archive = new Map<string, { readonly word: Word; readonly since: number }>()
   /** Rises to the largest cluster size, so that a partition never archives the other side. */
   private maxFaulty = MAX_RECENT
-  private readonly parts: NodeParts
+  private readonly options: ProtocolOptions
+  private readonly table: MemberTable
+  private readonly timers: Timers
 
-  constructor(parts: NodeParts) {
-    this.parts = parts
+  constructor(options: ProtocolOptions, table: MemberTable, timers: Timers) {
+    this.options = options
+    this.table = table
+    this.timers = timers
   }
 
   /** Number of tombstones in the member table. */
@@ -46,17 +51,17 @@ export class Tombstones {
 
   /** `clusterSize` is the number of live members before this departure. */
   add(member: MemberIndex, now: number, clusterSize: number): void {
-    const { agenda, options } = this.parts
+    const { timers, options } = this
     this.maxFaulty = Math.max(this.maxFaulty, clusterSize)
     this.since.set(member, now)
     this.reclassify(member)
-    if (agenda[TIMER.reconnect] === Infinity) agenda[TIMER.reconnect] = now + options.reconnectMs
+    if (timers[TIMER.reconnect] === Infinity) timers[TIMER.reconnect] = now + options.reconnectMs
   }
 
   /** Updates `faulty` after the word of a departed member has changed. */
   reclassify(member: MemberIndex): void {
     this.unlist(member)
-    if (stateOf(this.parts.table.word(member)) !== FAULTY) return
+    if (stateOf(this.table.word(member)) !== FAULTY) return
     this.faulty.push(member)
     this.missing++
   }
@@ -64,7 +69,7 @@ export class Tombstones {
   delete(member: MemberIndex): void {
     this.unlist(member)
     this.since.delete(member)
-    if (this.size === 0) this.parts.agenda[TIMER.reconnect] = Infinity
+    if (this.size === 0) this.timers[TIMER.reconnect] = Infinity
   }
 
   /** A new member is assumed to replace the oldest missing member. */
@@ -75,7 +80,7 @@ export class Tombstones {
   /** Applies the limits. Returns the member that must be removed from the table, or `NO_MEMBER`. */
   evict(): MemberIndex {
     const { archive, faulty, since } = this
-    const { table, options } = this.parts
+    const { table, options } = this
     if (since.size > options.tombstonesMax) return this.oldest
     if (since.size + archive.size > options.tombstonesMax) {
       archive.delete(archive.keys().next().value as string)

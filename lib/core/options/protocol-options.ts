@@ -1,10 +1,10 @@
 import { badOption, OptionError } from '../../base/error.js'
 import {
+  checkOption,
+  formatValue,
   type ChoiceOptionSpec,
   type NumberOptionSpec,
   type ValueOf,
-  checkOption,
-  formatValue,
 } from '../../base/option-validation.js'
 import { EXPERIMENTS } from './experiment-options.js'
 

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import type { Standing } from '../view/status-word.js'
 import type { MemberIndex } from '../view/directory.js'
+import type { Standing } from '../view/status-word.js'
 
 /**
  * Requests of the engine to the program that runs it. The engine calls these methods synchronously,

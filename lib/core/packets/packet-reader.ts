@@ -1,9 +1,9 @@
 import { ENDPOINT_BYTES_MAX, isValidEndpoint } from '../../base/endpoint.js'
+import { utf8Valid } from '../../base/utf8.js'
 import { MAX_ID_BYTES } from '../view/directory.js'
 import { MAX_META_BYTES } from '../view/member-table.js'
-import { utf8Valid } from '../../base/utf8.js'
-import { MAX_DATAGRAM_BYTES, FIELD, MAX_UPDATES } from './wire-constants.js'
 import { ALIVE, stateOf } from '../view/status-word.js'
+import { FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
 
 /** The kinds of packets, by their body; `gossip` has none. */
 export const PACKET = { gossip: 0, ping: 1, ack: 2, pingReq: 3, nack: 4, message: 5 } as const

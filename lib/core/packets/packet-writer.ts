@@ -1,8 +1,8 @@
+import { utf8Length, utf8Write } from '../../base/utf8.js'
 import type { MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
-import { utf8Length, utf8Write } from '../../base/utf8.js'
 import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/status-word.js'
-import { MAX_DATAGRAM_BYTES, EVIDENCE_BITS, FIELD, MAX_UPDATES } from './wire-constants.js'
+import { EVIDENCE_BITS, FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
 
 /** Header that all packets of one sender share, and their length. */
 export interface PacketHeader {

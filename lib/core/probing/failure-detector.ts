@@ -2,20 +2,20 @@ import type { Rng } from '../../base/hash.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { Membership } from '../membership/membership.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import { TIMER, type Timers } from '../time/timers.js'
 import type { Outbox } from '../packets/outbox.js'
 import { ClosedWatches } from '../suspicion/closed-watches.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { Counters } from '../telemetry/counters.js'
 import type { ProbeView } from '../telemetry/engine-views.js'
 import { NOTE, type Journal } from '../telemetry/journal.js'
-import { ALIVE, incarnationOf, isLive, stateOf, SUSPECT } from '../view/status-word.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { TIMER, type Timers } from '../time/timers.js'
+import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ProbeOrder } from '../view/probe-order.js'
-import { ProbePairing } from './probe-pairing.js'
+import { ALIVE, incarnationOf, isLive, stateOf, SUSPECT } from '../view/status-word.js'
 import { initialMaxRtt, nextMaxRtt, pingTimeoutMs } from './adaptive-timeout.js'
-import type { PacketSender, SendingParts } from './packet-sender.js'
+import type { PacketSender } from './packet-sender.js'
+import { ProbePairing } from './probe-pairing.js'
 import { RelaySelection } from './relay-selection.js'
 
 /** See `answerMs`: a part of `probeTimeoutMs`. */
@@ -33,6 +33,21 @@ const MAX_REFUSALS = 8
 const IDLE = 0
 const DIRECT = 1
 const INDIRECT = 2
+
+interface FailureDetectorDeps {
+  readonly options: ProtocolOptions
+  readonly self: MemberIndex
+  readonly directory: Directory
+  readonly table: MemberTable
+  readonly membership: Membership
+  readonly gossip: GossipScheduler
+  readonly sender: PacketSender
+  readonly outbox: Outbox
+  readonly counters: Counters
+  readonly timers: Timers
+  readonly rng: Rng
+  readonly journal: Journal | undefined
+}
 
 /**
  * The failure detector of SWIM with Lifeguard's local health: tests one member per period. While all is
@@ -92,7 +107,7 @@ export class FailureDetector implements ProbeView {
   private awaitsPartner = false
   private readonly gossip: GossipScheduler
 
-  private readonly agenda: Timers
+  private readonly timers: Timers
   private readonly options: ProtocolOptions
   private readonly table: MemberTable
   private readonly membership: Membership
@@ -102,21 +117,21 @@ export class FailureDetector implements ProbeView {
   private readonly rng: Rng
   private readonly journal: Journal | undefined
 
-  constructor(parts: SendingParts) {
-    const { rng, options } = parts
-    this.order = new ProbeOrder(parts, { shuffled: true })
-    const { view, clock } = parts.membership
-    this.pairing = new ProbePairing({ ...parts, view, clock }, options)
-    this.gossip = parts.gossip
-    this.agenda = parts.agenda
+  constructor(deps: FailureDetectorDeps) {
+    const { options, self, directory, table, rng } = deps
+    this.order = new ProbeOrder(table, self, rng, true)
+    const { view, clock } = deps.membership
+    this.pairing = new ProbePairing({ table, directory, self, view, clock }, options.periodMs)
+    this.gossip = deps.gossip
+    this.timers = deps.timers
     this.options = options
-    this.table = parts.table
-    this.membership = parts.membership
-    this.sender = parts.sender
-    this.outbox = parts.outbox
-    this.counters = parts.counters
+    this.table = table
+    this.membership = deps.membership
+    this.sender = deps.sender
+    this.outbox = deps.outbox
+    this.counters = deps.counters
     this.rng = rng
-    this.journal = parts.journal
+    this.journal = deps.journal
     this.sequence = rng.below(0x7fffffff)
     this.maxRtt = initialMaxRtt(options)
   }
@@ -127,7 +142,7 @@ export class FailureDetector implements ProbeView {
 
   /** The first period starts at a random time, so that members do not probe in step. */
   start(now: number): void {
-    this.agenda[TIMER.nextProbe] = now + this.rng.below(this.options.periodMs)
+    this.timers[TIMER.nextProbe] = now + this.rng.below(this.options.periodMs)
   }
 
   /** The next sequence number. Relayed pings use the same counter, so numbers never collide. */
@@ -147,7 +162,7 @@ export class FailureDetector implements ProbeView {
   /** Ends the pending probe without accusing: after a stall, we may have missed the answer. */
   cancelProbe(): void {
     this.stage = IDLE
-    this.agenda[TIMER.probeStage] = Infinity
+    this.timers[TIMER.probeStage] = Infinity
   }
 
   /** A watched stream has ended without a goodbye: its member is probed next, as soon as possible. */
@@ -158,7 +173,7 @@ export class FailureDetector implements ProbeView {
     this.closedWatches ??= new ClosedWatches()
     this.closedWatches.record(member, incarnationOf(word), isFinished)
     this.journal?.note(now, NOTE.streamEnded, member, 0)
-    if (this.stage === IDLE) this.agenda[TIMER.nextProbe] = now
+    if (this.stage === IDLE) this.timers[TIMER.nextProbe] = now
   }
 
   /**
@@ -178,12 +193,12 @@ export class FailureDetector implements ProbeView {
       this.adjustHealth(own.pendingRefutations)
       own.pendingRefutations = 0
     }
-    if (now >= this.agenda[TIMER.probeStage]) {
+    if (now >= this.timers[TIMER.probeStage]) {
       const isClear = this.observed === EVIDENCE.refused && (this.isFastMode || this.hasFinished)
       if (this.stage === DIRECT && this.isTargetUnchanged() && !isClear) this.askRelays(now)
       else this.failProbe(now)
     }
-    if (now >= this.agenda[TIMER.nextProbe] && this.stage === IDLE) this.probe(now)
+    if (now >= this.timers[TIMER.nextProbe] && this.stage === IDLE) this.probe(now)
   }
 
   /**
@@ -225,7 +240,7 @@ export class FailureDetector implements ProbeView {
     this.observed = observed
     if (observed === EVIDENCE.refused && (this.isFastMode || this.hasFinished)) {
       // A live process would have answered the ping about when its host has answered the stream.
-      this.agenda[TIMER.probeStage] = Math.min(this.agenda[TIMER.probeStage], now + this.ackGraceMs)
+      this.timers[TIMER.probeStage] = Math.min(this.timers[TIMER.probeStage], now + this.ackGraceMs)
     }
     const note = observed === EVIDENCE.unheard ? NOTE.streamUnanswered : NOTE.streamsRefused
     this.journal?.note(now, note, this.target, 0)
@@ -253,7 +268,7 @@ export class FailureDetector implements ProbeView {
 
   private probe(now: number): void {
     // The quiet path touches as little memory as it can.
-    if (this.agenda[TIMER.suspicion] < Infinity) {
+    if (this.timers[TIMER.suspicion] < Infinity) {
       this.membership.notifier.remind()
       this.membership.notifier.repeatAccusations(now)
     }
@@ -267,7 +282,7 @@ export class FailureDetector implements ProbeView {
     this.observed = EVIDENCE.silent
     this.sentAt = now
     const timeoutMs = pingTimeoutMs(this.options, this.maxRtt, this.isFastMode)
-    this.agenda[TIMER.probeStage] = now + timeoutMs * this.scale
+    this.timers[TIMER.probeStage] = now + timeoutMs * this.scale
     this.directSequence = this.nextSequence()
     this.journal?.note(now, NOTE.probed, this.target, 0)
     if (this.isFastMode) this.sender.pingWithoutRumours(this.target, this.directSequence)
@@ -293,7 +308,7 @@ export class FailureDetector implements ProbeView {
     const budgetMs = relayBudgetMs * this.scale
     const graceMs = this.wasReset ? RESET_INTERVALS * gossipIntervalMs : 0
     this.stage = INDIRECT
-    this.agenda[TIMER.probeStage] = now + budgetMs + graceMs
+    this.timers[TIMER.probeStage] = now + budgetMs + graceMs
     this.requestPings(now, budgetMs)
     if (this.options.streamPing && this.observed !== EVIDENCE.refused) {
       this.outbox.streamPing(this.target, this.directSequence)
@@ -303,10 +318,10 @@ export class FailureDetector implements ProbeView {
   /** Has some other members ping the target within `budgetMs`; if it is accused then, they confirm that. */
   private requestPings(now: number, budgetMs: number): void {
     const { relays } = this
-    const { liveMembers: living } = this.membership
+    const { liveMembers } = this.membership
     this.relaySequence = this.nextSequence()
-    const count = living.sample(this.options.relays, this.rng, this.target)
-    relays.choose(living.picked, count)
+    const count = liveMembers.sample(this.options.relays, this.rng, this.target)
+    relays.choose(liveMembers.picked, count)
     if (this.shouldReuseRelay(relays)) relays.replaceFirst(this.preferredRelay)
     for (let i = 0; i < relays.size; i++) {
       this.journal?.note(now, NOTE.askedRelay, this.target, relays.at(i))
@@ -333,7 +348,7 @@ export class FailureDetector implements ProbeView {
       this.isFastMode = others && this.observed === EVIDENCE.refused
       this.refusals = this.isFastMode ? Math.min(MAX_REFUSALS, this.refusals + 1) : 0
     }
-    if (this.isFastMode || this.closedWatches?.waiting) this.agenda[TIMER.nextProbe] = now
+    if (this.isFastMode || this.closedWatches?.waiting) this.timers[TIMER.nextProbe] = now
     if (!isValid) return
     if (this.observed !== EVIDENCE.refused) this.adjustHealth(this.relays.missingNacks())
     this.journal?.note(now, NOTE.noAnswer, this.target, 0)
@@ -380,11 +395,11 @@ export class FailureDetector implements ProbeView {
     this.gossip.recordProbe(isIndirect)
     this.refusals = Math.max(0, this.refusals - ACK_WEIGHT)
     this.isFastMode &&= this.refusals > 0
-    if (this.isFastMode) this.agenda[TIMER.nextProbe] = now
+    if (this.isFastMode) this.timers[TIMER.nextProbe] = now
     this.cancelProbe()
     if (this.closedWatches !== undefined) {
       this.closedWatches.clear(this.target)
-      if (this.closedWatches.waiting) this.agenda[TIMER.nextProbe] = now
+      if (this.closedWatches.waiting) this.timers[TIMER.nextProbe] = now
     }
     this.adjustHealth(-1)
   }
@@ -403,11 +418,11 @@ export class FailureDetector implements ProbeView {
   }
 
   private nextTarget(): MemberIndex {
-    const { liveMembers: living } = this.membership
-    if (living.size === 0) return NO_MEMBER
+    const { liveMembers } = this.membership
+    if (liveMembers.size === 0) return NO_MEMBER
     if (this.options.probeOrder !== 'random') return this.nextInTurn()
-    living.sample(1, this.rng)
-    return living.picked[0] as MemberIndex
+    liveMembers.sample(1, this.rng)
+    return liveMembers.picked[0] as MemberIndex
   }
 
   private nextInTurn(): MemberIndex {
@@ -429,10 +444,10 @@ export class FailureDetector implements ProbeView {
    * Each member is tested as often as if all pinged in each period, but more evenly.
    */
   private scheduleNext(now: number): void {
-    const { agenda, options, pairing } = this
+    const { timers, options, pairing } = this
     const waitMs = options.periodMs * this.scale
     this.isLagCounted = false
-    agenda[TIMER.nextProbe] = now + waitMs
+    timers[TIMER.nextProbe] = now + waitMs
     const isPaired = options.probeOrder === 'pairs' && !this.isFastMode
     if (
       !isPaired ||
@@ -444,14 +459,14 @@ export class FailureDetector implements ProbeView {
     this.partner = this.order.next(pairing.partner)
     const { isSteady: isCalm } = this
     this.awaitsPartner = isCalm && this.partner === pairing.partner && !pairing.isOurTurn
-    if (this.awaitsPartner) agenda[TIMER.nextProbe] = pairing.at + options.gossipIntervalMs
-    else if (isCalm || pairing.at < now + waitMs) agenda[TIMER.nextProbe] = pairing.at
+    if (this.awaitsPartner) timers[TIMER.nextProbe] = pairing.at + options.gossipIntervalMs
+    else if (isCalm || pairing.at < now + waitMs) timers[TIMER.nextProbe] = pairing.at
   }
 
   /** Whether nothing tells that a member may be gone, or that this process is slow. */
   private get isSteady(): boolean {
     const isQuiet =
-      this.agenda[TIMER.suspicion] === Infinity && this.closedWatches?.waiting !== true
+      this.timers[TIMER.suspicion] === Infinity && this.closedWatches?.waiting !== true
     return isQuiet && this.health === 0 && !this.isFastMode
   }
 }

@@ -1,4 +1,3 @@
-import type { MembershipParts } from '../membership/membership.js'
 import type { OwnRecord } from '../membership/own-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
@@ -33,13 +32,13 @@ export class LagMonitor {
   private readonly options: ProtocolOptions
   private readonly detector: FailureDetector
   private readonly own: OwnRecord
-  private readonly agenda: Timers
+  private readonly timers: Timers
 
-  constructor(parts: MembershipParts & { readonly detector: FailureDetector }) {
-    this.options = parts.options
-    this.agenda = parts.agenda
-    this.detector = parts.detector
-    this.own = parts.membership.own
+  constructor(options: ProtocolOptions, timers: Timers, detector: FailureDetector, own: OwnRecord) {
+    this.options = options
+    this.timers = timers
+    this.detector = detector
+    this.own = own
   }
 
   /**
@@ -51,7 +50,7 @@ export class LagMonitor {
     if (lateMs <= this.options.probeTimeoutMs) return
     this.detector.cancelProbe()
     // First we must hear the news that we missed.
-    this.agenda[TIMER.verdicts] = now + this.options.periodMs
+    this.timers[TIMER.verdicts] = now + this.options.periodMs
   }
 
   /** Takes in that this process could not run for `delayMs`. */

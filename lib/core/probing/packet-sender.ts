@@ -1,9 +1,10 @@
-import type { Counters } from '../telemetry/counters.js'
 import type { Endpoint } from '../../base/endpoint.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
-import type { Membership, MembershipParts } from '../membership/membership.js'
+import type { Membership } from '../membership/membership.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
+import type { Counters } from '../telemetry/counters.js'
 import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, incarnationOf, stateOf } from '../view/status-word.js'
@@ -20,9 +21,15 @@ interface PingSource {
   readonly advertised: Endpoint
 }
 
-/** Collaborators of the parts that send datagrams. */
-export interface SendingParts extends MembershipParts {
-  readonly sender: PacketSender
+interface PacketSenderDeps {
+  readonly options: ProtocolOptions
+  readonly label: number
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly membership: Membership
+  readonly gossip: GossipScheduler
+  readonly outbox: Outbox
+  readonly counters: Counters
 }
 
 /**
@@ -44,16 +51,16 @@ export class PacketSender implements PacketHeader {
   /** Members whose pings come from another address than they advertise, which may be wrong. */
   private readonly sources = new Map<MemberIndex, PingSource>()
 
-  constructor(parts: MembershipParts, { label }: { readonly label: number }) {
-    this.label = label
-    this.from = parts.table.id(parts.self)
-    this.mtuBytes = parts.options.mtuBytes
-    this.buddy = parts.options.buddy
-    this.table = parts.table
-    this.membership = parts.membership
-    this.gossip = parts.gossip
-    this.outbox = parts.outbox
-    this.counters = parts.counters
+  constructor(deps: PacketSenderDeps) {
+    this.label = deps.label
+    this.from = deps.table.id(deps.self)
+    this.mtuBytes = deps.options.mtuBytes
+    this.buddy = deps.options.buddy
+    this.table = deps.table
+    this.membership = deps.membership
+    this.gossip = deps.gossip
+    this.outbox = deps.outbox
+    this.counters = deps.counters
   }
 
   ping(to: MemberIndex, sequence: number): void {

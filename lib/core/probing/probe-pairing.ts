@@ -1,7 +1,7 @@
-import { isLive } from '../view/status-word.js'
 import type { WallClock } from '../time/wall-clock.js'
 import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
+import { isLive } from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'
 
 /** Factor of the hash in a key of `Circle`; the rest is the member's index. */
@@ -75,21 +75,21 @@ export class ProbePairing {
   /** Time of the meeting. */
   at = 0
   private period = 0
-  private readonly parts: ProbePairingDeps
   private readonly periodMs: number
   private readonly circles: HashOrderedMembers[]
+  private readonly deps: ProbePairingDeps
 
-  constructor(parts: ProbePairingDeps, { periodMs }: { readonly periodMs: number }) {
-    this.parts = parts
+  constructor(deps: ProbePairingDeps, periodMs: number) {
+    this.deps = deps
     this.periodMs = periodMs
-    this.circles = circlesOf.get(parts.directory) ?? []
-    circlesOf.set(parts.directory, this.circles)
+    this.circles = circlesOf.get(deps.directory) ?? []
+    circlesOf.set(deps.directory, this.circles)
   }
 
   /** Finds the first meeting after `now`. `live`: the number of live members, this one included. */
   next(now: number, live: number): void {
     const { periodMs } = this
-    const { table, self, clock } = this.parts
+    const { table, self, clock } = this.deps
     const wallMs = clock.wallMs(now)
     const current = Math.floor(wallMs / periodMs)
     // A clock that was set back by more than a period begins anew.
@@ -119,7 +119,7 @@ export class ProbePairing {
 
   private circle(live: number): HashOrderedMembers {
     const { circles } = this
-    const { table, view } = this.parts
+    const { table, view } = this.deps
     for (let i = 0; i < circles.length; i++) if (circles[i].isOf(view)) return circles[i]
     const circle =
       circles.length < MAX_CIRCLES

@@ -1,55 +1,68 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { TIMER } from '../time/timers.js'
+import type { Membership } from '../membership/membership.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { Outbox } from '../packets/outbox.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
-import { incarnationOf } from '../view/status-word.js'
+import type { Counters } from '../telemetry/counters.js'
+import { TIMER, type Timers } from '../time/timers.js'
 import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import type { MemberTable } from '../view/member-table.js'
+import { incarnationOf } from '../view/status-word.js'
 import type { FailureDetector } from './failure-detector.js'
-import type { SendingParts } from './packet-sender.js'
+import type { PacketSender } from './packet-sender.js'
 import { RelayedProbePool, type RelayedProbe } from './relayed-probe-pool.js'
 
-/** A relay sends its nack after this part of the budget given by the asker. */
+/** A relay sends its nack after this part of the budget given by the requester. */
 const NACK_FRACTION = 0.8
 
 /** A ping-req: another member asks us to ping `target` for it. */
 export interface RelayRequest {
   /** The address that the request came from, and the member that sent it. */
   readonly from: Endpoint
-  readonly asker: MemberIndex
-  readonly askerSequence: number
+  readonly requester: MemberIndex
+  readonly requesterSequence: number
   readonly target: MemberIndex
   readonly budgetMs: number
 }
 
-interface RelayerParts extends SendingParts {
+interface ProbeRelayDeps {
+  readonly options: ProtocolOptions
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly membership: Membership
   readonly detector: Pick<FailureDetector, 'evidenceOf'>
+  readonly sender: PacketSender
+  readonly outbox: Outbox
+  readonly counters: Counters
+  readonly timers: Timers
 }
 
 /**
  * Pings members for others that got no answer themselves:
  *
- *     asker ── ping-req ──► us ── ping ──► target
+ *     requester ── ping-req ──► us ── ping ──► target
  *           ◄──── ack ─────    ◄── ack ───             or, at 80 % of the budget, a nack
  *           ◄─ confirmation ──                         if it is then accused, and still silent
  */
 export class ProbeRelay {
   /** Created with the first ping-req. */
   private probes: RelayedProbePool | undefined
-  private readonly parts: RelayerParts
+  private readonly deps: ProbeRelayDeps
 
-  constructor(parts: RelayerParts) {
-    this.parts = parts
+  constructor(deps: ProbeRelayDeps) {
+    this.deps = deps
   }
 
   /** Pings the target with this sequence number, and remembers whom to answer. Only for members. */
   relay(now: number, request: RelayRequest, sequence: number): void {
-    const { from, asker, askerSequence, target } = request
-    const { options, self, counters, table, sender } = this.parts
+    const { from, requester, requesterSequence, target } = request
+    const { options, self, counters, table, sender } = this.deps
     if (target === NO_MEMBER || target === self) {
       counters.droppedTarget++
       return
     }
     const relayed =
-      asker === NO_MEMBER ? undefined : (this.probes ??= new RelayedProbePool()).open(now)
+      requester === NO_MEMBER ? undefined : (this.probes ??= new RelayedProbePool()).open(now)
     if (relayed === undefined) {
       counters.droppedRelay++
       return
@@ -57,11 +70,11 @@ export class ProbeRelay {
     const budgetMs = Math.min(request.budgetMs, 10 * options.periodMs)
     relayed.sequence = sequence
     relayed.target = target
-    relayed.asker = from
-    relayed.askerSequence = askerSequence
+    relayed.requester = from
+    relayed.requesterSequence = requesterSequence
     relayed.observed = EVIDENCE.silent
     relayed.nackAt = now + Math.ceil(budgetMs * NACK_FRACTION)
-    // Late enough for the asker's accusation to arrive, and for our stream ping to end.
+    // Late enough for the requester's accusation to arrive, and for our stream ping to end.
     relayed.endsAt = Math.max(
       now + budgetMs + options.gossipIntervalMs,
       relayed.nackAt + options.relayBudgetMs,
@@ -83,9 +96,9 @@ export class ProbeRelay {
    */
   tick(now: number): void {
     const probes = this.probes as RelayedProbePool
-    const { options, sender, table, outbox, detector, membership } = this.parts
+    const { options, sender, table, outbox, detector, membership } = this.deps
     for (let due = probes.due(now); due !== undefined; due = probes.due(now)) {
-      sender.nack(due.asker, due.askerSequence)
+      sender.nack(due.requester, due.requesterSequence)
       // It may have been forgotten meanwhile.
       const seeks = this.seeksEvidence && table.has(due.target)
       if (seeks) outbox.streamPing(due.target, due.sequence)
@@ -98,7 +111,7 @@ export class ProbeRelay {
     this.updateTimer()
   }
 
-  /** The target has answered our stream ping: sends the asker an ack. */
+  /** The target has answered our stream ping: sends the requester an ack. */
   streamAck(sequence: number): void {
     this.ackRequester(this.probes?.answered(sequence))
   }
@@ -109,17 +122,17 @@ export class ProbeRelay {
 
   /** Whether to ping a silent target over a stream too, to learn whether its host is alive. */
   private get seeksEvidence(): boolean {
-    const { streamPing, evidenceMult, unheardMult } = this.parts.options
+    const { streamPing, evidenceMult, unheardMult } = this.deps.options
     return streamPing && (evidenceMult > 0 || unheardMult > 0)
   }
 
   private ackRequester(relayed: RelayedProbe | undefined): void {
     this.updateTimer()
-    if (relayed === undefined) this.parts.counters.staleAnswers++
-    else this.parts.sender.ack(relayed.asker, NO_MEMBER, relayed.askerSequence)
+    if (relayed === undefined) this.deps.counters.staleAnswers++
+    else this.deps.sender.ack(relayed.requester, NO_MEMBER, relayed.requesterSequence)
   }
 
   private updateTimer(): void {
-    this.parts.agenda[TIMER.relayed] = this.probes?.nextDeadline ?? Infinity
+    this.deps.timers[TIMER.relayed] = this.probes?.nextDeadline ?? Infinity
   }
 }

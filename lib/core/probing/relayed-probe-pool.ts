@@ -12,14 +12,14 @@ export interface RelayedProbe {
   target: MemberIndex
   /** The target's incarnation when we were asked. */
   incarnation: number
-  asker: Endpoint
-  askerSequence: number
+  requester: Endpoint
+  requesterSequence: number
   /** Time at which a nack is due; Infinity once it has gone. */
   nackAt: number
   /** Evidence from our stream ping to the target. */
   observed: Evidence
   /**
-   * Time at which the probe ends without an answer: late enough for the asker's accusation to have
+   * Time at which the probe ends without an answer: late enough for the requester's accusation to have
    * arrived.
    */
   endsAt: number
@@ -39,8 +39,8 @@ export class RelayedProbePool {
         sequence: 0,
         target: NO_MEMBER,
         incarnation: 0,
-        asker: '' as Endpoint,
-        askerSequence: 0,
+        requester: '' as Endpoint,
+        requesterSequence: 0,
         observed: EVIDENCE.silent,
         nackAt: now,
         endsAt: now,

@@ -1,6 +1,6 @@
-import { isLive } from '../view/status-word.js'
 import type { MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
+import { isLive } from '../view/status-word.js'
 
 /**
  * The members that `self` keeps a stream open to, which ends at once when their process is killed: the

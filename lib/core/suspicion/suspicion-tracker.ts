@@ -1,8 +1,8 @@
-import { createTimers, TIMER, type Timers } from '../time/timers.js'
 import type { SuspicionView } from '../telemetry/engine-views.js'
 import { DEADLINE, DeadlineHeap, PAYLOAD } from '../time/deadline-heap.js'
-import { MemberHashMap } from '../view/member-hash-map.js'
+import { TIMER, type Timers } from '../time/timers.js'
 import type { MemberIndex } from '../view/directory.js'
+import { MemberHashMap } from '../view/member-hash-map.js'
 import { EVIDENCE, evidenceOf, indicatesProcessExit, isSameAccuser } from './evidence.js'
 import { suspicionTimeoutMs, type SuspicionSpan } from './suspicion-timeout.js'
 
@@ -53,21 +53,14 @@ export class SuspicionTracker {
   private readonly deadlines = new DeadlineHeap()
   /** The time of the present confirmation. */
   private now = 0
-  private readonly agenda: Timers
+  private readonly timers: Timers
   private readonly roundTripMs: number
   private readonly sendsFinalNotice: boolean
 
-  constructor(
-    { agenda }: { readonly agenda: Timers } = { agenda: createTimers() },
-    options: {
-      readonly roundTripMs?: number
-      /** Whether suspects are told for a last time before their suspicions end. */
-      readonly sendsFinalNotice?: boolean
-    } = {},
-  ) {
-    this.agenda = agenda
-    this.roundTripMs = options.roundTripMs ?? 0
-    this.sendsFinalNotice = options.sendsFinalNotice ?? false
+  constructor(timers: Timers, roundTripMs: number, sendsFinalNotice: boolean) {
+    this.timers = timers
+    this.roundTripMs = roundTripMs
+    this.sendsFinalNotice = sendsFinalNotice
   }
 
   get size(): number {
@@ -76,7 +69,7 @@ export class SuspicionTracker {
 
   /** Time at which the next suspicion ends; Infinity if there is none. */
   get nextDeadline(): number {
-    return this.agenda[TIMER.suspicion]
+    return this.timers[TIMER.suspicion]
   }
 
   /** The member whose suspicion ends next. */
@@ -298,8 +291,8 @@ export class SuspicionTracker {
 
   private updateTimers(): void {
     const deadline = this.deadlines.next
-    this.agenda[TIMER.suspicion] = deadline
-    if (this.sendsFinalNotice) this.agenda[TIMER.lastCall] = this.finalNoticeAt(deadline)
+    this.timers[TIMER.suspicion] = deadline
+    if (this.sendsFinalNotice) this.timers[TIMER.lastCall] = this.finalNoticeAt(deadline)
   }
 
   private finalNoticeAt(deadline: number): number {

@@ -3,15 +3,17 @@ import { utf8Bytes, utf8Read } from '../../base/utf8.js'
 import {
   FROM_GOSSIP,
   FROM_SYNC,
-  type MembershipParts,
+  type Membership,
   type UpdateSource,
 } from '../membership/membership.js'
 import { PROOF_BYTES } from '../membership/signed-records.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
 import { emptyUpdate, isValidUpdate, type UpdateView } from '../packets/packet-reader.js'
 import type { WireVersions } from '../packets/wire-constants.js'
-import { FAULTY, incarnationOf, isLive, stateOf, wordOf, type Word } from '../view/status-word.js'
+import type { Counters } from '../telemetry/counters.js'
 import { MAX_ID_BYTES, type MemberIndex } from '../view/directory.js'
-import { MAX_META_BYTES } from '../view/member-table.js'
+import { MAX_META_BYTES, type MemberTable } from '../view/member-table.js'
+import { FAULTY, incarnationOf, isLive, stateOf, wordOf, type Word } from '../view/status-word.js'
 import { bucketHashes, bucketOf, BUCKETS } from '../view/view-hash.js'
 import type {
   MemberRecord,
@@ -31,10 +33,15 @@ const scratch = new Uint8Array(MAX_ID_BYTES + ENDPOINT_BYTES_MAX + MAX_META_BYTE
 const NO_BYTES = new Uint8Array(0)
 const view = emptyUpdate()
 
-interface SyncOptions {
+interface AntiEntropyDeps {
+  readonly options: ProtocolOptions
   readonly label: number
   readonly cluster: string
   readonly versions: WireVersions
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly membership: Membership
+  readonly counters: Counters
 }
 
 /**
@@ -48,20 +55,17 @@ interface SyncOptions {
  *                 what you lack, me  ──►   finish():  merges
  */
 export class AntiEntropy {
-  private readonly parts: MembershipParts
-  private readonly options: SyncOptions
   /** The random number of the founder of this cluster; 0: none is known yet. */
   genesis = 0
+  private readonly deps: AntiEntropyDeps
 
-  constructor(parts: MembershipParts, options: SyncOptions) {
-    this.parts = parts
-    this.options = options
+  constructor(deps: AntiEntropyDeps) {
+    this.deps = deps
   }
 
   /** The first message. `joining`: we are not a member yet. */
   offer(joining: boolean): SyncOffer {
-    const { counters, self, table } = this.parts
-    const { label, cluster, versions } = this.options
+    const { counters, self, table, label, cluster, versions } = this.deps
     counters.syncsOpened++
     return {
       label: label >>> 0,
@@ -79,7 +83,7 @@ export class AntiEntropy {
   /** The second message: refuses the offer, or returns the records of the buckets that differ. */
   answer(now: number, offer: SyncOffer): SyncAnswer {
     const refused = this.refusalOf(now, offer)
-    const { counters, self, table } = this.parts
+    const { counters, self, table } = this.deps
     const ours = { from: this.record(self), genesis: this.genesis }
     if (refused !== undefined) {
       const [refusal, reason] = refused
@@ -100,7 +104,7 @@ export class AntiEntropy {
       known.set(this.find(record), record.word | 0)
     }
     this.merge(now, answer.from, FROM_GOSSIP)
-    const { membership, self, table } = this.parts
+    const { membership, self, table } = this.deps
     // A joiner shows itself only once it knows all others.
     if (answer.more && !membership.own.announced) return { records: [] }
     const missing = this.membersIn(answer.differing).filter(
@@ -126,7 +130,7 @@ export class AntiEntropy {
 
   /** A member's record, as a sync sends it. */
   record(member: MemberIndex): MemberRecord {
-    const { table } = this.parts
+    const { table } = this.deps
     const endpoint = new Uint8Array(table.endpointLength(member))
     table.copyEndpoint(member, endpoint, 0)
     const id = utf8Bytes(table.id(member))
@@ -139,8 +143,8 @@ export class AntiEntropy {
   /** Merges one record. One that breaks a bound is counted and ignored. */
   merge(now: number, record: MemberRecord, source: UpdateSource): void {
     const update = viewOf(record)
-    if (update === undefined) this.parts.counters.refusedBounds++
-    else this.parts.membership.merge(now, update, scratch, source)
+    if (update === undefined) this.deps.counters.refusedBounds++
+    else this.deps.membership.merge(now, update, scratch, source)
   }
 
   /**
@@ -148,7 +152,7 @@ export class AntiEntropy {
    * can refute it. The state is always `faulty`, because `left` would need a signature.
    */
   private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
-    const { tombstones } = this.parts.membership
+    const { tombstones } = this.deps.membership
     if (tombstones.archived === 0) return []
     return records.flatMap((record) => {
       const word = tombstones.findOutranking(utf8Read(record.id, 0, record.id.length), record.word)
@@ -161,20 +165,19 @@ export class AntiEntropy {
   private isAuthentic(record: MemberRecord): boolean {
     const update = viewOf(record)
     if (update === undefined) return true
-    return this.parts.membership.isAuthentic(this.find(record), update, scratch)
+    return this.deps.membership.isAuthentic(this.find(record), update, scratch)
   }
 
   /** Whether members with this genesis must be refused, since theirs is another cluster. */
   isForeign(genesis: number): boolean {
     const known = genesis !== 0 && this.genesis !== 0
-    const { foreignGenesis } = this.parts.options
+    const { foreignGenesis } = this.deps.options
     return foreignGenesis === 'refuse' && known && genesis !== this.genesis
   }
 
   /** Checks an offer. Returns why it is refused, as a code and a sentence; undefined: it is accepted. */
   private refusalOf(now: number, offer: SyncOffer): readonly [SyncRefusal, string] | undefined {
-    const { membership, table } = this.parts
-    const { label, cluster, versions } = this.options
+    const { membership, table, label, cluster, versions } = this.deps
     const { least, most } = versions
     const theirMost = Math.max(offer.version, offer.versionMost)
     if (offer.version > most || theirMost < least) {
@@ -207,7 +210,7 @@ export class AntiEntropy {
   }
 
   private find(record: MemberRecord): MemberIndex {
-    return this.parts.table.find(record.id, 0, record.id.length)
+    return this.deps.table.find(record.id, 0, record.id.length)
   }
 
   /**
@@ -216,7 +219,7 @@ export class AntiEntropy {
    */
   private page(buckets: Uint8Array): { records: MemberRecord[]; more: boolean } {
     const all = this.membersIn(buckets).map((member) => {
-      return { bucket: bucketOf(this.parts.table.hash(member)), record: this.record(member) }
+      return { bucket: bucketOf(this.deps.table.hash(member)), record: this.record(member) }
     })
     const bytes = new Float64Array(BUCKETS)
     for (const { bucket, record } of all) bytes[bucket] += bytesOf(record)
@@ -234,7 +237,7 @@ export class AntiEntropy {
   /** The known members whose buckets have their bit set. */
   private membersIn(buckets: Uint8Array): MemberIndex[] {
     const members: MemberIndex[] = []
-    const { table } = this.parts
+    const { table } = this.deps
     for (let member = 0; member < table.bound; member++) {
       if (!table.has(member)) continue
       const bucket = bucketOf(table.hash(member))

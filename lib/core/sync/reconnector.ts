@@ -1,16 +1,27 @@
-import type { MembershipParts } from '../membership/membership.js'
-import { TIMER } from '../time/timers.js'
+import type { Rng } from '../../base/hash.js'
+import type { Membership } from '../membership/membership.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { Outbox } from '../packets/outbox.js'
+import { TIMER, type Timers } from '../time/timers.js'
 
 /** A member that is cut off tries again after this part of `reconnectMs`. */
 const MINORITY_INTERVAL_FACTOR = 0.25
 
+interface ReconnectorDeps {
+  readonly options: ProtocolOptions
+  readonly membership: Membership
+  readonly outbox: Outbox
+  readonly timers: Timers
+  readonly rng: Rng
+}
+
 /** Tries to reach faulty members again from time to time, by a sync, so that partitions heal. */
 export class Reconnector {
-  private readonly parts: MembershipParts
   private isTurnOfReplaced = false
+  private readonly deps: ReconnectorDeps
 
-  constructor(parts: MembershipParts) {
-    this.parts = parts
+  constructor(deps: ReconnectorDeps) {
+    this.deps = deps
   }
 
   /**
@@ -19,7 +30,7 @@ export class Reconnector {
    * four times as often.
    */
   attempt(now: number): void {
-    const { agenda, membership, options } = this.parts
+    const { timers, membership, options } = this.deps
     const { faulty, missing } = membership.tombstones
     const intervalMs =
       options.reconnectMs * (missing > membership.liveCount ? MINORITY_INTERVAL_FACTOR : 1)
@@ -27,7 +38,7 @@ export class Reconnector {
     const wasTurnOfReplaced = this.isTurnOfReplaced
     this.isTurnOfReplaced = !wasTurnOfReplaced && replaced > 0
     const isSplit = wasTurnOfReplaced || this.isTurnOfReplaced
-    agenda[TIMER.reconnect] = now + Math.ceil(isSplit ? intervalMs / 2 : intervalMs)
+    timers[TIMER.reconnect] = now + Math.ceil(isSplit ? intervalMs / 2 : intervalMs)
     if (wasTurnOfReplaced) this.attemptAmong(replaced, replaced)
     else this.attemptAmong(faulty.length, missing)
   }
@@ -37,7 +48,7 @@ export class Reconnector {
    * probability is `count` / live members, so that the cluster's total rate does not depend on its size.
    */
   private attemptAmong(end: number, count: number): void {
-    const { membership, outbox, rng } = this.parts
+    const { membership, outbox, rng } = this.deps
     if (rng.fraction() * membership.liveCount >= count) return
     outbox.sync(membership.tombstones.faulty[end - Math.floor((count + 1) ** rng.fraction())])
   }

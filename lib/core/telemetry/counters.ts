@@ -52,6 +52,6 @@ const NO_EVENTS = {
  */
 export type Counters = typeof NO_EVENTS
 
-export function newCounters(): Counters {
+export function createCounters(): Counters {
   return { ...NO_EVENTS }
 }

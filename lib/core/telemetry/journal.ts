@@ -1,7 +1,7 @@
 import type { MemberIndex } from '../view/directory.js'
-import { Histogram } from './histogram.js'
-import type { SuspicionView } from './engine-views.js'
 import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/status-word.js'
+import type { SuspicionView } from './engine-views.js'
+import { Histogram } from './histogram.js'
 
 /** Notes about a member, in words. A note's number is its index here. */
 export const NOTES = [

@@ -1,4 +1,4 @@
-/** The deadlines of a node, by their index in the agenda. */
+/** The deadlines of a node, by their index in the timers. */
 export const TIMER = {
   /** The pending stage of the probe ends; Infinity while there is none. */
   probeStage: 0,
@@ -34,20 +34,20 @@ export const TIMER = {
 export type Timers = Float64Array
 
 export function createTimers(): Timers {
-  const agenda = new Float64Array(Object.keys(TIMER).length).fill(Infinity)
-  agenda[TIMER.verdicts] = -Infinity
-  return agenda
+  const timers = new Float64Array(Object.keys(TIMER).length).fill(Infinity)
+  timers[TIMER.verdicts] = -Infinity
+  return timers
 }
 
 /** Returns when a running node has something to do next. */
-export function nextDeadline(agenda: Timers, now: number): number {
+export function nextDeadline(timers: Timers, now: number): number {
   // A probe outlasts its period if our health got worse meanwhile: then the next one waits for it.
   const probeAt =
-    agenda[TIMER.probeStage] === Infinity ? agenda[TIMER.nextProbe] : agenda[TIMER.probeStage]
-  const verdictAt = Math.max(agenda[TIMER.suspicion], agenda[TIMER.verdicts])
+    timers[TIMER.probeStage] === Infinity ? timers[TIMER.nextProbe] : timers[TIMER.probeStage]
+  const verdictAt = Math.max(timers[TIMER.suspicion], timers[TIMER.verdicts])
   // It may have been due before: a confirmation can end a suspicion at any time.
-  const callAt = Math.max(agenda[TIMER.lastCall], now)
-  const probing = Math.min(probeAt, agenda[TIMER.relayed], verdictAt, callAt)
-  const spreading = Math.min(agenda[TIMER.gossip], agenda[TIMER.reconnect], agenda[TIMER.forget])
-  return Math.min(probing, spreading, agenda[TIMER.rival])
+  const callAt = Math.max(timers[TIMER.lastCall], now)
+  const probing = Math.min(probeAt, timers[TIMER.relayed], verdictAt, callAt)
+  const spreading = Math.min(timers[TIMER.gossip], timers[TIMER.reconnect], timers[TIMER.forget])
+  return Math.min(probing, spreading, timers[TIMER.rival])
 }

@@ -1,8 +1,8 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import type { Word } from './status-word.js'
 import { NO_MEMBER, type Directory, type MemberIndex } from './directory.js'
 import { NO_WORD, type AddressView, type MemberTable } from './member-table.js'
+import type { Word } from './status-word.js'
 
 const NO_META = new Uint8Array(0)
 

@@ -22,9 +22,9 @@ export class LiveMembers {
   private readonly table: MemberTable
   private readonly self: MemberIndex
 
-  constructor(parts: { readonly table: MemberTable; readonly self: MemberIndex }) {
-    this.table = parts.table
-    this.self = parts.self
+  constructor(table: MemberTable, self: MemberIndex) {
+    this.table = table
+    this.self = self
   }
 
   /**

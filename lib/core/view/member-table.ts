@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, writeEndpoint, type Endpoint } from '../../base/endpoint.js'
-import type { State, Word } from './status-word.js'
 import type { MemberIndex } from './directory.js'
+import type { State, Word } from './status-word.js'
 
 export const MAX_META_BYTES = 1_024
 

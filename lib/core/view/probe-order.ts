@@ -1,8 +1,8 @@
 import type { Rng } from '../../base/hash.js'
-import { ALIVE, isLive, stateOf } from './status-word.js'
 import { NO_MEMBER, type MemberIndex } from './directory.js'
 import type { MemberTable } from './member-table.js'
 import { Permutation } from './permutation.js'
+import { ALIVE, isLive, stateOf } from './status-word.js'
 
 /** Shared by all nodes: size and key are set before each use, and are all that an order consists of. */
 const order = new Permutation()
@@ -27,13 +27,10 @@ export class ProbeOrder {
   /** True: each pass has a new order. False: only a table that has grown gets a new one. */
   private readonly shuffled: boolean
 
-  constructor(
-    parts: { readonly table: MemberTable; readonly self: MemberIndex; readonly rng: Rng },
-    { shuffled }: { readonly shuffled: boolean },
-  ) {
-    this.table = parts.table
-    this.self = parts.self
-    this.rng = parts.rng
+  constructor(table: MemberTable, self: MemberIndex, rng: Rng, shuffled: boolean) {
+    this.table = table
+    this.self = self
+    this.rng = rng
     this.shuffled = shuffled
   }
 
