@@ -1,9 +1,9 @@
 import { printable } from '../../lib/base/printable.js'
-import type { Course } from '../report/recorder.js'
+import type { Course } from '../report/message-recorder.js'
 import { summaryOf } from '../report/summary.js'
 import { failuresOf, foundSaid } from '../runs/failures.js'
 import { measuredSaid, tokenOf, type Outcome } from '../runs/outcome.js'
-import { EXIT } from './exit.js'
+import { EXIT } from './exit-codes.js'
 
 /** Findings of one check that are told one by one. */
 const FOUND_MAX = 4

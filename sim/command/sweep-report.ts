@@ -2,7 +2,7 @@ import { printable } from '../../lib/base/printable.js'
 import { spentLine, spentOf } from '../runs/budget.js'
 import { placeOf, ruleOf } from '../runs/failures.js'
 import { failedOf, type Failed, type Judged, type SweepReport, type Swept } from '../runs/sweep.js'
-import { EXIT } from './exit.js'
+import { EXIT } from './exit-codes.js'
 
 /** Failed runs that the terminal has, each with its token. */
 const FAILED_MAX = 10

@@ -6,7 +6,7 @@ import { modulePlan, simulationOf } from '../runs/module-run.js'
 import type { Budget } from '../scenarios/scenario.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { changedPlan, find, isExperiment, type Overrides } from './find.js'
-import { changesOf, checkPlant } from './sets.js'
+import { changesOf, checkPlant } from './set-flag.js'
 
 /** What can be run with any seed: a scenario, or a user's simulation. */
 export interface Target {

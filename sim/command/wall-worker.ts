@@ -1,6 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { simCommand } from './command.js'
-import type { Told } from './wall.js'
+import type { Told } from './time-limit.js'
 
 // The thread of a command with `--wall`.
 

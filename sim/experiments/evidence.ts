@@ -1,5 +1,5 @@
 import * as E from './experiment.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // Evidence that a process has ended while its host runs: how soon all know it, and that nothing else
 // that ends streams is taken for a death.

@@ -1,5 +1,5 @@
 import { linearizability } from './linearizability.js'
-import { negativeControls } from './controls.js'
+import { negativeControls } from './negative-controls.js'
 import { deliveries } from './deliveries.js'
 import { evidence } from './evidence.js'
 import type { Experiment } from './experiment.js'

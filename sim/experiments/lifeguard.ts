@@ -2,7 +2,7 @@ import type * as core from '../../lib/core/index.js'
 import * as Rules from '../network/rules.js'
 import type { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // The claims of Lifeguard (Dadgar, Phillips, Currey, arXiv 1707.00788), in `lifeguard-2018`.
 

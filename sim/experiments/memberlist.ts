@@ -3,7 +3,7 @@ import { draw } from '../network/draw.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // Comparisons with HashiCorp's memberlist and its LAN defaults (profile `memberlist-lan`), and with the
 // tables of Demers et al., which prove that the random numbers behind the other figures are sound.

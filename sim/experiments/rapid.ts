@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 import * as Rules from '../network/rules.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // The experiments of Rapid (Suresh et al., USENIX ATC 2018), in `lan`.
 

@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // The claims of the SWIM paper (Das, Gupta, Motivala, DSN 2002), in the profile `swim-2002`.
 

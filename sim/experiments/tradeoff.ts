@@ -4,7 +4,7 @@ import { partition } from '../network/partitions.js'
 import { others } from '../plans/plan.js'
 import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
-import { Watched } from './watch.js'
+import { Watched } from './detection-recorder.js'
 
 // What quick detection costs: how long a process may stand still, or be cut off, before it is called dead.
 

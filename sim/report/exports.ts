@@ -1,7 +1,7 @@
 import { STATE_NAMES } from '../../lib/core/index.js'
 import { failuresOf, foundSaid } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
-import type { Message, Recorder } from './recorder.js'
+import type { Message, Recorder } from './message-recorder.js'
 
 /** Test case of JUnit. */
 export interface TestCase {

@@ -5,8 +5,8 @@ import type { Observer } from '../world/observer.js'
 import type { MeasuredWorld } from '../runs/measures.js'
 import type { Judged, SweepReport } from '../runs/sweep.js'
 import { csv, junit, pcap, perfetto, shiviz } from './exports.js'
-import { html, type About, type Other } from './html.js'
-import { Course, Recorder } from './recorder.js'
+import { html, type About, type Other } from './run-page.js'
+import { Course, Recorder } from './message-recorder.js'
 import { sweepCsv, sweepJunit, sweepPage } from './sweep-page.js'
 
 /** The files to write at the end of a run, by the flag that names each. */

@@ -7,8 +7,8 @@ import {
   sentence,
   sidesOf,
   type Played,
-} from './fault-words.js'
-import type { Course, Wrong } from './recorder.js'
+} from './fault-descriptions.js'
+import type { Course, Wrong } from './message-recorder.js'
 
 /** Faults in which a process stands still, and goes on afterwards. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])

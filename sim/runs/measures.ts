@@ -2,8 +2,8 @@ import * as core from '../../lib/core/index.js'
 import type { RunningCheck } from '../checks/check.js'
 import type { CheckedWorld } from '../checks/index.js'
 import type { World } from '../world/world.js'
-import { Curve } from './curve.js'
-import { Healing } from './healing.js'
+import { Curve } from './time-series.js'
+import { Healing } from './recovery-timer.js'
 
 const BURST_US = 100_000
 /** Crashes that are kept, each with the times at which survivors noticed it. */

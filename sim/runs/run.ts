@@ -19,10 +19,10 @@ import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
 import { Measures, type MeasuredWorld } from './measures.js'
 import { gatesBroken, type Outcome } from './outcome.js'
-import { extrasOf, playPrelude } from './prelude-play.js'
+import { extrasOf, playPrelude } from './play-prelude.js'
 import type { Prelude } from '../plans/prelude.js'
 import { separationCheck } from '../checks/separation-check.js'
-import { preludeUnrest, restOf } from './rest.js'
+import { preludeUnrest, restOf } from './steady-state.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 export interface RunOptions {

@@ -2,7 +2,7 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import { TEST } from './module-run.js'
 import { perform } from './perform.js'
-import { workOff } from './pool.js'
+import { workOff } from './worker-pool.js'
 
 /** The most runs that are tried to shrink one plan. */
 const RUNS_MAX = 400

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events'
 import type { Cluster, ClusterRing } from '../../lib/cluster/index.js'
-import type { AnyFunction } from './stand-ins.js'
-import type { Misbehaviour } from './misbehaviour.js'
+import type { AnyFunction } from './global-replacements.js'
+import type { Misbehaviour } from './callback-fault-injector.js'
 import { CARRIER_HOOKS, intercept, wrapCarrier } from './interception.js'
 
 /** Listeners of the checks, which never misbehave. */

@@ -1,6 +1,6 @@
 import type { StateTransferHooks, SlotContext } from '../../lib/cluster/index.js'
-import type { AnyFunction } from './stand-ins.js'
-import type { Call } from './misbehaviour.js'
+import type { AnyFunction } from './global-replacements.js'
+import type { Call } from './callback-fault-injector.js'
 
 export const CARRIER_HOOKS: readonly string[] = ['acquire', 'release', 'invalidate']
 

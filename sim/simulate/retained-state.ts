@@ -1,7 +1,7 @@
 import { VirtualSocket } from '../world/virtual-socket.js'
 import { SimulationKernel } from '../world/simulation-kernel.js'
-import { Guest } from './guest.js'
-import { digestOf } from './slot-ledger.js'
+import { Guest } from './user-process.js'
+import { digestOf } from './slot-state-ledger.js'
 
 /** Shorter states, such as `{}`, could equal unrelated bytes by chance. */
 const MIN_STATE_BYTES = 8

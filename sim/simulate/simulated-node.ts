@@ -1,10 +1,10 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import type { Endpoint } from '../../lib/core/index.js'
-import type { Guest } from './guest.js'
-import type { Disk, GuestWorld } from './guest-world.js'
+import type { Guest } from './user-process.js'
+import type { Disk, GuestWorld } from './user-process-world.js'
 import { NEVER, type Store } from './store.js'
-import { runIn, surrounding } from './surrounding.js'
-import type { WebHandler } from './web.js'
+import { runIn, surrounding } from './process-context.js'
+import type { WebHandler } from './simulated-http.js'
 
 /**
  * One process of a simulation, over all of its lives. Its clock, timers and `fetch` stay in the world: they

@@ -7,12 +7,12 @@ import type {
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
-import type { EngineWorld } from './engine-world.js'
-import type { Guest } from './guest.js'
+import type { EngineWorld } from './observed-world.js'
+import type { Guest } from './user-process.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
 import { findRetainedState } from './retained-state.js'
-import { RingLedger, WatchedRing } from './watched-ring.js'
+import { RingLedger, WatchedRing } from './ring-callback-monitor.js'
 
 /** The time for messages and retries that the checks allow on top of `drainMs`. */
 const SLACK_MS = 1_000

@@ -16,8 +16,8 @@ import {
   uuid,
   type AnyFunction,
   type Callback,
-} from './stand-ins.js'
-import { surrounding } from './surrounding.js'
+} from './global-replacements.js'
+import { surrounding } from './process-context.js'
 
 // Code that runs in a simulation may call `setTimeout`, `Date.now` or `fetch` as it does in production.
 // While a simulation is under way these are replaced: code of a simulated process gets the time of that

@@ -6,7 +6,7 @@ import { claim, packet } from '../core/rig.js'
 import type { Stream } from '../../lib/transport/index.js'
 import { draw } from '../../sim/network/draw.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
-import type { Guest } from '../../sim/simulate/guest.js'
+import type { Guest } from '../../sim/simulate/user-process.js'
 import { rounds } from '../base/rounds.js'
 import { LyingTransport, Twister } from './liar.js'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ABSENT, FAULTY, LEFT } from '../../lib/core/index.js'
 import { planOf, PRELUDES, readScenario, run, scenario, shippedScenarios } from '../../sim/index.js'
-import { hunt } from '../../sim/experiments/controls.js'
+import { hunt } from '../../sim/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../sim/runs/measures.js'
 import { World } from '../../sim/world/world.js'

@@ -14,7 +14,7 @@ import { isWhole, rounds } from '../base/rounds.js'
 
 t.test('every kind of fault begins, ends, and is lived with', async (t) => {
   for (const kind of Object.keys(FAULTS) as FaultKind[]) {
-    // These need a user's program: see test/sim/misbehaviour.test.ts.
+    // These need a user's program: see test/sim/simulate/callback-faults.test.ts.
     if (kind === 'misbehave' || kind === 'weight') continue
     const { about } = FAULTS[kind]
     const befalls =

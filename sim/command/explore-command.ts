@@ -1,0 +1,95 @@
+import { type Terminal, wholeNumber } from '../../lib/terminal/index.js'
+import { OwnershipModel } from '../exhaustive/ownership-model.js'
+import type { Bounds } from '../exhaustive/ownership-state.js'
+import { searchAll, type Searched } from '../exhaustive/search.js'
+import { injectBug } from '../plants/index.js'
+import { explore, type Explored } from '../runs/explore.js'
+import type { SimFlags } from './flags.js'
+import { outcomeJson } from '../runs/outcome.js'
+import { exitOf, outcomeLines } from './outcome-lines.js'
+import { checkPlant } from './set-flag.js'
+import { EXIT } from './exit-codes.js'
+
+/**
+ * What may go wrong in the ownership part, by `--depth`. The third is not searched to its end: too many
+ * states.
+ */
+const BOUNDS: readonly Bounds[] = [
+  { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 },
+  { steps: 4, lost: 0, doubled: 0, late: 0, disasters: 0 },
+  { steps: 5, lost: 0, doubled: 0, late: 0, disasters: 1 },
+  { steps: 6, lost: 1, doubled: 1, late: 1, disasters: 1 },
+]
+/** States that are reached at the most, for each depth, unless `--states` says otherwise. */
+const STATES = [100_000, 100_000, 60_000, 1_000_000] as const
+const STATES_MAX = 10_000_000
+
+/** `gyre sim explore`: all that can happen to three members, within bounds. */
+export function exploreVerb(
+  _name: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+): number {
+  const depth = wholeNumber('depth', flags.depth, 0, 3)
+  const most = wholeNumber('states', flags.states ?? String(STATES[depth]), 1, STATES_MAX)
+  checkPlant(flags.plant)
+  const ownership = searchOwnership(BOUNDS[depth], flags.plant, { most })
+  const isFound = ownership.failure !== undefined
+  const membership = isFound ? { runs: 0 } : explore(depth, flags.plant)
+  const { runs, failed } = membership
+  if (flags.json) {
+    const found = failed && outcomeJson(failed)
+    terminal.out(JSON.stringify({ depth, ownership, membership: { runs, failed: found } }))
+  } else {
+    for (const line of ownershipLines(ownership, BOUNDS[depth])) terminal.out(line)
+    if (!isFound) for (const line of membershipLines(membership, depth)) terminal.out(line)
+  }
+  if (isFound) return EXIT.safety
+  return failed === undefined ? EXIT.pass : exitOf(failed)
+}
+
+function searchOwnership(
+  bounds: Bounds,
+  plant: string | undefined,
+  limits: Parameters<typeof searchAll>[1],
+): Searched {
+  const unplant = plant === undefined ? undefined : injectBug(plant)
+  try {
+    return searchAll(new OwnershipModel(bounds), limits)
+  } finally {
+    unplant?.()
+  }
+}
+
+/** What the search of all that can happen to one slot says on the terminal. */
+export function ownershipLines(
+  { states, moves, depth, complete, failure }: Searched,
+  bounds: Bounds,
+): string[] {
+  const { steps, lost, doubled, late, disasters } = bounds
+  const number = (value: number): string => value.toLocaleString('en')
+  const covered = complete ? 'all that there are' : `all within ${depth} moves, and some beyond`
+  return [
+    'ownership: 3 voters and one slot, which moves from one to another',
+    `  within ${steps} gossip intervals; datagrams lost ${lost}, doubled ${doubled}, late ${late};`,
+    `  members cut off or crashed: ${disasters}`,
+    `  ${number(states)} states, ${number(moves)} moves: ${covered}`,
+    ...(failure === undefined
+      ? ['  none broken']
+      : [`  FAILED after ${failure.path.length} moves, by no fewer: ${failure.what}`]),
+    ...(failure?.path ?? []).map((move, i) => `  ${String(i + 1).padStart(4)}. ${move}`),
+  ]
+}
+
+function membershipLines({ runs, failed }: Explored, depth: number): string[] {
+  const what = 'datagrams lost, doubled or late; crashes, leaves, joins, stalls'
+  const head = `membership: 3 nodes; ${what}`
+  if (failed === undefined)
+    return [head, `  ${runs} runs with at most ${depth} faults, none failed`]
+  const { faults } = failed.plan
+  return [
+    head,
+    `  run ${runs} failed, with ${faults.length} faults; none with fewer does`,
+    ...outcomeLines(failed),
+  ]
+}

@@ -1,0 +1,75 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Terminal } from '../../lib/terminal/index.js'
+import { SimError } from '../plans/sim-error.js'
+import type { SimFlags } from './flags.js'
+import type { SweepReport } from '../runs/sweep.js'
+import { seedsOf, tellReport } from './sweep-command.js'
+
+/** `gyre sim merge FILES…`: the shards of a sweep, judged as one. */
+export function mergeVerb(
+  _name: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+  paths: readonly string[],
+): number {
+  const files = paths.flatMap(filesAt)
+  if (files.length === 0) {
+    const where = paths.map((path) => ` in ${path}`).join()
+    throw new SimError('USAGE', `expected the files that sweeps with --shard have written${where}`)
+  }
+  const shards = files.map((file) => reportIn(file))
+  const [{ scenario, seeds, shard, sometimes, expect, budget }] = shards
+  const count = Number(shard.split('/')[1])
+  shards.forEach((one, i) => {
+    const isSame =
+      one.scenario === scenario && one.seeds === seeds && one.shard.endsWith(`/${count}`)
+    if (isSame) return
+    const expected = `${scenario}, seeds ${seeds}, of ${count} shards`
+    const got = `${one.scenario}, seeds ${one.seeds}, shard ${one.shard}`
+    throw new SimError('USAGE', `${files[i]}: expected ${expected}, got ${got}`)
+  })
+  const numbers = shards.map((one) => Number(one.shard.split('/')[0]))
+  const twice = numbers.find((number, i) => numbers.indexOf(number) < i)
+  if (twice !== undefined) throw new SimError('USAGE', `shard ${twice}/${count} is there twice`)
+  const missing = Array.from({ length: count }, (_, i) => i + 1).filter((n) => !numbers.includes(n))
+  if (missing.length > 0) {
+    throw new SimError(
+      'USAGE',
+      `${missing.length} of ${count} shards are missing: ${missing.join()}`,
+    )
+  }
+  const runs = shards.flatMap((one) => one.runs).toSorted((a, b) => a.seed - b.seed)
+  const [first, last] = seedsOf(seeds)
+  const whole: SweepReport = {
+    scenario,
+    seeds,
+    shard: '1/1',
+    cpuSeconds: shards.reduce((sum, one) => sum + one.cpuSeconds, 0),
+    interrupted: shards.some(({ interrupted }) => interrupted),
+    sometimes,
+    met: [...new Set(shards.flatMap(({ met }) => met))].toSorted(),
+    expect,
+    budget,
+    runs,
+  }
+  return tellReport(whole, last - first + 1, flags, terminal)
+}
+
+/** A file, or the results in a folder: the shells of Windows do not expand `*.json`. */
+function filesAt(path: string): string[] {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path]
+  const names = readdirSync(path).filter((name) => name.endsWith('.json'))
+  return names.map((name) => join(path, name))
+}
+
+function reportIn(file: string): SweepReport {
+  let report: SweepReport
+  try {
+    report = JSON.parse(readFileSync(file, 'utf8')) as SweepReport
+  } catch (error) {
+    throw new SimError('USAGE', `cannot read ${file}: ${(error as Error).message}`)
+  }
+  if (typeof report?.shard === 'string' && Array.isArray(report.runs)) return report
+  throw new SimError('USAGE', `${file}: expected what 'gyre sim sweep --result' writes`)
+}

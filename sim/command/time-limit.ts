@@ -1,0 +1,54 @@
+import { Worker } from 'node:worker_threads'
+import type { Terminal } from '../../lib/terminal/index.js'
+import { SimError } from '../plans/sim-error.js'
+import { EXIT } from './exit-codes.js'
+import type { SimFlags } from './flags.js'
+
+const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
+
+/** `--wall 60s`: the longest real time of a run, in milliseconds. @throws SimError `USAGE` */
+export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
+  if (wall === undefined) return Infinity
+  const [, number, unit] = /^(\d+)(ms|s|m|h)$/.exec(wall) ?? []
+  const ms = Number(number) * UNITS[unit]
+  if (ms > 0) return ms
+  throw new SimError('USAGE', `--wall: expected a time with its unit, as 60s or 5m, got '${wall}'`)
+}
+
+/** What the thread of a command tells this one; `ready`: the command begins. */
+export type Told =
+  'ready' | { readonly out: string } | { readonly err: string } | { readonly code: number }
+
+/**
+ * Performs a command in a thread of its own, which is ended if it takes too long: code that never returns
+ * cannot be stopped otherwise.
+ */
+export async function withinWall(
+  args: readonly string[],
+  wallMs: number,
+  terminal: Terminal,
+): Promise<number> {
+  const worker = new Worker(new URL('./wall-worker.js', import.meta.url), { workerData: args })
+  const stop = (): void => void worker.terminate()
+  terminal.interrupted.addEventListener('abort', stop)
+  const code = await new Promise<number>((resolve, reject) => {
+    let timer: NodeJS.Timeout | undefined
+    const late = (): void => {
+      terminal.err(`gyre sim: still running after ${wallMs / 1_000} s: ${args.join(' ')}`)
+      resolve(EXIT.liveness)
+    }
+    worker.on('message', (told: Told) => {
+      if (told === 'ready') timer = setTimeout(late, wallMs)
+      else if ('out' in told) terminal.out(told.out)
+      else if ('err' in told) terminal.err(told.err)
+      else resolve(told.code)
+    })
+    worker.on('error', reject)
+    worker.on('exit', () => {
+      clearTimeout(timer)
+      resolve(EXIT.interrupted)
+    })
+  })
+  await worker.terminate()
+  return code
+}

@@ -1,0 +1,93 @@
+import type { Curve } from '../runs/time-series.js'
+import type { Outcome } from '../runs/outcome.js'
+
+/** One line of a chart; null: it has no value there. */
+export interface Line {
+  readonly name: string
+  readonly ys: readonly (number | null)[]
+  readonly dashed?: boolean
+}
+
+/** A chart for `page/charts.js`. */
+export interface Chart {
+  readonly title: string
+  readonly unit: string
+  /** Whether its axis is the time of the run: then it is zoomed with the others. */
+  readonly overTime: boolean
+  /** In seconds. */
+  readonly xs: readonly number[]
+  readonly series: readonly Line[]
+}
+
+/** The charts of each section of a report. */
+export function chartsOf(outcome: Outcome): Readonly<Record<string, readonly Chart[]>> {
+  const { measures, plan } = outcome
+  const { falsePositives, health, changes, bytes, datagrams } = measures
+  const each = { ofNode: plan.nodes }
+  return {
+    ...(detected(outcome).length > 0 && { detection: [convergence(outcome), detection(outcome)] }),
+    health: [
+      overTime('Changes of views, and false deaths', '', {
+        'changes a second': changes,
+        'false deaths a second': falsePositives,
+      }),
+      overTime('Nodes that doubt themselves', '', { 'local health above 0': health }),
+    ],
+    traffic: [
+      overTime('Bytes that a node sends', ' B/s', { bytes }, each),
+      overTime('Datagrams that a node sends', '/s', { datagrams }, each),
+    ],
+  }
+}
+
+function overTime(
+  title: string,
+  unit: string,
+  curves: Readonly<Record<string, Curve>>,
+  { ofNode = 1 } = {},
+): Chart {
+  const [first] = Object.values(curves)
+  const series = Object.entries(curves).map(([name, { points }]) => {
+    return { name, ys: points.map(([, value]) => value / ofNode) }
+  })
+  return { title, unit, overTime: true, xs: first.points.map(([second]) => second), series }
+}
+
+/** For each survivor and death: after how many seconds it held the member faulty, ascending. */
+function detected({ measures }: Outcome): number[] {
+  return measures.deaths.flatMap(({ seenMs }) => seenMs.map((ms) => ms / 1_000)).toSorted(byValue)
+}
+
+function detection(outcome: Outcome): Chart {
+  const xs = detected(outcome)
+  const ys = xs.map((_, i) => (100 * (i + 1)) / xs.length)
+  const title = 'How soon deaths were known'
+  return { title, unit: ' %', overTime: false, xs, series: [{ name: 'of all verdicts', ys }] }
+}
+
+/** How many survivors knew of the first death, and how a rumour spreads in theory. */
+function convergence({ measures, plan }: Outcome): Chart {
+  const death = measures.deaths.find(({ seenMs }) => seenMs.length > 0) as {
+    readonly node: number
+    readonly seenMs: readonly number[]
+  }
+  const xs = death.seenMs.map((ms) => ms / 1_000).toSorted(byValue)
+  const [first] = xs
+  const n = xs.length
+  // Push with fanout f each interval is logistic in the early rounds: i' = f·i·(1 − i/n).
+  const fanout = Math.max(1, plan.protocol.fanout ?? 3)
+  const intervalS = (plan.protocol.gossipIntervalMs ?? 100) / 1_000
+  const theory = xs.map((x) => {
+    return n / (1 + (n - 1) * Math.exp((-fanout * (x - first)) / intervalS))
+  })
+  const series = [
+    { name: `hold node ${death.node} faulty`, ys: xs.map((_, i) => i + 1) },
+    { name: 'logistic growth', ys: theory, dashed: true },
+  ]
+  const title = `After the death of node ${death.node}`
+  return { title, unit: '', overTime: false, xs, series }
+}
+
+function byValue(a: number, b: number): number {
+  return a - b
+}

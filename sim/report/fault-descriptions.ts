@@ -1,0 +1,227 @@
+import type { Outcome } from '../runs/outcome.js'
+import { others, type Fault, type FaultKind, type Plan } from '../plans/plan.js'
+import { FAULTS } from '../scenarios/faults.js'
+import { withDefaults } from '../scenarios/fault-spec.js'
+import type { Band } from './message-recorder.js'
+
+/** Kinds of faults that are told one by one; of more, only their number and kinds are. */
+const TOLD_MAX = 4
+
+/** A fault of the plan, and when it was there. */
+export interface Played {
+  readonly band: Band
+  readonly fault: Fault
+}
+
+/**
+ * Each kind of fault in words. `{nodes}`, `{sides}` and `{links}` say whom it concerns, other names are its
+ * arguments; of `[one|many]` the first is for one node.
+ */
+const WORDS: Readonly<Record<FaultKind, string>> = {
+  crash: '{nodes} [crashes with its host|crash with their hosts]',
+  kill: '{nodes} [is|are] killed',
+  refuse: 'a firewall refuses streams to {nodes}',
+  address: '{nodes} [advertises|advertise] a wrong address',
+  restart: '{nodes} [restarts|restart]',
+  power: '{nodes} [has|have] no power',
+  port: '{nodes} [restarts|restart] on another port',
+  join: '{nodes} {join}',
+  takeover: '{nodes} [restarts|restart] on the address of node {of}',
+  leave: '{nodes} [leaves|leave]',
+  withdraw: '{nodes} [hands over its slots and leaves|hand over their slots and leave]',
+  meta: '{nodes} [changes its|change their] metadata',
+  voters: '{nodes} [is named as the voter|are named as the voters] of the ring',
+  stall: '{nodes} [stands|stand] still',
+  suspend: '{nodes} [is|are] suspended',
+  freeze: '{nodes} [is|are] paused with all [its|their] clocks',
+  slow: '{nodes} [is|are] slow',
+  cpu: '{nodes} [is|are] short of CPU',
+  jitter: '{nodes} [has|have] late timers',
+  drift: '{nodes} [has a clock|have clocks] of the wrong speed',
+  step: '{nodes} [has its clock|have their clocks] set',
+  misbehave: 'callbacks misbehave on {nodes}',
+  weight: '{nodes} [has|have] another weight',
+  partition: '{sides}',
+  bridge: 'two halves reach each other only over {nodes}',
+  majorities: 'each node reaches only the majority nearest to it',
+  isolate: '{nodes} [is|are] cut off {way}',
+  nat: '{nodes} [is|are] behind a NAT',
+  swizzle: '{nodes} [is|are] cut off one by one',
+  cut: 'nothing passes {links}',
+  noudp: 'no datagram passes {links}',
+  notcp: 'no stream opens {links}',
+  reject: 'a firewall rejects all {links}',
+  loss: '{rate} of the datagrams {links} are lost',
+  bursts: 'datagrams {links} are lost in bursts',
+  delay: 'packets {links} take longer',
+  duplicate: '{rate} of the datagrams {links} arrive twice',
+  reorder: '{rate} of the datagrams {links} are overtaken by others',
+  replay: '{rate} of the datagrams {links} arrive again much later',
+  corrupt: '{rate} of the datagrams {links} are damaged',
+  truncate: '{rate} of the datagrams {links} are cut short',
+  limit: 'links {links} are narrow',
+  store: 'the lease store is {how}',
+  packet: 'one datagram {links} is {how}',
+}
+
+/** How a node is cut off. */
+const WAYS: Readonly<Record<string, string>> = {
+  both: 'from all others',
+  in: 'from all that others send',
+  out: 'with all that [it sends|they send]',
+}
+
+/** Puts each fault of the plan beside the time in which it was there. Both lists have them by their begin. */
+export function playedOf(
+  bands: readonly Band[],
+  { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,
+): Played[] {
+  const left = [...plan.faults]
+  return bands.map((band) => {
+    const at = left.findIndex(({ kind, atMs }) => {
+      return kind === band.name && Math.abs(preludeMs + atMs - band.fromMs) < 1
+    })
+    return { band, fault: left.splice(at, 1)[0] }
+  })
+}
+
+/** The sides that a fault cuts the network into, each of which reaches only itself; for others none. */
+export function sidesOf(fault: Fault, total: number): readonly (readonly number[])[] {
+  const { kind, groups = [], nodes = [], with: args } = fault
+  const isAlone = kind === 'isolate' && (args?.way ?? 'both') === 'both'
+  return isAlone ? [...nodes.map((node) => [node]), others(total, nodes)] : groups
+}
+
+/** Tells in a few sentences which faults there were, to whom, and when. */
+export function faultsSaid(all: readonly Played[], plan: Plan, endMs: number): string[] {
+  const { loss = 0, lossUntilMs } = plan.network
+  const until = lossUntilMs === undefined ? '' : ` until ${secondsSaid(lossUntilMs)}`
+  const lossy = loss > 0 ? [`${percent(loss)} of all datagrams are lost${until}.`] : []
+  const played = all.filter((one) => {
+    return concerned(one).length > 0 || !WORDS[one.fault.kind].includes('{nodes}')
+  })
+  // What happens to single nodes is told of all of them together; each list of voters replaces the last one.
+  const groups = new Map<string, Played[]>()
+  for (const one of played) {
+    const apart = one.fault.kind === 'voters' ? one.band.nodes : []
+    const key = phrase(one.fault, apart, plan)
+    groups.set(key, [...(groups.get(key) ?? []), one])
+  }
+  if (groups.size <= TOLD_MAX) {
+    const told = [...groups.values()].map((group) => {
+      const nodes = [...new Set(group.flatMap(concerned))]
+      return sentence(`${phrase(group[0].fault, nodes, plan)} ${when(group, endMs)}`)
+    })
+    return [...told, ...lossy]
+  }
+  const counts = new Map<string, number>()
+  for (const { fault } of played) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1)
+  const kinds = [...counts].map(([kind, count]) => (count === 1 ? kind : `${count} × ${kind}`))
+  const [from, to] = span(played, endMs)
+  const head = `${played.length} faults between ${secondsSaid(from)} and ${secondsSaid(to)}`
+  return [`${head}: ${kinds.join(', ')}.`, ...lossy]
+}
+
+/** The nodes that a fault really concerned: who was down could not be killed. */
+function concerned({ band, fault: { kind } }: Played): readonly number[] {
+  if (kind === 'crash' || kind === 'kill' || kind === 'power') return band.ended
+  if (kind === 'join') return band.nodes.filter((node) => !band.up.includes(node))
+  const starts = kind === 'restart' || kind === 'port' || kind === 'takeover'
+  return starts || kind === 'voters' ? band.nodes : band.up
+}
+
+/** A fault in words, as if it had happened to these nodes. */
+function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
+  const { nodes: total, start } = plan
+  const { kind, groups = [] } = fault
+  const { number, word } = withDefaults(FAULTS[kind].takes, fault)
+  return WORDS[kind]
+    .replace('{nodes}', nodesSaid(nodes, total))
+    .replace('{sides}', () => sidesSaid(groups, total))
+    .replace(' {links}', () => linksSaid(fault, total))
+    .replace('{rate}', () => percent(number('rate')))
+    .replace('{of}', () => String(number('of')))
+    .replace('{how}', () => word('how'))
+    .replace('{join}', start === 'empty' ? '[joins|join]' : '[comes|come] back')
+    .replace('{way}', () => WAYS[word('way')])
+    .replaceAll(/\[(.*?)\|(.*?)\]/g, nodes.length === 1 ? '$1' : '$2')
+}
+
+/** ` from node 1 to nodes 2–4`; nothing for all links. */
+function linksSaid({ from, to, with: args }: Fault, total: number): string {
+  const [one, other] = [from, to].map((nodes) => nodes && nodesSaid(nodes, total))
+  const ends = [one, other].filter((end) => end !== undefined)
+  if (args?.ways === 'both' && ends.length > 0) {
+    return ` between ${[...ends, 'all others'].slice(0, 2).join(' and ')}`
+  }
+  return `${one ? ` from ${one}` : ''}${other ? ` to ${other}` : ''}`
+}
+
+function sidesSaid(all: readonly (readonly number[])[], total: number): string {
+  const sides = all.filter((side) => side.length > 0).toSorted((a, b) => a.length - b.length)
+  const isWhole = sides.flat().length === total
+  const [one, other] = sides
+  if (!isWhole || sides.length < 2) {
+    return `${sides.map((side) => nodesSaid(side, total)).join(' and ')} do not reach each other`
+  }
+  if (sides.length > 2) return `the nodes are cut into ${sides.length} sides`
+  if (one.length === other.length && total > 2)
+    return 'half of the nodes is cut off from the other half'
+  return `${nodesSaid(one, total)} ${one.length === 1 ? 'is' : 'are'} cut off from all others`
+}
+
+/** `node 5`, `nodes 0–3, 7`, `12 of 32 nodes`, `all nodes`. */
+export function nodesSaid(nodes: readonly number[], total: number): string {
+  if (nodes.length === total) return 'all nodes'
+  const list = listOf(nodes)
+  if (list.split(', ').length > 4) return `${nodes.length} of ${total} nodes`
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${list}`
+}
+
+/** `0–3, 5`: a list of nodes, ranges shortened. */
+export function listOf(nodes: readonly number[]): string {
+  const sorted = nodes.toSorted((a, b) => a - b)
+  const parts: string[] = []
+  for (let at = 0; at < sorted.length;) {
+    let end = at
+    while (sorted[end + 1] === sorted[end] + 1) end++
+    parts.push(end === at ? `${sorted[at]}` : `${sorted[at]}–${sorted[end]}`)
+    at = end + 1
+  }
+  return parts.join(', ')
+}
+
+/** From when to when some faults were there. Those that happen at once end as they begin. */
+function span(played: readonly Played[], endMs: number): readonly [from: number, to: number] {
+  const ends = played.map(({ band, fault }) => {
+    return FAULTS[fault.kind].lasts ? Math.min(band.untilMs, endMs) : band.fromMs
+  })
+  return [Math.min(...played.map(({ band }) => band.fromMs)), Math.max(...ends)]
+}
+
+function when(group: readonly Played[], endMs: number): string {
+  const [from, to] = span(group, endMs).map(secondsSaid)
+  const begins = new Set(group.map(({ band }) => band.fromMs))
+  const { lasts } = FAULTS[group[0].fault.kind]
+  if (begins.size === 1) return lasts ? `from ${from} to ${to}` : `at ${from}`
+  const all = group.flatMap(concerned)
+  const isOnceEach = all.length > 0 && new Set(all).size === all.length
+  const order = begins.size === all.length ? 'one after another ' : ''
+  return `${isOnceEach ? order : `${begins.size} times `}between ${from} and ${to}`
+}
+
+/** A time in a sentence: `2 ms`, `0.34 s`, `3.4 s`, `200 s`. */
+export function secondsSaid(ms: number): string {
+  if (ms > 0 && ms < 50) return `${Math.ceil(ms)} ms`
+  const seconds = ms / 1_000
+  const rounded = seconds < 1 ? seconds.toPrecision(2) : seconds.toFixed(1)
+  return `${Number(rounded).toLocaleString('en')} s`
+}
+
+function percent(part: number): string {
+  return `${Number((100 * part).toPrecision(3))} %`
+}
+
+export function sentence(text: string): string {
+  return `${text[0].toUpperCase()}${text.slice(1)}.`
+}

@@ -1,0 +1,155 @@
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { formatFigure, FIGURES } from '../plans/figures.js'
+import { measuredSaid, tokenOf, type Outcome } from '../runs/outcome.js'
+import { causes } from './causal-diagram.js'
+import { chartsOf } from './charts.js'
+import { xml } from './exports.js'
+import { commandOf, failedChecks, pageOf, scriptOf } from './page.js'
+import type { Recorder } from './message-recorder.js'
+import { summaryOf } from './summary.js'
+import { tableOf } from './table.js'
+import { faultTracks, seconds, stateTracks } from './timelines.js'
+
+/** Another run to compare with: its result.json. */
+export interface Other {
+  readonly hash?: string
+  readonly seed?: number
+  readonly figures?: Readonly<Record<string, number>>
+  readonly virtualMs?: number
+}
+
+/** What a run was for, in the words of its scenario. */
+export interface About {
+  readonly says?: string
+  readonly source?: string
+  readonly expected?: string
+}
+
+type Section = readonly [id: string, name: string, body: string]
+
+/**
+ * The report: what failed, if a check did; what happened, in sentences and two pictures; then all figures.
+ * The page is a single file, which needs no network.
+ */
+export function html(
+  outcome: Outcome,
+  recorder: Recorder,
+  { about = {}, other }: { readonly about?: About; readonly other?: Other },
+): string {
+  const { plan, seed, violations, verdict, virtualMs } = outcome
+  const isWell = violations.length === 0
+  const charts = chartsOf(outcome)
+  const first: readonly Section[] = [
+    ['faults', 'What went wrong', faultTracks(outcome, recorder)],
+    ['states', 'Who was suspected, and who was called dead', stateTracks(outcome, recorder) + ZOOM],
+  ]
+  const others: readonly Section[] = [
+    ['measured', 'Measured', measured(outcome)],
+    ['tried', 'The run', tried(outcome, about)],
+    ['health', 'Changes and false alarms', CHARTS],
+    ['traffic', 'Traffic', CHARTS],
+    ['detection', 'Deaths', charts.detection ? CHARTS : deaths(outcome)],
+    ...(isWell ? [] : [['causes', 'What led to it', causes(outcome, recorder)] as const]),
+    ...(other === undefined
+      ? []
+      : [['diff', 'Against another run', diff(outcome, other)] as const]),
+  ]
+  const links = others.map(([id, name]) => `<a href="#${id}">${name}</a>`).join(' ')
+  const data = JSON.stringify({ seconds: virtualMs / 1_000, charts }).replaceAll('<', '\\u003c')
+  return pageOf({
+    title: `${plan.name}, seed ${seed}: ${isWell ? 'pass' : 'failed'}`,
+    look: verdict,
+    body: [
+      isWell ? '' : failed(outcome),
+      `<p class="lead">${xml(summaryOf(outcome, recorder).join(' '))}</p>`,
+      ...first.map(sectionOf),
+      `<nav aria-label="Sections">${links}</nav>`,
+      ...others.map(sectionOf),
+    ].join('\n'),
+    styles: library('uPlot.min.css'),
+    scripts: [
+      `<script type="application/json" id="data">${data}</script>`,
+      `<script>${library('uPlot.iife.min.js')}</script>`,
+      `<script type="module">${scriptOf('charts.js')}</script>`,
+    ],
+  })
+}
+
+const CHARTS = '<div class="charts"></div>'
+const ZOOM = `<p class="hint">Drag over a curve below to zoom into all that has the time of the run.
+  <button id="whole" type="button">whole run</button></p>`
+
+function sectionOf([id, name, body]: Section): string {
+  return `<section id="${id}"><h2>${name}</h2>${body}</section>`
+}
+
+/** A file of uPlot (MIT), which draws the curves. */
+function library(file: string): string {
+  const path = createRequire(import.meta.url).resolve(`uplot/dist/${file}`)
+  return readFileSync(path, 'utf8').replaceAll('</script', '<\\/script')
+}
+
+function failed(outcome: Outcome): string {
+  const again = commandOf(`gyre sim replay ${tokenOf(outcome)}`)
+  const body = `${failedChecks(outcome.violations)}<p>The same run again:</p>${again}`
+  return `<section id="failed" class="alarm"><h2>What failed</h2>${body}</section>`
+}
+
+function tried(outcome: Outcome, { says, source, expected }: About): string {
+  const { plan, violations, met } = outcome
+  const size = `${plan.nodes} nodes, profile ${plan.profile}, ${plan.faults.length} faults`
+  const facts: [string, string][] = [
+    ['scenario', says ?? ''],
+    ['expected', expected ?? ''],
+    ['source', source ?? ''],
+    ['size', `${size}, ${seconds(outcome.virtualMs)}`],
+    ['has met', met.join(', ')],
+    ['trace', outcome.hash],
+  ]
+  const again = `<p>The same run again:</p>${commandOf(`gyre sim replay ${tokenOf(outcome)}`)}`
+  const known = facts.filter(([, value]) => value !== '')
+  return `${tableOf(['', ''], known)}${violations.length > 0 ? '' : again}`
+}
+
+function measured(outcome: Outcome): string {
+  const { figures, expect } = outcome
+  const rows = Object.entries(figures).map(([name, value]) => {
+    const most = expect[name]
+    const verdict = value > most ? 'above' : 'kept'
+    const { label, says } = FIGURES[name]
+    const gate = most === undefined ? '' : ` (at most ${formatFigure(name, most)}: ${verdict})`
+    return [label, `${measuredSaid(outcome, name)}${gate}`, `${name}: ${says}`]
+  })
+  return tableOf(['figure', 'measured', 'what it measures'], rows)
+}
+
+function deaths({ measures }: Outcome): string {
+  const { deaths: all, falseDeaths } = measures
+  const real =
+    all.length === 0
+      ? 'No process died'
+      : `Processes that died: ${all.length}; no member declared any of them faulty`
+  const wrong =
+    falseDeaths === 0 ? '' : `; members that ran were declared faulty ${falseDeaths} times`
+  return `<p>${real}${wrong}.</p>`
+}
+
+function diff({ figures, hash, seed, virtualMs }: Outcome, other: Other): string {
+  const names = [...new Set([...Object.keys(figures), ...Object.keys(other.figures ?? {})])]
+  const plain = (value: string | number | undefined): string => String(value ?? '')
+  const row = <T>(name: string, ours: T, theirs: T, said: (value: T) => string): string[] => {
+    return [name, said(ours), said(theirs), ours === theirs ? 'equal' : 'differs']
+  }
+  const rows = [
+    row('trace', hash, other.hash, plain),
+    row('seed', seed, other.seed, plain),
+    row('virtual time', virtualMs, other.virtualMs, (ms) => (ms === undefined ? '' : seconds(ms))),
+    ...names.map((name) => {
+      const said = (value?: number): string =>
+        value === undefined ? '' : formatFigure(name, value)
+      return row(name, figures[name], other.figures?.[name], said)
+    }),
+  ]
+  return tableOf(['what', 'this run', 'the other', ''], rows)
+}

@@ -1,0 +1,110 @@
+import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/core/index.js'
+import type { Outcome } from '../runs/outcome.js'
+import { xml } from './exports.js'
+import { listOf, playedOf, type Played } from './fault-descriptions.js'
+import type { Recorder } from './message-recorder.js'
+
+/** Rows of a picture, at the most. */
+const ROWS_MAX = 64
+
+/** Part of a row: from when to when, in milliseconds, and what it says when pointed at. */
+interface Bar {
+  readonly fromMs: number
+  readonly untilMs: number
+  readonly look: string
+  readonly says: string
+  /** How dark it is, 0…1. */
+  readonly shade?: number
+}
+
+/** A row over time for each fault: when it was there. */
+export function faultTracks({ plan, preludeMs, virtualMs }: Outcome, { bands }: Recorder): string {
+  if (bands.length === 0) return '<p>No faults.</p>'
+  // What happens again and again has one row.
+  const bars = new Map<string, Bar[]>()
+  for (const one of playedOf(bands, { plan, preludeMs })) {
+    const { name: kind, fromMs, untilMs } = one.band
+    const end = Math.min(untilMs, virtualMs)
+    const name = `${kind} ${whomOf(one)}`
+    const says = `${name}: ${seconds(fromMs)} to ${seconds(end)}`
+    bars.set(name, [...(bars.get(name) ?? []), { fromMs, untilMs: end, look: 'fault', says }])
+  }
+  const rows = [...bars].slice(0, ROWS_MAX).map(([name, all]) => row(name, all, virtualMs))
+  const more = bars.size > ROWS_MAX ? `<p>The first ${ROWS_MAX} of ${bars.size}.</p>` : ''
+  return rows.join('') + scale(virtualMs) + more
+}
+
+/** Whom a fault concerns, in a few signs: `0–3`, `0 | 1–7`, `1 → all`. */
+function whomOf({ fault: { nodes = [], groups, from, to } }: Played): string {
+  if (nodes.length > 0) return listOf(nodes)
+  if (groups !== undefined) return groups.map(listOf).join(' | ')
+  return [from, to].map((set) => (set === undefined ? 'all' : listOf(set))).join(' → ')
+}
+
+/** For each node, over time: how many of the others doubted it, or held it faulty. */
+export function stateTracks({ plan, virtualMs }: Outcome, { shifts }: Recorder): string {
+  const count = Math.min(plan.nodes, ROWS_MAX)
+  const others = Math.max(1, plan.nodes - 1)
+  const rows = Array.from({ length: count }, (_, subject) => {
+    const bars = [SUSPECT, FAULTY].flatMap((state) => {
+      return heldIn(state, subject, shifts, virtualMs).map(({ fromMs, untilMs, holders }): Bar => {
+        const when = `${seconds(fromMs)} to ${seconds(untilMs)}`
+        const held = state === FAULTY ? 'called dead' : 'suspected'
+        const says = `node ${subject}: ${held} by ${holders} of ${others}, ${when}`
+        return { fromMs, untilMs, look: STATE_NAMES[state], says, shade: holders / others }
+      })
+    })
+    return row(String(subject), bars, virtualMs, 'thin')
+  })
+  const legend = `<p class="legend"><span class="suspect">suspected</span>
+    <span class="faulty">called dead</span> The darker, the more of the others do.</p>`
+  const more = plan.nodes > count ? `<p>The first ${count} of ${plan.nodes} nodes.</p>` : ''
+  return legend + rows.join('') + scale(virtualMs) + more
+}
+
+interface Held {
+  readonly fromMs: number
+  readonly untilMs: number
+  readonly holders: number
+}
+
+/** The spans in which some observers held a member in a state, each with their number. */
+function heldIn(state: number, subject: number, shifts: Recorder['shifts'], endMs: number): Held[] {
+  const holders = new Set<number>()
+  const spans: Held[] = []
+  let fromMs = 0
+  const close = (untilMs: number): void => {
+    if (holders.size > 0 && untilMs > fromMs) spans.push({ fromMs, untilMs, holders: holders.size })
+    fromMs = untilMs
+  }
+  for (const { subject: of, observer, to, atMs } of shifts) {
+    if (of !== subject || observer === subject) continue
+    if ((to === state) === holders.has(observer)) continue
+    close(atMs)
+    if (to === state) holders.add(observer)
+    else holders.delete(observer)
+  }
+  close(endMs)
+  return spans
+}
+
+function row(name: string, bars: readonly Bar[], endMs: number, look = ''): string {
+  const inside = bars.map(({ fromMs, untilMs, look: kind, says, shade = 1 }) => {
+    const [left, width] = [fromMs, untilMs - fromMs].map((ms) => ((100 * ms) / endMs).toFixed(2))
+    const place = `left:${left}%;width:${width}%;opacity:${(0.25 + 0.75 * shade).toFixed(2)}`
+    const times = `data-from="${fromMs / 1_000}" data-until="${untilMs / 1_000}"`
+    return `<i class="${kind}" ${times} style="${place}" title="${xml(says)}"></i>`
+  })
+  const lane = `<div class="lane">${inside.join('')}</div>`
+  return `<div class="track ${look}"><span>${xml(name)}</span>${lane}</div>`
+}
+
+function scale(endMs: number): string {
+  const end = seconds(endMs)
+  const marks = `<b class="from">0 s</b><b class="until">${end}</b>`
+  return `<div class="track scale"><span></span><div>${marks}</div></div>`
+}
+
+export function seconds(ms: number): string {
+  return `${Number((ms / 1_000).toFixed(2))} s`
+}

@@ -1,0 +1,134 @@
+import type { ResolvedFault } from '../scenarios/fault-spec.js'
+import type { Guest } from './user-process.js'
+
+/** Calls a user's callback with arguments that are already bound. */
+export type Call = () => unknown
+type Remover = () => void
+
+interface ActiveFault {
+  readonly fault: ResolvedFault
+  /** Resumes the calls that hang until the fault ends. */
+  readonly resumes: (() => void)[]
+}
+
+interface Registration {
+  readonly groups: readonly string[]
+  replace(): void
+}
+
+const CALL_WAYS = ['slow', 'throw', 'reject', 'thenable', 'hang']
+
+/** Applies the `misbehave` faults of one node to the callbacks of its current process. */
+export class Misbehaviour {
+  private readonly current: () => Guest
+  private readonly active = new Set<ActiveFault>()
+  private readonly registrations = new WeakMap<Guest, Set<Registration>>()
+
+  constructor(current: () => Guest) {
+    this.current = current
+  }
+
+  /** Starts a fault, and returns a function that ends it. */
+  begin(fault: ResolvedFault): () => void {
+    const active: ActiveFault = { fault, resumes: [] }
+    this.active.add(active)
+    const guest = this.current()
+    guest.when(() => {
+      for (const { groups, replace } of this.registrations.get(guest) ?? []) {
+        if (this.pick(groups, ['twice'], [active]) !== undefined) replace()
+      }
+    })
+    return () => {
+      this.active.delete(active)
+      for (const resume of active.resumes) resume()
+    }
+  }
+
+  /** Calls a callback, and misbehaves in its place if an active fault selects the call. */
+  call(group: string, call: Call): unknown {
+    const picked = this.pick([group], CALL_WAYS)
+    if (picked === undefined) return call()
+    const { how, active } = picked
+    if (how === 'thenable') return lazyThenable(call)
+    if (how === 'throw' || how === 'reject') {
+      const error = new Error(`The fault 'misbehave' made this callback (${group}) ${how}`)
+      if (how === 'throw') throw error
+      return Promise.reject(error)
+    }
+    // Real code can stall before or after it has its effect.
+    if (this.draw() < 0.5) return this.wait(how, active).then(call)
+    return Promise.resolve(call()).finally(() => this.wait(how, active))
+  }
+
+  /** Delays the end of a worker, which may have started long before the fault. */
+  stop(): Promise<void> | undefined {
+    const picked = this.pick(['workers'], ['slow', 'hang'])
+    return picked && this.wait(picked.how, picked.active)
+  }
+
+  /** Registers a callback, possibly late, and lets later faults replace the registration. */
+  register(groups: readonly string[], add: () => Remover): Remover {
+    const guest = this.current()
+    const late = this.pick(groups, ['late'])
+    let isAdded = late === undefined
+    let remove = isAdded
+      ? add()
+      : guest.after(late!.active.fault.number('ms'), () => {
+          isAdded = true
+          remove = add()
+        })
+    const replace = (): void => {
+      if (!isAdded) return
+      const removeOld = remove
+      removeOld()
+      remove = add()
+      // A remover that is called twice must not remove its successor.
+      removeOld()
+    }
+    const registration = { groups, replace }
+    const all = this.registrations.get(guest) ?? new Set()
+    this.registrations.set(guest, all.add(registration))
+    return () => {
+      all.delete(registration)
+      remove()
+    }
+  }
+
+  private pick(
+    groups: readonly string[],
+    ways: readonly string[],
+    faults: Iterable<ActiveFault> = this.active,
+  ): { readonly how: string; readonly active: ActiveFault } | undefined {
+    for (const active of faults) {
+      const { fault } = active
+      const wanted = fault.word('how')
+      if (!['all', ...groups].includes(fault.word('callbacks'))) continue
+      if (![...ways, 'mixed'].includes(wanted) || this.draw() >= fault.number('rate')) continue
+      return {
+        active,
+        how: wanted === 'mixed' ? ways[Math.floor(this.draw() * ways.length)] : wanted,
+      }
+    }
+    return undefined
+  }
+
+  private wait(how: string, { fault, resumes }: ActiveFault): Promise<void> {
+    const guest = this.current()
+    return new Promise((resolve) => {
+      if (how === 'slow') guest.after(fault.number('ms'), resolve)
+      else if ([...this.active].some((one) => one.fault === fault)) {
+        resumes.push(() => guest.when(resolve))
+      } else resolve()
+    })
+  }
+
+  private draw(): number {
+    return (this.current().random() >>> 0) / 2 ** 32
+  }
+}
+
+/** Returns a thenable that starts its work only when it is awaited, as query builders do. */
+function lazyThenable(call: Call): PromiseLike<unknown> {
+  // oxlint-disable-next-line unicorn/no-thenable -- a thenable is the purpose of this function
+  return { then: (resolve, reject) => Promise.resolve().then(call).then(resolve, reject) }
+}

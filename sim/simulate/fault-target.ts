@@ -1,0 +1,159 @@
+import type { Network } from '../network/network.js'
+import type { FaultyWorld } from '../scenarios/fault-scheduler.js'
+import type { ResolvedFault } from '../scenarios/fault-spec.js'
+import type { FaultablePrograms } from '../scenarios/program-faults.js'
+import type { StoreTrouble } from '../world/store-trouble.js'
+import type { Memory } from '../world/world-options.js'
+import type { GuestWorld } from './user-process-world.js'
+
+/** How long after its end a process is started again, as by a supervisor, in virtual milliseconds. */
+const RESTART_MS = 5_000
+
+/** What the faults of a plan do to the processes of a user's simulation. */
+export class Chaos implements FaultyWorld, FaultablePrograms {
+  private readonly world: GuestWorld
+
+  constructor(world: GuestWorld) {
+    this.world = world
+  }
+
+  get nodes(): number {
+    return this.world.nodes
+  }
+
+  get now(): number {
+    return this.world.now
+  }
+
+  get network(): Network {
+    return this.world.network
+  }
+
+  get store(): StoreTrouble {
+    return this.world.storeTrouble
+  }
+
+  at(nowMs: number, action: () => void): void {
+    this.world.at(nowMs, action)
+  }
+
+  noteFault(name: string, nodes: readonly number[], begins: boolean): void {
+    this.world.noteFault(name, nodes, begins)
+  }
+
+  up(index: number): boolean {
+    return this.world.guest(index).alive
+  }
+
+  peersOf(): readonly number[] {
+    return []
+  }
+
+  neighboursOf(index: number): readonly number[] {
+    return [index]
+  }
+
+  crash(index: number): void {
+    this.world.crash(index)
+    this.supervise(index)
+  }
+
+  /** Nothing is lost: what a user's process writes to its disk is synced at once. */
+  cutPower(index: number): void {
+    this.crash(index)
+  }
+
+  kill(index: number): void {
+    this.world.kill(index)
+    this.supervise(index)
+  }
+
+  refuse(index: number): void {
+    this.world.guest(index).refuse()
+  }
+
+  admit(index: number): void {
+    this.world.guest(index).refuses = false
+  }
+
+  hide(index: number): void {
+    this.world.hide(index)
+  }
+
+  show(index: number): void {
+    this.world.show(index)
+  }
+
+  boot(index: number, _seed?: number, memory?: Memory): void {
+    this.world.start(index, memory)
+  }
+
+  /** Its cluster hands over its slots, and leaves. */
+  withdraw(index: number): void {
+    void this.world.guest(index).cluster?.leave()
+    this.supervise(index)
+  }
+
+  leave(index: number): void {
+    this.withdraw(index)
+  }
+
+  stall(index: number, ms: number): void {
+    this.world.stall(index, ms)
+  }
+
+  suspend(index: number, ms: number): void {
+    this.world.suspend(index, ms)
+  }
+
+  freeze(index: number, ms: number): void {
+    this.world.freeze(index, ms)
+  }
+
+  slow(index: number, ms: number): void {
+    this.world.guest(index).machine.slowUs = Math.round(ms * 1_000)
+  }
+
+  limitCpu(index: number, share: number): void {
+    this.world.cpu.limit(index, this.world.guest(index).machine, share)
+  }
+
+  jitter(index: number, ms: number): void {
+    this.world.guest(index).machine.jitterUs = Math.round(ms * 1_000)
+  }
+
+  drift(index: number, ppm: number): void {
+    this.world.guest(index).machine.clock.drift(this.world.time, ppm)
+  }
+
+  stepClock(index: number, seconds: number): void {
+    this.world.stepClock(index, seconds)
+  }
+
+  misbehave(index: number, fault: ResolvedFault): () => void {
+    return this.world.misbehaviours[index].begin(fault)
+  }
+
+  weight(index: number, fault: ResolvedFault): () => void {
+    const guest = this.world.guest(index)
+    const { cluster } = guest
+    if (cluster === undefined) return () => {}
+    const usual = cluster.self.weight
+    const setWeight = (weight: number): void => {
+      guest.when(() => {
+        if (cluster.phase !== 'leaving' && !cluster.closed) cluster.setTraits({ weight })
+      })
+    }
+    setWeight(fault.number('weight'))
+    return () => setWeight(usual)
+  }
+
+  /** A process that was ended, or has left, is started again after a while. */
+  private supervise(index: number): void {
+    const { world } = this
+    const life = world.guest(index)
+    world.at(world.now + RESTART_MS, () => {
+      if (world.guest(index) === life) world.start(index, 'kept')
+    })
+  }
+}

@@ -1,0 +1,99 @@
+import {
+  SwimNode,
+  type Endpoint,
+  type Outbox,
+  type Standing,
+  type SwimNodeOptions,
+  type MemberIndex,
+} from '../../lib/core/index.js'
+import type { Datagram } from '../world/observer.js'
+import type { EngineWorld } from './observed-world.js'
+
+/**
+ * The engine of a cluster in a user's test. It reports to the observers of the world just as the engines
+ * of `World` do, so that the same checks can run.
+ */
+export class WatchedEngine extends SwimNode {
+  private readonly world: EngineWorld
+  private readonly index: number
+
+  constructor(options: SwimNodeOptions, world: EngineWorld, index: number) {
+    const outbox = new WatchedOutbox(options.outbox, world, index)
+    super({ ...options, directory: world.directory, outbox })
+    this.world = world
+    this.index = index
+    world.began(index, this, options)
+  }
+
+  override receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): number {
+    const { observers } = this.world
+    const source = this.world.indexOf(from)
+    if (source < 0) return super.receive(now, from, bytes, length)
+    const datagram: Datagram = { source, target: this.index, length, bytes, place: -1 }
+    for (const one of observers.arriving) one.arriving(datagram)
+    const deadline = super.receive(now, from, bytes, length)
+    for (const one of observers.arrived) one.arrived(datagram)
+    return deadline
+  }
+
+  override tick(now: number): number {
+    const { observers } = this.world
+    for (const one of observers.ticking) one.ticking(this.index)
+    const deadline = super.tick(now)
+    for (const one of observers.ticked) one.ticked(this.index)
+    return deadline
+  }
+
+  override leave(now: number): number {
+    this.world.truth.left(this.index)
+    return super.leave(now)
+  }
+
+  override stop(): void {
+    super.stop()
+    this.world.ended(this.index, this)
+  }
+}
+
+/** Passes the output of an engine on to its driver, and reports it to the observers. */
+class WatchedOutbox implements Outbox {
+  private readonly outbox: Outbox
+  private readonly world: EngineWorld
+  private readonly index: number
+
+  constructor(outbox: Outbox, world: EngineWorld, index: number) {
+    this.outbox = outbox
+    this.world = world
+    this.index = index
+  }
+
+  send(to: Endpoint, bytes: Uint8Array, length: number): void {
+    const target = this.world.indexOf(to)
+    if (target >= 0 && this.world.up(this.index)) {
+      const datagram: Datagram = { source: this.index, target, length, bytes, place: -1 }
+      for (const one of this.world.observers.sent) one.sent(datagram)
+    }
+    this.outbox.send(to, bytes, length)
+  }
+
+  streamPing(slot: MemberIndex, sequence: number): void {
+    this.outbox.streamPing(slot, sequence)
+  }
+
+  sync(slot: MemberIndex): void {
+    this.outbox.sync(slot)
+  }
+
+  changed(slot: MemberIndex, from: Standing, to: Standing): void {
+    this.world.changed(this.index, slot, from, to)
+    this.outbox.changed(slot, from, to)
+  }
+
+  message(from: MemberIndex, bytes: Uint8Array): void {
+    this.outbox.message?.(from, bytes)
+  }
+
+  superseded(by: Endpoint): void {
+    this.outbox.superseded(by)
+  }
+}

@@ -1,0 +1,172 @@
+import { OwnershipDriver, type Cluster, type OwnershipDriverOf } from '../../lib/cluster/index.js'
+import type { SlotWork } from '../../lib/ownership/index.js'
+import {
+  ownedMs,
+  SlotOwnershipCheck,
+  type CheckedMember,
+  type Report,
+} from '../checks/rings/slot-ownership-check.js'
+import type { EngineWorld } from './observed-world.js'
+import { WatchedRequests } from './request-monitor.js'
+
+/** Of how many rings an error tells. */
+const RINGS_SHOWN = 4
+
+/** The rings that clusters have opened in a user's simulation, and the checks on who acts in them. */
+export class WatchedRings {
+  private readonly world: EngineWorld
+  private readonly report: Report
+  private readonly rings = new Map<string, Ring>()
+  private readonly requests: WatchedRequests
+
+  constructor(world: EngineWorld, report: Report) {
+    this.world = world
+    this.report = report
+    this.requests = new WatchedRequests(world)
+    world.observe({ ended: (index) => this.gone(index) })
+  }
+
+  /** Makes the parts of a node in rings, and shows them to the checks. */
+  partOf(index: number): OwnershipDriverOf {
+    return (surroundings, of) => this.enter(index, surroundings, of)
+  }
+
+  /** What a node owns in each ring, for people. */
+  ownedBy(index: number): string {
+    const owned = [...this.rings.values()].flatMap(({ actors }) => {
+      const part = actors.get(index)
+      return part === undefined
+        ? []
+        : [`${part.ownership.heldSlots.size} of ${part.ring.slots} slots`]
+    })
+    const shown = owned.slice(0, RINGS_SHOWN)
+    if (owned.length > RINGS_SHOWN) shown.push(`those of ${owned.length - RINGS_SHOWN} more rings`)
+    return owned.length === 0 ? '' : `; owns ${shown.join(', ')}`
+  }
+
+  /** The rings in which two members have owned the same slots, for people. */
+  get disputes(): string[] {
+    return [...this.rings.values()].flatMap(({ name, disputed }) => {
+      if (disputed.slots.size === 0) return []
+      const what = `slots that had two owners: ${disputed.slots.size}`
+      return [`  ring ${name}: ${what}; the last ones met at ${disputed.atMs} ms`]
+    })
+  }
+
+  /** Has the checks told of requests of a member that find no owner. */
+  watch(index: number, cluster: Cluster): void {
+    this.requests.watch(cluster, (name, slot, waitedMs) => {
+      const own = [...this.rings.values()].filter((ring) => ring.name === name)
+      const ring = own.find(({ actors }) => actors.get(index)?.hasClosed === false)
+      ring?.check.ownerNotFound(index, slot, waitedMs)
+    })
+  }
+
+  private enter(
+    index: number,
+    ...[surroundings, of]: ConstructorParameters<typeof OwnershipDriver>
+  ): OwnershipDriver {
+    const { settings } = of
+    // Clusters share no rings, whatever those are called.
+    const wireName = `${this.world.clusterOf(index)} ${of.wireName}`
+    const actors = new Map<number, WatchedParticipation>()
+    const ring: Ring = this.rings.get(wireName) ?? {
+      name: of.name,
+      actors,
+      disputed: { slots: new Set(), atMs: 0 },
+      check: new SlotOwnershipCheck(
+        {
+          world: this.world,
+          slots: settings.ring.slots,
+          sure: settings.mode !== 'available',
+          calm: false,
+          ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs,
+          actors: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
+        },
+        this.report,
+      ),
+    }
+    this.rings.set(wireName, ring)
+    const work = this.watched(surroundings.work, ring, () => part)
+    const part = new WatchedParticipation({ ...surroundings, work }, of, index)
+    ring.actors.set(index, part)
+    return part
+  }
+
+  /** Has the checks hear of what a member owns, before its own work does. */
+  private watched(work: SlotWork, { check, disputed }: Ring, actor: () => CheckedMember): SlotWork {
+    const watching: Partial<SlotWork> = {
+      acquired: (slots, term, from, reason, ownedBefore) => {
+        check.acquired(actor(), slots, term, from, reason)
+        work.acquired(slots, term, from, reason, ownedBefore)
+      },
+      released: (...change) => {
+        check.released(actor(), ...change)
+        work.released(...change)
+      },
+      conflict: (conflict) => {
+        check.contested(conflict.slot)
+        disputed.slots.add(conflict.slot)
+        disputed.atMs = this.world.now
+        work.conflict(conflict)
+      },
+    }
+    // All other methods are those of `work`.
+    return Object.assign(Object.create(work) as SlotWork, watching)
+  }
+
+  look(): void {
+    for (const { check } of this.rings.values()) check.sample()
+  }
+
+  second(): void {
+    for (const { check } of this.rings.values()) check.second()
+  }
+
+  private gone(index: number): void {
+    for (const { actors, check } of this.rings.values()) {
+      const actor = actors.get(index)
+      if (actor === undefined) continue
+      actors.delete(index)
+      check.gone(actor)
+    }
+  }
+}
+
+interface Ring {
+  readonly name: string
+  readonly actors: Map<number, WatchedParticipation>
+  readonly check: SlotOwnershipCheck
+  /** Slots that two members have owned at once, and when two such owners have last heard of each other. */
+  readonly disputed: { readonly slots: Set<number>; atMs: number }
+}
+
+/** A member's part in a ring, as the checks see it. */
+class WatchedParticipation extends OwnershipDriver implements CheckedMember {
+  readonly index: number
+  readonly id: string
+  /** Whether the member has left the ring, or another ring with new options has followed. */
+  hasClosed = false
+  private readonly clock: { now(): number }
+
+  constructor(
+    surroundings: ConstructorParameters<typeof OwnershipDriver>[0],
+    of: ConstructorParameters<typeof OwnershipDriver>[1],
+    index: number,
+  ) {
+    super(surroundings, of)
+    this.index = index
+    this.id = surroundings.id
+    this.clock = surroundings.runtime
+  }
+
+  acts(slot: number): boolean {
+    const held = this.ownership.heldSlots.get(slot)
+    return held !== undefined && this.ownership.check(this.clock.now(), slot, held.term)
+  }
+
+  override close(silent: boolean): void {
+    super.close(silent)
+    this.hasClosed = true
+  }
+}

@@ -1,0 +1,224 @@
+import type { ClusterRing, SlotContext } from '../../lib/cluster/index.js'
+import type { Reason } from '../../lib/ownership/index.js'
+import type { Report } from '../checks/rings/slot-ownership-check.js'
+import type { Guest } from './user-process.js'
+import type { AnyFunction } from './global-replacements.js'
+import { intercept, observeCall, wrapCarrier } from './interception.js'
+import type { Call } from './callback-fault-injector.js'
+import { digestOf, SlotLedger, type Tenure } from './slot-state-ledger.js'
+
+/** What the members of one ring have in common. */
+export class RingLedger {
+  readonly name: string
+  readonly drainMs: number
+  readonly slots: Map<number, SlotLedger> = new Map()
+  /** The digests of all states that were ever packed, by their length in bytes. */
+  readonly packed: Map<number, Set<string>> = new Map()
+  /** When a state transfer hook last started or finished. */
+  hookMs = 0
+
+  constructor(name: string, drainMs: number) {
+    this.name = name
+    this.drainMs = drainMs
+  }
+
+  slot(slot: number): SlotLedger {
+    if (!this.slots.has(slot)) this.slots.set(slot, new SlotLedger())
+    return this.slots.get(slot) as SlotLedger
+  }
+}
+
+/** The last call of one worker for each slot, and since when a slot has been waiting for a call. */
+interface WatchedWorker {
+  readonly calls: Map<number, { readonly own: SlotContext; readonly atMs: number }>
+  readonly idleSinceMs: Map<number, number>
+}
+
+/** Observes what one process does in one ring, through the ring's public methods. */
+export class WatchedRing {
+  readonly guest: Guest
+  readonly ledger: RingLedger
+  /** Whether the member has started to leave the ring gracefully. */
+  isLeaving = false
+  /** The calls of `run`, `runSlot` and `forward` that have not settled. */
+  pendingCalls = 0
+  /** The runs and handlers that have started and not finished. */
+  runningWork = 0
+  /** Since when the member has had no carrier; Infinity while it has one. */
+  withoutCarrierMs: number
+  private readonly report: Report
+  private readonly tenures = new Map<number, Tenure>()
+  private readonly workers = new Set<WatchedWorker>()
+  /** When a fault last named each slot. */
+  private readonly namedMs = new Map<number, number>()
+  /** When the first of the current series of `acquire` attempts started, by slot. */
+  private readonly firstAttemptMs = new Map<number, number>()
+  private readonly runningHooks = new Set<string>()
+
+  constructor(guest: Guest, ledger: RingLedger, report: Report) {
+    this.guest = guest
+    this.ledger = ledger
+    this.report = report
+    this.withoutCarrierMs = this.nowMs
+  }
+
+  private get nowMs(): number {
+    return this.guest.virtualMs
+  }
+
+  acquired(slots: readonly number[], reason: Reason): void {
+    for (const slot of slots) {
+      const kept = reason === 'kept' ? this.tenures.get(slot) : undefined
+      const tenure = kept ?? { index: this.guest.index, reason, fromMs: this.nowMs }
+      this.tenures.set(slot, tenure)
+      this.firstAttemptMs.delete(slot)
+      this.ledger.slot(slot).begin(tenure, this.nowMs)
+    }
+  }
+
+  released(slots: readonly number[]): void {
+    for (const slot of slots) this.ledger.slot(slot).end(this.tenure(slot), this.nowMs)
+  }
+
+  /** Ends all tenures, because the ring was closed or the process has exited. */
+  closed(): void {
+    for (const tenure of this.tenures.values()) {
+      tenure.isShutDown ??= tenure.endedMs === undefined && this.isLeaving && this.guest.alive
+    }
+    this.released([...this.tenures.keys()])
+  }
+
+  /** Records a fault that names slots of this ring. */
+  named(code: string, slots: readonly number[]): void {
+    for (const slot of slots) {
+      this.namedMs.set(slot, this.nowMs)
+      if (code === 'STATE_LOST') this.ledger.slot(slot).reportedMs = this.nowMs
+    }
+  }
+
+  /** Reports slots that have been open without their worker since `quietSinceMs`. */
+  checkProgress(isOpen: (slot: number) => boolean, quietSinceMs: number): void {
+    for (const { calls, idleSinceMs } of this.workers) {
+      for (const [slot, { fromMs }] of this.tenures) {
+        const call = calls.get(slot)
+        const isNamed = (this.namedMs.get(slot) ?? -1) >= Math.min(fromMs, call?.atMs ?? fromMs)
+        if (!isOpen(slot) || call?.own.signal.aborted === false || isNamed) {
+          idleSinceMs.delete(slot)
+          continue
+        }
+        const sinceMs = idleSinceMs.get(slot) ?? this.nowMs
+        idleSinceMs.set(slot, sinceMs)
+        if (sinceMs <= quietSinceMs) this.fail('R22', slot, `no worker has run since ${sinceMs} ms`)
+      }
+    }
+  }
+
+  fail(check: string, slot: number, what: string): void {
+    this.report(check, this.guest.index, -1, `slot ${slot} of ring '${this.ledger.name}': ${what}`)
+  }
+
+  /**
+   * Wraps the methods by which a program registers its callbacks. The deprecated `handler` and `close` call
+   * `handle` and `leave` on the same object, so they are intercepted too.
+   */
+  watch(ring: ClusterRing): void {
+    intercept(ring, 'carry', (carry, carrier) => {
+      const remove = carry(wrapCarrier(carrier, (...call) => this.hook(...call)))
+      this.withoutCarrierMs = Infinity
+      return once(remove, () => (this.withoutCarrierMs = this.nowMs))
+    })
+    intercept(ring, 'finalize', (finalize, hook) => {
+      const watched: AnyFunction = (own, why) => {
+        const tenure = this.tenure(own.slot)
+        const settled = (succeeded: boolean): void => {
+          if (succeeded && why.reason === 'shutdown') tenure.isFinalized = true
+        }
+        return observeCall(() => hook(own, why), settled)
+      }
+      return finalize(watched)
+    })
+    intercept(ring, 'each', (each, work) => {
+      const worker: WatchedWorker = { calls: new Map(), idleSinceMs: new Map() }
+      this.workers.add(worker)
+      const remove = each((own: SlotContext) => {
+        worker.calls.set(own.slot, { own, atMs: this.nowMs })
+        return work(own)
+      })
+      return once(remove, () => this.workers.delete(worker))
+    })
+    intercept(ring, 'leave', (leave) => {
+      this.isLeaving = true
+      return leave()
+    })
+    intercept(ring, 'handle', (add, route, handle, ...rest) => {
+      return add(route, this.counted('runningWork', handle), ...rest)
+    })
+    intercept(ring, 'forward', (forward, ...args) => this.counted('pendingCalls', forward)(...args))
+    for (const method of ['run', 'runSlot']) {
+      intercept(ring, method, (run, key, work, ...rest) => {
+        return this.counted('pendingCalls', run)(key, this.counted('runningWork', work), ...rest)
+      })
+    }
+  }
+
+  private counted(counter: 'pendingCalls' | 'runningWork', real: AnyFunction): AnyFunction {
+    return (...args) => {
+      this[counter]++
+      return observeCall(
+        () => real(...args),
+        () => this[counter]--,
+      )
+    }
+  }
+
+  private hook(hook: string, call: Call, { slot }: SlotContext, state?: Uint8Array): unknown {
+    const { ledger, guest } = this
+    const [record, tenure, running] = [ledger.slot(slot), this.tenure(slot), `${hook} ${slot}`]
+    if (this.runningHooks.has(running)) {
+      this.fail('R24', slot, `${hook} was called while its previous call was still running`)
+    }
+    this.runningHooks.add(running)
+    const startMs = (ledger.hookMs = this.nowMs)
+    const digest = state && digestOf(state)
+    const packed = hook === 'release' ? record.pack(tenure, startMs) : undefined
+    const firstMs = (hook === 'acquire' && this.firstAttemptMs.get(slot)) || startMs
+    let isOverdue = false
+    // A hook that exceeds drainMs excuses every loss until it finishes.
+    const cancel = guest.after(firstMs + 0.9 * ledger.drainMs - startMs, () => {
+      isOverdue = true
+      record.hookFailedMs = Infinity
+    })
+    return observeCall(call, (succeeded, value) => {
+      cancel()
+      this.runningHooks.delete(running)
+      ledger.hookMs = this.nowMs
+      // With exponential backoff, an attempt in the second half of drainMs may be the last one.
+      const isRetried = hook === 'acquire' && this.nowMs - firstMs < ledger.drainMs / 2
+      if (isOverdue || (!succeeded && !isRetried)) record.hookFailedMs = this.nowMs
+      if (hook === 'acquire') this.firstAttemptMs.set(slot, succeeded ? 0 : firstMs)
+      if (!succeeded) return
+      packed?.(value)
+      if (packed !== undefined && value instanceof Uint8Array) {
+        const digests = ledger.packed.get(value.length) ?? new Set()
+        ledger.packed.set(value.length, digests.add(digestOf(value)))
+      }
+      if (hook === 'acquire' && !record.open(tenure, digest)) {
+        this.fail('R20', slot, 'acquire received a state that had already arrived')
+      }
+    })
+  }
+
+  private tenure(slot: number): Tenure {
+    return this.tenures.get(slot) as Tenure
+  }
+}
+
+/** Returns a remover that always calls `remove`, and calls `removed` only the first time. */
+function once(remove: () => void, removed: () => void): () => void {
+  let isRemoved = false
+  return () => {
+    remove()
+    if (!isRemoved) removed()
+    isRemoved = true
+  }
+}

@@ -1,0 +1,36 @@
+import type { Fault } from '../plans/plan.js'
+import { SimError } from '../plans/sim-error.js'
+import { swarmFaults } from '../scenarios/swarm.js'
+import { checkedSwarm, checkFault } from './validate-options.js'
+import * as Options from './simulate-options.js'
+
+/**
+ * All faults of a user's simulation, sorted by time: those of its options, and the random ones.
+ * @throws SimError `USAGE`
+ */
+export function usersFaults(options: Options.SimulateOptions, seed: number): readonly Fault[] {
+  const { program, nodes, durationMs = Options.DURATION_MS } = options
+  const swarm = options.swarm && checkedSwarm(options.swarm)
+  const kinds = swarm?.kinds ?? Options.usersKinds(options)
+  const all = [
+    ...(options.faults ?? []).map(({ kind }) => kind),
+    ...(swarm === undefined ? [] : kinds),
+  ]
+  const alone = all.find((kind) => Options.ENGINES_ALONE.includes(kind))
+  if (alone !== undefined) {
+    throw new SimError('USAGE', `${alone} is a fault of gyre sim: a cluster has no call for it`)
+  }
+  const starting = all.find((kind) => Options.STARTING.includes(kind))
+  if (program === undefined && starting !== undefined) {
+    throw new SimError('USAGE', `${starting} starts processes: say by 'program' what they do`)
+  }
+  // Those that would last longer end with the others.
+  const faults = (options.faults ?? []).map((fault) => {
+    const { atMs, forMs } = checkFault(fault, nodes)
+    const lasts = forMs === undefined ? undefined : Math.min(forMs, Math.max(0, durationMs - atMs))
+    return lasts === forMs ? fault : Object.assign({}, fault, { forMs: lasts })
+  })
+  if (swarm === undefined) return faults
+  const random = swarmFaults({ ...Options.USERS_SWARM, kinds, ...swarm }, nodes, seed)
+  return [...faults, ...random].toSorted((a, b) => a.atMs - b.atMs)
+}

@@ -1,0 +1,284 @@
+import t from 'tap'
+import { outcomeLines } from '../../../sim/command/outcome-lines.js'
+import { EMPTY_PLAN, run, World, type Fault, type Outcome, type Plan } from '../../../sim/index.js'
+import { formatFigure } from '../../../sim/plans/figures.js'
+import { exporters, type OutputFiles } from '../../../sim/report/outputs.js'
+import { Course, type Wrong } from '../../../sim/report/message-recorder.js'
+import { summaryOf } from '../../../sim/report/summary.js'
+import { ruleOf } from '../../../sim/runs/failures.js'
+import type { MeasuredWorld } from '../../../sim/runs/measures.js'
+
+/** What is said of a real run. */
+function told(plan: Partial<Plan>): string {
+  let course: Course | undefined
+  const whole = { ...EMPTY_PLAN, nodes: 4, durationMs: 20_000, ...plan }
+  const outcome = run(whole, 1, { observers: (world) => [(course = new Course(world))] })
+  return summaryOf(outcome, course as Course).join(' ')
+}
+
+interface Happened {
+  readonly plan?: Partial<Plan>
+  readonly faults?: readonly Fault[]
+  /** Wrong verdicts: when, by whom, about whom, until when. */
+  readonly wrongs?: readonly (readonly [number, number, number, number])[]
+  readonly held?: readonly number[]
+  readonly lives?: number
+  readonly deaths?: readonly { node: number; seenMs: number[] }[]
+  readonly suspects?: number
+  readonly figures?: Record<string, number>
+  readonly failed?: string
+}
+
+/** What is said of a run of 8 nodes in which this has happened. */
+function said(happened: Happened): string[] {
+  const { plan, faults = [], wrongs = [], held = [], lives = 0, deaths = [] } = happened
+  const { suspects = 0, figures = {}, failed } = happened
+  const outcome = {
+    plan: { ...EMPTY_PLAN, nodes: 8, ...plan, faults },
+    virtualMs: 60_000,
+    measures: { deaths, falseSuspects: suspects },
+    figures,
+    violations: failed === undefined ? [] : [{ check: failed }],
+  } as unknown as Outcome
+  const bands = faults.map(({ kind, atMs, forMs = Infinity, nodes = [] }) => {
+    return { name: kind, nodes, fromMs: atMs, untilMs: atMs + forMs, up: nodes, ended: nodes }
+  })
+  const course = {
+    bands,
+    wrongs: wrongs.map(([atMs, observer, subject, untilMs]): Wrong => {
+      return { atMs, observer, subject, untilMs }
+    }),
+    wronged: new Map(held.map((pair) => [pair, undefined])),
+    rightedMs: 50_000,
+    lives: Array(lives),
+  } as unknown as Course
+  return summaryOf(outcome, course)
+}
+
+t.test('a partition is told as it went', async (t) => {
+  const cut = {
+    kind: 'partition',
+    atMs: 2_000,
+    groups: [
+      [0, 1],
+      [2, 3],
+    ],
+  } as const
+  const whole = told({ faults: [{ ...cut, forMs: 12_000 }] })
+  t.match(
+    whole,
+    /^Half of the nodes is cut off from the other half from 2 s to 14 s\. Each side calls/,
+  )
+  t.match(
+    whole,
+    /calls the other dead after [\d.]+ to [\d.]+ s\. [\d.]+ s after the links are back all see/,
+  )
+  const late = told({ faults: [cut], settleMs: 1_000, protocol: { reconnectMs: 60_000 } })
+  t.match(late, /from 2 s to 20 s\. Each side .* At the end all nodes are still called dead\.$/)
+})
+
+t.test('processes that end, come back, or never fail', async (t) => {
+  t.match(told({}), /^Nothing fails for \d+ s\. No running member is suspected\.$/)
+  const killed = told({ faults: [{ kind: 'kill', atMs: 2_000, nodes: [1] }] })
+  t.match(killed, /^Node 1 is killed at 2 s\. Others know of the death of node 1 after 0\.\d+ s\./)
+  const twice = [2_000, 9_000].map((atMs): Fault => ({ kind: 'kill', atMs, nodes: [1] }))
+  t.match(told({ faults: twice }), /^Node 1 is killed at 2 s\. Others/, 'who is dead is not killed')
+  const back: Fault = { kind: 'join', atMs: 10_000, nodes: [1] }
+  const again = told({ faults: [twice[0], back], ring: undefined })
+  t.match(again, /Node 1 comes back at 10 s\./)
+  const joins = told({ start: 'empty', faults: [{ kind: 'join', atMs: 1_000, nodes: [1, 2, 3] }] })
+  t.match(joins, /^Nodes 1–3 join at 1 s\. No running member is suspected\.$/)
+})
+
+t.test('each kind of fault in words', async (t) => {
+  const first = (fault: Partial<Fault>, plan: Partial<Plan> = {}): string => {
+    return said({ plan, faults: [{ kind: 'stall', atMs: 1_000, forMs: 500, ...fault }] })[0]
+  }
+  t.equal(first({ nodes: [3] }), 'Node 3 stands still from 1 s to 1.5 s.')
+  t.equal(first({ nodes: [0, 2, 4, 6, 7] }), 'Nodes 0, 2, 4, 6–7 stand still from 1 s to 1.5 s.')
+  t.match(first({ nodes: [0, 2, 4, 6, 8] }, { nodes: 9 }), /^5 of 9 nodes stand still/)
+  for (const [way, words] of [
+    ['both', 'from all others'],
+    ['in', 'from all that others send'],
+    ['out', 'with all that it sends'],
+  ]) {
+    t.match(
+      first({ kind: 'isolate', nodes: [1], with: { way } }),
+      `Node 1 is cut off ${words} from`,
+    )
+  }
+  t.match(
+    first({ kind: 'loss', from: [1], with: { rate: 0.25 } }),
+    /^25 % of the datagrams from node 1 are lost/,
+  )
+  t.match(
+    first({ kind: 'cut', from: [1], to: [2, 3] }),
+    /^Nothing passes from node 1 to nodes 2–3 from/,
+  )
+  const both = { kind: 'noudp', with: { ways: 'both' } } as const
+  t.match(first({ ...both, from: [1] }), /^No datagram passes between node 1 and all others from/)
+  t.match(
+    first({ ...both, from: [1], to: [2] }),
+    /^No datagram passes between node 1 and node 2 from/,
+  )
+  t.match(first(both), /^No datagram passes from 1 s/)
+  t.match(first({ kind: 'store' }), /^The lease store is unreachable from/)
+  t.match(
+    first({ kind: 'takeover', nodes: [1], with: { of: 2 } }),
+    /^Node 1 restarts on the address of node 2 at/,
+  )
+  const sides = (...groups: number[][]): string => first({ kind: 'partition', groups })
+  t.match(sides([0], [1, 2, 3, 4, 5, 6, 7]), /^Node 0 is cut off from all others/)
+  t.match(sides([0, 1], [2, 3, 4, 5, 6, 7]), /^Nodes 0–1 are cut off from all others/)
+  t.match(sides([0, 1], [2, 3, 4], [5, 6, 7]), /^The nodes are cut into 3 sides/)
+  t.match(sides([0, 1], [5]), /^Node 5 and nodes 0–1 do not reach each other/)
+  t.match(sides([0, 1, 2, 3, 4, 5, 6, 7], []), /^All nodes do not reach/)
+  const lossy = said({ plan: { network: { loss: 0.01, lossUntilMs: 9_000 } } })
+  t.equal(lossy[0], '1 % of all datagrams are lost until 9 s.')
+})
+
+t.test('several faults are told together, and many by their number', async (t) => {
+  const at = (atMs: number, kind: Fault['kind'], ...nodes: number[]): Fault => ({
+    kind,
+    atMs,
+    nodes,
+  })
+  const each = [at(1_000, 'crash', 1), at(2_000, 'crash', 2)]
+  t.equal(
+    said({ faults: each })[0],
+    'Nodes 1–2 crash with their hosts one after another between 1 s and 2 s.',
+  )
+  const uneven = [at(1_000, 'meta', 1, 4), at(2_000, 'meta', 2)]
+  t.equal(said({ faults: uneven })[0], 'Nodes 1–2, 4 change their metadata between 1 s and 2 s.')
+  const same = [at(1_000, 'meta', 1), at(2_000, 'meta', 1)]
+  t.equal(said({ faults: same })[0], 'Node 1 changes its metadata 2 times between 1 s and 2 s.')
+  const voters = said({ faults: [at(1_000, 'voters', 1, 2), at(2_000, 'voters', 3)] })
+  t.match(voters, [
+    /^Nodes 1–2 are named as the voters .* at 1 s/,
+    /^Node 3 is named as the voter .* at 2 s/,
+  ])
+  const many = [...each, ...same, at(3_000, 'step', 1), at(3_000, 'port', 1), at(4_000, 'leave', 3)]
+  t.equal(
+    said({ faults: many })[0],
+    '7 faults between 1 s and 4 s: 2 × crash, 2 × meta, step, port, leave.',
+  )
+})
+
+t.test('who was called dead, and until when', async (t) => {
+  const cut = (atMs: number, groups: number[][]): Fault => {
+    return { kind: 'partition', atMs, forMs: 10_000, groups }
+  }
+  const faults = [cut(1_000, [[0], [1]])]
+  const [one, other] = [
+    [4_000, 0, 1, 11_500],
+    [5_000, 1, 0, 11_020],
+  ] as const
+  t.match(said({ faults, wrongs: [one, other] }).slice(1), [
+    'Each side calls the other dead after 3 to 4 s.',
+    '0.5 s after the links are back all see each other again.',
+  ])
+  t.match(said({ faults, wrongs: [one], lives: 1 }).slice(1), [
+    'Members call some of those on the other side dead after 3 s.',
+    '0.5 s after the links are back nobody does so any more.',
+  ])
+  const twice = [...faults, cut(21_000, [[0], [1]])]
+  const later = [24_000, 0, 1, 31_010] as const
+  t.match(said({ faults: twice, wrongs: [one, other] })[1], /^In 1 of 2 cuts members call others/)
+  const third = [cut(1_000, [[0], [1], [2]])]
+  const pairs = [0, 1, 2].flatMap((a) => [0, 1, 2].filter((b) => b !== a).map((b) => [a, b]))
+  const all = pairs.map(([a, b]) => [4_000, a, b, 11_010] as const)
+  t.match(said({ faults: third, wrongs: all }).slice(1), [
+    'The sides call each other dead after 3 s.',
+    'As soon as the links are back all see each other again.',
+  ])
+  const alone: Fault = { kind: 'isolate', atMs: 1_000, forMs: 9_000, nodes: [0] }
+  t.match(said({ faults: [alone], wrongs: [one] })[1], /^Members call some/)
+  const deaf = { ...alone, with: { way: 'in' } }
+  t.match(said({ faults: [deaf], wrongs: [one] })[1], /^Node 1 is called dead though it runs/)
+  const again = said({ faults: twice, wrongs: [one, other, later] }).at(-1)
+  t.equal(again, '0.5 s after such a cut is over all see each other again.')
+
+  const pause = (atMs: number, node: number): Fault => {
+    return { kind: 'stall', atMs, forMs: 10_000, nodes: [node] }
+  }
+  t.match(said({ faults: [pause(1_000, 1)], wrongs: [one] }).slice(1), [
+    'Node 1 is called dead 3 s after its pause begins.',
+    '0.5 s after it goes on all see each other again.',
+  ])
+  const both: Fault = { ...pause(1_000, 1), nodes: [0, 1] }
+  t.match(said({ faults: [both], wrongs: [one, other] }).at(-1), /^0\.5 s after they go on all see/)
+  t.match(said({ faults: [pause(1_000, 1), pause(2_000, 0)], wrongs: [one, other] }).slice(1), [
+    'Nodes 0–1 are called dead 3 s after their pause begins.',
+    '0.5 s after such a pause is over all see each other again.',
+  ])
+  t.match(said({ wrongs: [one] }).slice(1), [
+    'Node 1 is called dead though it runs, first at 4 s.',
+    'From 50 s on no running member is called dead.',
+  ])
+  t.match(said({ wrongs: [one], held: [1] }).at(-1), /^At the end node 1 is still called dead/)
+  t.match(said({ suspects: 1 })[1], /^Some running members are suspected, and none is called dead/)
+})
+
+t.test('deaths that some, or none, have noticed', async (t) => {
+  const module = { module: 'mine.js' }
+  const deaths = [
+    { node: 3, seenMs: [2_000, 300] },
+    { node: 4, seenMs: [] },
+  ]
+  t.equal(said({ plan: module, deaths })[0], 'Others know of 1 of the 2 deaths after 0.3 to 2 s.')
+  t.equal(said({ plan: module, deaths: deaths.slice(1) })[0], 'Nobody notices the death of node 4.')
+})
+
+t.test('slots without an owner, or with two', async (t) => {
+  const slots = (mode: string, figures: Partial<Record<string, number>>, more: Happened = {}) => {
+    const spans = { unownedMaxMs: 0, dualMaxMs: 0, inFlightMaxMs: 0, ...figures }
+    return said({ plan: { ring: { mode } as never }, figures: spans as never, ...more }).at(-1)
+  }
+  t.equal(slots('available', {}), 'Each slot always has one owner.')
+  const moves = 'Each slot always has one owner, but for hand-offs of up to 2 ms.'
+  t.equal(slots('available', { inFlightMaxMs: 2 }), moves)
+  const both = { unownedMaxMs: 340, dualMaxMs: 3_000 }
+  t.equal(slots('available', both), 'Slots have no owner for up to 0.34 s, and two for up to 3 s.')
+  t.equal(slots('majority', both), 'Slots have no owner for up to 0.34 s, and never two.')
+  const two = 'Slots always have an owner, and two for up to 3 s.'
+  t.equal(slots('lease', { dualMaxMs: 3_000 }, { failed: 'R8' }), two)
+  const frozen: Fault[] = [{ kind: 'freeze', atMs: 1_000, nodes: [1] }]
+  t.equal(slots('lease', { dualMaxMs: 3_000 }, { faults: frozen }), two)
+})
+
+t.test('in a large world the course of a run is kept only for files', async (t) => {
+  const world = (nodes: number) => new World({ nodes }) as MeasuredWorld
+  const kept = (nodes: number, files: OutputFiles) =>
+    exporters(files).observers?.(world(nodes)).length
+  t.same([kept(9, {}), kept(1_001, {}), kept(1_001, { report: 'x' })], [1, 0, 1])
+})
+
+t.test('findings of a check are told once, with their rule', async (t) => {
+  const one = { check: 'S8', atMs: 3_400, observer: 1, subject: 1, what: 'so' }
+  const others = Array.from({ length: 5 }, (_, i) => ({ ...one, subject: 2, what: `so ${i}` }))
+  const outcome = {
+    ...run({ ...EMPTY_PLAN, durationMs: 1_000 }, 1),
+    violations: [one, one, ...others],
+  }
+  const lines = outcomeLines(outcome)
+  t.match(lines.slice(lines.indexOf(`  FAILED S8: ${ruleOf('S8')}`) + 1), [
+    '    at 3.4 s, node 1: so (2 times)',
+    '    at 3.4 s, node 1 about node 2: so 0',
+    /so 1/,
+    /so 2/,
+    '    and 2 more',
+    /again: gyre sim replay/,
+  ])
+  t.equal(ruleOf('of another build'), 'of another build')
+})
+
+t.test('figures have units', async (t) => {
+  t.equal(formatFigure('healMs', 12_000), '12 s')
+  t.equal(formatFigure('healMs', 340), '340 ms')
+  t.equal(formatFigure('healMs', 0), '0 s')
+  t.equal(formatFigure('healMs', -1), 'never')
+  t.equal(formatFigure('bytes', 1_188), '1,188 a second and node')
+  t.equal(formatFigure('falselyDead', 1), '1 member')
+  t.equal(formatFigure('moves', 2), '2 times')
+  t.equal(formatFigure('of another build', 2), '2')
+})

@@ -1,0 +1,114 @@
+import assert from 'node:assert'
+import t from 'tap'
+import { joinCluster } from '../../../lib/index.js'
+import { simulate } from '../../../sim/index.js'
+
+t.test('joinCluster joins the simulated cluster, in the code of a process', async (t) => {
+  const seen: number[] = []
+  const program = async (): Promise<void> => {
+    // Addresses of the real network: there is none of them here.
+    const there = {
+      bind: '127.0.0.1:7001',
+      advertise: '203.0.113.9:7001',
+      networks: ['10.1.0.0/16'],
+    }
+    const cluster = await joinCluster({ ...there, id: undefined, seeds: ['127.0.0.1:7002'] })
+    cluster.on('member', () => (seen[Number(cluster.id.at(-1))] = cluster.members.length))
+  }
+  await simulate({ nodes: 3, seed: 1, program }, async (world) => {
+    await world.until(() => seen.join() === '3,3,3', 10_000)
+    world.kill(2)
+    await world.until(() => seen.join() === '2,2,3', 10_000)
+    const seeds = [world.node(0).endpoint]
+    world.start(2)
+    const again = await world.node(2).run(() => joinCluster({ seeds, id: 'again' }))
+    await world.until(() => again.members.length === 3, 10_000)
+    const late = world.node(2).run(async () => {
+      await Promise.resolve()
+      return joinCluster()
+    })
+    world.kill(2)
+    t.equal(await Promise.race([late, world.sleep(5_000)]), undefined, 'a dead process never joins')
+  })
+})
+
+t.test('a process joins nothing once its simulation is over', async (t) => {
+  let late: Promise<unknown> = Promise.resolve()
+  const program = (): void => {
+    late = new Promise((resolve) => process.nextTick(() => process.nextTick(resolve))).then(
+      () => ended,
+    )
+    late = late.then(() => joinCluster())
+  }
+  let end = (): void => {}
+  const ended = new Promise<void>((resolve) => (end = resolve))
+  await simulate({ nodes: 1, program }, (world) => world.sleep(10))
+  end()
+  const soon = async (): Promise<string> => {
+    for (let turn = 0; turn < 50; turn++) await new Promise((next) => setImmediate(next))
+    return 'nothing'
+  }
+  t.equal(await Promise.race([late, soon()]), 'nothing')
+})
+
+t.test('other code of the program joins the real network meanwhile', async (t) => {
+  const real = new Promise((resolve) => setImmediate(resolve)).then(() => joinCluster())
+  await simulate({ nodes: 1 }, async () => {
+    const cluster = await real
+    t.match(cluster.self.endpoint, /^127\.0\.0\.1:/)
+    await cluster.close()
+  })
+})
+
+t.test('joinCluster in the test itself says what to call', async (t) => {
+  const joined = simulate({ nodes: 1 }, () => joinCluster())
+  await t.rejects(joined, { code: 'USAGE', message: /^joinCluster: .*world\.joinAll/ })
+})
+
+t.test('a failed assertion tells what the members saw', async (t) => {
+  const failed = simulate({ nodes: 3, seed: 5 }, async (world) => {
+    const rings = (await world.joinAll()).map((one) => one.ring('jobs', { slots: 8 }))
+    await Promise.all(rings.map((ring) => ring.settled()))
+    const heal = world.partition([[0], [1, 2]])
+    await world.sleep(20_000)
+    heal()
+    await world.sleep(20_000)
+    assert.equal(5, 6, 'five is not six')
+  })
+  const { message, stack } = await failed.then(
+    () => assert.fail(),
+    (error: Error) => error,
+  )
+  t.match(
+    message,
+    /^five is not six\nat \d+ ms, seed 5:\n {2}node-0 sees node-0, node-1, node-2; owns/,
+  )
+  t.match(message, /\n {2}ring jobs: slots that had two owners: \d; the last ones met at \d+ ms$/)
+  t.match(stack, message)
+})
+
+t.test('other errors keep their message, and come once with what members saw', async (t) => {
+  const thrown = async (error: unknown): Promise<unknown> => {
+    const main = async (): Promise<never> => {
+      throw error
+    }
+    return simulate({ nodes: 1 }, main).catch((what) => what)
+  }
+  const error = new TypeError('no money')
+  t.equal(await thrown(error), error)
+  const { message, stack } = error
+  t.equal(message, 'no money')
+  t.match(stack, /no money\nat 0 ms, seed 1:\n {2}node-0 has not joined/)
+  await thrown(error)
+  t.equal(error.stack, stack)
+  const bare = Object.assign(new Error('bare'), { stack: undefined })
+  t.equal(await thrown(bare), bare)
+  const frozen = Object.freeze(new Error('frozen'))
+  t.equal(await thrown(frozen), frozen)
+  t.equal(await thrown('text'), 'text')
+})
+
+t.test('a partition with a wrong shape says the right one', async (t) => {
+  const cut = simulate({ nodes: 3 }, async (world) => world.partition([0] as never))
+  await t.rejects(cut, { code: 'USAGE', message: /\[\[0\], \[1, 2\]\]/ })
+})

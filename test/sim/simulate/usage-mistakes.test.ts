@@ -1,0 +1,86 @@
+import { readFile } from 'node:fs/promises'
+import t from 'tap'
+import { REGISTER, simulate, unexplained, type SimulateOptions } from '../../../sim/index.js'
+
+// What a test of a service says, and how it could pass, or fail, for no reason.
+
+const idle = async (): Promise<void> => {}
+
+t.test('a misspelt fault, or one that concerns nothing, is refused', async (t) => {
+  const wrong: [Record<string, unknown>, RegExp][] = [
+    [{ network: { los: 0.3 } }, /network: unknown option "los"; did you mean loss\?/],
+    [{ network: { loss: 50 } }, /network\.loss: expected a part in 0…1, got 50/],
+    [{ network: { latency: 20 } }, /network\.latency: expected such as .*got 20/],
+    [{ swarm: { fault: 3 } }, /swarm: unknown option "fault"/],
+    [{ swarm: { kinds: ['stal'] } }, /unknown fault 'stal'; did you mean stall\?/],
+    [{ faults: [{ kind: 'partiton', atMs: 1 }] }, /unknown fault 'partiton'/],
+    [{ faults: [{ kind: 'stall', at: 1 }] }, /faults: unknown option "at"/],
+    [{ faults: [{ kind: 'stall', atMs: -1 }] }, /stall: atMs: expected a time, got -1/],
+    [{ faults: [{ kind: 'partition', atMs: 1, nodes: [0] }] }, /partition: expected groups/],
+    [{ faults: [{ kind: 'stall', atMs: 1, nodes: [7] }] }, /stall: expected a node in 0…1, got 7/],
+  ]
+  for (const [options, message] of wrong) {
+    await t.rejects(simulate({ nodes: 2, ...options } as SimulateOptions, idle), { message })
+  }
+  const none = { faults: undefined, kinds: undefined }
+  await simulate({ nodes: 2, swarm: none, program: idle }, async (world) => {
+    t.throws(() => world.lose(30), { message: /lose: expected a part/ })
+    t.throws(() => world.cut([5], [1]), { message: /cut: expected a node/ })
+  })
+})
+
+t.test('a condition may be a promise, and needs a time', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    await t.rejects(
+      world.until(async () => false, 100),
+      { message: /did not come true in 100 ms/ },
+    )
+    await world.until(async () => world.now > 200, 1_000)
+    const forgotten = world.until as (holds: () => boolean) => Promise<void>
+    await t.rejects(
+      forgotten.call(world, () => true),
+      { message: /expected a time in mill/ },
+    )
+  })
+})
+
+t.test('all faults are over when the world is healed', async (t) => {
+  const faults = [{ kind: 'partition', atMs: 5_000, forMs: 60_000, groups: [[0], [1, 2]] }] as const
+  await simulate({ nodes: 3, faults, durationMs: 10_000 }, async (world) => {
+    const all = await world.joinAll()
+    await world.healed()
+    await world.until(() => all.every(({ members }) => members.length === 3), 10_000)
+    t.ok(world.now < 25_000, `${world.now}`)
+  })
+})
+
+t.test('a test may read a file before anything happens', async (t) => {
+  const text = await simulate({ nodes: 1 }, () => readFile('package.json', 'utf8'))
+  t.match(text, /"name": "gyre"/)
+})
+
+t.test('clusters that only share the name of a ring share no owners', async (t) => {
+  await simulate({ nodes: 4 }, async (world) => {
+    const rings = await Promise.all(
+      [0, 1, 2, 3].map(async (i) => {
+        const [cluster, first] = i < 2 ? ['carts', 0] : ['bills', 2]
+        if (i !== first) await world.sleep(1_000)
+        const seeds = [`10.0.0.${first}:7946`]
+        const one = await world.join(i, { cluster, ...(i !== first && { seeds }) })
+        const voters = [`node-${first}`, `node-${first + 1}`]
+        return one.ring('work', { slots: 16, mode: 'majority', voters })
+      }),
+    )
+    await Promise.all(rings.map((ring) => ring.settled()))
+    await world.sleep(20_000)
+    t.equal(rings[0].owned.length + rings[1].owned.length, 16)
+  })
+})
+
+t.test('a read that finds nothing after a write has no order', async (t) => {
+  const history = [
+    { client: 1, key: 'x', input: { write: 1 }, output: undefined, begin: 0, end: 1 },
+    { client: 2, key: 'x', input: 'read', output: undefined, begin: 2, end: 3 },
+  ] as const
+  t.ok(unexplained(history as never, REGISTER))
+})
