@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { gyre } from '../proto/gyre.js'
 import { labelOf } from '../lib/core/index.js'
-import { keyOf, Keyring, newKey } from '../lib/encryption/index.js'
-import { Datagrams } from '../lib/encryption/sealed-datagrams.js'
+import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
+import { DatagramCipher } from '../lib/encryption/sealed-datagrams.js'
 import { sleep, table } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./hostile-member.js', import.meta.url))
@@ -26,11 +26,11 @@ function kinds(key) {
   const target = Buffer.from('victim')
   const updates = Array.from({ length: 60 }, (_, i) => ({ word: 6, id: Buffer.from(`ghost-${i}`) }))
   const ping = packet({ ping: { sequence: 1, target } })
-  const sealed = new Datagrams(
-    { keyring: new Keyring([keyOf(key)]), world: { random, epochSeconds: () => 30_000_000 } },
+  const sealed = new DatagramCipher(
+    { keyring: new Keyring([parseKey(key)]), world: { random, epochSeconds: () => 30_000_000 } },
     { cluster: 'gyre' },
   )
-  const forged = sealed.seal(ping)
+  const forged = sealed.encrypt(ping)
   forged[24] ^= 1
   return [
     { name: 'noise of 300 bytes', bytes: Buffer.alloc(300, 0x4a) },

@@ -1,26 +1,30 @@
 // What encryption costs: a datagram sealed by one member and opened by another, in microseconds of CPU.
-import { keyOf, Keyring, newKey } from '../lib/encryption/index.js'
-import { Datagrams } from '../lib/encryption/sealed-datagrams.js'
+import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
+import { DatagramCipher } from '../lib/encryption/sealed-datagrams.js'
 import { cpuSeconds, median, table } from './report.js'
 
 const SIZES = [64, 256, 1_356]
 
 /** @param {{ count?: number, rounds?: number }} sizes */
 export function benchSeal({ count = 20_000, rounds = 7 } = {}) {
-  const keyring = new Keyring([keyOf(newKey())])
+  const keyring = new Keyring([parseKey(newKey())])
   const random = () => Math.floor(Math.random() * 2 ** 32) | 0
   const [from, to] = [1, 2].map(
     () =>
-      new Datagrams({ keyring, world: { random, epochSeconds: () => 1 } }, { cluster: 'bench' }),
+      new DatagramCipher(
+        { keyring, world: { random, epochSeconds: () => 1 } },
+        { cluster: 'bench' },
+      ),
   )
   return SIZES.map((bytes) => {
     const text = new Uint8Array(bytes)
     const [sealing, opening] = [[], []]
     for (let round = 0; round < rounds; round++) {
       const before = cpuSeconds()
-      const sealed = Array.from({ length: count }, () => from.seal(text))
+      const sealed = Array.from({ length: count }, () => from.encrypt(text))
       const between = cpuSeconds()
-      for (const one of sealed) if (typeof to.open(one) === 'string') throw new Error('not opened')
+      for (const one of sealed)
+        if (typeof to.decrypt(one) === 'string') throw new Error('not opened')
       sealing.push((between - before) / count)
       opening.push((cpuSeconds() - between) / count)
     }

@@ -11,7 +11,7 @@ import {
   type OutsideOptions,
 } from '../cluster/index.js'
 import { ownAddresses } from '../runtime/index.js'
-import { seedsOf, withPort } from '../discovery/index.js'
+import { seedsOf, withDefaultPort } from '../discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
 import { bindUdp } from '../transport/index.js'
 import { endpointIn } from './flag-errors.js'
@@ -77,7 +77,7 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
   if (file !== undefined) checkMode(file, report)
   const bind = values.bind === undefined ? undefined : endpointIn('bind', values.bind)
   if (bind !== undefined) await checkPort(bind, report)
-  const { endpoints, failures } = await seedsOf((values.seed ?? []).map(withPort)).find()
+  const { endpoints, failures } = await seedsOf((values.seed ?? []).map(withDefaultPort)).find()
   for (const { message } of failures) {
     report.wrong([message, 'correct the seed, or the service that knows it'])
   }

@@ -15,7 +15,7 @@ import {
   readStatus,
 } from '../cluster/index.js'
 import { newIdentity, newKey } from '../index.js'
-import { KeyIdentity, keyLines, keyOf } from '../encryption/index.js'
+import { SigningIdentity, keyLines, parseKey } from '../encryption/index.js'
 import {
   type Terminal,
   UsageError,
@@ -77,7 +77,7 @@ export async function keygen(
   const [file, ...others] = positionals
   noPositionals(others)
   const secret = values.identity ? newIdentity() : newKey()
-  const comment = values.identity ? [`# public ${new KeyIdentity({ secret }).publicKey}`] : []
+  const comment = values.identity ? [`# public ${new SigningIdentity({ secret }).publicKey}`] : []
   if (file === undefined) {
     for (const line of [secret, ...comment]) terminal.out(line)
     if (output.isFile() && permissiveMode(output, process.platform)) {
@@ -150,7 +150,7 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
   checkKey(needed('new-key-file'), given)
   const { force = false } = values
   await member.act((endpoint) => askKeyChange(endpoint, ours, verb as KeyDeed, given, force))
-  terminal.out(`${DONE[verb as KeyDeed]} ${keyOf(given).id}`)
+  terminal.out(`${DONE[verb as KeyDeed]} ${parseKey(given).id}`)
   return 0
 }
 
@@ -211,7 +211,7 @@ export function readSecrets(file: string, terminal?: Terminal): string[] {
 
 function checkKey(file: string, text: string): void {
   try {
-    keyOf(text)
+    parseKey(text)
   } catch (cause) {
     const { problem } = cause as OptionError
     const before = readText(file).split(text, 1)[0]

@@ -25,7 +25,7 @@ import { Rings } from './rings/rings.js'
 import { RingInquiry } from './dissemination/ring-list-fetcher.js'
 import { Spreader } from './dissemination/gossip-disseminator.js'
 import { GyreError, badOption } from '../base/error.js'
-import { KeyIdentity, type TrustedKeys } from '../encryption/index.js'
+import { SigningIdentity, type TrustedKeys } from '../encryption/index.js'
 
 /** The ground that the parts of a cluster stand on. */
 export interface ClusterGround {
@@ -168,7 +168,7 @@ class ForceLeave {
     }
   }
 
-  private retire(id: string, operator?: Pick<KeyIdentity, 'prove'>): void {
+  private retire(id: string, operator?: Pick<SigningIdentity, 'prove'>): void {
     const { loop, node } = this.parts.driver
     loop.input((now) => node.retire(now, node.table.findId(id), operator))
   }
@@ -179,7 +179,7 @@ interface ForceLeaveParts {
   readonly name: string
   readonly driver: Pick<Driver, 'node' | 'loop'>
   readonly roster: Pick<Roster, 'get' | 'all'>
-  readonly identity: KeyIdentity | undefined
+  readonly identity: SigningIdentity | undefined
 }
 
 /**
@@ -188,10 +188,10 @@ interface ForceLeaveParts {
  */
 function operatorOf(
   id: string,
-  identity: KeyIdentity,
+  identity: SigningIdentity,
   text: Uint8Array,
   given: string | undefined,
-): Pick<KeyIdentity, 'prove'> {
+): Pick<SigningIdentity, 'prove'> {
   if (given === undefined) {
     throw badOption(
       `${id}: with identities, only it can say that it has left, or the operator's secret`,
@@ -204,7 +204,7 @@ function operatorOf(
       `operator: expected a signature of the cluster's operator for ${id} as it is now: sign again`,
     )
   }
-  const operator = new KeyIdentity({ secret: given })
+  const operator = new SigningIdentity({ secret: given })
   if (operator.publicKey === identity.operator) return operator
   throw badOption("operator: expected the secret that belongs to this cluster's option operator")
 }

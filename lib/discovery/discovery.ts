@@ -32,38 +32,46 @@ export interface Found {
 }
 
 /** Time-out of a source; then it counts as a failure, until it does answer. */
-const ANSWER_MS = 10_000
+const LOOKUP_TIMEOUT_MS = 10_000
 /** Time-out of further sources once one has found something. */
-const OTHERS_MS = 300
+const STRAGGLER_WAIT_MS = 300
 /** Turns in which sources without a look-up answer. */
-const TURNS = 20
+const MAX_MICROTASK_TURNS = 20
 
 /**
  * Several sources as one. None holds up the others: once one has found something, those that take longer
  * count at the next `find`. `names`: what each is called in failures.
  */
-export function together(sources: readonly Discovery[], names: readonly string[] = []): Discovery {
-  const asked = sources.map(
+export function combineSources(
+  sources: readonly Discovery[],
+  names: readonly string[] = [],
+): Discovery {
+  const wrapped = sources.map(
     (source, i) => new DiscoverySource({ source }, { name: names[i] ?? 'a source of seeds' }),
   )
   return {
     async find(): Promise<Found> {
-      const answers = asked.map((one) => one.ask())
-      for (let turn = 0; turn < TURNS && asked.some(({ waits }) => waits); turn++) await undefined
-      if (asked.some(({ waits }) => waits)) await enough(asked, answers)
-      const found = asked.map((one) => one.take())
+      const lookups = wrapped.map((one) => one.refresh())
+      for (
+        let turn = 0;
+        turn < MAX_MICROTASK_TURNS && wrapped.some(({ isPending: waits }) => waits);
+        turn++
+      )
+        await undefined
+      if (wrapped.some(({ isPending: waits }) => waits)) await waitForLookups(wrapped, lookups)
+      const found = wrapped.map((one) => one.takeResult())
       return {
         endpoints: [...new Set(found.flatMap(({ endpoints }) => endpoints))],
         failures: found.flatMap(({ failures }) => failures),
       }
     },
     watch(changed): () => void {
-      const ends = asked.map((one) => one.watch(changed))
-      return () => ends.forEach((end) => end())
+      const stops = wrapped.map((one) => one.watch(changed))
+      return () => stops.forEach((end) => end())
     },
     announce(self): () => void {
-      const ends = asked.map((one) => one.announce(self))
-      return () => ends.forEach((end) => end())
+      const stops = wrapped.map((one) => one.announce(self))
+      return () => stops.forEach((end) => end())
     },
   }
 }
@@ -72,21 +80,21 @@ export function together(sources: readonly Discovery[], names: readonly string[]
  * Resolves when all have answered, a while after the first endpoints were found, or when it takes too
  * long.
  */
-function enough(
-  asked: readonly DiscoverySource[],
-  answers: readonly Promise<void>[],
+function waitForLookups(
+  sources: readonly DiscoverySource[],
+  lookups: readonly Promise<void>[],
 ): Promise<void> {
   return new Promise((resolve) => {
-    const timers = [setTimeout(resolve, ANSWER_MS)]
-    const look = (): void => {
-      if (!asked.some(({ waits }) => waits)) resolve()
-      else if (asked.some(({ hasFound }) => hasFound) && timers.length === 1) {
-        timers.push(setTimeout(resolve, OTHERS_MS))
+    const timers = [setTimeout(resolve, LOOKUP_TIMEOUT_MS)]
+    const check = (): void => {
+      if (!sources.some(({ isPending: waits }) => waits)) resolve()
+      else if (sources.some(({ hasFound }) => hasFound) && timers.length === 1) {
+        timers.push(setTimeout(resolve, STRAGGLER_WAIT_MS))
       }
     }
-    for (const answer of answers) void answer.then(look)
-    look()
-    void Promise.all(answers).then(() => timers.forEach(clearTimeout))
+    for (const answer of lookups) void answer.then(check)
+    check()
+    void Promise.all(lookups).then(() => timers.forEach(clearTimeout))
   })
 }
 
@@ -94,10 +102,10 @@ function enough(
 class DiscoverySource {
   private readonly source: Discovery
   private readonly name: string
-  private asking: Promise<void> | undefined
+  private pending: Promise<void> | undefined
   /** Start of the lookup that is in flight, by `performance.now()`. */
-  private askedAt = 0
-  private found: Found = NOTHING
+  private startedAt = 0
+  private found: Found = EMPTY_RESULT
   /** Failures since the last `take`. */
   private failures: readonly GyreError[] = []
 
@@ -107,26 +115,26 @@ class DiscoverySource {
   }
 
   /** Whether it has not answered yet. */
-  get waits(): boolean {
-    return this.asking !== undefined
+  get isPending(): boolean {
+    return this.pending !== undefined
   }
 
   get hasFound(): boolean {
-    return !this.waits && this.found.endpoints.length > 0
+    return !this.isPending && this.found.endpoints.length > 0
   }
 
-  ask(): Promise<void> {
-    return (this.asking ??= this.hear())
+  refresh(): Promise<void> {
+    return (this.pending ??= this.lookUp())
   }
 
   /** The endpoints found the last time, and the failures since the last `take`. */
-  take(): Found {
+  takeResult(): Found {
     const { failures } = this
     this.failures = []
     const { endpoints } = this.found
     // Earlier endpoints bridge a slow lookup, but must not hide one that hangs.
-    const isBridged = endpoints.length > 0 && performance.now() - this.askedAt < ANSWER_MS
-    if (!this.waits || isBridged) return { endpoints, failures }
+    const isBridged = endpoints.length > 0 && performance.now() - this.startedAt < LOOKUP_TIMEOUT_MS
+    if (!this.isPending || isBridged) return { endpoints, failures }
     const silent = new GyreError('SEEDS_UNREADABLE', `${this.name} has not answered yet`)
     return { endpoints, failures: [...failures, silent] }
   }
@@ -145,7 +153,7 @@ class DiscoverySource {
    */
   private subscribe(start: () => Stop | PromiseLike<Stop>): () => void {
     const record = (cause: unknown): undefined =>
-      void (this.failures = [...this.failures, failed(cause)])
+      void (this.failures = [...this.failures, sourceError(cause)])
     let started: Stop | Promise<Stop>
     try {
       const result = start()
@@ -160,25 +168,25 @@ class DiscoverySource {
   }
 
   /** A user's source may reject: the others are used all the same. */
-  private async hear(): Promise<void> {
-    this.askedAt = performance.now()
+  private async lookUp(): Promise<void> {
+    this.startedAt = performance.now()
     try {
       this.found = await this.source.find()
       this.failures = [...this.failures, ...this.found.failures]
     } catch (cause) {
-      this.found = NOTHING
-      this.failures = [...this.failures, failed(cause)]
+      this.found = EMPTY_RESULT
+      this.failures = [...this.failures, sourceError(cause)]
     }
-    this.asking = undefined
+    this.pending = undefined
   }
 }
 
 type Stop = (() => unknown) | undefined
 
-function failed(cause: unknown): GyreError {
+function sourceError(cause: unknown): GyreError {
   return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${errorMessage(cause)}`, {
     cause,
   })
 }
 
-const NOTHING: Found = { endpoints: [], failures: [] }
+const EMPTY_RESULT: Found = { endpoints: [], failures: [] }

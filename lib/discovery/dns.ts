@@ -7,13 +7,13 @@ import { GyreError, describeSystemError } from '../base/error.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** The port of a seed that has none: that of all our documents. */
-const PORT = 7_946
+const DEFAULT_PORT = 7_946
 
 /** Adds the usual port to a host without one. */
-export function withPort(seed: string): string {
-  if (isIP(seed) === 6) return `[${seed}]:${PORT}`
+export function withDefaultPort(seed: string): string {
+  if (isIP(seed) === 6) return `[${seed}]:${DEFAULT_PORT}`
   const isHost = isIP(seed) === 4 || (/^[a-z0-9_.-]+$/i.test(seed) && /[a-z]/i.test(seed))
-  return isHost || /^\[.*\]$/.test(seed) ? `${seed}:${PORT}` : seed
+  return isHost || /^\[.*\]$/.test(seed) ? `${seed}:${DEFAULT_PORT}` : seed
 }
 
 /** A host and a port, as people write them. */
@@ -22,7 +22,7 @@ export interface Host {
   readonly host: string
   readonly port: number
   /** The line of a file in which it is. */
-  readonly place?: string
+  readonly location?: string
 }
 
 /** Reads `host:port`. @throws GyreError `BAD_ENDPOINT` */
@@ -37,7 +37,7 @@ export function parseHost(text: string): Host {
 }
 
 /** Seeds from a fixed list. A name is resolved for each `find`, and gives all of its addresses. */
-export function hosts(list: readonly Host[]): Discovery {
+export function staticSeeds(list: readonly Host[]): Discovery {
   return { find: () => resolveAll(list) }
 }
 
@@ -49,54 +49,59 @@ export async function resolveAll(list: readonly Host[]): Promise<Found> {
   return { endpoints: [...new Set(endpoints)], failures }
 }
 
-async function resolve({ host, port, place }: Host): Promise<Endpoint[]> {
+async function resolve({ host, port, location: place }: Host): Promise<Endpoint[]> {
   if (isIP(host) !== 0) return [endpointOf(host, port)]
   try {
-    return (await addressesOf(host)).map((address) => endpointOf(address, port))
+    return (await resolveHost(host)).map((address) => endpointOf(address, port))
   } catch (cause) {
     // What is in a file may be a secret that was named by mistake.
-    throw unresolved(place ?? `${host}:${port}`, cause)
+    throw unresolvedError(place ?? `${host}:${port}`, cause)
   }
 }
 
 /** Time that the system has to resolve a name before the name servers are asked directly. */
-const SYSTEM_MS = 1_000
+const SYSTEM_RESOLVER_WAIT_MS = 1_000
 
 /**
  * Asks the system, which knows hosts files and search lists. It resolves only two names at a time, so two
  * that no name server answers would hold up all others: after a second, the name servers are asked as well.
  */
-export async function addressesOf(
+export async function resolveHost(
   host: string,
-  ask: (host: string, options: { readonly all: true }) => Promise<LookupAddress[]> = lookup,
-  Asking: typeof Resolver = Resolver,
+  systemLookup: (
+    host: string,
+    options: { readonly all: true },
+  ) => Promise<LookupAddress[]> = lookup,
+  ResolverClass: typeof Resolver = Resolver,
 ): Promise<string[]> {
-  const system = ask(host, { all: true }).then((all) => all.map(({ address }) => address))
-  const later = new AbortController()
-  const direct = sleep(SYSTEM_MS, undefined, { signal: later.signal }).then(async () => {
-    const resolver = new Asking(NAME_SERVER)
-    const all = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
-    const found = all.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
-    // Without an answer the system has the last word.
-    return found.length > 0 ? found : system
-  })
+  const system = systemLookup(host, { all: true }).then((all) => all.map(({ address }) => address))
+  const fallbackTimer = new AbortController()
+  const direct = sleep(SYSTEM_RESOLVER_WAIT_MS, undefined, { signal: fallbackTimer.signal }).then(
+    async () => {
+      const resolver = new ResolverClass(RESOLVER_OPTIONS)
+      const all = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
+      const found = all.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+      // Without an answer the system has the last word.
+      return found.length > 0 ? found : system
+    },
+  )
   const stopped = direct.catch(() => system)
-  return Promise.race([system, stopped]).finally(() => later.abort())
+  return Promise.race([system, stopped]).finally(() => fallbackTimer.abort())
 }
 
-function unresolved(seed: string, cause: unknown): GyreError {
+function unresolvedError(seed: string, cause: unknown): GyreError {
   return new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${describeSystemError(cause)}`, { cause })
 }
 
 const NO_SERVICE = 'there is no such service'
 /** Time-out of a name server, and how often it is asked. */
-const NAME_SERVER = { timeout: 2_000, tries: 2 }
+const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 }
 
 /**
  * Seeds from DNS service records (RFC 2782), each with a host and a port; looked up for each `find`.
  * @throws GyreError `BAD_ENDPOINT` for an invalid domain name
  */
-export function srvSeeds(name: string, Asking: typeof Resolver = Resolver): Discovery {
+export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver): Discovery {
   if (!/^[a-z0-9_](?:[a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(name)) {
     throw new GyreError('BAD_ENDPOINT', `expected srv:NAME, got ${JSON.stringify(`srv:${name}`)}`)
   }
@@ -104,14 +109,14 @@ export function srvSeeds(name: string, Asking: typeof Resolver = Resolver): Disc
     async find(): Promise<Found> {
       try {
         // A new one asks the name servers of this moment: a process may have started before the network.
-        const records = await new Asking(NAME_SERVER).resolveSrv(name)
+        const records = await new ResolverClass(RESOLVER_OPTIONS).resolveSrv(name)
         // A target of `.` says that there is no such service: RFC 2782. Node gives it as an empty name.
         const services = records.filter(({ name: host, port }) => /[^.]/.test(host) && port > 0)
         if (services.length === 0)
           throw Object.assign(new Error('no service'), { code: NO_SERVICE })
         return await resolveAll(services.map(({ name: host, port }) => ({ host, port })))
       } catch (cause) {
-        return { endpoints: [], failures: [unresolved(`srv:${name}`, cause)] }
+        return { endpoints: [], failures: [unresolvedError(`srv:${name}`, cause)] }
       }
     },
   }

@@ -1,12 +1,12 @@
 import { isIP } from 'node:net'
-import { type Discovery, together } from './discovery.js'
-import { hosts, parseHost, srvSeeds } from './dns.js'
+import { type Discovery, combineSources } from './discovery.js'
+import { staticSeeds, parseHost, srvSeeds } from './dns.js'
 import { fileSeeds } from './file.js'
 import { kubernetesSeeds } from './kubernetes.js'
 import { mdnsSeeds } from './mdns.js'
 
-export { together, type Discovery, type Found } from './discovery.js'
-export { withPort } from './dns.js'
+export { combineSources, type Discovery, type Found } from './discovery.js'
+export { withDefaultPort } from './dns.js'
 
 /**
  * A seed: `host:port`, `file:PATH`, `srv:NAME`, `k8s:SERVICE:PORT`, `mdns:NAME`, or a `Discovery` of your
@@ -21,7 +21,7 @@ export type Seed = string | Discovery
 export function seedsOf(seeds: readonly Seed[]): Discovery {
   const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed) : seed))
   const names = seeds.map((seed, i) => (typeof seed === 'string' ? seed : `seeds[${i}]`))
-  return together(sources, names)
+  return combineSources(sources, names)
 }
 
 /** Whether a seed is looked up in DNS or Kubernetes, which can return the address of a dead process. */
@@ -35,5 +35,5 @@ function sourceOf(text: string): Discovery {
   if (text.startsWith('srv:')) return srvSeeds(text.slice('srv:'.length))
   if (text.startsWith('k8s:')) return kubernetesSeeds(text.slice('k8s:'.length))
   if (text.startsWith('mdns:')) return mdnsSeeds(text.slice('mdns:'.length))
-  return hosts([parseHost(text)])
+  return staticSeeds([parseHost(text)])
 }

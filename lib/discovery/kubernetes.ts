@@ -8,12 +8,12 @@ import { printable } from '../base/printable.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** Folder with a pod's access to the API of its cluster. */
-const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
+const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 const REQUEST_TIMEOUT_MS = 5_000
-const REASON_CHARS_MAX = 300
+const MAX_REASON_CHARS = 300
 
 /** Fields that are read of an EndpointSlice (discovery.k8s.io/v1). */
-interface Slice {
+interface EndpointSlice {
   readonly endpoints?: readonly { readonly addresses: readonly string[] }[] | null
 }
 
@@ -24,7 +24,7 @@ interface Slice {
  * @param account the folder with the pod's token, certificate and namespace
  * @throws GyreError `BAD_ENDPOINT`
  */
-export function kubernetesSeeds(service: string, account: string = ACCOUNT): Discovery {
+export function kubernetesSeeds(service: string, account: string = SERVICE_ACCOUNT_DIR): Discovery {
   const [, namespace, name, digits] =
     /^(?:([a-z0-9-]+)\/)?([a-z0-9-]+):(\d{1,5})$/.exec(service) ?? []
   const port = Number(digits)
@@ -40,7 +40,7 @@ export function kubernetesSeeds(service: string, account: string = ACCOUNT): Dis
         }
         const own = namespace ?? (await readFile(`${account}/namespace`, 'utf8')).trim()
         const path = `/apis/discovery.k8s.io/v1/namespaces/${own}/endpointslices`
-        const slices = await ask(
+        const slices = await fetchSlices(
           `${path}?labelSelector=kubernetes.io%2Fservice-name%3D${name}`,
           account,
         )
@@ -57,7 +57,7 @@ export function kubernetesSeeds(service: string, account: string = ACCOUNT): Dis
   }
 }
 
-async function ask(path: string, account: string): Promise<readonly Slice[]> {
+async function fetchSlices(path: string, account: string): Promise<readonly EndpointSlice[]> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env
   const [token, ca] = await Promise.all([
     // Read each time, since Kubernetes replaces it about once an hour.
@@ -68,22 +68,22 @@ async function ask(path: string, account: string): Promise<readonly Slice[]> {
   const { request } = await import('node:https')
   const headers = { authorization: `Bearer ${token.trim()}`, accept: 'application/json' }
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ host, port, path, ca, headers, signal }, resolve).on('error', reject).end()
   })
-  const body = await text(answer)
-  const { statusCode } = answer
+  const body = await text(response)
+  const { statusCode } = response
   if (statusCode !== 200) throw new Error(`the API answers ${statusCode}: ${reasonOf(body)}`)
-  return (JSON.parse(body) as { readonly items: readonly Slice[] }).items
+  return (JSON.parse(body) as { readonly items: readonly EndpointSlice[] }).items
 }
 
 /** Finds the reason in the API's answer (a `Status`), such as that the pod may not list endpointslices. */
-function reasonOf(said: string): string {
-  const [, message] = /"message":\s*"((?:[^"\\]|\\.)*)"/.exec(said) ?? []
-  return printable((message ?? said).slice(0, REASON_CHARS_MAX))
+function reasonOf(body: string): string {
+  const [, message] = /"message":\s*"((?:[^"\\]|\\.)*)"/.exec(body) ?? []
+  return printable((message ?? body).slice(0, MAX_REASON_CHARS))
 }
 
-function endpointsIn(slices: readonly Slice[], port: number): Endpoint[] {
+function endpointsIn(slices: readonly EndpointSlice[], port: number): Endpoint[] {
   const addresses = slices
     .flatMap(({ endpoints }) => endpoints ?? [])
     .flatMap((one) => one.addresses)

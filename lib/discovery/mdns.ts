@@ -7,10 +7,10 @@ import { GyreError } from '../base/error.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** Time-out of the members of the network. */
-const ANSWER_MS = 300
+const RESPONSE_WINDOW_MS = 300
 const TTL_SECONDS = 10
 /** Addresses that are taken from one look-up: anybody on the network can answer. */
-const FOUND_MAX = 100
+const MAX_ENDPOINTS = 100
 
 // The part of the package multicast-dns that we use: it has no types.
 
@@ -58,9 +58,9 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
     async find(): Promise<Found> {
       try {
         if (announced !== undefined)
-          return { endpoints: await ask(announced, service), failures: [] }
+          return { endpoints: await queryPeers(announced, service), failures: [] }
         const multicast = open(load)
-        const asked = ask(multicast, service).finally(() => multicast.destroy())
+        const asked = queryPeers(multicast, service).finally(() => multicast.destroy())
         return { endpoints: await asked, failures: [] }
       } catch (cause) {
         const sentence = `seed mdns:${name}: ${(cause as Error).message}`
@@ -98,27 +98,27 @@ function open(load: () => MulticastDns, ip: string = ''): Multicast {
   return multicast.on('error', () => {}).on('warning', () => {})
 }
 
-async function ask(multicast: Multicast, service: string): Promise<Endpoint[]> {
+async function queryPeers(multicast: Multicast, service: string): Promise<Endpoint[]> {
   const found = new Set<Endpoint>()
-  const hear = ({ answers, additionals }: MdnsResponse): void => {
+  const onResponse = ({ answers, additionals }: MdnsResponse): void => {
     for (const one of answers) {
       if (one.name !== service || one.type !== 'SRV') continue
       const { port, target } = one.data as { readonly port: number; readonly target: string }
       for (const { name, data } of additionals) {
         const isAddress = name === target && isIP(String(data)) !== 0
-        if (isAddress && port > 0 && found.size < FOUND_MAX)
+        if (isAddress && port > 0 && found.size < MAX_ENDPOINTS)
           found.add(endpointOf(String(data), port))
       }
     }
   }
-  multicast.on('response', hear)
+  multicast.on('response', onResponse)
   try {
     await new Promise<void>((resolve, reject) => {
       multicast.query(service, 'SRV', (error) => (error ? reject(error) : resolve()))
     })
-    await sleep(ANSWER_MS)
+    await sleep(RESPONSE_WINDOW_MS)
   } finally {
-    multicast.removeListener('response', hear)
+    multicast.removeListener('response', onResponse)
   }
   return [...found]
 }

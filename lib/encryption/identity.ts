@@ -11,17 +11,17 @@ import { OptionError } from '../base/error.js'
 const SEED_BYTES = 32
 const KEY_BYTES = 32
 /** Header before the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410). */
-const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
+const PKCS8_HEADER = Buffer.from('302e020100300506032b657004220420', 'hex')
 /** The most of them that a snapshot keeps. */
-const PINS_MAX = 10_000
+const MAX_PERSISTED_PINS = 10_000
 /** The most ids whose first seen key is remembered. */
-const SEEN_MAX = 131_072
+const MAX_PINS = 131_072
 
 /** Public keys in base64, by the member's id. */
 export type TrustedKeys = Readonly<Record<string, string>>
 
 /** A key that was seen with an id; `key` once a signature was checked with it. */
-interface Seen {
+interface PinnedKey {
   readonly text: string
   readonly key?: KeyObject
 }
@@ -42,28 +42,28 @@ interface IdentityOptions {
  * A member's own Ed25519 key, and the check of other members' signatures: their keys must be those in
  * the list `trusted`, or without a list the first ones seen with their ids.
  */
-export class KeyIdentity {
+export class SigningIdentity {
   private readonly key: KeyObject
-  private readonly own: Buffer
+  private readonly publicKeyBytes: Buffer
   private trusted: ReadonlyMap<string, string> | undefined
   /** The public key of who can have members forgotten, in base64. */
   readonly operator: string | undefined
-  private readonly seen = new Map<string, Seen>()
+  private readonly pinned = new Map<string, PinnedKey>()
 
   /** @throws GyreError `BAD_OPTION`, without the secret in its message */
   constructor({ secret, trusted, operator }: IdentityOptions) {
-    const der = Buffer.concat([PKCS8, bytesOf('identity', secret)])
+    const der = Buffer.concat([PKCS8_HEADER, decodeKey('identity', secret)])
     this.key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
     const { x } = createPublicKey(this.key).export({ format: 'jwk' })
-    this.own = Buffer.from(String(x), 'base64url')
+    this.publicKeyBytes = Buffer.from(String(x), 'base64url')
     if (trusted !== undefined) this.trust(trusted)
-    if (operator !== undefined) this.operator = bytesOf('operator', operator).toString('base64')
+    if (operator !== undefined) this.operator = decodeKey('operator', operator).toString('base64')
   }
 
   /** Believes only these keys from now on. @throws GyreError `BAD_OPTION` */
   trust(trusted: TrustedKeys): void {
     const keys = Object.entries(trusted).map(([id, key]): [string, string] => {
-      return [id, bytesOf(`trusted ${id}`, key).toString('base64')]
+      return [id, decodeKey(`trusted ${id}`, key).toString('base64')]
     })
     this.trusted = new Map(keys)
   }
@@ -71,37 +71,39 @@ export class KeyIdentity {
   /** Without a list: the keys that were seen, to be known after a restart too. */
   get pins(): TrustedKeys {
     if (this.trusted !== undefined) return {}
-    return Object.fromEntries([...this.seen].slice(-PINS_MAX).map(([id, { text }]) => [id, text]))
+    return Object.fromEntries(
+      [...this.pinned].slice(-MAX_PERSISTED_PINS).map(([id, { text }]) => [id, text]),
+    )
   }
 
   /** Takes keys for seen. */
   pin(keys: TrustedKeys): void {
-    for (const [id, text] of Object.entries(keys)) this.seen.set(id, { text })
+    for (const [id, text] of Object.entries(keys)) this.pinned.set(id, { text })
   }
 
   /** Whether the member's key, as it was seen, is the one that is believed now. */
   isTrusted(id: string): boolean {
-    return this.trusted === undefined || this.trusted.get(id) === (this.seen.get(id)?.text ?? '')
+    return this.trusted === undefined || this.trusted.get(id) === (this.pinned.get(id)?.text ?? '')
   }
 
   /** The public key in base64, for the option `trusted` of the other members. */
   get publicKey(): string {
-    return this.own.toString('base64')
+    return this.publicKeyBytes.toString('base64')
   }
 
   prove(bytes: Uint8Array): Uint8Array {
-    return Buffer.concat([this.own, sign(null, bytes, this.key)])
+    return Buffer.concat([this.publicKeyBytes, sign(null, bytes, this.key)])
   }
 
   holds(id: Uint8Array, proof: Uint8Array, bytes: Uint8Array): boolean {
     const name = Buffer.from(id).toString()
     const text = Buffer.from(proof.subarray(0, KEY_BYTES)).toString('base64')
-    const known = this.seen.get(name)
+    const known = this.pinned.get(name)
     const expected = this.trusted ? this.trusted.get(name) : (known?.text ?? text)
     if (expected !== text) return false
     const key = (known?.text === text ? known.key : undefined) ?? publicKey(text)
     if (!verify(null, bytes, key, proof.subarray(KEY_BYTES))) return false
-    if (known !== undefined || this.seen.size < SEEN_MAX) this.seen.set(name, { text, key })
+    if (known !== undefined || this.pinned.size < MAX_PINS) this.pinned.set(name, { text, key })
     return true
   }
 
@@ -116,7 +118,7 @@ function publicKey(text: string): KeyObject {
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
 }
 
-function bytesOf(what: string, text: unknown): Buffer {
+function decodeKey(what: string, text: unknown): Buffer {
   const bytes = typeof text === 'string' ? Buffer.from(text.trim(), 'base64') : Buffer.alloc(0)
   if (bytes.length === KEY_BYTES) return bytes
   throw new OptionError(what, `expected 32 bytes in base64, got ${bytes.length} bytes`)

@@ -1,6 +1,11 @@
-export { Datagrams, MixedDatagrams, SEAL_BYTES, type SealWorld } from './sealed-datagrams.js'
-export { KeyIdentity, newIdentity, type TrustedKeys } from './identity.js'
+export {
+  DatagramCipher,
+  MixedModeDatagramCipher,
+  ENCRYPTION_OVERHEAD_BYTES,
+  type CipherRuntime,
+} from './sealed-datagrams.js'
+export { SigningIdentity, newIdentity, type TrustedKeys } from './identity.js'
 export { KeyringFile, keyLines, readKeyring, writeKeyring } from './keyring.js'
-export { type Key, keyOf, Keyring, newKey } from './keyring.js'
-export { isSealed, notSealed, readRefusal, type KeyRefusal } from './sealed-stream.js'
-export { SealedTransport } from './sealed-transport.js'
+export { type Key, parseKey, Keyring, newKey } from './keyring.js'
+export { isEncryptedFrame, NO_KEYS_REFUSAL, readRefusal, type KeyRefusal } from './sealed-stream.js'
+export { EncryptedTransport } from './sealed-transport.js'

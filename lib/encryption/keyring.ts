@@ -2,18 +2,23 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { GyreError, OptionError } from '../base/error.js'
 import { decodeTextFile, permissiveMode } from '../base/utf8.js'
 import { type Stats, chmodSync, readFileSync, statSync } from 'node:fs'
-import { readReplaced, replaceFile, replaceFileSync, within } from '../files/replace-file.js'
+import {
+  readReplaced,
+  replaceFile,
+  replaceFileSync,
+  withWriteTimeout,
+} from '../files/replace-file.js'
 
 export const KEY_BYTES = 32
 /** Keys held at one time: more than a rotation needs. */
-const KEYS_MAX = 8
+const MAX_KEYS = 8
 
 /** A key of a cluster, and the 8 hexadecimal digits by which people and packets name it. */
 export interface Key {
   readonly id: string
   readonly bytes: Buffer
   /** The key of the marks on datagrams: see `Datagrams`. */
-  readonly marking: readonly [number, number]
+  readonly markKey: readonly [number, number]
 }
 
 /** A new key for a cluster: 32 random bytes in base64. */
@@ -25,7 +30,7 @@ export function newKey(): string {
  * Reads a key: 32 bytes, or their base64.
  * @throws GyreError `BAD_OPTION`, without the key in its message
  */
-export function keyOf(given: string | Uint8Array): Key {
+export function parseKey(given: string | Uint8Array): Key {
   const text = typeof given === 'string' ? given.trim() : undefined
   const bytes = Buffer.from(text === undefined ? bytesOf(given) : Buffer.from(text, 'base64'))
   // Other tools write - and _ for + and /.
@@ -40,8 +45,8 @@ export function keyOf(given: string | Uint8Array): Key {
     return createHmac('sha256', bytes).update(purpose).digest()
   }
   const mark = digestOf('gyre mark')
-  const marking = [mark.readInt32LE(0), mark.readInt32LE(4)] as const
-  return { id: digestOf('gyre key id').toString('hex', 0, 4), bytes, marking }
+  const markKey = [mark.readInt32LE(0), mark.readInt32LE(4)] as const
+  return { id: digestOf('gyre key id').toString('hex', 0, 4), bytes, markKey }
 }
 
 function bytesOf(given: unknown): Uint8Array {
@@ -55,25 +60,25 @@ function bytesOf(given: unknown): Uint8Array {
  */
 export class Keyring {
   private keys: ReadonlyMap<string, Key> = new Map()
-  private inUse: Key
+  private activeKey: Key
   /** Keeps the keys of each change, the one in use first, before the change counts. */
-  keep: (keys: readonly Key[]) => Promise<void> = async () => {}
+  persist: (keys: readonly Key[]) => Promise<void> = async () => {}
   /** Called after each change of the keys, or of the one in use. */
-  changed: () => void = () => {}
+  onChange: () => void = () => {}
 
   constructor(keys: readonly Key[]) {
-    this.inUse = keys[0]
+    this.activeKey = keys[0]
     for (const key of keys) this.install(key)
   }
 
   /** The key that we encrypt with. */
-  get used(): Key {
-    return this.inUse
+  get active(): Key {
+    return this.activeKey
   }
 
   /** Keys, the one in use first. */
   get all(): readonly Key[] {
-    return [this.inUse, ...[...this.keys.values()].filter((key) => key !== this.inUse)]
+    return [this.activeKey, ...[...this.keys.values()].filter((key) => key !== this.activeKey)]
   }
 
   /** The ids of all keys. */
@@ -89,19 +94,19 @@ export class Keyring {
    * Makes a change once it is kept. One at a time.
    * @throws GyreError as `step`, and `KEYRING_UNWRITABLE`: the keys stay as they are
    */
-  async alter(step: (keys: Keyring) => void): Promise<void> {
+  async update(step: (keys: Keyring) => void): Promise<void> {
     const altered = new Keyring(this.all)
     step(altered)
     const isSame = altered.all.map(({ id }) => id).join() === this.all.map(({ id }) => id).join()
-    if (!isSame) await this.keep(altered.all)
+    if (!isSame) await this.persist(altered.all)
     step(this)
   }
 
   /** Adds a key to decrypt with. @throws GyreError `BAD_OPTION` over 8 keys */
   install(key: Key): void {
     if (this.keys.has(key.id)) return
-    if (this.keys.size === KEYS_MAX) {
-      throw new OptionError('keys', `expected at most ${KEYS_MAX}; remove old ones first`)
+    if (this.keys.size === MAX_KEYS) {
+      throw new OptionError('keys', `expected at most ${MAX_KEYS}; remove old ones first`)
     }
     this.change([...this.keys.values(), key])
   }
@@ -110,26 +115,27 @@ export class Keyring {
   use(id: string): void {
     const key = this.keys.get(id)
     if (key === undefined) throw new OptionError('keys', `no key ${id} is installed`)
-    if (key === this.inUse) return
-    this.inUse = key
-    this.changed()
+    if (key === this.activeKey) return
+    this.activeKey = key
+    this.onChange()
   }
 
   /** Removes all keys but this one. @throws GyreError `BAD_OPTION` if another one is in use */
   keepOnly(id: string): void {
-    if (id !== this.inUse.id) throw new OptionError('keys', `${this.inUse.id} is in use, not ${id}`)
-    if (this.keys.size > 1) this.change([this.inUse])
+    if (id !== this.activeKey.id)
+      throw new OptionError('keys', `${this.activeKey.id} is in use, not ${id}`)
+    if (this.keys.size > 1) this.change([this.activeKey])
   }
 
   /** Forgets a key. @throws GyreError `BAD_OPTION` if it is in use */
   remove(id: string): void {
-    if (id === this.inUse.id) throw new OptionError('keys', `${id} is in use`)
+    if (id === this.activeKey.id) throw new OptionError('keys', `${id} is in use`)
     if (this.keys.has(id)) this.change([...this.keys.values()].filter((key) => key.id !== id))
   }
 
   private change(keys: readonly Key[]): void {
     this.keys = new Map(keys.map((key) => [key.id, key]))
-    this.changed()
+    this.onChange()
   }
 }
 
@@ -145,7 +151,7 @@ export function keyLines(text: string): string[] {
  */
 export function readKeyring(path: string): readonly Key[] | undefined {
   try {
-    return readReplaced(path, keysIn)
+    return readReplaced(path, readKeys)
   } catch (error) {
     if (error instanceof GyreError) throw error
     const { code } = error as NodeJS.ErrnoException
@@ -154,18 +160,18 @@ export function readKeyring(path: string): readonly Key[] | undefined {
   }
 }
 
-function keysIn(path: string): readonly Key[] | undefined {
+function readKeys(path: string): readonly Key[] | undefined {
   const found = statSync(path)
   const mode = permissiveMode(found, process.platform, true)
-  if (mode !== undefined) takeBack(path, found, mode)
+  if (mode !== undefined) restrictPermissions(path, found, mode)
   if (found.size === 0) return undefined
-  const keys = keyLines(decodeTextFile(readFileSync(path))).map((line) => keyOf(line))
+  const keys = keyLines(decodeTextFile(readFileSync(path))).map((line) => parseKey(line))
   if (keys.length === 0) throw bad(`${path} has no key`)
   return keys
 }
 
 /** Has only us read a file again: Kubernetes lets a volume's group read all files in it, at each mount. */
-function takeBack(path: string, found: Stats, mode: string): void {
+function restrictPermissions(path: string, found: Stats, mode: string): void {
   try {
     if (found.isFile() && mode.endsWith('0')) return chmodSync(path, 0o600)
   } catch {
@@ -181,57 +187,57 @@ function takeBack(path: string, found: Stats, mode: string): void {
  */
 export function writeKeyring(path: string, keys: readonly Key[]): void {
   try {
-    replaceFileSync(path, linesOf(keys))
+    replaceFileSync(path, formatKeys(keys))
   } catch (cause) {
-    throw unwritable(path, cause)
+    throw unwritableError(path, cause)
   }
 }
 
 /** Time for a disk to write a keyring. */
-const WRITE_MS_MAX = 2_000
+const WRITE_TIMEOUT_MS = 2_000
 
 /** Writes the keys of a running member: one change at a time, and each within 2 s. */
 export class KeyringFile {
   private readonly path: string
-  private readonly writeMsMax: number
+  private readonly writeTimeoutMs: number
   private writes: Promise<unknown> = Promise.resolve()
   /** The keys that the member holds. */
-  private kept: readonly Key[]
+  private persisted: readonly Key[]
 
   constructor(
-    { kept }: { readonly kept: readonly Key[] },
-    options: { readonly path: string; readonly writeMsMax?: number },
+    { persisted: kept }: { readonly persisted: readonly Key[] },
+    options: { readonly path: string; readonly writeTimeoutMs?: number },
   ) {
-    this.kept = kept
+    this.persisted = kept
     this.path = options.path
-    this.writeMsMax = options.writeMsMax ?? WRITE_MS_MAX
+    this.writeTimeoutMs = options.writeTimeoutMs ?? WRITE_TIMEOUT_MS
   }
 
   /** Resolves once the keys outlast a loss of power. @throws GyreError `KEYRING_UNWRITABLE` */
-  async keep(keys: readonly Key[]): Promise<void> {
+  async persist(keys: readonly Key[]): Promise<void> {
     try {
-      await within(this.writeMsMax, this.write(keys))
-      this.kept = keys
+      await withWriteTimeout(this.writeTimeoutMs, this.write(keys))
+      this.persisted = keys
     } catch (cause) {
       // Perhaps the file will have the refused keys yet: it gets those that count after that.
-      this.write(this.kept).catch(() => {})
-      throw unwritable(this.path, cause)
+      this.write(this.persisted).catch(() => {})
+      throw unwritableError(this.path, cause)
     }
   }
 
   private write(keys: readonly Key[]): Promise<void> {
-    const writing = this.writes.then(() => replaceFile(this.path, linesOf(keys)))
+    const writing = this.writes.then(() => replaceFile(this.path, formatKeys(keys)))
     this.writes = writing.catch(() => {})
     return writing
   }
 }
 
-function linesOf(keys: readonly Key[]): string {
+function formatKeys(keys: readonly Key[]): string {
   const lines = keys.map(({ bytes }) => bytes.toString('base64'))
   return ['# The keys of a gyre cluster, the one in use first.', ...lines, ''].join('\n')
 }
 
-function unwritable(path: string, cause: unknown): GyreError {
+function unwritableError(path: string, cause: unknown): GyreError {
   const { code } = cause as NodeJS.ErrnoException
   return new GyreError('KEYRING_UNWRITABLE', `cannot write ${path}: ${code}`, { cause })
 }

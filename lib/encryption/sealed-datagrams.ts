@@ -6,10 +6,10 @@ import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 const CIPHER = 'aes-256-gcm'
 const TAG_BYTES = 16
 const NONCE_BYTES = 12
-const COUNT_MAX = 2 ** 48
+const MAX_COUNT = 2 ** 48
 
 /** Derives a key for one purpose (HKDF-SHA256, RFC 5869). The cluster's own key encrypts nothing. */
-export function derive(key: Buffer, salt: Uint8Array, purpose: string): Buffer {
+export function deriveKey(key: Buffer, salt: Uint8Array, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', key, salt, `gyre 1 ${purpose}`, 32))
 }
 
@@ -18,7 +18,7 @@ export function derive(key: Buffer, salt: Uint8Array, purpose: string): Buffer {
  * time in it, in seconds, not even after a machine was put back to an earlier state.
  */
 export function nonceOf(count: number, seconds: number = 0): Buffer {
-  assert(Number.isInteger(count) && count < COUNT_MAX, 'a count of 48 bits', count)
+  assert(Number.isInteger(count) && count < MAX_COUNT, 'a count of 48 bits', count)
   const nonce = Buffer.alloc(NONCE_BYTES)
   nonce.writeUInt32BE(seconds, 0)
   nonce.writeUIntBE(count, NONCE_BYTES - 6, 6)
@@ -26,7 +26,7 @@ export function nonceOf(count: number, seconds: number = 0): Buffer {
 }
 
 /** Key, nonce and context that a message is encrypted with. */
-interface Sealing {
+interface CipherParams {
   readonly key: Buffer
   readonly nonce: Buffer
   /** Bytes that both sides know, and that are authenticated too. */
@@ -34,33 +34,37 @@ interface Sealing {
 }
 
 /** Encrypts `text` with AES-256-GCM. Returns `head` as it is, the encrypted text and its tag. */
-export function seal({ key, nonce, context }: Sealing, head: Uint8Array, text: Uint8Array): Buffer {
+export function encrypt(
+  { key, nonce, context }: CipherParams,
+  head: Uint8Array,
+  plaintext: Uint8Array,
+): Buffer {
   const cipher = createCipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES })
   cipher.setAAD(context)
-  return Buffer.concat([head, cipher.update(text), cipher.final(), cipher.getAuthTag()])
+  return Buffer.concat([head, cipher.update(plaintext), cipher.final(), cipher.getAuthTag()])
 }
 
 /**
  * Decrypts what `seal` returned; the head in front has `headBytes` bytes. Undefined if the key is
  * wrong or a single bit was changed.
  */
-export function open(
-  { key, nonce, context }: Sealing,
+export function decrypt(
+  { key, nonce, context }: CipherParams,
   headBytes: number,
-  sealed: Uint8Array,
+  encrypted: Uint8Array,
 ): Buffer | undefined {
-  const end = sealed.length - TAG_BYTES
+  const end = encrypted.length - TAG_BYTES
   if (end < headBytes) return undefined
   const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES })
   decipher.setAAD(context)
-  decipher.setAuthTag(sealed.subarray(end))
-  const text = decipher.update(sealed.subarray(headBytes, end))
+  decipher.setAuthTag(encrypted.subarray(end))
+  const plaintext = decipher.update(encrypted.subarray(headBytes, end))
   try {
     decipher.final()
   } catch {
     return undefined
   }
-  return text
+  return plaintext
 }
 
 /**
@@ -78,30 +82,30 @@ export function open(
  * less than it costs to receive it. A recorded packet that is changed and sent again has a counter that is
  * used up.
  */
-const SEALED = 0
+const ENCRYPTED_MARKER = 0
 const VERSION = 1
-const KEY_AT = 2
-const SALT_AT = 6
-const COUNTER_AT = 14
-const TIME_AT = 20
-const MARK_AT = 24
-const HEAD_BYTES = 28
+const KEY_ID_OFFSET = 2
+const SALT_OFFSET = 6
+const COUNTER_OFFSET = 14
+const TIME_OFFSET = 20
+const MARK_OFFSET = 24
+const HEADER_BYTES = 28
 /**
  * The most by which a datagram's time may differ from our clock: half a day, which is
  * half the default of `tombstoneMs`.
  */
-const AGE_SECONDS_MAX = 43_200
+const MAX_AGE_SECONDS = 43_200
 /** A clock that moves by more from one datagram to the next has jumped, or the member was silent. */
-const JUMP_SECONDS = 60
+const CLOCK_JUMP_SECONDS = 60
 /** Bytes that sealing adds to a datagram. */
-export const SEAL_BYTES: number = HEAD_BYTES + TAG_BYTES
+export const ENCRYPTION_OVERHEAD_BYTES: number = HEADER_BYTES + TAG_BYTES
 /** Senders whose keys and counters are kept, one for each run of a process. The oldest goes first. */
-const SENDERS_MAX = 131_072
+const MAX_SENDERS = 131_072
 
 /** Reasons to drop a datagram. */
-export type Dropped = 'unsealed' | 'key' | 'replay' | 'damaged'
+export type DropReason = 'unsealed' | 'key' | 'replay' | 'damaged'
 /** The decrypted packet, or why the datagram was dropped. */
-export type Opened = Uint8Array | Dropped
+export type DecryptResult = Uint8Array | DropReason
 
 interface SenderKey {
   readonly key: Buffer
@@ -109,7 +113,7 @@ interface SenderKey {
 }
 
 /** Gives random numbers and the time. */
-export interface SealWorld {
+export interface CipherRuntime {
   /** 32 random bits. They must give a salt that this cluster has never seen, or nonces would repeat. */
   random(): number
   /** Seconds since 2026-01-01 UTC by the wall clock. */
@@ -117,77 +121,78 @@ export interface SealWorld {
 }
 
 /** Encrypts (seals) the datagrams of one member, and decrypts (opens) those of the others. */
-export class Datagrams {
+export class DatagramCipher {
   private readonly keyring: Keyring
-  private readonly head = Buffer.alloc(HEAD_BYTES)
+  private readonly head = Buffer.alloc(HEADER_BYTES)
   /** The head without its mark, and the cluster's name. */
   private readonly context: Buffer
-  private readonly words = new Int32Array((MARK_AT + TAG_BYTES) / 4)
+  private readonly words = new Int32Array((MARK_OFFSET + TAG_BYTES) / 4)
   private used: Key | undefined
-  private usedKey: Buffer = this.head
+  private sessionKey: Buffer = this.head
   private counter = 0
-  private seconds = -JUMP_SECONDS
-  private readonly world: SealWorld
+  private seconds = -CLOCK_JUMP_SECONDS
+  private readonly world: CipherRuntime
   /** Keys of other senders, by key id and salt. */
   private readonly senders = new Map<string, SenderKey>()
 
   constructor(
-    parts: { readonly keyring: Keyring; readonly world: SealWorld },
+    parts: { readonly keyring: Keyring; readonly world: CipherRuntime },
     { cluster }: { readonly cluster: string },
   ) {
     this.keyring = parts.keyring
-    this.context = Buffer.concat([Buffer.alloc(MARK_AT), Buffer.from(cluster)])
+    this.context = Buffer.concat([Buffer.alloc(MARK_OFFSET), Buffer.from(cluster)])
     this.world = parts.world
-    this.head[0] = SEALED
+    this.head[0] = ENCRYPTED_MARKER
     this.head[1] = VERSION
   }
 
-  seal(text: Uint8Array): Buffer {
+  encrypt(plaintext: Uint8Array): Buffer {
     const { head, context } = this
     const seconds = this.world.epochSeconds()
     const key = this.keyFor(seconds)
     this.counter++
-    head.writeUIntBE(this.counter, COUNTER_AT, 6)
-    head.writeUInt32BE(seconds, TIME_AT)
-    head.copy(context, 0, 0, MARK_AT)
+    head.writeUIntBE(this.counter, COUNTER_OFFSET, 6)
+    head.writeUInt32BE(seconds, TIME_OFFSET)
+    head.copy(context, 0, 0, MARK_OFFSET)
     const nonce = nonceOf(this.counter, seconds)
-    const sealed = seal({ key: this.usedKey, nonce, context }, head, text)
-    sealed.writeInt32LE(this.markOf(key, sealed), MARK_AT)
-    return sealed
+    const encrypted = encrypt({ key: this.sessionKey, nonce, context }, head, plaintext)
+    encrypted.writeInt32LE(this.markOf(key, encrypted), MARK_OFFSET)
+    return encrypted
   }
 
-  open(bytes: Uint8Array): Opened {
-    const sealed = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    if (sealed[0] !== SEALED || sealed[1] !== VERSION) return 'unsealed'
-    if (sealed.length < SEAL_BYTES) return 'key'
+  decrypt(bytes: Uint8Array): DecryptResult {
+    const encrypted = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+    if (encrypted[0] !== ENCRYPTED_MARKER || encrypted[1] !== VERSION) return 'unsealed'
+    if (encrypted.length < ENCRYPTION_OVERHEAD_BYTES) return 'key'
     // A removed key opens nothing any more, not even for senders whose derived key we still remember.
-    const key = this.keyring.find(sealed.toString('hex', KEY_AT, SALT_AT))
-    if (key === undefined || sealed.readInt32LE(MARK_AT) !== this.markOf(key, sealed)) return 'key'
-    const counter = sealed.readUIntBE(COUNTER_AT, 6)
-    const seconds = sealed.readUInt32BE(TIME_AT)
-    if (Math.abs(this.world.epochSeconds() - seconds) > AGE_SECONDS_MAX) return 'replay'
-    const from = sealed.toString('latin1', KEY_AT, COUNTER_AT)
+    const key = this.keyring.find(encrypted.toString('hex', KEY_ID_OFFSET, SALT_OFFSET))
+    if (key === undefined || encrypted.readInt32LE(MARK_OFFSET) !== this.markOf(key, encrypted))
+      return 'key'
+    const counter = encrypted.readUIntBE(COUNTER_OFFSET, 6)
+    const seconds = encrypted.readUInt32BE(TIME_OFFSET)
+    if (Math.abs(this.world.epochSeconds() - seconds) > MAX_AGE_SECONDS) return 'replay'
+    const from = encrypted.toString('latin1', KEY_ID_OFFSET, COUNTER_OFFSET)
     const known = this.senders.get(from)
     if (known?.window.isNew(counter) === false) return 'replay'
-    const sender = known ?? { key: this.derived(key, sealed), window: new ReplayWindow() }
-    sealed.copy(this.context, 0, 0, MARK_AT)
-    const sealing = { key: sender.key, nonce: nonceOf(counter, seconds), context: this.context }
-    const text = open(sealing, HEAD_BYTES, sealed)
-    if (text === undefined) return 'key'
+    const sender = known ?? { key: this.sessionKeyOf(key, encrypted), window: new ReplayWindow() }
+    encrypted.copy(this.context, 0, 0, MARK_OFFSET)
+    const params = { key: sender.key, nonce: nonceOf(counter, seconds), context: this.context }
+    const plaintext = decrypt(params, HEADER_BYTES, encrypted)
+    if (plaintext === undefined) return 'key'
     // Remember the sender only now that its datagram has proved that it holds a cluster key.
     if (known === undefined) this.remember(from, sender)
-    sender.window.take(counter)
-    return text
+    sender.window.accept(counter)
+    return plaintext
   }
 
   /** Encrypts a datagram for a peer. */
-  sealFor(_to: string, text: Uint8Array): Buffer {
-    return this.seal(text)
+  encryptFor(_to: string, plaintext: Uint8Array): Buffer {
+    return this.encrypt(plaintext)
   }
 
   /** Decrypts a datagram that has come from a peer. */
-  openFrom(_from: string, bytes: Uint8Array): Opened {
-    return this.open(bytes)
+  decryptFrom(_from: string, bytes: Uint8Array): DecryptResult {
+    return this.decrypt(bytes)
   }
 
   /**
@@ -196,33 +201,33 @@ export class Datagrams {
    */
   private keyFor(seconds: number): Key {
     const { head, keyring } = this
-    const hasJumped = Math.abs(seconds - this.seconds) >= JUMP_SECONDS
+    const hasJumped = Math.abs(seconds - this.seconds) >= CLOCK_JUMP_SECONDS
     this.seconds = seconds
-    if (hasJumped) for (const at of [0, 4]) head.writeInt32LE(this.world.random(), SALT_AT + at)
-    const { used } = keyring
+    if (hasJumped) for (const at of [0, 4]) head.writeInt32LE(this.world.random(), SALT_OFFSET + at)
+    const { active: used } = keyring
     if (hasJumped || used !== this.used) {
       this.used = used
-      head.write(used.id, KEY_AT, 'hex')
-      this.usedKey = this.derived(used, head)
+      head.write(used.id, KEY_ID_OFFSET, 'hex')
+      this.sessionKey = this.sessionKeyOf(used, head)
     }
     return used
   }
 
-  private derived(key: Key, head: Buffer): Buffer {
-    return derive(key.bytes, head.subarray(SALT_AT, COUNTER_AT), 'datagrams')
+  private sessionKeyOf(key: Key, head: Buffer): Buffer {
+    return deriveKey(key.bytes, head.subarray(SALT_OFFSET, COUNTER_OFFSET), 'datagrams')
   }
 
-  private markOf(key: Key, sealed: Buffer): number {
+  private markOf(key: Key, encrypted: Buffer): number {
     const { words } = this
-    const heads = MARK_AT / 4
-    const tagAt = sealed.length - TAG_BYTES
-    for (let i = 0; i < heads; i++) words[i] = sealed.readInt32LE(4 * i)
-    for (let i = 0; i < TAG_BYTES / 4; i++) words[heads + i] = sealed.readInt32LE(tagAt + 4 * i)
-    return halfSipHash(key.marking, words)
+    const heads = MARK_OFFSET / 4
+    const tagAt = encrypted.length - TAG_BYTES
+    for (let i = 0; i < heads; i++) words[i] = encrypted.readInt32LE(4 * i)
+    for (let i = 0; i < TAG_BYTES / 4; i++) words[heads + i] = encrypted.readInt32LE(tagAt + 4 * i)
+    return halfSipHash(key.markKey, words)
   }
 
   private remember(from: string, sender: SenderKey): void {
-    if (this.senders.size === SENDERS_MAX) {
+    if (this.senders.size === MAX_SENDERS) {
       this.senders.delete(this.senders.keys().next().value as string)
     }
     this.senders.set(from, sender)
@@ -236,9 +241,9 @@ export class Datagrams {
 const KEY_FIELD = Buffer.of(0xa5, 0x06)
 const KEY_FIELD_BYTES = 6
 /** Peers of which it is remembered whether they have keys. */
-const PEERS_MAX = 65_536
+const MAX_PEERS = 65_536
 /** For so long after a peer without keys was met, others may have none either. */
-const WITHOUT_KEYS_SECONDS = 60
+const PLAINTEXT_PEER_SECONDS = 60
 
 /**
  * The datagrams of a member with keys whose cluster is only being given them, so that others have none yet.
@@ -248,16 +253,16 @@ const WITHOUT_KEYS_SECONDS = 60
  *     a clear one that ends with a key's id    it has keys, and does not know yet that we do
  *     any other clear one                      it has none: ours are clear, and end with our key's id
  */
-export class MixedDatagrams extends Datagrams {
+export class MixedModeDatagramCipher extends DatagramCipher {
   private readonly keys: Keyring
-  private readonly clock: SealWorld
+  private readonly clock: CipherRuntime
   private readonly checksums: boolean
   private readonly peers = new Map<string, boolean>()
-  private withoutKeysAt = -Infinity
+  private plaintextPeerSeenAt = -Infinity
 
   /** `checksums`: clear datagrams have one, as those of `CheckedTransport`. */
   constructor(
-    parts: { readonly keyring: Keyring; readonly world: SealWorld },
+    parts: { readonly keyring: Keyring; readonly world: CipherRuntime },
     { cluster, checksums }: { readonly cluster: string; readonly checksums: boolean },
   ) {
     super(parts, { cluster })
@@ -266,33 +271,34 @@ export class MixedDatagrams extends Datagrams {
     this.checksums = checksums
   }
 
-  override sealFor(to: string, text: Uint8Array): Buffer {
+  override encryptFor(to: string, plaintext: Uint8Array): Buffer {
     const { keys, clock } = this
-    const isAmongOthers = clock.epochSeconds() - this.withoutKeysAt > WITHOUT_KEYS_SECONDS
-    if (this.peers.get(to) ?? isAmongOthers) return this.seal(text)
-    const clear = Buffer.concat([text, KEY_FIELD, Buffer.from(keys.used.id, 'hex')])
+    const encryptsByDefault =
+      clock.epochSeconds() - this.plaintextPeerSeenAt > PLAINTEXT_PEER_SECONDS
+    if (this.peers.get(to) ?? encryptsByDefault) return this.encrypt(plaintext)
+    const clear = Buffer.concat([plaintext, KEY_FIELD, Buffer.from(keys.active.id, 'hex')])
     return this.checksums ? withChecksum(clear) : clear
   }
 
-  override openFrom(from: string, bytes: Uint8Array): Opened {
-    const opened = this.open(bytes)
-    if (opened !== 'unsealed') {
-      if (typeof opened !== 'string') this.meet(from, true)
-      return opened
+  override decryptFrom(from: string, bytes: Uint8Array): DecryptResult {
+    const decrypted = this.decrypt(bytes)
+    if (decrypted !== 'unsealed') {
+      if (typeof decrypted !== 'string') this.recordPeer(from, true)
+      return decrypted
     }
-    const text = this.checksums ? withoutChecksum(bytes) : bytes
-    if (text === undefined) return 'damaged'
-    const end = Buffer.from(text.subarray(-KEY_FIELD_BYTES))
+    const plaintext = this.checksums ? withoutChecksum(bytes) : bytes
+    if (plaintext === undefined) return 'damaged'
+    const end = Buffer.from(plaintext.subarray(-KEY_FIELD_BYTES))
     const hasKeys =
       end.indexOf(KEY_FIELD) === 0 && this.keys.find(end.toString('hex', 2)) !== undefined
-    this.meet(from, hasKeys)
-    return hasKeys ? text.subarray(0, -KEY_FIELD_BYTES) : text
+    this.recordPeer(from, hasKeys)
+    return hasKeys ? plaintext.subarray(0, -KEY_FIELD_BYTES) : plaintext
   }
 
   /** Notes whether a peer has keys. */
-  meet(peer: string, hasKeys: boolean): void {
-    if (!hasKeys) this.withoutKeysAt = this.clock.epochSeconds()
-    if (this.peers.size === PEERS_MAX) this.peers.clear()
+  recordPeer(peer: string, hasKeys: boolean): void {
+    if (!hasKeys) this.plaintextPeerSeenAt = this.clock.epochSeconds()
+    if (this.peers.size === MAX_PEERS) this.peers.clear()
     this.peers.set(peer, hasKeys)
   }
 }
@@ -347,18 +353,18 @@ function rotated(word: number, by: number): number {
 }
 
 /** A counter that is this far behind the newest one, or further, is refused. */
-export const WINDOW = 1_024
+export const WINDOW_SIZE = 1_024
 
 /** Detects replays: accepts each counter of one sender once (RFC 4303, appendix A2). */
 export class ReplayWindow {
   private newest = -1
-  private readonly seen = new Uint32Array(WINDOW >> 5)
+  private readonly seen = new Uint32Array(WINDOW_SIZE >> 5)
 
   /** Accepts a counter. False: it was accepted before, or is too old to tell. */
-  take(counter: number): boolean {
+  accept(counter: number): boolean {
     if (!this.isNew(counter)) return false
     if (counter > this.newest) this.advance(counter)
-    const place = counter % WINDOW
+    const place = counter % WINDOW_SIZE
     this.seen[place >> 5] |= 1 << (place & 31)
     return true
   }
@@ -366,13 +372,15 @@ export class ReplayWindow {
   /** Whether `take` would accept a counter. */
   isNew(counter: number): boolean {
     if (counter > this.newest) return true
-    const place = counter % WINDOW
-    return counter > this.newest - WINDOW && (this.seen[place >> 5] & (1 << (place & 31))) === 0
+    const place = counter % WINDOW_SIZE
+    return (
+      counter > this.newest - WINDOW_SIZE && (this.seen[place >> 5] & (1 << (place & 31))) === 0
+    )
   }
 
   private advance(counter: number): void {
-    for (let next = Math.max(this.newest + 1, counter - WINDOW + 1); next <= counter; next++) {
-      const place = next % WINDOW
+    for (let next = Math.max(this.newest + 1, counter - WINDOW_SIZE + 1); next <= counter; next++) {
+      const place = next % WINDOW_SIZE
       this.seen[place >> 5] &= ~(1 << (place & 31))
     }
     this.newest = counter

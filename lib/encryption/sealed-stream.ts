@@ -1,5 +1,5 @@
 import type { Stream } from '../transport/index.js'
-import { derive, type Dropped, nonceOf, open, seal } from './sealed-datagrams.js'
+import { deriveKey, type DropReason, nonceOf, decrypt, encrypt } from './sealed-datagrams.js'
 import type { Key, Keyring } from './keyring.js'
 
 /**
@@ -14,7 +14,7 @@ const SALT_BYTES = 16
 const HELLO_BYTES = 5 + SALT_BYTES
 
 /** A way to talk with a peer that has no keys. */
-export interface ClearWay {
+export interface PlaintextFallback {
   /** Opens the stream again: the peer has closed the first one, which it could not read. */
   readonly again?: () => Promise<Stream>
   /** Called once it is known whether the peer has keys. */
@@ -22,18 +22,18 @@ export interface ClearWay {
 }
 
 /** Collaborators of a stream, from the member that it belongs to. */
-export interface StreamParts {
+export interface EncryptedStreamDeps {
   readonly inner: Stream
   readonly keyring: Keyring
   /** The cluster's name. */
-  readonly name: Buffer
+  readonly clusterName: Buffer
   readonly random: () => number
   /** Called for each frame that could not be decrypted, to count it. */
-  readonly refused: (why: Dropped) => void
+  readonly onDropped: (why: DropReason) => void
   /** Whether no stream with this salt has been opened to us before. */
-  readonly isNew: (salt: string) => boolean
+  readonly recordSalt: (salt: string) => boolean
   /** Undefined: a peer without keys is refused. */
-  readonly clear?: ClearWay | undefined
+  readonly fallback?: PlaintextFallback | undefined
 }
 
 /**
@@ -45,11 +45,11 @@ export interface StreamParts {
  * With `clear`, the first answer may be a refusal for want of keys: then all is said again, unencrypted, on a
  * new stream.
  */
-export class SealedStream implements Stream {
-  private readonly parts: StreamParts
+export class EncryptedStream implements Stream {
+  private readonly parts: EncryptedStreamDeps
   private inner: Stream
   private isClosed = false
-  private readonly opener: boolean
+  private readonly isInitiator: boolean
   /** Messages of the opener that have no answer yet; only with `clear`. */
   private unanswered: Uint8Array[] = []
   isClear = false
@@ -61,77 +61,78 @@ export class SealedStream implements Stream {
   private readonly waiting: Uint8Array[] = []
 
   /** `keyId` is the key to use on a stream that we opened; undefined on one that was opened to us. */
-  constructor(parts: StreamParts, { keyId }: { readonly keyId: string | undefined }) {
+  constructor(parts: EncryptedStreamDeps, { keyId }: { readonly keyId: string | undefined }) {
     this.parts = parts
     this.inner = parts.inner
-    this.opener = keyId !== undefined
+    this.isInitiator = keyId !== undefined
     if (keyId !== undefined) this.key = parts.keyring.find(keyId)
   }
 
   /** The opener's second message waits for the first answer: its key needs the salt in there. */
   send(message: Uint8Array): void {
     if (this.isClear) return this.inner.send(message)
-    if (this.parts.clear?.again && this.received === 0) this.unanswered.push(message)
+    if (this.parts.fallback?.again && this.received === 0) this.unanswered.push(message)
     this.encrypt(message)
   }
 
   private encrypt(message: Uint8Array): void {
     const { inner } = this
-    const { name } = this.parts
+    const { clusterName: name } = this.parts
     const first = this.ourSalt === undefined
-    this.ourSalt ??= this.salt()
+    this.ourSalt ??= this.newSalt()
     const { key, ourSalt } = this
     if (key === undefined) return
     const id = Buffer.from(key.id, 'hex')
     const head = first ? Buffer.concat([Buffer.of(HELLO), id, ourSalt]) : Buffer.of(MORE)
-    const sealingKey = this.derived(key, this.opener, this.sent)
-    if (sealingKey === undefined) this.waiting.push(message)
+    const messageKey = this.keyForMessage(key, this.isInitiator, this.sent)
+    if (messageKey === undefined) this.waiting.push(message)
     else {
       const context = Buffer.concat([head, name])
-      inner.send(seal({ key: sealingKey, nonce: nonceOf(this.sent++), context }, head, message))
+      inner.send(encrypt({ key: messageKey, nonce: nonceOf(this.sent++), context }, head, message))
     }
   }
 
   async receive(timeoutMs: number): Promise<Uint8Array | undefined> {
-    const { refused, clear } = this.parts
+    const { onDropped: refused, fallback: clear } = this.parts
     const { inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
     // Only refusals come unencrypted, since the side that is refused has no key to read anything else.
-    const refusedUs = this.opener && this.received === 0 ? readRefusal(frame) : undefined
+    const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
       return refusedUs.reason === REASONS[NOT_SEALED] && clear?.again
-        ? this.beginAgain(clear.again, timeoutMs)
+        ? this.retryInPlaintext(clear.again, timeoutMs)
         : frame
     }
-    if (!this.opener && this.received === 0 && clear && frame[0] > MORE) {
+    if (!this.isInitiator && this.received === 0 && clear && frame[0] > MORE) {
       this.isClear = true
       return frame
     }
-    const opened = this.open(frame)
-    if (opened !== undefined && this.isReplay()) {
+    const plaintext = this.decryptFrame(frame)
+    if (plaintext !== undefined && this.isReplay()) {
       refused('replay')
       inner.close()
       return undefined
     }
-    if (opened !== undefined) {
+    if (plaintext !== undefined) {
       if (this.received === 1) clear?.met?.(true)
       this.unanswered = []
       for (const message of this.waiting.splice(0)) this.encrypt(message)
-      return opened
+      return plaintext
     }
-    const unsealed = frame[0] > MORE
-    refused(unsealed ? 'unsealed' : 'key')
-    if (!this.opener && this.received === 0) inner.send(refusal(unsealed ? UNSEALED : UNKNOWN_KEY))
+    const isPlaintext = frame[0] > MORE
+    refused(isPlaintext ? 'unsealed' : 'key')
+    if (!this.isInitiator && this.received === 0)
+      inner.send(refusal(isPlaintext ? UNSEALED : UNKNOWN_KEY))
     inner.close()
     return undefined
   }
 
-  private async beginAgain(
+  private async retryInPlaintext(
     again: () => Promise<Stream>,
     timeoutMs: number,
   ): Promise<Uint8Array | undefined> {
-    this.parts.clear?.met?.(false)
+    this.parts.fallback?.met?.(false)
     this.inner.close()
     const inner = await again().catch(() => undefined)
     if (inner === undefined) return undefined
@@ -165,11 +166,11 @@ export class SealedStream implements Stream {
 
   /** Whether this is the opening of a stream that was opened before: somebody plays what was recorded. */
   private isReplay(): boolean {
-    if (this.opener || this.received > 1) return false
-    return !this.parts.isNew((this.theirSalt as Buffer).toString('latin1'))
+    if (this.isInitiator || this.received > 1) return false
+    return !this.parts.recordSalt((this.theirSalt as Buffer).toString('latin1'))
   }
 
-  private open(frame: Uint8Array): Uint8Array | undefined {
+  private decryptFrame(frame: Uint8Array): Uint8Array | undefined {
     const first = this.received === 0
     if (frame[0] !== (first ? HELLO : MORE) || (first && frame.length < HELLO_BYTES))
       return undefined
@@ -177,11 +178,11 @@ export class SealedStream implements Stream {
       this.key ??= this.parts.keyring.find(Buffer.from(frame.subarray(1, 5)).toString('hex'))
       this.theirSalt = Buffer.from(frame.subarray(5, HELLO_BYTES))
     }
-    const key = this.key && this.derived(this.key, !this.opener, this.received)
+    const key = this.key && this.keyForMessage(this.key, !this.isInitiator, this.received)
     if (key === undefined) return undefined
     const headBytes = first ? HELLO_BYTES : 1
-    const context = Buffer.concat([frame.subarray(0, headBytes), this.parts.name])
-    const text = open({ key, nonce: nonceOf(this.received), context }, headBytes, frame)
+    const context = Buffer.concat([frame.subarray(0, headBytes), this.parts.clusterName])
+    const text = decrypt({ key, nonce: nonceOf(this.received), context }, headBytes, frame)
     if (text !== undefined) this.received++
     return text
   }
@@ -190,21 +191,21 @@ export class SealedStream implements Stream {
    * The key for message number `count` of the opener or of the answering side; undefined while a
    * salt that it needs has not come.
    */
-  private derived(key: Key, byOpener: boolean, count: number): Buffer | undefined {
-    const [openers, answerers] = this.opener
+  private keyForMessage(key: Key, fromInitiator: boolean, count: number): Buffer | undefined {
+    const [initiatorSalt, responderSalt] = this.isInitiator
       ? [this.ourSalt, this.theirSalt]
       : [this.theirSalt, this.ourSalt]
-    if (openers === undefined) return undefined
-    if (byOpener && count === 0) return derive(key.bytes, openers, 'stream open')
-    if (answerers === undefined) return undefined
-    const salts = Buffer.concat([openers, answerers])
-    return derive(key.bytes, salts, byOpener ? 'stream on' : 'stream answer')
+    if (initiatorSalt === undefined) return undefined
+    if (fromInitiator && count === 0) return deriveKey(key.bytes, initiatorSalt, 'stream open')
+    if (responderSalt === undefined) return undefined
+    const salts = Buffer.concat([initiatorSalt, responderSalt])
+    return deriveKey(key.bytes, salts, fromInitiator ? 'stream on' : 'stream answer')
   }
 
-  private salt(): Buffer {
-    const salt = Buffer.alloc(SALT_BYTES)
-    for (let at = 0; at < SALT_BYTES; at += 4) salt.writeInt32LE(this.parts.random(), at)
-    return salt
+  private newSalt(): Buffer {
+    const newSalt = Buffer.alloc(SALT_BYTES)
+    for (let at = 0; at < SALT_BYTES; at += 4) newSalt.writeInt32LE(this.parts.random(), at)
+    return newSalt
   }
 }
 
@@ -216,7 +217,7 @@ const UNSEALED = 2
 const NOT_SEALED = 3
 
 const REASONS = ['', 'UNKNOWN_KEY', 'UNSEALED', 'NOT_SEALED']
-const SENTENCES = [
+const MESSAGES = [
   '',
   'it has none of our keys, or its cluster has another name',
   'it talks only to members with its key (option keys)',
@@ -230,20 +231,20 @@ function refusal(reason: number): Uint8Array {
 /** Reason why the other side refused an encrypted stream: a code, and a sentence for people. */
 export interface KeyRefusal {
   readonly reason: string
-  readonly sentence: string
+  readonly message: string
 }
 
 /** Reads a refusal; undefined if the frame is something else. */
 export function readRefusal(frame: Uint8Array): KeyRefusal | undefined {
   const reason = REASONS[frame[1]]
   if (frame.length !== 2 || frame[0] !== REFUSED || !reason) return undefined
-  return { reason, sentence: SENTENCES[frame[1]] }
+  return { reason, message: MESSAGES[frame[1]] }
 }
 
 /** Whether the first frame of a stream is encrypted, so that its sender has keys. */
-export function isSealed(frame: Uint8Array): boolean {
+export function isEncryptedFrame(frame: Uint8Array): boolean {
   return frame[0] === 0
 }
 
 /** The answer of a member without keys to an encrypted first frame. */
-export const notSealed: Uint8Array = refusal(NOT_SEALED)
+export const NO_KEYS_REFUSAL: Uint8Array = refusal(NOT_SEALED)

@@ -1,16 +1,21 @@
 import type { Endpoint } from '../base/endpoint.js'
 import type { Receiver, Stream, Transport, TransportFailures } from '../transport/index.js'
-import { Datagrams, type Dropped, MixedDatagrams, type SealWorld } from './sealed-datagrams.js'
+import {
+  DatagramCipher,
+  type DropReason,
+  MixedModeDatagramCipher,
+  type CipherRuntime,
+} from './sealed-datagrams.js'
 import type { Keyring } from './keyring.js'
-import { type ClearWay, SealedStream } from './sealed-stream.js'
+import { type PlaintextFallback, EncryptedStream } from './sealed-stream.js'
 
 /** Salts of streams that are remembered. */
-const SALTS_MAX = 65_536
+const MAX_SALTS = 65_536
 
 interface SealingParts {
   readonly inner: Transport
   readonly keyring: Keyring
-  readonly world: SealWorld
+  readonly world: CipherRuntime
 }
 
 interface SealingOptions {
@@ -28,21 +33,21 @@ interface SealingOptions {
  * cluster's name is authenticated with each message, so clusters with the same key stay apart. What
  * cannot be decrypted is counted and dropped.
  */
-export class SealedTransport implements Transport {
+export class EncryptedTransport implements Transport {
   readonly failures: TransportFailures
   private readonly parts: SealingParts
   private readonly name: Buffer
-  private readonly datagrams: Datagrams
+  private readonly cipher: DatagramCipher
   /** Undefined: peers without keys are refused. */
-  private readonly mixed: MixedDatagrams | undefined
-  private readonly salts = new Salts(SALTS_MAX)
+  private readonly mixed: MixedModeDatagramCipher | undefined
+  private readonly salts = new SaltReplayCache(MAX_SALTS)
 
   constructor(parts: SealingParts, { cluster, mixed }: SealingOptions) {
     this.parts = parts
     this.name = Buffer.from(cluster)
     this.failures = parts.inner.failures
-    this.mixed = mixed && new MixedDatagrams(parts, { cluster, ...mixed })
-    this.datagrams = this.mixed ?? new Datagrams(parts, { cluster })
+    this.mixed = mixed && new MixedModeDatagramCipher(parts, { cluster, ...mixed })
+    this.cipher = this.mixed ?? new DatagramCipher(parts, { cluster })
   }
 
   get endpoint(): Endpoint {
@@ -52,8 +57,8 @@ export class SealedTransport implements Transport {
   start(receiver: Receiver): void {
     this.parts.inner.start({
       datagram: (from, bytes) => {
-        const opened = this.datagrams.openFrom(from, bytes)
-        if (typeof opened === 'string') this.count(opened)
+        const opened = this.cipher.decryptFrom(from, bytes)
+        if (typeof opened === 'string') this.countDrop(opened)
         else receiver.datagram(from, opened)
       },
       stream: (stream) => receiver.stream(this.sealed(stream, undefined, this.mixed && {})),
@@ -61,7 +66,7 @@ export class SealedTransport implements Transport {
   }
 
   send(to: Endpoint, bytes: Uint8Array, length: number): void {
-    const sealed = this.datagrams.sealFor(to, bytes.subarray(0, length))
+    const sealed = this.cipher.encryptFor(to, bytes.subarray(0, length))
     this.parts.inner.send(to, sealed, sealed.length)
   }
 
@@ -70,18 +75,18 @@ export class SealedTransport implements Transport {
     const stream = await inner.connect(to, timeoutMs)
     // Who names a key wants an encrypted stream: it may carry another key.
     if (keyId !== undefined || this.mixed === undefined) {
-      return this.sealed(stream, keyId ?? keyring.used.id)
+      return this.sealed(stream, keyId ?? keyring.active.id)
     }
     const { mixed } = this
     const clear = {
       again: (): Promise<Stream> => inner.connect(to, timeoutMs),
-      met: (hasKeys: boolean): void => mixed.meet(to, hasKeys),
+      met: (hasKeys: boolean): void => mixed.recordPeer(to, hasKeys),
     }
-    return this.sealed(stream, keyring.used.id, clear)
+    return this.sealed(stream, keyring.active.id, clear)
   }
 
   get keyIds(): readonly string[] {
-    const { used, ids } = this.parts.keyring
+    const { active: used, ids } = this.parts.keyring
     return [used.id, ...ids.filter((id) => id !== used.id)]
   }
 
@@ -98,16 +103,27 @@ export class SealedTransport implements Transport {
   }
 
   /** `keyId` is the key for a stream that we open; undefined for one that was opened to us. */
-  private sealed(inner: Stream, keyId: string | undefined, clear?: ClearWay): Stream {
+  private sealed(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
     const { name } = this
     const { keyring, world } = this.parts
     const random = (): number => world.random()
-    const refused = (why: Dropped): void => this.count(why)
-    const isNew = (salt: string): boolean => this.salts.note(salt)
-    return new SealedStream({ inner, keyring, name, random, refused, isNew, clear }, { keyId })
+    const refused = (why: DropReason): void => this.countDrop(why)
+    const isNew = (salt: string): boolean => this.salts.record(salt)
+    return new EncryptedStream(
+      {
+        inner,
+        keyring,
+        clusterName: name,
+        random,
+        onDropped: refused,
+        recordSalt: isNew,
+        fallback: clear,
+      },
+      { keyId },
+    )
   }
 
-  private count(why: Dropped): void {
+  private countDrop(why: DropReason): void {
     if (why === 'unsealed') this.failures.droppedUnsealed++
     else if (why === 'damaged') this.failures.droppedDamaged++
     else if (why === 'key') this.failures.droppedKey++
@@ -116,20 +132,21 @@ export class SealedTransport implements Transport {
 }
 
 /** Salts of streams that were opened to us: this many of the latest are remembered. */
-export class Salts {
-  private readonly most: number
+export class SaltReplayCache {
+  private readonly capacity: number
   /** Oldest first. */
   private readonly known = new Set<string>()
 
-  constructor(most: number) {
-    this.most = most
+  constructor(capacity: number) {
+    this.capacity = capacity
   }
 
   /** Remembers the salt of a stream. False: it has come before, so the opening was recorded. */
-  note(salt: string): boolean {
+  record(salt: string): boolean {
     if (this.known.has(salt)) return false
     this.known.add(salt)
-    if (this.known.size > this.most) this.known.delete(this.known.values().next().value as string)
+    if (this.known.size > this.capacity)
+      this.known.delete(this.known.values().next().value as string)
     return true
   }
 }

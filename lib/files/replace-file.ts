@@ -21,10 +21,10 @@ import timers from 'node:timers'
 //   the disk is full     remove FILE.new → overwrite FILE → sync it, if FILE is one block and need not grow
 
 /** Only we may read the files: some hold keys. */
-const OWN = { mode: 0o600, flush: true } as const
+const WRITE_OPTIONS = { mode: 0o600, flush: true } as const
 
 /** Taken before a simulation replaces them: disks are real, also where the time is not. */
-const { setTimeout: afterRealMs, clearTimeout: cancelReal } = timers
+const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = timers
 
 /** Size of a file that can be overwritten on a full disk. Disks write one block as a whole, or not at all. */
 export const BLOCK_BYTES = 4_096
@@ -33,7 +33,7 @@ export const BLOCK_BYTES = 4_096
  * Codes of systems and users that cannot open or sync a folder. Any other one, such as `EIO`, is a failure.
  * PostgreSQL's `fsync_fname` has the same list without `EPERM`, as Node translates the answer of Windows.
  */
-const UNSUPPORTED: ReadonlySet<string | undefined> = new Set([
+const SYNC_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   'EACCES',
   'EBADF',
   'EINVAL',
@@ -42,10 +42,10 @@ const UNSUPPORTED: ReadonlySet<string | undefined> = new Set([
 ])
 
 /** Codes of a disk without room: of its own, and for its user. */
-const FULL: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT'])
+const DISK_FULL_CODES: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT'])
 
 /** System calls that a write is made of. Each has ended when it returns, or returns a promise. */
-interface Calls {
+interface FileOperations {
   /** Writes and syncs a file: a new one (`wx`), or one that stays where it lies on the disk (`r+`). */
   write(path: string, content: string | Uint8Array, flag: 'wx' | 'r+'): unknown
   rename(from: string, to: string): unknown
@@ -55,8 +55,8 @@ interface Calls {
   pause(ms: number): unknown
 }
 
-const PROMISED: Calls = {
-  write: (path, content, flag) => writeFile(path, content, { ...OWN, flag }),
+const ASYNC_OPERATIONS: FileOperations = {
+  write: (path, content, flag) => writeFile(path, content, { ...WRITE_OPTIONS, flag }),
   rename: (from, to) => rename(from, to),
   remove: (path) => rm(path, { force: true }),
   sizeOf: async (path) => (await stat(path)).size,
@@ -64,11 +64,11 @@ const PROMISED: Calls = {
     const folder = await open(dirname(path))
     await folder.sync().finally(() => folder.close())
   },
-  pause: (ms) => new Promise<void>((resolve) => void afterRealMs(resolve, ms)),
+  pause: (ms) => new Promise<void>((resolve) => void realSetTimeout(resolve, ms)),
 }
 
-const BLOCKING: Calls = {
-  write: (path, content, flag) => writeFileSync(path, content, { ...OWN, flag }),
+const SYNC_OPERATIONS: FileOperations = {
+  write: (path, content, flag) => writeFileSync(path, content, { ...WRITE_OPTIONS, flag }),
   rename: (from, to) => renameSync(from, to),
   remove: (path) => rmSync(path, { force: true }),
   sizeOf: (path) => statSync(path).size,
@@ -89,7 +89,7 @@ const BLOCKING: Calls = {
  * @throws Error with the system's `code`; the file may have the new text
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const steps = replacing(PROMISED, path, text)
+  const steps = replaceSteps(ASYNC_OPERATIONS, path, text)
   for (let step = steps.next(); step.done !== true;) {
     try {
       step = steps.next(await step.value)
@@ -101,16 +101,16 @@ export async function replaceFile(path: string, text: string): Promise<void> {
 }
 
 /** Resolves as a write does. @throws Error with the `code` of the write, or `no answer within … ms` */
-export async function within<T>(ms: number, writing: Promise<T>): Promise<T> {
+export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_resolve, reject) => {
     const code = `no answer within ${ms} ms`
-    timer = afterRealMs(() => reject(Object.assign(new Error(code), { code })), ms)
+    timer = realSetTimeout(() => reject(Object.assign(new Error(code), { code })), ms)
   })
   try {
     return await Promise.race([writing, late])
   } finally {
-    cancelReal(timer)
+    realClearTimeout(timer)
   }
 }
 
@@ -119,7 +119,7 @@ export async function within<T>(ms: number, writing: Promise<T>): Promise<T> {
  * until all is on the disk.
  */
 export function replaceFileSync(path: string, text: string): void {
-  const steps = replacing(BLOCKING, path, text)
+  const steps = replaceSteps(SYNC_OPERATIONS, path, text)
   for (let step = steps.next(); step.done !== true;) step = steps.next(step.value)
 }
 
@@ -128,14 +128,14 @@ export function replaceFileSync(path: string, text: string): void {
  * copy beside it takes its place. `read` throws for a file that is not whole.
  */
 export function readReplaced<T>(path: string, read: (path: string) => T): T {
-  const beside = `${path}.new`
+  const tempPath = `${path}.new`
   try {
     return read(path)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw error
     try {
-      const found = read(beside)
-      writeFileSync(path, readFileSync(beside), OWN)
+      const found = read(tempPath)
+      writeFileSync(path, readFileSync(tempPath), WRITE_OPTIONS)
       return found
     } catch {
       throw error
@@ -143,26 +143,30 @@ export function readReplaced<T>(path: string, read: (path: string) => T): T {
   }
 }
 
-function* replacing(calls: Calls, path: string, text: string): Generator<unknown, void> {
-  const beside = `${path}.new`
+function* replaceSteps(
+  calls: FileOperations,
+  path: string,
+  text: string,
+): Generator<unknown, void> {
+  const tempPath = `${path}.new`
   try {
     // A kill may have left one, half-written.
-    yield calls.remove(beside)
-    yield calls.write(beside, text, 'wx')
-    yield* renameOver(calls, beside, path)
+    yield calls.remove(tempPath)
+    yield calls.write(tempPath, text, 'wx')
+    yield* renameOver(calls, tempPath, path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     const isMount = code === 'EBUSY'
     if (isMount) yield* syncFolder(calls, path)
-    else yield calls.remove(beside)
-    if (!isMount && !FULL.has(code)) throw error
+    else yield calls.remove(tempPath)
+    if (!isMount && !DISK_FULL_CODES.has(code)) throw error
     const content = Buffer.from(text)
     const size = (yield calls.sizeOf(path)) as number
     if (!isMount && (size > BLOCK_BYTES || size < content.length)) throw error
     // Blanks for what is left of the old text: a file that is cut afterwards could be found too long.
     const blanks = Buffer.alloc(Math.max(0, size - content.length), ' ')
     yield calls.write(path, Buffer.concat([content, blanks]), 'r+')
-    yield calls.remove(beside)
+    yield calls.remove(tempPath)
     return
   }
   yield* syncFolder(calls, path)
@@ -172,12 +176,12 @@ function* replacing(calls: Calls, path: string, text: string): Generator<unknown
  * Codes with which Windows refuses to rename over a file that another process has open, such as a virus
  * scanner or an indexer. That lasts a moment.
  */
-const HELD: ReadonlySet<string | undefined> = new Set(['EACCES', 'EBUSY', 'EPERM'])
+const FILE_LOCKED_CODES: ReadonlySet<string | undefined> = new Set(['EACCES', 'EBUSY', 'EPERM'])
 /** Upper bound on that moment, and the pause between two tries. */
-const [HELD_MS, AGAIN_MS] = [1_000, 50]
+const [LOCK_TIMEOUT_MS, RETRY_DELAY_MS] = [1_000, 50]
 
 function* renameOver(
-  calls: Calls,
+  calls: FileOperations,
   from: string,
   to: string,
   waitedMs = 0,
@@ -185,17 +189,17 @@ function* renameOver(
   try {
     yield calls.rename(from, to)
   } catch (error) {
-    const isHeld = HELD.has((error as NodeJS.ErrnoException).code)
-    if (process.platform !== 'win32' || !isHeld || waitedMs >= HELD_MS) throw error
-    yield calls.pause(AGAIN_MS)
-    yield* renameOver(calls, from, to, waitedMs + AGAIN_MS)
+    const isLocked = FILE_LOCKED_CODES.has((error as NodeJS.ErrnoException).code)
+    if (process.platform !== 'win32' || !isLocked || waitedMs >= LOCK_TIMEOUT_MS) throw error
+    yield calls.pause(RETRY_DELAY_MS)
+    yield* renameOver(calls, from, to, waitedMs + RETRY_DELAY_MS)
   }
 }
 
-function* syncFolder(calls: Calls, path: string): Generator<unknown, void> {
+function* syncFolder(calls: FileOperations, path: string): Generator<unknown, void> {
   try {
     yield calls.syncFolderOf(path)
   } catch (error) {
-    if (!UNSUPPORTED.has((error as NodeJS.ErrnoException).code)) throw error
+    if (!SYNC_UNSUPPORTED_CODES.has((error as NodeJS.ErrnoException).code)) throw error
   }
 }

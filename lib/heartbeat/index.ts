@@ -12,18 +12,18 @@ import {
   openServer,
 } from '../transport/index.js'
 import type {
-  Carried,
-  DeputyOrder,
-  DeputyReport,
-  DeputyStart,
-  Introduction,
-  Stage,
+  ThreadDatagram,
+  ThreadCommand,
+  ThreadReport,
+  ThreadOptions,
+  MemberIdentity,
+  BlockedStage,
 } from './thread-messages.js'
 
-export type { Stage } from './thread-messages.js'
+export type { BlockedStage } from './thread-messages.js'
 
 /** Interval between two attempts to start the thread again. */
-const RESTART_MS = 1_000
+const RESTART_DELAY_MS = 1_000
 
 /**
  * Keeps a member alive for the others while its event loop is blocked. Its UDP socket is in a thread of its
@@ -31,10 +31,10 @@ const RESTART_MS = 1_000
  * doing so: then the others notice that the process is blocked, and take over its work. It passes on no news,
  * and relays no probes: other members make up for that.
  */
-export class Deputy {
+export class HeartbeatThread {
   private readonly hangMs: number
-  private socket: ThreadSocket | undefined
-  private told!: (incarnation: number) => void
+  private socket: ThreadedUdpSocket | undefined
+  private onAnnounced!: (incarnation: number) => void
 
   constructor(hangMs: number) {
     this.hangMs = hangMs
@@ -46,48 +46,48 @@ export class Deputy {
   }
 
   /** Tells it for whom it answers, and with which keys. */
-  introduce(member: Introduction): void {
-    this.socket?.order({ member })
+  setIdentity(member: MemberIdentity): void {
+    this.socket?.configure({ member })
   }
 
   /**
    * Tells it what to say of the member when that is blocked for long, the shortest time first. `told` is
    * called with the incarnation of a record that others have got.
    */
-  foretell(stages: readonly Stage[], told: (incarnation: number) => void): void {
-    this.told = told
-    this.socket?.order({ stages })
+  foretell(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
+    this.onAnnounced = onAnnounced
+    this.socket?.configure({ stages })
   }
 
   private async open(ip: string, port: number): Promise<Sockets> {
     const { server, port: bound } = await openServer(ip, port)
-    const socket = new ThreadSocket({ ip, port: bound, hangMs: this.hangMs })
+    const socket = new ThreadedUdpSocket({ ip, port: bound, hangMs: this.hangMs })
     try {
-      await socket.begin()
+      await socket.start()
     } catch (error) {
       server.close()
       await socket.close()
       throw error
     }
     this.socket = socket
-    socket.on('told', (incarnation: number) => this.told(incarnation))
+    socket.on('told', (incarnation: number) => this.onAnnounced(incarnation))
     return { socket, server, port: bound }
   }
 }
 
 /** A UDP socket whose system calls are made by the deputy. If its thread dies, another one takes over. */
-class ThreadSocket extends EventEmitter implements DatagramSocket {
-  private readonly of: Omit<DeputyStart, 'taken'>
+class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
+  private readonly of: Omit<ThreadOptions, 'taken'>
   private worker!: Worker
   /** How many datagrams of this thread we have dealt with. */
   private taken!: Int32Array
   /** The last order of each kind that a new thread needs too. */
-  private readonly lasting = new Map<string, DeputyOrder>()
-  private going: Carried[] = []
+  private readonly replayedCommands = new Map<string, ThreadCommand>()
+  private outgoing: ThreadDatagram[] = []
   private done: ((error?: Error) => void)[] = []
   private closed = false
 
-  constructor(of: Omit<DeputyStart, 'taken'>) {
+  constructor(of: Omit<ThreadOptions, 'taken'>) {
     super()
     this.of = of
   }
@@ -96,41 +96,41 @@ class ThreadSocket extends EventEmitter implements DatagramSocket {
    * Resolves once the deputy has bound the socket.
    * @throws GyreError `BAD_OPTION` if the thread does not start; or the system's error
    */
-  async begin(): Promise<void> {
+  async start(): Promise<void> {
     this.taken = new Int32Array(new SharedArrayBuffer(4))
-    const worker = threadOf({ ...this.of, taken: this.taken })
+    const worker = spawnWorker({ ...this.of, taken: this.taken })
     this.worker = worker
-    const begunAt = performance.now()
+    const startedAt = performance.now()
     const ended = once(worker, 'exit').then(() => Promise.reject(new Error('it ended at once')))
     const told = Promise.race([once(worker, 'message'), ended])
-    const [report] = (await told.catch(notStarted)) as [DeputyReport]
+    const [report] = (await told.catch(throwStartError)) as [ThreadReport]
     if ('refused' in report)
       throw Object.assign(new Error(report.refused), { code: report.refused })
-    worker.on('message', (next: DeputyReport) => this.hear(next))
+    worker.on('message', (next: ThreadReport) => this.onReport(next))
     worker.on('error', (error) => this.emit('error', error))
-    worker.on('exit', () => void this.beginAgain(performance.now() - begunAt))
-    for (const order of this.lasting.values()) this.post(order)
+    worker.on('exit', () => void this.restart(performance.now() - startedAt))
+    for (const configure of this.replayedCommands.values()) this.post(configure)
   }
 
   /** Gives an order that holds until the next one of its kind. */
-  order(order: DeputyOrder): void {
-    this.lasting.set(Object.keys(order)[0], order)
-    this.post(order)
+  configure(configure: ThreadCommand): void {
+    this.replayedCommands.set(Object.keys(configure)[0], configure)
+    this.post(configure)
   }
 
-  private post(order: DeputyOrder): void {
+  private post(configure: ThreadCommand): void {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread, no window
-    this.worker.postMessage(order)
+    this.worker.postMessage(configure)
   }
 
   /** `livedMs`: if the thread has not lived for long, the next one may not either. */
-  private async beginAgain(livedMs: number): Promise<void> {
-    await sleep(Math.max(0, RESTART_MS - livedMs), undefined, { ref: false })
+  private async restart(livedMs: number): Promise<void> {
+    await sleep(Math.max(0, RESTART_DELAY_MS - livedMs), undefined, { ref: false })
     while (!this.closed) {
-      const begun = this.begin().then(() => true)
+      const begun = this.start().then(() => true)
       if (await begun.catch((error) => void this.emit('error', error))) return
       await this.worker.terminate()
-      await sleep(RESTART_MS, undefined, { ref: false })
+      await sleep(RESTART_DELAY_MS, undefined, { ref: false })
     }
   }
 
@@ -143,8 +143,8 @@ class ThreadSocket extends EventEmitter implements DatagramSocket {
     ip: string,
     done: (error?: Error) => void,
   ): void {
-    if (this.going.length === 0) queueMicrotask(() => this.flush())
-    this.going.push([Uint8Array.from(buffer.subarray(0, length)), ip, port])
+    if (this.outgoing.length === 0) queueMicrotask(() => this.flush())
+    this.outgoing.push([Uint8Array.from(buffer.subarray(0, length)), ip, port])
     this.done.push(done)
   }
 
@@ -154,12 +154,12 @@ class ThreadSocket extends EventEmitter implements DatagramSocket {
   }
 
   private flush(): void {
-    this.post({ send: this.going })
-    this.going = []
+    this.post({ send: this.outgoing })
+    this.outgoing = []
     for (const done of this.done.splice(0)) done()
   }
 
-  private hear(report: DeputyReport): void {
+  private onReport(report: ThreadReport): void {
     if ('came' in report) {
       for (const [bytes, address, port] of report.came) {
         Atomics.add(this.taken, 0, 1)
@@ -172,7 +172,7 @@ class ThreadSocket extends EventEmitter implements DatagramSocket {
   }
 }
 
-function threadOf(workerData: DeputyStart): Worker {
+function spawnWorker(workerData: ThreadOptions): Worker {
   // It has none of the flags and preloaded modules of the main program, save what runs gyre's own tests.
   const execArgv = process.execArgv.filter((flag) => flag.includes('test/typescript.mjs'))
   // It only passes on datagrams: a small heap keeps the process small.
@@ -181,7 +181,7 @@ function threadOf(workerData: DeputyStart): Worker {
   return new Worker(new URL('./thread.js', import.meta.url), options)
 }
 
-function notStarted(cause: unknown): never {
+function throwStartError(cause: unknown): never {
   const sentence = `thread: its file cannot be run: ${errorMessage(cause)}`
   const help = 'do not put gyre into a bundle, or put dist/lib/heartbeat/thread.js beside it'
   throw new GyreError('BAD_OPTION', `${sentence}: ${help}`, { cause })

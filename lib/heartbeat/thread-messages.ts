@@ -1,10 +1,10 @@
 // What the main thread and its deputy tell each other.
 
 /** A datagram on its way between the two: its bytes, and the other side's address. */
-export type Carried = readonly [bytes: Uint8Array, ip: string, port: number]
+export type ThreadDatagram = readonly [bytes: Uint8Array, ip: string, port: number]
 
 /** Start data of the deputy's thread. */
-export interface DeputyStart {
+export interface ThreadOptions {
   readonly ip: string
   readonly port: number
   readonly hangMs: number
@@ -13,7 +13,7 @@ export interface DeputyStart {
 }
 
 /** Identity of the member, so that the deputy can answer for it. */
-export interface Introduction {
+export interface MemberIdentity {
   readonly id: string
   readonly label: number
   /** The cluster's name and keys, the one in use first; no keys: it does not encrypt. */
@@ -24,7 +24,7 @@ export interface Introduction {
 }
 
 /** Records that the deputy can send for the member once that has been blocked for `afterMs`. */
-export interface Stage {
+export interface BlockedStage {
   readonly afterMs: number
   /** The same record under several incarnations: each accusation takes a higher one. Ascending. */
   readonly records: readonly {
@@ -35,47 +35,48 @@ export interface Stage {
 }
 
 /** Message from the main thread. */
-export type DeputyOrder =
-  | { readonly send: readonly Carried[] }
-  | { readonly member: Introduction }
-  | { readonly stages: readonly Stage[] }
+export type ThreadCommand =
+  | { readonly send: readonly ThreadDatagram[] }
+  | { readonly member: MemberIdentity }
+  | { readonly stages: readonly BlockedStage[] }
 
 /**
  * Message from the deputy. `told`: the incarnation of a record that others have got. `failed`: how many
  * datagrams the system has refused to send.
  */
-export type DeputyReport =
-  | { readonly came: readonly Carried[] }
+export type ThreadReport =
+  | { readonly came: readonly ThreadDatagram[] }
   | { readonly failed: number }
   | { readonly told: number }
   | { readonly bound: true }
   | { readonly refused: string }
 
 /** Chooses the record that the deputy sends for its member: when that is blocked for long, or accused. */
-export class OwnNews {
-  private stages: readonly Stage[] = []
+export class SelfUpdateSelector {
+  private stages: readonly BlockedStage[] = []
   /** The incarnation that was told last; 0: none. */
-  told = 0
+  announcedIncarnation = 0
 
   /** The first stage has the member's present traits, and is told only against accusations. */
-  prepare(stages: readonly Stage[]): void {
+  setStages(stages: readonly BlockedStage[]): void {
     this.stages = stages
-    this.told = 0
+    this.announcedIncarnation = 0
   }
 
   /**
    * The record to send once the member is blocked for `stillMs`, as an update of a packet; undefined: none is
    * needed. `accused`: the incarnation under which the member is accused; −1: it is not.
    */
-  after(stillMs: number, accused: number): Uint8Array | undefined {
-    const at = this.stages.findLastIndex(({ afterMs }) => afterMs <= stillMs)
+  select(blockedMs: number, suspectedIncarnation: number): Uint8Array | undefined {
+    const at = this.stages.findLastIndex(({ afterMs }) => afterMs <= blockedMs)
     if (at < 0) return undefined
     const { afterMs, records } = this.stages[at]
-    if (afterMs === 0 && accused < 0 && this.told === 0) return undefined
-    const least = Math.max(accused + 1, this.told)
+    if (afterMs === 0 && suspectedIncarnation < 0 && this.announcedIncarnation === 0)
+      return undefined
+    const least = Math.max(suspectedIncarnation + 1, this.announcedIncarnation)
     const record =
       records.find(({ incarnation }) => incarnation >= least) ?? records[records.length - 1]
-    this.told = record.incarnation
+    this.announcedIncarnation = record.incarnation
     return record.update
   }
 }

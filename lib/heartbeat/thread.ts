@@ -1,15 +1,15 @@
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { systemRuntime } from '../runtime/index.js'
-import { Answerer } from './ping-responder.js'
+import { PingResponder } from './ping-responder.js'
 import {
-  type Carried,
-  type DeputyOrder,
-  type DeputyReport,
-  type DeputyStart,
-  OwnNews,
+  type ThreadDatagram,
+  type ThreadCommand,
+  type ThreadReport,
+  type ThreadOptions,
+  SelfUpdateSelector,
 } from './thread-messages.js'
-import { Watchdog } from './watchdog.js'
+import { MainThreadWatchdog } from './watchdog.js'
 
 // The thread that has the member's UDP socket. It hands all that comes to the main thread; while that is
 // blocked, it answers pings itself. With 8 of 48 members blocked for 5 of every 8 seconds, none was
@@ -20,27 +20,27 @@ import { Watchdog } from './watchdog.js'
 /** Time-out of the main thread for a ping; then the deputy answers. */
 const GRACE_MS = 25
 
-const { ip, port, hangMs, taken } = workerData as DeputyStart
+const { ip, port, hangMs, taken } = workerData as ThreadOptions
 const main = parentPort as MessagePort
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread, no window
-const report = (what: DeputyReport): void => main.postMessage(what)
+const report = (what: ThreadReport): void => main.postMessage(what)
 
 const lookup = (host: string, _options: unknown, found: (...told: unknown[]) => void): void => {
   found(null, host, host.includes(':') ? 6 : 4)
 }
-const isSix = ip.includes(':')
+const isIpv6 = ip.includes(':')
 const socket = createSocket({
-  type: isSix ? 'udp6' : 'udp4',
-  ipv6Only: isSix,
+  type: isIpv6 ? 'udp6' : 'udp4',
+  ipv6Only: isIpv6,
   lookup: lookup as never,
 })
-const watchdog = new Watchdog(
+const watchdog = new MainThreadWatchdog(
   { taken: () => Atomics.load(taken, 0) },
   { graceMs: GRACE_MS, hangMs },
 )
-let answerer: Answerer | undefined
-const news = new OwnNews()
-let coming: Carried[] = []
+let responder: PingResponder | undefined
+const selfUpdates = new SelfUpdateSelector()
+let incoming: ThreadDatagram[] = []
 let timer: NodeJS.Timeout | undefined
 let failed = 0
 
@@ -48,55 +48,56 @@ socket.on('error', (error: NodeJS.ErrnoException) => report({ refused: String(er
 socket.on('message', (bytes, from) => receive(bytes, from))
 socket.bind({ address: ip, port, exclusive: true }, () => report({ bound: true }))
 
-main.on('message', (order: DeputyOrder) => {
+main.on('message', (order: ThreadCommand) => {
   if ('member' in order) {
-    answerer = new Answerer({ world: systemRuntime }, order.member)
+    responder = new PingResponder({ world: systemRuntime }, order.member)
   } else if ('stages' in order) {
-    news.prepare(order.stages)
+    selfUpdates.setStages(order.stages)
     // It gives up its rings first.
-    watchdog.leastMs = order.stages.at(-1)?.afterMs ?? 0
-  } else for (const carried of order.send) send(carried)
+    watchdog.minHangMs = order.stages.at(-1)?.afterMs ?? 0
+  } else for (const datagram of order.send) send(datagram)
 })
 
 function receive(bytes: Buffer, { address, port: source }: RemoteInfo): void {
-  const carried: Carried = [Uint8Array.from(bytes), address, source]
+  const datagram: ThreadDatagram = [Uint8Array.from(bytes), address, source]
   const now = performance.now()
-  if (watchdog.isFull) return void (watchdog.isDead(now) || answer(carried))
-  if (coming.length === 0) setImmediate(flush)
-  coming.push(carried)
-  watchdog.add(now, carried)
-  timer ??= setTimeout(look, GRACE_MS)
+  if (watchdog.isFull) return void (watchdog.isDead(now) || respond(datagram))
+  if (incoming.length === 0) setImmediate(flush)
+  incoming.push(datagram)
+  watchdog.add(now, datagram)
+  timer ??= setTimeout(checkOverdue, GRACE_MS)
 }
 
 function flush(): void {
-  report({ came: coming })
-  coming = []
+  report({ came: incoming })
+  incoming = []
 }
 
-function look(): void {
-  for (const carried of watchdog.overdue(performance.now())) answer(carried)
-  timer = watchdog.waits ? setTimeout(look, GRACE_MS) : undefined
+function checkOverdue(): void {
+  for (const datagram of watchdog.takeOverdue(performance.now())) respond(datagram)
+  timer = watchdog.hasPending ? setTimeout(checkOverdue, GRACE_MS) : undefined
 }
 
-function answer([bytes, address, source]: Carried): void {
-  const stillMs = watchdog.stillMs(performance.now())
-  const before = news.told
-  const said = answerer?.answerTo(bytes, (accused) => news.after(stillMs, accused))
-  if (said === undefined) return
-  send([said, address, source])
-  if (news.told !== before) report({ told: news.told })
+function respond([bytes, address, source]: ThreadDatagram): void {
+  const stillMs = watchdog.blockedMs(performance.now())
+  const before = selfUpdates.announcedIncarnation
+  const response = responder?.respondTo(bytes, (accused) => selfUpdates.select(stillMs, accused))
+  if (response === undefined) return
+  send([response, address, source])
+  if (selfUpdates.announcedIncarnation !== before)
+    report({ told: selfUpdates.announcedIncarnation })
 }
 
-function send([bytes, address, target]: Carried): void {
+function send([bytes, address, target]: ThreadDatagram): void {
   // Who forges a source can name port 0. Node throws for that, which would end this thread.
   if (target === 0) return
   socket.send(bytes, target, address, (error) => {
     if (error === null || error === undefined) return
-    if (failed++ === 0) setImmediate(tellFailed)
+    if (failed++ === 0) setImmediate(reportFailedSends)
   })
 }
 
-function tellFailed(): void {
+function reportFailedSends(): void {
   report({ failed })
   failed = 0
 }

@@ -1,7 +1,7 @@
-import type { Carried } from './thread-messages.js'
+import type { ThreadDatagram } from './thread-messages.js'
 
 /** Datagrams that wait for the main thread at one time: as the system's own buffer, it has an end. */
-const WAITING_MAX = 8_192
+const MAX_PENDING = 8_192
 
 interface WatchdogOptions {
   /** Time-out of the main thread for a datagram. */
@@ -11,20 +11,20 @@ interface WatchdogOptions {
 }
 
 /** Knows which datagrams the main thread has not dealt with in time. */
-export class Watchdog {
+export class MainThreadWatchdog {
   private readonly options: WatchdogOptions
   /** Lower bound of the time after which the main thread counts as dead, beside `hangMs`. */
-  leastMs = 0
+  minHangMs = 0
   private readonly taken: () => number
-  private readonly kept: {
+  private readonly pending: {
     readonly number: number
     readonly atMs: number
-    readonly carried: Carried
+    readonly datagram: ThreadDatagram
   }[] = []
-  private came = 0
+  private forwardedCount = 0
   /** Time since which the main thread has dealt with nothing that came. */
-  private stillSinceMs = 0
-  private lastTaken = 0
+  private blockedSinceMs = 0
+  private lastProcessed = 0
 
   /** `taken`: how many datagrams the main thread has dealt with. */
   constructor({ taken }: { readonly taken: () => number }, options: WatchdogOptions) {
@@ -33,48 +33,49 @@ export class Watchdog {
   }
 
   /** Whether there is anything to wait for. */
-  get waits(): boolean {
-    return this.kept.length > 0
+  get hasPending(): boolean {
+    return this.pending.length > 0
   }
 
   /** Whether the main thread has so much before it that nothing more is handed on. */
   get isFull(): boolean {
-    return ((this.came - this.taken()) | 0) >= WAITING_MAX
+    return ((this.forwardedCount - this.taken()) | 0) >= MAX_PENDING
   }
 
   /** Whether it has dealt with nothing for `hangMs`, and counts as dead. */
   isDead(nowMs: number): boolean {
-    return this.stillMs(nowMs) > Math.max(this.options.hangMs, this.leastMs)
+    return this.blockedMs(nowMs) > Math.max(this.options.hangMs, this.minHangMs)
   }
 
   /** Time for which the main thread has dealt with nothing. */
-  stillMs(nowMs: number): number {
-    this.look(nowMs)
-    return nowMs - this.stillSinceMs
+  blockedMs(nowMs: number): number {
+    this.refresh(nowMs)
+    return nowMs - this.blockedSinceMs
   }
 
   /** A datagram is handed on to the main thread. */
-  add(nowMs: number, carried: Carried): void {
-    this.look(nowMs)
-    this.came = (this.came + 1) | 0
-    this.kept.push({ number: this.came, atMs: nowMs, carried })
+  add(nowMs: number, datagram: ThreadDatagram): void {
+    this.refresh(nowMs)
+    this.forwardedCount = (this.forwardedCount + 1) | 0
+    this.pending.push({ number: this.forwardedCount, atMs: nowMs, datagram })
   }
 
   /** Takes out what the main thread has let wait for too long, unless it counts as dead. */
-  overdue(nowMs: number): Carried[] {
+  takeOverdue(nowMs: number): ThreadDatagram[] {
     const isDead = this.isDead(nowMs)
-    const late: Carried[] = []
-    while (this.kept.length > 0 && nowMs - this.kept[0].atMs >= this.options.graceMs) {
-      late.push((this.kept.shift() as { readonly carried: Carried }).carried)
+    const late: ThreadDatagram[] = []
+    while (this.pending.length > 0 && nowMs - this.pending[0].atMs >= this.options.graceMs) {
+      late.push((this.pending.shift() as { readonly datagram: ThreadDatagram }).datagram)
     }
     return isDead ? [] : late
   }
 
-  private look(nowMs: number): void {
+  private refresh(nowMs: number): void {
     const taken = this.taken()
-    if (taken !== this.lastTaken || taken === this.came) this.stillSinceMs = nowMs
-    this.lastTaken = taken
+    if (taken !== this.lastProcessed || taken === this.forwardedCount) this.blockedSinceMs = nowMs
+    this.lastProcessed = taken
     // Numbers go round after 2^32.
-    while (this.kept.length > 0 && ((taken - this.kept[0].number) | 0) >= 0) this.kept.shift()
+    while (this.pending.length > 0 && ((taken - this.pending[0].number) | 0) >= 0)
+      this.pending.shift()
   }
 }

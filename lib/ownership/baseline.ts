@@ -16,7 +16,7 @@ interface BaselineMember {
  *   takeover provides these messages, so the baseline keeps up with a crash loop.
  * - `retainMs` has passed, more than half of the baseline is alive, and no member is suspect.
  */
-export class Baseline {
+export class QuorumBaseline {
   /** Bounded by the member list, because an id that is missing from the list is dropped. */
   readonly ids: Set<string> = new Set()
   /** When each dead member's death was noticed, oldest first. Infinity until `prune` has seen it. */
@@ -47,14 +47,14 @@ export class Baseline {
   }
 
   /** Records a message from another member. */
-  heard(now: number, id: string): void {
+  recordMessage(now: number, id: string): void {
     if (this.diedAt.size > 0 && this.ids.has(id) && !this.diedAt.has(id)) this.heardAt.set(id, now)
   }
 
   /** Drops the dead members that are due, and returns whether there were any. */
   prune(now: number, self: string): boolean {
     const { size } = this.ids
-    this.heard(now, self)
+    this.recordMessage(now, self)
     for (const [id, diedAt] of this.diedAt) if (diedAt === Infinity) this.diedAt.set(id, now)
     for (const [id, diedAt] of this.diedAt) {
       const witnesses = [...this.heardAt.values()].filter((heardAt) => heardAt > diedAt).length

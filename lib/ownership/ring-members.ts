@@ -1,6 +1,6 @@
 import { hash32String } from '../base/hash.js'
 import type { Ring, RingMember } from '../ring/index.js'
-import { Baseline } from './baseline.js'
+import { QuorumBaseline } from './baseline.js'
 import type { RingView } from './model/host.js'
 
 /** A member as a ring knows it. */
@@ -30,7 +30,7 @@ export interface RingMembersOptions {
 /** How long the baseline retains a dead member, as a multiple of `graceMs`. */
 const RETAIN_GRACES = 5
 /** How long the time of an owner's departure is retained, as a multiple of `graceMs`. */
-const NOTED_GRACES = 30
+const DEPARTURE_GRACES = 30
 
 /** The members that take part in a ring, and the owner and heir that the placement gives each slot. */
 export class RingMembers implements RingView {
@@ -57,7 +57,7 @@ export class RingMembers implements RingView {
   private changing = false
   private readonly ring: Ring
   private readonly options: RingMembersOptions
-  private readonly baselineMembers: Baseline
+  private readonly baselineMembers: QuorumBaseline
   private known = new Map<string, Participant>()
   /** When we first found that a slot's owner does not take part in the ring, by its id. */
   private readonly missingSince = new Map<string, number>()
@@ -67,7 +67,7 @@ export class RingMembers implements RingView {
   constructor({ ring }: { readonly ring: Ring }, options: RingMembersOptions) {
     this.ring = ring
     this.options = options
-    this.baselineMembers = new Baseline({ retainMs: RETAIN_GRACES * options.graceMs })
+    this.baselineMembers = new QuorumBaseline({ retainMs: RETAIN_GRACES * options.graceMs })
   }
 
   get baseline(): ReadonlySet<string> {
@@ -75,15 +75,15 @@ export class RingMembers implements RingView {
   }
 
   /** Records a message from another member, as evidence for the baseline. */
-  heard(now: number, id: string): void {
-    this.baselineMembers.heard(now, id)
+  recordMessage(now: number, id: string): void {
+    this.baselineMembers.recordMessage(now, id)
   }
 
   /** Drops the records of departed members when they are due. Call it regularly. */
   prune(now: number, self: string): void {
     if (this.baselineMembers.prune(now, self)) this.count()
     // An owner that still has claims after this time is noted again by `isGone`.
-    const expiredAt = now - NOTED_GRACES * this.options.graceMs
+    const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs
     for (const [id, since] of this.missingSince) {
       if (since > expiredAt) break
       this.missingSince.delete(id)
@@ -120,7 +120,7 @@ export class RingMembers implements RingView {
   }
 
   /** Takes lists of voters: we must see more than half of each. If there are none, the baseline counts. */
-  elect(voters: readonly (readonly string[])[]): void {
+  setVoters(voters: readonly (readonly string[])[]): void {
     this.voters = voters
     this.count()
   }
@@ -130,7 +130,7 @@ export class RingMembers implements RingView {
   }
 
   /** The first replica of `gone`; the slot's target once the replica had `graceMs` to take the slot. */
-  heir(now: number, slot: number, gone: string): string | undefined {
+  successor(now: number, slot: number, gone: string): string | undefined {
     if (this.changing) return undefined
     if (this.isOverdue(now, gone)) return this.target(slot)
     return this.ring.heirOfSlot(slot, this.known.get(gone))
@@ -145,9 +145,9 @@ export class RingMembers implements RingView {
     const member = this.known.get(id)
     const ended = member?.state === 'faulty' || member?.state === 'left'
     if (!ended && member !== undefined && member.part !== 'out') return false
-    const missing = note(this.missingSince, id, now)
+    const missing = recordFirstTime(this.missingSince, id, now)
     if (member?.state !== 'faulty' && now - missing < this.options.graceMs) return false
-    note(this.goneSince, id, now)
+    recordFirstTime(this.goneSince, id, now)
     return true
   }
 
@@ -172,7 +172,7 @@ export class RingMembers implements RingView {
   }
 
   /** Live members of the ring, for people: `1 of 3 voters`, or `2 of 5 members`. */
-  get sight(): string {
+  get liveSummary(): string {
     const [{ live, all }] = this.counts(isLive).toSorted((one, other) => {
       return one.live / one.all - other.live / other.all
     })
@@ -218,14 +218,14 @@ function hashOf(members: readonly RingMember[]): string {
 }
 
 /** Most ids for which a time is noted; then the ones noted first are dropped. */
-const NOTED_MAX = 65_536
+const MAX_TRACKED_IDS = 65_536
 
 /** The time noted for an id; notes `now` if there is none yet. */
-function note(times: Map<string, number>, id: string, now: number): number {
+function recordFirstTime(times: Map<string, number>, id: string, now: number): number {
   const since = times.get(id) ?? now
   times.set(id, since)
   for (const [oldest] of times) {
-    if (times.size <= NOTED_MAX) break
+    if (times.size <= MAX_TRACKED_IDS) break
     times.delete(oldest)
   }
   return since

@@ -9,7 +9,7 @@ import { utf8Length, utf8Write } from '../base/utf8.js'
 export type RingKey = string | Uint8Array | number
 
 /** The longest text or bytes that can be a key. */
-export const KEY_BYTES_MAX = 65_535
+export const MAX_KEY_BYTES = 65_535
 
 /**
  * The hash of a key, as int32: MurmurHash3 x86 32 with seed 0 over the text's UTF-8, over the
@@ -20,7 +20,7 @@ export const KEY_BYTES_MAX = 65_535
 export function hashKey(key: RingKey): number {
   if (typeof key === 'number') return hashInteger(key)
   if (typeof key === 'string' || key instanceof Uint8Array) {
-    if (key.length > KEY_BYTES_MAX) throw tooLong(key.length)
+    if (key.length > MAX_KEY_BYTES) throw tooLong(key.length)
     return typeof key === 'string' ? hashText(key) : hash32(key, 0, key.length, 0)
   }
   throw new GyreError('BAD_KEY', `expected a string, bytes or a safe integer, got ${typeof key}`)
@@ -57,14 +57,14 @@ function hashText(text: string): number {
 function hashWideText(text: string): number {
   const length = utf8Length(text)
   if (length < 0) throw new GyreError('BAD_KEY', 'expected well-formed text, got a lone surrogate')
-  if (length > KEY_BYTES_MAX) throw tooLong(length)
+  if (length > MAX_KEY_BYTES) throw tooLong(length)
   const bytes = new Uint8Array(length)
   utf8Write(text, bytes, 0)
   return hash32(bytes, 0, length, 0)
 }
 
 function tooLong(length: number): GyreError {
-  return new GyreError('BAD_KEY', `expected at most ${KEY_BYTES_MAX} bytes, got ${length}`)
+  return new GyreError('BAD_KEY', `expected at most ${MAX_KEY_BYTES} bytes, got ${length}`)
 }
 
 function hashInteger(key: number): number {

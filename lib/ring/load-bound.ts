@@ -1,4 +1,4 @@
-import { type Contender, type Handle, NOBODY, type Ranking } from './score.js'
+import { type Contender, type Handle, NO_HANDLE, type Ranking } from './score.js'
 
 /**
  * The most slots that each contender may own, by handle: ⌈loadBound · weight / Σ weights · slots⌉, at
@@ -27,7 +27,7 @@ export function capacities(
  * 1962). Each slot proposes to its contenders, best first. A contender with too many slots keeps the
  * cheapest and rejects the others. The result does not depend on the order of the proposals.
  */
-export class Matching {
+export class BoundedLoadMatcher {
   readonly owners: Uint16Array
   private readonly ranking: Pick<Ranking, 'size' | 'at' | 'costOf'>
   private readonly slots: number
@@ -38,7 +38,7 @@ export class Matching {
   private readonly next: Int32Array
   private readonly heads: Int32Array
   private readonly counts: Int32Array
-  private readonly over = new Set<Handle>()
+  private readonly overloaded = new Set<Handle>()
 
   constructor(
     { ranking }: { readonly ranking: Pick<Ranking, 'size' | 'at' | 'costOf'> },
@@ -47,7 +47,7 @@ export class Matching {
     this.ranking = ranking
     this.slots = slots
     this.limits = limits
-    this.owners = new Uint16Array(slots).fill(NOBODY)
+    this.owners = new Uint16Array(slots).fill(NO_HANDLE)
     this.proposed = new Uint16Array(slots)
     this.next = new Int32Array(slots)
     this.heads = new Int32Array(limits.length).fill(-1)
@@ -63,8 +63,8 @@ export class Matching {
     }
     let work = 0
     // Iterating a `Set` also visits elements that are added meanwhile.
-    for (const handle of this.over) {
-      this.over.delete(handle)
+    for (const handle of this.overloaded) {
+      this.overloaded.delete(handle)
       for (const slot of this.reject(handle, this.limits[handle])) this.propose(slot)
       work += this.limits[handle]
       if (work < slice) continue
@@ -84,7 +84,7 @@ export class Matching {
     this.owners[slot] = handle
     this.next[slot] = this.heads[handle]
     this.heads[handle] = slot
-    if (++this.counts[handle] > this.limits[handle]) this.over.add(handle)
+    if (++this.counts[handle] > this.limits[handle]) this.overloaded.add(handle)
   }
 
   /**

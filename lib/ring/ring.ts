@@ -1,9 +1,9 @@
 import { GyreError, assert } from '../base/error.js'
 import { type NamesOf, checkOptionNames, formatValue } from '../base/option-validation.js'
 import { type RingKey, hashKey } from './key-hash.js'
-import { Matching, capacities } from './load-bound.js'
-import { Points } from './virtual-nodes.js'
-import { Rendezvous } from './rendezvous.js'
+import { BoundedLoadMatcher, capacities } from './load-bound.js'
+import { VirtualNodeRanking } from './virtual-nodes.js'
+import { RendezvousRanking } from './rendezvous.js'
 import {
   PLACEMENT_ROWS,
   type RingMember,
@@ -13,10 +13,10 @@ import {
   ringOptions,
 } from './ring-options.js'
 import {
-  CONTENDERS_MAX,
+  MAX_CONTENDERS,
   type Contender,
   type Handle,
-  NOBODY,
+  NO_HANDLE,
   type Ranking,
   type WatchedRanking,
   contender,
@@ -81,9 +81,10 @@ export class Ring {
     this.shift = 32 - Math.log2(slots)
     const salted = { slots, seed: ringSeed(seed) }
     if (from !== undefined) this.ranking = from as WatchedRanking
-    else if (placement === 'vnodes') this.ranking = new Points({ ...salted, each: points })
-    else this.ranking = new Rendezvous({ ...salted, least: replicas + 1 })
-    this.held = new Uint16Array(slots * this.stride).fill(NOBODY)
+    else if (placement === 'vnodes')
+      this.ranking = new VirtualNodeRanking({ ...salted, each: points })
+    else this.ranking = new RendezvousRanking({ ...salted, least: replicas + 1 })
+    this.held = new Uint16Array(slots * this.stride).fill(NO_HANDLE)
   }
 
   /** Members in the ring. */
@@ -193,7 +194,7 @@ export class Ring {
   ): string | undefined {
     this.checkSlot(slot)
     if (this.changing) return undefined
-    return this.names[heirOf(this.ranking, slot, { zone: gone.zone, host: gone.host })]
+    return this.names[successorOf(this.ranking, slot, { zone: gone.zone, host: gone.host })]
   }
 
   /** How many slots each member owns. */
@@ -230,7 +231,7 @@ export class Ring {
     }
     const members = [...this.present.values()]
       .filter(({ member }) => !remove.includes(member.id))
-      .map(({ member }) => weighed(member, weights[member.id]))
+      .map(({ member }) => withWeight(member, weights[member.id]))
     const after = this.clone()
     after.update([...members, ...add])
     return { moves: diff(this.assignment(), after.assignment()), loads: after.loads() }
@@ -248,7 +249,7 @@ export class Ring {
   private *assign(): Generator<void, void> {
     const { ranking, slots, stride } = this
     const limits = capacities(ranking.contenders, slots, this.loadBound)
-    const firsts = yield* new Matching({ ranking }, { slots, limits }).run(SLICE_SLOTS)
+    const firsts = yield* new BoundedLoadMatcher({ ranking }, { slots, limits }).run(SLICE_SLOTS)
     const names: (string | undefined)[] = []
     for (const [id, { handle }] of this.present) names[handle] = id
     assert(
@@ -263,7 +264,7 @@ export class Ring {
           const at = slot * stride
           if (!ranking.takeChanged(slot) && held[at] === firsts[slot]) continue
           const holders = holdersOf(ranking, slot, firsts[slot], stride)
-          held.fill(NOBODY, at, at + stride).set(holders, at)
+          held.fill(NO_HANDLE, at, at + stride).set(holders, at)
         }
       })
     }
@@ -287,8 +288,8 @@ export class Ring {
       wanted.set(id, { id, weight, zone, host })
     }
     for (const [id, { weight }] of wanted) if (weight === 0) wanted.delete(id)
-    if (wanted.size <= CONTENDERS_MAX) return wanted
-    throw bad(`expected at most ${CONTENDERS_MAX} members, got ${wanted.size}`)
+    if (wanted.size <= MAX_CONTENDERS) return wanted
+    throw bad(`expected at most ${MAX_CONTENDERS} members, got ${wanted.size}`)
   }
 
   private checkSlot(slot: number): void {
@@ -301,7 +302,7 @@ function isSame(one: RingMember, other: RingMember | undefined): boolean {
   return one.weight === other?.weight && one.zone === other?.zone && one.host === other?.host
 }
 
-function weighed({ id, weight, zone, host }: RingMember, other: number | undefined): RingMember {
+function withWeight({ id, weight, zone, host }: RingMember, other: number | undefined): RingMember {
   return { id, weight: other ?? weight, zone, host }
 }
 
@@ -340,7 +341,7 @@ function holdersOf(
   first: Handle,
   count: number,
 ): Handle[] {
-  if (first === NOBODY) return []
+  if (first === NO_HANDLE) return []
   const most = Math.min(count, ranking.size)
   const chosen = [first]
   const owner = ranking.contenders[first] as Contender
@@ -351,12 +352,12 @@ function holdersOf(
  * The contender that takes over a slot after its owner has left the ring: that owner's first replica.
  * `gone` is where the owner was. `NOBODY` if the ring is empty.
  */
-function heirOf(
+function successorOf(
   ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
   slot: number,
   gone: Pick<Contender, 'zone' | 'host'>,
 ): Handle {
-  if (ranking.size === 0) return NOBODY
+  if (ranking.size === 0) return NO_HANDLE
   return fill(ranking, slot, 1, [], [gone])[0]
 }
 

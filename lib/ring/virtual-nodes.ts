@@ -1,5 +1,11 @@
 import { fmix32 } from '../base/hash.js'
-import { type Contender, type Handle, type WatchedRanking, slotHash, vacancy } from './score.js'
+import {
+  type Contender,
+  type Handle,
+  type WatchedRanking,
+  slotHash,
+  firstFreeHandle,
+} from './score.js'
 
 /** 2³²: once around the circle. */
 const CIRCLE = 4_294_967_296
@@ -11,14 +17,14 @@ const CIRCLE = 4_294_967_296
  *     a point:  fmix32(fmix32(a ^ fmix32(i ^ s)) + b), unsigned; i = 0 … round(points · weight) − 1
  *     a, b and s as in score.ts
  */
-export class Points implements WatchedRanking {
+export class VirtualNodeRanking implements WatchedRanking {
   readonly contenders: (Contender | undefined)[] = []
   private count = 0
   private readonly slots: number
   private readonly seed: number
-  private readonly each: number
+  private readonly pointsPerWeight: number
   /** Points in ascending order, ties by id. `holders[i]` has the point `places[i]`. */
-  private places: Float64Array = new Float64Array(0)
+  private positions: Float64Array = new Float64Array(0)
   private holders: Uint16Array = new Uint16Array(0)
   /** The points of each contender, ascending. */
   private readonly own: Float64Array[] = []
@@ -28,7 +34,7 @@ export class Points implements WatchedRanking {
   constructor({ slots, seed, each }: Record<'slots' | 'seed' | 'each', number>) {
     this.slots = slots
     this.seed = seed
-    this.each = each
+    this.pointsPerWeight = each
   }
 
   get size(): number {
@@ -36,9 +42,9 @@ export class Points implements WatchedRanking {
   }
 
   add(who: Contender): Handle {
-    const handle = vacancy(this.contenders)
+    const handle = firstFreeHandle(this.contenders)
     this.contenders[handle] = who
-    const number = Math.max(1, Math.round(this.each * who.weight))
+    const number = Math.max(1, Math.round(this.pointsPerWeight * who.weight))
     this.own[handle] = Float64Array.from({ length: number }, (_, i) => this.point(who, i)).sort()
     this.count++
     this.stale = true
@@ -58,8 +64,8 @@ export class Points implements WatchedRanking {
 
   at(slot: number, rank: number): Handle {
     this.refresh()
-    const { length } = this.places
-    const start = firstFrom(this.places, this.beginning(slot))
+    const { length } = this.positions
+    const start = lowerBound(this.positions, this.slotStart(slot))
     const seen: Handle[] = []
     for (let step = 0; seen.length <= rank; step++) {
       const handle = this.holders[(start + step) % length]
@@ -76,14 +82,14 @@ export class Points implements WatchedRanking {
   /** How far clockwise of the slot's beginning its nearest point is. */
   costOf(handle: Handle, slot: number): number {
     const own = this.own[handle]
-    const beginning = this.beginning(slot)
-    const nearest = own[firstFrom(own, beginning) % own.length]
-    return nearest >= beginning ? nearest - beginning : nearest - beginning + CIRCLE
+    const slotStart = this.slotStart(slot)
+    const nearest = own[lowerBound(own, slotStart) % own.length]
+    return nearest >= slotStart ? nearest - slotStart : nearest - slotStart + CIRCLE
   }
 
-  clone(): Points {
-    const { slots, seed, each } = this
-    const copy = new Points({ slots, seed, each })
+  clone(): VirtualNodeRanking {
+    const { slots, seed, pointsPerWeight: each } = this
+    const copy = new VirtualNodeRanking({ slots, seed, each })
     copy.contenders.push(...this.contenders)
     copy.own.push(...this.own)
     copy.count = this.count
@@ -91,7 +97,7 @@ export class Points implements WatchedRanking {
     return copy
   }
 
-  private beginning(slot: number): number {
+  private slotStart(slot: number): number {
     return (slot / this.slots) * CIRCLE
   }
 
@@ -110,13 +116,13 @@ export class Points implements WatchedRanking {
       }
     })
     all.sort((a, b) => a.place - b.place || (a.id < b.id ? -1 : 1))
-    this.places = Float64Array.from(all, ({ place }) => place)
+    this.positions = Float64Array.from(all, ({ place }) => place)
     this.holders = Uint16Array.from(all, ({ handle }) => handle)
   }
 }
 
 /** The index of the first value not below `least`; the length if there is none. */
-function firstFrom(values: Float64Array, least: number): number {
+function lowerBound(values: Float64Array, least: number): number {
   let [low, high] = [0, values.length]
   while (low < high) {
     const middle = (low + high) >> 1

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Socket } from 'node:net'
-import { FrameReader, HEAD_BYTES, framed, headOf } from './frames.js'
+import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './frames.js'
 import { Arrivals, type Stream } from './transport.js'
 
 /**
@@ -15,17 +15,17 @@ const KEEP_ALIVE_MS = 60_000
 const DRAIN_MS = 30_000
 
 /** Bytes that a peer may leave untaken before we wait for it; and before we give it up. */
-const UNTAKEN_BYTES = 1_024 * 1_024
-const PILED_BYTES_MAX = 128 * 1_024 * 1_024
+const HIGH_WATER_BYTES = 1_024 * 1_024
+const MAX_BUFFERED_BYTES = 128 * 1_024 * 1_024
 /**
  * Messages that are sent in one turn of the event loop are written together, up to about this many bytes:
  * each write costs some microseconds. With 32 KiB, the two sides of 128 small calls would take turns, and
  * answer half as many a second (`npm run bench -- forward`).
  */
-const TOGETHER_BYTES = 8 * 1_024
+const BATCH_BYTES = 8 * 1_024
 
 /** Messages of at least this many bytes are written as they are: a copy would cost more than a write. */
-const LONG_BYTES = 16 * 1_024
+const LARGE_MESSAGE_BYTES = 16 * 1_024
 
 /** A `Stream` over one TCP connection. */
 export class TcpStream implements Stream {
@@ -34,14 +34,14 @@ export class TcpStream implements Stream {
   private readonly arrivals = new Arrivals()
   private closed = false
   /** Messages that are written next, and their length with frames. */
-  private together: Uint8Array[] = []
-  private togetherBytes = 0
+  private batch: Uint8Array[] = []
+  private batchBytes = 0
   /** Resolves once the peer has taken most of it: the same for all who wait. */
-  private taking: Promise<void> | undefined
+  private draining: Promise<void> | undefined
   private finishing: Promise<void> | undefined
   /** How many messages have come; and when the last bytes have. */
-  heard = 0
-  heardAt: number = performance.now()
+  receivedCount = 0
+  lastReceivedAt: number = performance.now()
   inUse = false
   isFinished = false
 
@@ -53,7 +53,7 @@ export class TcpStream implements Stream {
     this.socket = socket
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
-    socket.on('data', (piece) => this.take(piece))
+    socket.on('data', (piece) => this.onData(piece))
     socket.on('end', () => {
       this.isFinished = true
       this.arrivals.end()
@@ -69,45 +69,45 @@ export class TcpStream implements Stream {
 
   send(message: Uint8Array): void {
     if (this.closed || this.socket.destroyed) return
-    if (message.length >= LONG_BYTES) return this.writeLong(message)
-    if (this.together.length === 0) setImmediate(this.write)
-    this.together.push(message)
-    this.togetherBytes += HEAD_BYTES + message.length
-    if (this.togetherBytes > TOGETHER_BYTES) this.write()
+    if (message.length >= LARGE_MESSAGE_BYTES) return this.writeLong(message)
+    if (this.batch.length === 0) setImmediate(this.write)
+    this.batch.push(message)
+    this.batchBytes += LENGTH_PREFIX_BYTES + message.length
+    if (this.batchBytes > BATCH_BYTES) this.write()
   }
 
   private readonly write = (): void => {
-    const { socket, together, togetherBytes } = this
+    const { socket, batch: together, batchBytes: togetherBytes } = this
     if (together.length === 0) return
-    this.together = []
-    this.togetherBytes = 0
-    socket.write(framed(together, togetherBytes))
-    this.checkPile()
+    this.batch = []
+    this.batchBytes = 0
+    socket.write(frameAll(together, togetherBytes))
+    this.enforceBufferLimit()
   }
 
-  private checkPile(): void {
-    if (this.socket.writableLength > PILED_BYTES_MAX) this.destroy()
+  private enforceBufferLimit(): void {
+    if (this.socket.writableLength > MAX_BUFFERED_BYTES) this.destroy()
   }
 
   private writeLong(message: Uint8Array): void {
     const { socket } = this
     this.write()
     socket.cork()
-    socket.write(headOf(message))
+    socket.write(lengthPrefix(message))
     socket.write(message)
     socket.uncork()
-    this.checkPile()
+    this.enforceBufferLimit()
   }
 
   taken(): Promise<void> | undefined {
     const { destroyed, writableLength } = this.socket
-    if (writableLength <= UNTAKEN_BYTES || destroyed) return undefined
-    return (this.taking ??= this.untilTaken().finally(() => (this.taking = undefined)))
+    if (writableLength <= HIGH_WATER_BYTES || destroyed) return undefined
+    return (this.draining ??= this.waitForDrain().finally(() => (this.draining = undefined)))
   }
 
-  private async untilTaken(): Promise<void> {
+  private async waitForDrain(): Promise<void> {
     const { socket } = this
-    while (socket.writableLength > UNTAKEN_BYTES && !socket.destroyed) {
+    while (socket.writableLength > HIGH_WATER_BYTES && !socket.destroyed) {
       await new Promise<void>((resolve) => {
         const done = (): void => {
           socket.off('drain', done)
@@ -164,13 +164,13 @@ export class TcpStream implements Stream {
     this.socket.destroy()
   }
 
-  private take(piece: Buffer): void {
+  private onData(piece: Buffer): void {
     if (this.closed) return
-    this.heardAt = performance.now()
+    this.lastReceivedAt = performance.now()
     this.reader.push(piece)
     for (let next = this.reader.next(); next !== undefined; next = this.reader.next()) {
       if (next === null) return this.destroy()
-      this.heard++
+      this.receivedCount++
       this.arrivals.put(next)
     }
     if (this.arrivals.size > 0) this.socket.pause()
@@ -178,7 +178,7 @@ export class TcpStream implements Stream {
 }
 
 /** Streams that others have opened to us, at one time. */
-const PLACES = 1_024
+const MAX_INBOUND_CONNECTIONS = 1_024
 /** Time-out of a stream's first message. */
 const FIRST_MESSAGE_MS = 1_000
 
@@ -186,22 +186,22 @@ const FIRST_MESSAGE_MS = 1_000
  * Gives places to streams that others open. No member can hold them all: a silent stream is closed
  * soon, and when all places are taken, a new stream replaces the one that is needed least.
  */
-export class StreamAdmission {
+export class InboundConnectionLimiter {
   /** Oldest first. */
   private readonly streams = new Map<TcpStream, string>()
-  private readonly places: number
+  private readonly capacity: number
 
-  constructor(places: number = PLACES) {
-    this.places = places
+  constructor(capacity: number = MAX_INBOUND_CONNECTIONS) {
+    this.capacity = capacity
   }
 
   /** A stream has been opened. Returns how many were ended for it. */
   admit(stream: TcpStream, socket: Socket): number {
     const address = String(socket.remoteAddress)
     const timer = setTimeout(() => {
-      if (stream.heard === 0) stream.destroy()
+      if (stream.receivedCount === 0) stream.destroy()
     }, FIRST_MESSAGE_MS).unref()
-    const gone = this.streams.size < this.places ? undefined : this.least()
+    const gone = this.streams.size < this.capacity ? undefined : this.pickVictim()
     this.streams.set(stream, address)
     socket.once('close', () => {
       clearTimeout(timer)
@@ -216,19 +216,19 @@ export class StreamAdmission {
    * may have been recorded, and played again), then one that is not in use, then any. Of these one from the
    * address with the most streams, and the one that has been silent for longest.
    */
-  private least(): TcpStream {
+  private pickVictim(): TcpStream {
     const counts = new Map<string, number>()
     for (const address of this.streams.values()) {
       counts.set(address, (counts.get(address) ?? 0) + 1)
     }
     const most = Math.max(...counts.values())
     const ranked = [...this.streams].map(([stream, address]) => {
-      const need = stream.inUse ? 3 : Math.min(stream.heard, 2)
+      const need = stream.inUse ? 3 : Math.min(stream.receivedCount, 2)
       return { stream, rank: 2 * need + (counts.get(address) === most ? 0 : 1) }
     })
-    const [least] = ranked.toSorted((one, other) => {
-      return one.rank - other.rank || one.stream.heardAt - other.stream.heardAt
+    const [pickVictim] = ranked.toSorted((one, other) => {
+      return one.rank - other.rank || one.stream.lastReceivedAt - other.stream.lastReceivedAt
     })
-    return least.stream
+    return pickVictim.stream
   }
 }

@@ -171,7 +171,7 @@ export class Arrivals {
 }
 
 /** Addresses whose answer is remembered. */
-const KNOWN_MAX = 65_536
+const MAX_CACHED_ADDRESSES = 65_536
 
 /** A list of networks, and whether addresses are in one of them. */
 export class Networks {
@@ -189,7 +189,7 @@ export class Networks {
     const known = this.known.get(address)
     if (known !== undefined) return known
     const isIn = this.list.check(address, address.includes(':') ? 'ipv6' : 'ipv4')
-    if (this.known.size === KNOWN_MAX) this.known.clear()
+    if (this.known.size === MAX_CACHED_ADDRESSES) this.known.clear()
     this.known.set(address, isIn)
     return isIn
   }
@@ -207,7 +207,7 @@ export class Networks {
   }
 }
 
-const CHECK_BYTES = 4
+const CHECKSUM_BYTES = 4
 
 /**
  * Adds a checksum (CRC-32, as in Ethernet and gzip) to the datagrams of another transport, and drops
@@ -259,7 +259,7 @@ export class CheckedTransport implements Transport {
 
 /** A copy of a datagram, with its checksum behind it. */
 export function withChecksum(bytes: Uint8Array): Buffer {
-  const all = Buffer.allocUnsafe(bytes.length + CHECK_BYTES)
+  const all = Buffer.allocUnsafe(bytes.length + CHECKSUM_BYTES)
   all.set(bytes)
   all.writeUInt32BE(crc32(bytes), bytes.length)
   return all
@@ -267,7 +267,7 @@ export function withChecksum(bytes: Uint8Array): Buffer {
 
 /** A datagram without its checksum; undefined: it was damaged, or has none. */
 export function withoutChecksum(bytes: Uint8Array): Uint8Array | undefined {
-  const end = bytes.length - CHECK_BYTES
+  const end = bytes.length - CHECKSUM_BYTES
   if (end < 0) return undefined
   const sum = (bytes[end] << 24) | (bytes[end + 1] << 16) | (bytes[end + 2] << 8) | bytes[end + 3]
   const rest = bytes.subarray(0, end)

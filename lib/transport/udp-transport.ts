@@ -4,8 +4,8 @@ import type { Socket as DgramSocket, RemoteInfo, SocketOptions } from 'node:dgra
 import { type Server, type Socket, connect, createServer } from 'node:net'
 import { type Endpoint, endpointOf, splitEndpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { FIRST_MESSAGE_BYTES_MAX } from './frames.js'
-import { StreamAdmission, TcpStream } from './tcp-stream.js'
+import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
+import { InboundConnectionLimiter, TcpStream } from './tcp-stream.js'
 import {
   type Networks,
   type Receiver,
@@ -18,7 +18,7 @@ import {
 } from './transport.js'
 
 /** Streams that we open ourselves, at one time; more are refused. */
-const STREAMS_MAX = 1_024
+const MAX_OUTBOUND_CONNECTIONS = 1_024
 /**
  * Error codes that mean that the host did not answer, perhaps because a router on the way had no route
  * to it. `ENETUNREACH` is not among them: then our own machine has no route.
@@ -27,12 +27,12 @@ const UNANSWERED: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'E
 /** Error codes that mean that the process, or the system, has no file descriptor left. */
 const NO_DESCRIPTOR: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE'])
 /** Parsed endpoints kept for sending. */
-const TARGETS_MAX = 65_536
+const MAX_CACHED_ENDPOINTS = 65_536
 /**
  * Ports tried where the system chooses: one that is free for TCP may be taken for UDP, or kept by Windows for
  * Hyper-V, WSL or Docker (EACCES).
  */
-const PORT_TRIES = 16
+const PORT_ATTEMPTS = 16
 
 /** Methods that are needed of a UDP socket. */
 export interface DatagramSocket {
@@ -66,7 +66,7 @@ export interface Sockets {
 export async function bindUdp(
   bind: Endpoint,
   open: typeof openSockets = openSockets,
-  tries: number = PORT_TRIES,
+  tries: number = PORT_ATTEMPTS,
 ): Promise<Transport> {
   const { ip, port } = splitEndpoint(bind)
   try {
@@ -107,7 +107,7 @@ async function openSockets(ip: string, port: number): Promise<Sockets> {
 }
 
 /** A socket of `node:dgram`, which ends by a promise. */
-class PlainSocket implements DatagramSocket {
+class NodeUdpSocket implements DatagramSocket {
   readonly socket: DgramSocket
   private readonly promised: SocketAsPromised
 
@@ -134,10 +134,10 @@ class UdpTransport implements Transport {
   readonly failures: TransportFailures = noFailures()
   private readonly socket: DatagramSocket
   private readonly server: Server
-  private readonly pool = new SendPool()
-  private readonly targets = new Targets(TARGETS_MAX)
+  private readonly pool = new SendBufferPool()
+  private readonly targets = new ParsedEndpointCache(MAX_CACHED_ENDPOINTS)
   private readonly streams = new Set<TcpStream>()
-  private readonly doorway = new StreamAdmission()
+  private readonly limiter = new InboundConnectionLimiter()
   /** Open streams that we opened ourselves. */
   private opened = 0
   private closing: Promise<void> | undefined
@@ -160,8 +160,8 @@ class UdpTransport implements Transport {
     })
     this.server.off('connection', refuse).on('connection', (socket) => {
       if (!this.admits(String(socket.remoteAddress))) return void socket.destroy()
-      const stream = this.adopt(socket, FIRST_MESSAGE_BYTES_MAX)
-      this.failures.streamsRefused += this.doorway.admit(stream, socket)
+      const stream = this.adopt(socket, MAX_FIRST_MESSAGE_BYTES)
+      this.failures.streamsRefused += this.limiter.admit(stream, socket)
       receiver.stream(stream)
     })
   }
@@ -176,9 +176,9 @@ class UdpTransport implements Transport {
       this.failures.sendsDropped++
       return
     }
-    const { ip, port } = this.targets.of(to)
+    const { ip, port } = this.targets.parse(to)
     const done = (error?: Error | null): void => {
-      this.pool.giveBack(buffer)
+      this.pool.release(buffer)
       if (error) this.failures.sendsFailed++
     }
     try {
@@ -189,8 +189,8 @@ class UdpTransport implements Transport {
   }
 
   connect(to: Endpoint, timeoutMs: number): Promise<Stream> {
-    const { ip, port } = this.targets.of(to)
-    if (this.closing !== undefined || this.opened >= STREAMS_MAX) {
+    const { ip, port } = this.targets.parse(to)
+    if (this.closing !== undefined || this.opened >= MAX_OUTBOUND_CONNECTIONS) {
       this.failures.streamsRefused++
       return Promise.reject(new Error('too many streams are open, or the transport is closed'))
     }
@@ -212,7 +212,7 @@ class UdpTransport implements Transport {
       socket.once('close', () => {
         clearTimeout(timer)
         this.failures.streamsUnopened += Number(NO_DESCRIPTOR.has(code))
-        reject(failureOf(to, code))
+        reject(connectError(to, code))
       })
     })
   }
@@ -248,7 +248,7 @@ class UdpTransport implements Transport {
 }
 
 /** The error for a stream that could not be opened, by the system's error code. */
-function failureOf(to: Endpoint, code: string): Error {
+function connectError(to: Endpoint, code: string): Error {
   if (code === 'ECONNREFUSED') return new StreamRefused(`${to} refuses streams`)
   if (UNANSWERED.has(code)) return new StreamUnanswered(`${to} does not answer`)
   return new Error(`no stream to ${to}: ${code}`)
@@ -274,7 +274,7 @@ async function bindSocket(address: string, port: number): Promise<DatagramSocket
   const socket = DgramAsPromised.createSocket(options)
   try {
     await socket.bind({ address, port, exclusive: true })
-    return new PlainSocket({ promised: socket })
+    return new NodeUdpSocket({ promised: socket })
   } catch (error) {
     await socket.close()
     throw error
@@ -297,11 +297,11 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 function explain(code = 'unknown', platform: string): string {
-  const isKept = code === 'EACCES' && platform === 'win32'
-  return `${isKept ? KEPT : (REASONS[code] ?? 'the system refused')} (${code})`
+  const isReserved = code === 'EACCES' && platform === 'win32'
+  return `${isReserved ? RESERVED_BY_WINDOWS : (REASONS[code] ?? 'the system refused')} (${code})`
 }
 
-const KEPT =
+const RESERVED_BY_WINDOWS =
   "Windows keeps the port for itself: choose one outside the ranges of 'netsh int ipv4 show" +
   " excludedportrange protocol=udp'"
 
@@ -309,19 +309,19 @@ const KEPT =
  * Datagrams that may wait for the system at one time. Bounds the pool's memory, to 1.4 MB with
  * datagrams of up to 1,400 bytes.
  */
-const WAITING_MAX = 1_024
+const MAX_PENDING_SENDS = 1_024
 
 /**
  * Buffers for datagrams on their way out. A buffer belongs to the system from `send` until its
  * callback: reusing it earlier would change what goes on the wire.
  */
-export class SendPool {
+export class SendBufferPool {
   private readonly free: Buffer[] = []
   private out = 0
 
   /** A buffer that begins with a copy of the bytes; undefined while too many are in use. */
   take(bytes: Uint8Array, length: number): Buffer | undefined {
-    if (this.out === WAITING_MAX) return undefined
+    if (this.out === MAX_PENDING_SENDS) return undefined
     this.out++
     const pooled = this.free.pop()
     const buffer = pooled !== undefined && pooled.length >= length ? pooled : newBuffer(length)
@@ -329,7 +329,7 @@ export class SendPool {
     return buffer
   }
 
-  giveBack(buffer: Buffer): void {
+  release(buffer: Buffer): void {
     this.out--
     this.free.push(buffer)
   }
@@ -349,18 +349,18 @@ interface Target {
  * Keeps endpoints split into ip and port, since the same ones are sent to again and
  * again. Emptied when it holds `most`.
  */
-export class Targets {
+export class ParsedEndpointCache {
   private readonly known = new Map<Endpoint, Target>()
-  private readonly most: number
+  private readonly capacity: number
 
-  constructor(most: number) {
-    this.most = most
+  constructor(capacity: number) {
+    this.capacity = capacity
   }
 
-  of(endpoint: Endpoint): Target {
+  parse(endpoint: Endpoint): Target {
     const known = this.known.get(endpoint)
     if (known !== undefined) return known
-    if (this.known.size === this.most) this.known.clear()
+    if (this.known.size === this.capacity) this.known.clear()
     const target = splitEndpoint(endpoint)
     this.known.set(endpoint, target)
     return target

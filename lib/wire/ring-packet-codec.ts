@@ -1,4 +1,10 @@
-import { fits, NO_TERM, type Claim, type RingMessage, type Term } from '../ownership/index.js'
+import {
+  isValidMessage,
+  NO_TERM,
+  type Claim,
+  type RingMessage,
+  type Term,
+} from '../ownership/index.js'
 import type { gyre } from '#proto/gyre'
 
 /** A message of one ring, as `RingPacket` of proto/gyre.proto has it. */
@@ -138,7 +144,7 @@ export function fromWireRing(wire: object): RingPacket | undefined {
   const packet = wire as WireRingPacket
   const message = messageOf(packet)
   if (message === undefined) return undefined
-  return fits(message, MAX_SLOTS) ? { name: packet.name, message } : undefined
+  return isValidMessage(message, MAX_SLOTS) ? { name: packet.name, message } : undefined
 }
 
 function messageOf(packet: WireRingPacket): RingMessage | undefined {

@@ -1,5 +1,5 @@
 import {
-  Ownership,
+  OwnershipProtocol,
   type OwnershipHost,
   type RingMessage,
   type RingView,
@@ -32,7 +32,7 @@ const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest',
 export class OwnershipModel implements Model<State> {
   readonly start: State
   private readonly shared: Shared = new WeakSet()
-  private readonly hashes = new WeakMap<Ownership, number>()
+  private readonly hashes = new WeakMap<OwnershipProtocol, number>()
   private readonly environment = new ModelEnvironment()
   private readonly hosts: Record<Id, OwnershipHost & SlotWork>
   private readonly views: Record<Id, RingView>
@@ -46,7 +46,7 @@ export class OwnershipModel implements Model<State> {
     }
     const state: State = {
       now: 0,
-      members: {} as Record<Id, Ownership>,
+      members: {} as Record<Id, OwnershipProtocol>,
       dueAt: { a: -1, b: -1, c: -1 },
       messages: [],
       pendingHooks: [],
@@ -235,13 +235,13 @@ export class OwnershipModel implements Model<State> {
     const own = { id, incarnation: state.boots, slots: 1, options: OPTIONS }
     const host = this.hosts[id]
     const parts = { host, work: host, view: this.views[id] }
-    state.members[id] = new Ownership(parts, { ...own, now: state.now })
+    state.members[id] = new OwnershipProtocol(parts, { ...own, now: state.now })
     state.dueAt[id] = state.now
     if (state.gone === id) state.gone = ''
     this.notifyMembersChanged(state, IDS)
   }
 
-  private hashOfMember(member: Ownership): number {
+  private hashOfMember(member: OwnershipProtocol): number {
     const known = this.hashes.get(member)
     if (known !== undefined) return known
     const hash = hashOf(member, this.shared)
@@ -249,7 +249,7 @@ export class OwnershipModel implements Model<State> {
     return hash
   }
 
-  private input(state: State, id: Id, run: (one: Ownership) => number): void {
+  private input(state: State, id: Id, run: (one: OwnershipProtocol) => number): void {
     this.environment.state = state
     const { toSelf } = this.environment
     const member = copyOf(state.members[id], this.shared)

@@ -1,4 +1,9 @@
-import type { Ownership, OwnershipOptions, RingMessage, Term } from '../../lib/ownership/index.js'
+import type {
+  OwnershipProtocol,
+  OwnershipOptions,
+  RingMessage,
+  Term,
+} from '../../lib/ownership/index.js'
 
 export const IDS = ['a', 'b', 'c'] as const
 export type Id = (typeof IDS)[number]
@@ -58,7 +63,7 @@ export interface Bounds {
 
 export interface State {
   now: number
-  members: Record<Id, Ownership>
+  members: Record<Id, OwnershipProtocol>
   /** The time of each member's next tick, or -1 if the member has crashed. */
   dueAt: Record<Id, number>
   messages: InFlightMessage[]

@@ -1,5 +1,5 @@
 import { OwnershipDriver } from '../../lib/cluster/index.js'
-import { Baseline, Ownership, VoterConfig } from '../../lib/ownership/testing.js'
+import { QuorumBaseline, OwnershipProtocol, VoterConfig } from '../../lib/ownership/testing.js'
 import { PingInitiator, SyncResponder, SyncInitiator } from '../../lib/conversations/testing.js'
 import type { Plan } from '../plans/plan.js'
 import { DEFAULT_RING } from '../plans/ring-plan.js'
@@ -59,7 +59,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
       ring: { ...DEFAULT_RING, slots: 16 },
       prelude: { restarts: 0, replacements: 3, leaves: 0, reuses: 0 },
     },
-    plant: () => replace(Baseline, 'prune', () => () => {}),
+    plant: () => replace(QuorumBaseline, 'prune', () => () => {}),
   },
   {
     name: 'repair-never-ends',
@@ -100,7 +100,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
     finds: ['R12'],
     where: CALM,
     plant: () => {
-      return replace(Ownership, 'drain', (drain) => {
+      return replace(OwnershipProtocol, 'drain', (drain) => {
         return function (now, from, move) {
           drain.call(this, now, from, move)
           const { held, outgoing, sender, work } = this.parts

@@ -1,6 +1,6 @@
 import { GyreError } from '../../lib/base/error.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../lib/cluster/index.js'
-import { LeaseGrants } from '../../lib/ownership/index.js'
+import { LeaseGrantTable } from '../../lib/ownership/index.js'
 import type { StoreTrouble } from '../world/store-trouble.js'
 
 /** How long a message to or from the store takes, in milliseconds. */
@@ -25,7 +25,7 @@ export interface StoreUser {
 /** What a store keeps for all processes of a simulation. */
 export class Shelf {
   readonly entries: Map<string, { readonly value: unknown; readonly token: bigint }> = new Map()
-  readonly leases: Map<string, LeaseGrants> = new Map()
+  readonly leases: Map<string, LeaseGrantTable> = new Map()
 }
 
 /** Options of reads and writes. */
@@ -90,7 +90,7 @@ export class Store {
 
   private lease({ ring, holder, giver, slots, token, ttlMs }: LeaseRequest): LeaseGrant {
     const options = { slots: SLOTS_MAX, takeAfterMs: ttlMs, opensAt: 0 }
-    const ballot = this.shelf.leases.get(ring) ?? new LeaseGrants(options)
+    const ballot = this.shelf.leases.get(ring) ?? new LeaseGrantTable(options)
     this.shelf.leases.set(ring, ballot)
     const wants = [{ term: token, slots }]
     return ballot.answer(this.guest.virtualMs, { wants, asker: holder, giver })

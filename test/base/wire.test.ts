@@ -1,4 +1,4 @@
-import { fits, type RingMessage } from '../../lib/ownership/index.js'
+import { isValidMessage, type RingMessage } from '../../lib/ownership/index.js'
 
 import {
   decodeFactsPage,
@@ -58,7 +58,7 @@ t.test('messages of a ring come through as they were, and nonsense does not', as
   const empty = encodeUserPacket({ ring: { name: 'jobs', message: { kind: 'ready', move: 0 } } })
   t.equal(decodeUserPacket(empty)?.ring, undefined)
   const wants = [{ term: 1n, slots: [8] }]
-  t.notOk(fits({ kind: 'ask', round: 1, wants, asker: '', giver: '', voters: 0 }, 8))
+  t.notOk(isValidMessage({ kind: 'ask', round: 1, wants, asker: '', giver: '', voters: 0 }, 8))
 })
 
 t.test('a message made of millions of empty parts is refused before it is decoded', async (t) => {

@@ -2,7 +2,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
-import { keyOf } from '../../lib/encryption/index.js'
+import { parseKey } from '../../lib/encryption/index.js'
 import { posix } from '../base/systems.js'
 import { FakeTerminal } from './terminal.js'
 
@@ -26,7 +26,7 @@ t.test('a service of a published gyre gets it from the registry', async (t) => {
   t.equal(await init([join(folder, 'shop')], new FakeTerminal(), gyre), 0)
   const { dependencies } = JSON.parse(readFileSync(join(folder, 'shop/package.json'), 'utf8'))
   t.equal(dependencies.gyre, '^7.1.0')
-  t.equal(keyOf(readFileSync(join(folder, 'shop/cluster.key'), 'utf8')).id.length, 8)
+  t.equal(parseKey(readFileSync(join(folder, 'shop/cluster.key'), 'utf8')).id.length, 8)
   t.match(readFileSync(join(folder, 'shop/.gitignore'), 'utf8'), /^cluster.key$/m)
 })
 

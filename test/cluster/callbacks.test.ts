@@ -1,6 +1,6 @@
 import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
-import { together } from '../../lib/discovery/discovery.js'
+import { combineSources } from '../../lib/discovery/discovery.js'
 import { type Discovery, type Tracing, joinCluster } from '../../lib/index.js'
 import { bindUdp } from '../../lib/transport/index.js'
 
@@ -19,7 +19,7 @@ t.test(
       { find, watch: async () => fail(), announce: async () => () => void withdrawn++ },
       { find },
     ] as unknown as Discovery[]
-    const all = together(sources)
+    const all = combineSources(sources)
     const stops = [all.watch?.(() => {}), all.announce?.(found.endpoints[0])]
     for (const stop of stops) stop?.()
     const { endpoints, failures } = await all.find()
@@ -32,7 +32,7 @@ t.test('a discovery source that hangs is reported even if it has answered before
   t.intercept(performance, 'now', { value: () => now })
   let answer: ((value: typeof found) => void) | undefined
   const lookups = [Promise.resolve(found), new Promise<typeof found>((done) => (answer = done))]
-  const all = together([
+  const all = combineSources([
     { find: () => lookups.shift() as Promise<typeof found> },
     { find: async () => found },
   ])

@@ -17,7 +17,7 @@ import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
 import { NOTHING, readSnapshot, Snapshot } from '../../lib/cluster/joining/snapshot-file.js'
 import {
-  keyOf,
+  parseKey,
   KeyringFile,
   Keyring,
   newKey,
@@ -99,7 +99,7 @@ t.test('snapshots and keyrings are kept once their folder is synced', posix, asy
   const { folder, snapshot } = made(t)
   t.same(await callsDuring(async () => t.ok(await snapshot.keep())), DURABLE, 'a snapshot')
   const keys = pathTo(folder, 'keys')
-  t.same(await callsDuring(() => writeKeyring(keys, [keyOf(newKey())])), DURABLE, 'a keyring')
+  t.same(await callsDuring(() => writeKeyring(keys, [parseKey(newKey())])), DURABLE, 'a keyring')
   t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'], 'nothing is left beside them')
   for (const name of ['keys', 'snapshot']) {
     t.equal(statSync(pathTo(folder, name)).mode & 0o777, 0o600, `only we may read the ${name}`)
@@ -115,7 +115,7 @@ t.test('a file that Windows holds for a moment is replaced within a second', pos
       if (call === 'rename' && left-- > 0) throw Object.assign(new Error('held'), { code: 'EPERM' })
     }
   }
-  const next = keyOf(newKey())
+  const next = parseKey(newKey())
   const keeps = async (): Promise<void> => void t.ok(await snapshot.keep())
   const writes = (): void => writeKeyring(keys, [next])
   for (const work of [keeps, writes]) {
@@ -144,7 +144,7 @@ t.test(
     for (const code of ['EPERM', 'EINVAL', 'EISDIR']) {
       const works = async (): Promise<void> => void t.ok(await snapshot.keep(), code)
       t.equal((await callsDuring(works, answering(code))).length, 3)
-      const given = keyOf(newKey())
+      const given = parseKey(newKey())
       await callsDuring(() => writeKeyring(keys, [given]), answering(code))
       t.match(readFileSync(keys, 'utf8'), given.bytes.toString('base64'))
     }
@@ -152,7 +152,7 @@ t.test(
     const fails = async (): Promise<void> => void t.notOk(await snapshot.keep(), 'EIO')
     await callsDuring(fails, answering('EIO'))
     t.match(faults, [/cannot write .*snapshot: EIO/])
-    const writes = (): void => writeKeyring(keys, [keyOf(newKey())])
+    const writes = (): void => writeKeyring(keys, [parseKey(newKey())])
     await t.rejects(callsDuring(writes, answering('EIO')), { code: 'KEYRING_UNWRITABLE' })
     t.ok(await snapshot.keep(), 'it is tried again')
   },
@@ -164,22 +164,22 @@ t.test(
   async (t) => {
     const { folder } = made(t)
     const path = pathTo(folder, 'keys')
-    const [old, next, last] = [newKey(), newKey(), newKey()].map((key) => keyOf(key))
-    const file = new KeyringFile({ kept: [old] }, { path, writeMsMax: 700 })
+    const [old, next, last] = [newKey(), newKey(), newKey()].map((key) => parseKey(key))
+    const file = new KeyringFile({ persisted: [old] }, { path, writeTimeoutMs: 700 })
     const keyring = new Keyring([old])
-    keyring.keep = (keys) => file.keep(keys)
+    keyring.persist = (keys) => file.persist(keys)
     let goesOn = (): void => {}
     const hangs = new Promise<void>((resolve) => void (goesOn = resolve))
     const work = async (): Promise<void> => {
-      const changing = keyring.alter((keys) => keys.install(next))
+      const changing = keyring.update((keys) => keys.install(next))
       await t.rejects(changing, { code: 'KEYRING_UNWRITABLE', message: /no answer within 700 ms/ })
       t.same(keyring.ids, [old.id])
       await t.rejects(
-        keyring.alter((keys) => keys.install(next)),
+        keyring.update((keys) => keys.install(next)),
         { code: 'KEYRING_UNWRITABLE' },
       )
       goesOn()
-      await keyring.alter((keys) => keys.install(last))
+      await keyring.update((keys) => keys.install(last))
       t.same(keyring.ids, [old.id, last.id])
     }
     await callsDuring(work, (call) => (call === 'rename' ? hangs : undefined))
@@ -189,7 +189,7 @@ t.test(
       'the refused key is not kept',
     )
     t.same(
-      await callsDuring(() => keyring.alter((keys) => keys.install(last))),
+      await callsDuring(() => keyring.update((keys) => keys.install(last))),
       [],
       'nothing changes',
     )
@@ -241,7 +241,7 @@ t.test(
 t.test('a file that is mounted is written where it lies', posix, async (t) => {
   const { folder, path, faults, snapshot } = made(t)
   const keys = pathTo(folder, 'keys')
-  const given = keyOf(newKey())
+  const given = parseKey(newKey())
   const contents = { snapshot: '', keys: `# ${'a long line '.repeat(20)}` }
   for (const [name, text] of Object.entries(contents)) {
     writeFileSync(pathTo(folder, name), text, { mode: 0o600 })

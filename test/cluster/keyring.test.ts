@@ -23,9 +23,9 @@ import { onWindows, posix } from '../base/systems.js'
  * disk. test/cluster/files.test.ts has disks that take their time.
  */
 function standStill(t: Test): void {
-  const { keep } = KeyringFile.prototype
-  t.teardown(() => void (KeyringFile.prototype.keep = keep))
-  KeyringFile.prototype.keep = async function (keys) {
+  const { persist: keep } = KeyringFile.prototype
+  t.teardown(() => void (KeyringFile.prototype.persist = keep))
+  KeyringFile.prototype.persist = async function (keys) {
     writeKeyring((this as unknown as { path: string }).path, keys)
   }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { GyreError } from '../../lib/base/error.js'
 import { type Cluster, type ClusterOptions, joinCluster, newKey } from '../../lib/index.js'
-import { keyOf } from '../../lib/encryption/index.js'
+import { parseKey } from '../../lib/encryption/index.js'
 import { simulate } from '../../sim/index.js'
 
 // Changes of the cluster's key that get into each other's way.
@@ -91,7 +91,7 @@ t.test('a cluster without keys is given some, then others, and goes on', async (
     t.same(lost, [])
     for (const { members, keys } of clusters) {
       t.equal(members.length, 4)
-      t.same(keys?.ids, [keyOf(next).id])
+      t.same(keys?.ids, [parseKey(next).id])
     }
   })
 })

@@ -3,7 +3,7 @@ import { NO_TRAITS } from '../../lib/cluster/members/traits.js'
 import { agree, answerView, VIEW } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { ClusterKeys } from '../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
-import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
+import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
 import { endpoint } from '../core/rig.js'
 import t from 'tap'
 
@@ -27,7 +27,7 @@ const member = (id: string, at: number): Member => {
 }
 
 t.test('members that answer late, or come late, take part all the same', async (t) => {
-  const [old, next] = [newKey(), newKey()].map((key) => keyOf(key))
+  const [old, next] = [newKey(), newKey()].map((key) => parseKey(key))
   const keyring = new Keyring([old])
   const peers = [member('b', 2)]
   const asked: string[] = []
@@ -54,7 +54,7 @@ t.test('members that answer late, or come late, take part all the same', async (
 })
 
 t.test('a change that failed half-way is taken up again, by any member', async (t) => {
-  const [old, next] = [newKey(), newKey()].map((key) => keyOf(key))
+  const [old, next] = [newKey(), newKey()].map((key) => parseKey(key))
   const keyring = new Keyring([old])
   let deaf = true
   const keys = new ClusterKeys({

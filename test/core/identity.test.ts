@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Membership } from '../../lib/core/membership/membership.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import * as core from '../../lib/core/index.js'
-import { KeyIdentity, newIdentity } from '../../lib/encryption/index.js'
+import { SigningIdentity, newIdentity } from '../../lib/encryption/index.js'
 import { simulate } from '../../sim/index.js'
 import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from './rig.js'
 
@@ -14,7 +14,7 @@ const NAMES = ['a', 'b', 'c', 'd']
 function signed(names: readonly string[] = NAMES): Map<string, Rig> {
   const rigs = new Map(
     names.map((id) => {
-      const identity = new KeyIdentity({ secret: newIdentity() })
+      const identity = new SigningIdentity({ secret: newIdentity() })
       return [id, new Rig({ id, endpoint: endpointOfName(id), incarnation: 10, identity }).start()]
     }),
   )
@@ -59,7 +59,7 @@ t.test('no member can be made up, moved, revived or sent away by others', async 
     hear(a, 'c', update)
     t.equal(a.node.counters.refusedSignature, before + 1, what)
   }
-  const other = new KeyIdentity({ secret: newIdentity() })
+  const other = new SigningIdentity({ secret: newIdentity() })
   refused('a stranger without a proof', alive('z', 10))
   refused('with half a proof', { ...alive('z', 10), proof: new Uint8Array(50) })
   refused('with a proof that is none', { ...alive('z', 10), proof: new Uint8Array(96).fill(7) })
@@ -97,7 +97,7 @@ t.test('no member can be made up, moved, revived or sent away by others', async 
 t.test(
   'who was ahead before its restart, and forgot it, is told by its own signature',
   async (t) => {
-    const identity = new KeyIdentity({ secret: newIdentity() })
+    const identity = new SigningIdentity({ secret: newIdentity() })
     const run = (incarnation: number): Rig => {
       return new Rig({ id: 'b', endpoint: endpointOfName('b'), incarnation, identity }).start()
     }
@@ -142,7 +142,7 @@ t.test('a leave is signed, told, and synchronised', async (t) => {
   const late = new Rig({
     id: 'e',
     endpoint: endpointOfName('e'),
-    identity: new KeyIdentity({ secret: newIdentity() }),
+    identity: new SigningIdentity({ secret: newIdentity() }),
   })
   late.node.syncClose(0, a.node.syncAnswer(0, late.node.syncOffer(true)))
   t.equal(late.standing('d'), SUSPECT)
@@ -150,7 +150,7 @@ t.test('a leave is signed, told, and synchronised', async (t) => {
 })
 
 t.test('with a member its proofs are forgotten', async (t) => {
-  const identities = [0, 1].map(() => new KeyIdentity({ secret: newIdentity() }))
+  const identities = [0, 1].map(() => new SigningIdentity({ secret: newIdentity() }))
   const protocol = core.protocolOptions('lan', { tombstoneMs: 1_000 })
   const [a, b] = identities.map((identity, i) => {
     const id = NAMES[i]
@@ -198,23 +198,23 @@ t.test('a joiner without the right identity is refused, and told so', async (t) 
 
 t.test('keys are believed as first seen, or by a list', async (t) => {
   const [one, two] = [
-    new KeyIdentity({ secret: newIdentity() }),
-    new KeyIdentity({ secret: newIdentity() }),
+    new SigningIdentity({ secret: newIdentity() }),
+    new SigningIdentity({ secret: newIdentity() }),
   ]
   const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
-  const listed = new KeyIdentity({ secret: newIdentity(), trusted: { m: one.publicKey } })
+  const listed = new SigningIdentity({ secret: newIdentity(), trusted: { m: one.publicKey } })
   t.ok(listed.holds(id, one.prove(text), text))
   t.ok(listed.holds(id, one.prove(text), text), 'its key is at hand by now')
   t.notOk(listed.holds(id, two.prove(text), text))
   t.notOk(listed.holds(Buffer.from('n'), one.prove(text), text), 'who is not listed is nobody')
-  const first = new KeyIdentity({ secret: newIdentity() })
+  const first = new SigningIdentity({ secret: newIdentity() })
   t.ok(first.holds(id, one.prove(text), text))
   t.notOk(first.holds(id, two.prove(text), text))
   t.notOk(first.holds(id, one.prove(text), Buffer.from('another')))
   for (const secret of ['', 'abc', 7 as never]) {
-    t.throws(() => new KeyIdentity({ secret }), { code: 'BAD_OPTION' })
+    t.throws(() => new SigningIdentity({ secret }), { code: 'BAD_OPTION' })
   }
-  t.throws(() => new KeyIdentity({ secret: newIdentity(), trusted: { m: 'x' } }), {
+  t.throws(() => new SigningIdentity({ secret: newIdentity(), trusted: { m: 'x' } }), {
     code: 'BAD_OPTION',
     message: /trusted m/,
   })
@@ -222,15 +222,15 @@ t.test('keys are believed as first seen, or by a list', async (t) => {
 
 t.test('keys that are believed can change, and those that were seen can be kept', async (t) => {
   const [one, two] = [
-    new KeyIdentity({ secret: newIdentity() }),
-    new KeyIdentity({ secret: newIdentity() }),
+    new SigningIdentity({ secret: newIdentity() }),
+    new SigningIdentity({ secret: newIdentity() }),
   ]
   const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
-  const by = new KeyIdentity({ secret: newIdentity() })
+  const by = new SigningIdentity({ secret: newIdentity() })
   t.ok(by.holds(id, one.prove(text), text))
   t.ok(by.isTrusted('m') && by.isTrusted('n'), 'without a list, whoever comes first')
   t.same(by.pins, { m: one.publicKey })
-  const later = new KeyIdentity({ secret: newIdentity() })
+  const later = new SigningIdentity({ secret: newIdentity() })
   later.pin(by.pins)
   t.notOk(later.holds(id, two.prove(text), text))
   t.ok(later.holds(id, one.prove(text), text))
@@ -283,7 +283,7 @@ t.test('a proof that was not checked does not take the place of one that was', a
 })
 
 t.test('metadata leaves room for the signature', async (t) => {
-  const identity = new KeyIdentity({ secret: newIdentity() })
+  const identity = new SigningIdentity({ secret: newIdentity() })
   const protocol = { ...core.PROFILES.lan, mtuBytes: 1_100 }
   const meta = new Uint8Array(1_000)
   t.doesNotThrow(() => new Rig({ meta, protocol }))
@@ -296,7 +296,7 @@ t.test('metadata leaves room for the signature', async (t) => {
 t.test(
   'a record that another thread tells for a member is believed, and outbid later',
   async (t) => {
-    for (const identity of [new KeyIdentity({ secret: newIdentity() }), undefined]) {
+    for (const identity of [new SigningIdentity({ secret: newIdentity() }), undefined]) {
       const b = new Rig({
         id: 'b',
         endpoint: endpointOfName('b'),
@@ -304,7 +304,7 @@ t.test(
         identity,
       }).start()
       const a = new Rig({
-        identity: identity && new KeyIdentity({ secret: newIdentity() }),
+        identity: identity && new SigningIdentity({ secret: newIdentity() }),
       }).start()
       a.node.learn(0, [b.node.record])
       const slot = a.node.table.findId('b')

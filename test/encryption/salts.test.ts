@@ -1,10 +1,10 @@
 import t from 'tap'
-import { Salts } from '../../lib/encryption/sealed-transport.js'
+import { SaltReplayCache } from '../../lib/encryption/sealed-transport.js'
 
 t.test('the last salts are known again, and older ones forgotten', async (t) => {
-  const salts = new Salts(2)
+  const salts = new SaltReplayCache(2)
   t.same(
-    ['a', 'a', 'b', 'b', 'c', 'b', 'a'].map((salt) => salts.note(salt)),
+    ['a', 'a', 'b', 'b', 'c', 'b', 'a'].map((salt) => salts.record(salt)),
     [true, false, true, false, true, false, true],
   )
 })

@@ -1,33 +1,33 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  Datagrams,
-  MixedDatagrams,
+  DatagramCipher,
+  MixedModeDatagramCipher,
   ReplayWindow,
-  WINDOW,
+  WINDOW_SIZE,
   halfSipHash,
 } from '../../lib/encryption/sealed-datagrams.js'
 import {
-  keyOf,
+  parseKey,
   Keyring,
   newKey,
-  notSealed,
+  NO_KEYS_REFUSAL,
   readRefusal,
-  SEAL_BYTES,
+  ENCRYPTION_OVERHEAD_BYTES,
 } from '../../lib/encryption/index.js'
 import {
-  type ClearWay,
-  SealedStream,
-  type StreamParts,
+  type PlaintextFallback,
+  EncryptedStream,
+  type EncryptedStreamDeps,
 } from '../../lib/encryption/sealed-stream.js'
 import { type Stream, withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 
-const [one, two] = [keyOf(newKey()), keyOf(newKey())]
+const [one, two] = [parseKey(newKey()), parseKey(newKey())]
 let last = 0
 const random = (): number => last++
 
-function datagrams(keys = [one], name = 'test', seconds = 1_000_000): Datagrams {
-  return new Datagrams(
+function datagrams(keys = [one], name = 'test', seconds = 1_000_000): DatagramCipher {
+  return new DatagramCipher(
     { keyring: new Keyring(keys), world: { random, epochSeconds: () => seconds } },
     { cluster: name },
   )
@@ -38,14 +38,14 @@ const text = Buffer.from('suspect c')
 t.test('a key is 32 bytes, or their base64', async (t) => {
   t.equal(Buffer.from(newKey(), 'base64').length, 32)
   t.not(newKey(), newKey())
-  t.same(keyOf(one.bytes), one)
+  t.same(parseKey(one.bytes), one)
   t.match(one.id, /^[0-9a-f]{8}$/)
   const secret = newKey().slice(0, 40)
   for (const bad of ['', 'x', secret, new Uint8Array(16), `${newKey()}!`]) {
-    t.throws(() => keyOf(bad), { code: 'BAD_OPTION', message: /32 bytes in base64/ })
+    t.throws(() => parseKey(bad), { code: 'BAD_OPTION', message: /32 bytes in base64/ })
   }
   try {
-    keyOf(secret)
+    parseKey(secret)
   } catch (error) {
     t.notOk((error as Error).message.includes(secret), 'the key is in no message')
   }
@@ -63,21 +63,21 @@ t.test('a keyring takes keys in, uses one, and forgets others', async (t) => {
   keyring.keepOnly(two.id)
   t.throws(() => keyring.remove(two.id), { code: 'BAD_OPTION', message: /in use/ })
   keyring.remove(one.id)
-  t.same([keyring.used.id, keyring.ids], [two.id, [two.id]])
-  for (let i = 0; i < 7; i++) keyring.install(keyOf(newKey()))
+  t.same([keyring.active.id, keyring.ids], [two.id, [two.id]])
+  for (let i = 0; i < 7; i++) keyring.install(parseKey(newKey()))
   t.throws(() => keyring.install(one), { code: 'BAD_OPTION', message: /at most 8/ })
 })
 
 t.test('each counter is taken once, late ones up to a window', async () => {
-  const counters = fc.array(fc.nat(3 * WINDOW), { maxLength: 300 })
+  const counters = fc.array(fc.nat(3 * WINDOW_SIZE), { maxLength: 300 })
   fc.assert(
     fc.property(counters, (arriving) => {
       const window = new ReplayWindow()
       const seen = new Set<number>()
       for (const counter of arriving) {
         const newest = Math.max(-1, ...seen)
-        const fresh = !seen.has(counter) && counter > newest - WINDOW
-        if (window.take(counter) !== fresh) return false
+        const fresh = !seen.has(counter) && counter > newest - WINDOW_SIZE
+        if (window.accept(counter) !== fresh) return false
         if (fresh) seen.add(counter)
       }
       return true
@@ -87,94 +87,97 @@ t.test('each counter is taken once, late ones up to a window', async () => {
 
 t.test('a datagram is opened once, by members with the key and the name', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
-  const sealed = from.seal(text)
-  t.equal(sealed.length, text.length + SEAL_BYTES)
+  const sealed = from.encrypt(text)
+  t.equal(sealed.length, text.length + ENCRYPTION_OVERHEAD_BYTES)
   t.notOk(sealed.includes(text))
-  t.same(to.open(sealed), text)
-  t.equal(to.open(sealed), 'replay')
-  t.same(to.open(from.seal(text)), text)
-  t.equal(datagrams([two]).open(from.seal(text)), 'key')
-  t.equal(datagrams([one], 'other').open(from.seal(text)), 'key')
-  t.equal(to.open(text), 'unsealed')
-  t.equal(to.open(sealed.subarray(0, SEAL_BYTES - 1)), 'key')
-  t.equal(to.open(new Uint8Array(0)), 'unsealed')
+  t.same(to.decrypt(sealed), text)
+  t.equal(to.decrypt(sealed), 'replay')
+  t.same(to.decrypt(from.encrypt(text)), text)
+  t.equal(datagrams([two]).decrypt(from.encrypt(text)), 'key')
+  t.equal(datagrams([one], 'other').decrypt(from.encrypt(text)), 'key')
+  t.equal(to.decrypt(text), 'unsealed')
+  t.equal(to.decrypt(sealed.subarray(0, ENCRYPTION_OVERHEAD_BYTES - 1)), 'key')
+  t.equal(to.decrypt(new Uint8Array(0)), 'unsealed')
 })
 
 t.test('a member with keys talks with each peer as that can read', async (t) => {
   let seconds = 1_000_000
   const world = { random, epochSeconds: () => seconds }
-  const mixed = (key = one, checksums = true): MixedDatagrams => {
-    return new MixedDatagrams(
+  const mixed = (key = one, checksums = true): MixedModeDatagramCipher => {
+    return new MixedModeDatagramCipher(
       { keyring: new Keyring([key]), world },
       { cluster: 'test', checksums },
     )
   }
   const isClear = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes(text)
   const [a, b] = [mixed(), mixed()]
-  t.notOk(isClear(a.sealFor('b', text)), 'where nobody is known to have no keys')
-  t.same(a.openFrom('old', withChecksum(text)), text)
-  const clear = a.sealFor('b', text)
+  t.notOk(isClear(a.encryptFor('b', text)), 'where nobody is known to have no keys')
+  t.same(a.decryptFrom('old', withChecksum(text)), text)
+  const clear = a.encryptFor('b', text)
   t.ok(isClear(clear), 'where others have none')
   t.equal(withoutChecksum(clear)?.length, text.length + 6, 'it ends with the id of the key')
-  t.same(b.openFrom('a', clear), text)
-  const answer = b.sealFor('a', text)
+  t.same(b.decryptFrom('a', clear), text)
+  const answer = b.encryptFor('a', text)
   t.notOk(isClear(answer), 'a has keys, as it has said')
-  t.same(a.openFrom('b', answer), text)
-  t.notOk(isClear(a.sealFor('b', text)), 'b has shown that it has them')
-  t.ok(isClear(a.sealFor('old', text)))
+  t.same(a.decryptFrom('b', answer), text)
+  t.notOk(isClear(a.encryptFor('b', text)), 'b has shown that it has them')
+  t.ok(isClear(a.encryptFor('old', text)))
   const foreign = mixed(two)
-  foreign.meet('b', false)
-  t.equal(b.openFrom('c', foreign.sealFor('b', text))?.length, text.length + 6)
-  t.ok(isClear(b.sealFor('c', text)), 'it has another key')
+  foreign.recordPeer('b', false)
+  t.equal(b.decryptFrom('c', foreign.encryptFor('b', text))?.length, text.length + 6)
+  t.ok(isClear(b.encryptFor('c', text)), 'it has another key')
   seconds += 61
-  t.notOk(isClear(b.sealFor('new', text)), 'for a minute nobody without keys was met')
+  t.notOk(isClear(b.encryptFor('new', text)), 'for a minute nobody without keys was met')
   clear[2] ^= 1
-  t.equal(b.openFrom('a', clear), 'damaged')
-  t.equal(b.openFrom('a', foreign.seal(text)), 'key')
-  t.same(mixed(one, false).openFrom('old', text), text, 'the simulator has no checksums')
+  t.equal(b.decryptFrom('a', clear), 'damaged')
+  t.equal(b.decryptFrom('a', foreign.encrypt(text)), 'key')
+  t.same(mixed(one, false).decryptFrom('old', text), text, 'the simulator has no checksums')
   const { peers } = b as unknown as { peers: Map<string, boolean> }
   for (let i = peers.size; i < 65_536; i++) peers.set(String(i), false)
-  b.meet('last', true)
+  b.recordPeer('last', true)
   t.same([...peers], [['last', true]], 'it remembers so many, and begins anew')
 })
 
 t.test('no bit of it can be changed', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
-  const sealed = from.seal(text)
+  const sealed = from.encrypt(text)
   for (let bit = 0; bit < sealed.length * 8; bit++) {
     const forged = Buffer.from(sealed)
     forged[bit >> 3] ^= 1 << (bit & 7)
-    const opened = to.open(forged)
+    const opened = to.decrypt(forged)
     if (opened !== 'key' && opened !== 'unsealed') t.fail(`bit ${bit}: ${String(opened)}`)
   }
-  t.same(to.open(sealed), text, 'what was forged has used up nothing')
+  t.same(to.decrypt(sealed), text, 'what was forged has used up nothing')
 })
 
 t.test('keys change under running members', async (t) => {
   const [old, both] = [new Keyring([one]), new Keyring([one])]
   const [from, to] = [old, both].map(
     (keyring) =>
-      new Datagrams({ keyring, world: { random, epochSeconds: () => 9 } }, { cluster: 'test' }),
+      new DatagramCipher(
+        { keyring, world: { random, epochSeconds: () => 9 } },
+        { cluster: 'test' },
+      ),
   )
-  t.same(to.open(from.seal(text)), text)
+  t.same(to.decrypt(from.encrypt(text)), text)
   both.install(two)
   old.install(two)
   old.use(two.id)
-  t.same(to.open(from.seal(text)), text)
+  t.same(to.decrypt(from.encrypt(text)), text)
   both.use(two.id)
   old.use(one.id)
-  const late = from.seal(text)
+  const late = from.encrypt(text)
   both.keepOnly(two.id)
-  t.equal(to.open(late), 'key', 'a key that was removed opens nothing')
+  t.equal(to.decrypt(late), 'key', 'a key that was removed opens nothing')
 })
 
 t.test('what was recorded half a day ago says nothing any more', async (t) => {
-  const at = (seconds: number): Datagrams => datagrams([one], 'test', seconds)
+  const at = (seconds: number): DatagramCipher => datagrams([one], 'test', seconds)
   for (const apart of [-43_200, 0, 43_200]) {
-    t.same(at(1_000_000).open(at(1_000_000 + apart).seal(text)), text)
+    t.same(at(1_000_000).decrypt(at(1_000_000 + apart).encrypt(text)), text)
   }
   for (const apart of [-43_201, 43_201]) {
-    t.equal(at(1_000_000).open(at(1_000_000 + apart).seal(text)), 'replay')
+    t.equal(at(1_000_000).decrypt(at(1_000_000 + apart).encrypt(text)), 'replay')
   }
 })
 
@@ -188,18 +191,18 @@ t.test('marks are HalfSipHash-2-4, as its authors publish it', async (t) => {
 
 t.test('junk is dropped before anything is decrypted', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
-  const sealed = from.seal(text)
-  t.same(to.open(sealed), text)
+  const sealed = from.encrypt(text)
+  t.same(to.decrypt(sealed), text)
   const inside = to as unknown as { derived: () => never }
   inside.derived = () => t.fail('a key was derived') as never
   for (const at of [6, 14, 20, 24, sealed.length - 1]) {
     const junk = Buffer.from(sealed)
     junk[at] ^= 1
-    t.equal(to.open(junk), 'key', `byte ${at}`)
+    t.equal(to.decrypt(junk), 'key', `byte ${at}`)
   }
   const changed = Buffer.from(sealed)
   changed[30] ^= 1
-  t.equal(to.open(changed), 'replay', 'its counter is used up')
+  t.equal(to.decrypt(changed), 'replay', 'its counter is used up')
 })
 
 t.test('a machine that is put back to an earlier state uses no nonce twice', async (t) => {
@@ -207,22 +210,22 @@ t.test('a machine that is put back to an earlier state uses no nonce twice', asy
   const [first, again] = clocks.map((_, i) => {
     let drawn = 0
     const keyring = new Keyring([one])
-    return new Datagrams(
+    return new DatagramCipher(
       { keyring, world: { random: () => ++drawn, epochSeconds: () => clocks[i] } },
       { cluster: 'test' },
     )
   })
   const to = datagrams([one], 'test', 1_000)
-  t.same(first.seal(text), again.seal(text), 'one state, twice')
+  t.same(first.encrypt(text), again.encrypt(text), 'one state, twice')
   clocks[1] += 1
-  const [early, late] = [first.seal(text), again.seal(text)]
+  const [early, late] = [first.encrypt(text), again.encrypt(text)]
   t.same(early.subarray(0, 20), late.subarray(0, 20), 'the salt and the counter are the same')
   t.not(early.toString('hex', 28, 28 + text.length), late.toString('hex', 28, 28 + text.length))
   for (const jump of [60, -60]) {
     clocks[1] += jump
-    const sealed = again.seal(text)
+    const sealed = again.encrypt(text)
     t.not(sealed.toString('hex', 6, 14), late.toString('hex', 6, 14), 'after a jump: another salt')
-    t.same(to.open(sealed), text)
+    t.same(to.decrypt(sealed), text)
   }
 })
 
@@ -230,13 +233,13 @@ t.test('senders are forgotten, the longest known first', async (t) => {
   const to = datagrams()
   const senders = (to as unknown as { senders: Map<string, unknown> }).senders
   const first = datagrams()
-  const sealed = first.seal(text)
-  t.same(to.open(sealed), text)
+  const sealed = first.encrypt(text)
+  t.same(to.decrypt(sealed), text)
   const [known] = senders.values()
   for (let i = 1; i < 131_072; i++) senders.set(String(i), known)
-  t.same(to.open(datagrams().seal(text)), text)
+  t.same(to.decrypt(datagrams().encrypt(text)), text)
   t.equal(senders.size, 131_072)
-  t.same(to.open(sealed), text, 'as if it had never been there')
+  t.same(to.decrypt(sealed), text, 'as if it had never been there')
 })
 
 /** Two ends of a stream in memory, and what has gone over it. */
@@ -255,18 +258,26 @@ function pipe() {
   return { ends: [end(0), end(1)], log, frames, closed: () => closed }
 }
 
-function streams(ours = [one], theirs = [one], clear?: ClearWay) {
+function streams(ours = [one], theirs = [one], clear?: PlaintextFallback) {
   const { ends, ...rest } = pipe()
   const salts = new Set<string>()
   const isNew = (salt: string): boolean => !salts.has(salt) && !!salts.add(salt)
   const refusals: string[] = []
-  const parts = (inner: Stream, keys: typeof ours): StreamParts => {
+  const parts = (inner: Stream, keys: typeof ours): EncryptedStreamDeps => {
     const refused = (why: string): void => void refusals.push(why)
     const name = Buffer.from('test')
-    return { inner, keyring: new Keyring(keys), name, random, refused, isNew, clear }
+    return {
+      inner,
+      keyring: new Keyring(keys),
+      clusterName: name,
+      random,
+      onDropped: refused,
+      recordSalt: isNew,
+      fallback: clear,
+    }
   }
-  const opener = new SealedStream(parts(ends[0], ours), { keyId: ours[0].id })
-  const answerer = new SealedStream(parts(ends[1], theirs), { keyId: undefined })
+  const opener = new EncryptedStream(parts(ends[0], ours), { keyId: ours[0].id })
+  const answerer = new EncryptedStream(parts(ends[1], theirs), { keyId: undefined })
   return { ...rest, ends, opener, answerer, refusals }
 }
 
@@ -318,7 +329,7 @@ t.test('a stream to a member without keys begins again in clear', async (t) => {
   const { opener, ends, closed } = streams([one], [one], way)
   opener.send(say('offer'))
   opener.send(say('more'))
-  ends[1].send(notSealed)
+  ends[1].send(NO_KEYS_REFUSAL)
   second.ends[1].send(say('answer'))
   t.same(await opener.receive(9), say('answer'))
   opener.send(say('close'))
@@ -328,13 +339,13 @@ t.test('a stream to a member without keys begins again in clear', async (t) => {
   t.notOk(opener.isFinished)
   const { opener: last, ends: others } = streams([one], [one], way)
   last.send(say('offer'))
-  others[1].send(notSealed)
+  others[1].send(NO_KEYS_REFUSAL)
   last.close()
   await last.receive(9)
   t.equal(second.closed(), 1, 'it was closed meanwhile')
   const gone = streams([one], [one], { again: () => Promise.reject(new Error('gone')) })
   gone.opener.send(say('offer'))
-  gone.ends[1].send(notSealed)
+  gone.ends[1].send(NO_KEYS_REFUSAL)
   t.equal(await gone.opener.receive(9), undefined)
   const both = streams([one], [one], way)
   both.opener.send(say('offer'))

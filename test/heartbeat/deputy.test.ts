@@ -15,29 +15,33 @@ import {
   type Endpoint,
 } from '../../lib/core/index.js'
 import { StallRecords } from '../../lib/cluster/members/stall-announcer.js'
-import { Answerer } from '../../lib/heartbeat/ping-responder.js'
-import { type Carried, OwnNews, type Stage } from '../../lib/heartbeat/thread-messages.js'
-import { Watchdog } from '../../lib/heartbeat/watchdog.js'
-import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
-import { Datagrams } from '../../lib/encryption/sealed-datagrams.js'
+import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
+import {
+  type ThreadDatagram,
+  SelfUpdateSelector,
+  type BlockedStage,
+} from '../../lib/heartbeat/thread-messages.js'
+import { MainThreadWatchdog } from '../../lib/heartbeat/watchdog.js'
+import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
+import { DatagramCipher } from '../../lib/encryption/sealed-datagrams.js'
 import { withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 import { Rig } from '../core/rig.js'
 
 // The thread that answers for a process that stands still, part by part. test/net/deputy.test.ts has it at
 // work.
 
-const carried = (name: number): Carried => [Uint8Array.of(name), '10.0.0.1', 7]
+const carried = (name: number): ThreadDatagram => [Uint8Array.of(name), '10.0.0.1', 7]
 
 t.test('what the main thread has let wait for too long is taken over', async (t) => {
   let taken = 0
-  const watchdog = new Watchdog({ taken: () => taken }, { graceMs: 25, hangMs: 1_000 })
-  const names = (nowMs: number): number[] => watchdog.overdue(nowMs).map(([bytes]) => bytes[0])
+  const watchdog = new MainThreadWatchdog({ taken: () => taken }, { graceMs: 25, hangMs: 1_000 })
+  const names = (nowMs: number): number[] => watchdog.takeOverdue(nowMs).map(([bytes]) => bytes[0])
   watchdog.add(0, carried(1))
   watchdog.add(10, carried(2))
   t.same(names(20), [])
   taken = 1
-  t.same([names(30), watchdog.waits], [[], true], 'the first one was dealt with')
-  t.same([names(35), watchdog.waits], [[2], false])
+  t.same([names(30), watchdog.hasPending], [[], true], 'the first one was dealt with')
+  t.same([names(35), watchdog.hasPending], [[2], false])
   taken = 2
   watchdog.add(50, carried(3))
   t.same(names(5_000), [], 'it hangs for good')
@@ -56,8 +60,8 @@ t.test('what the main thread has let wait for too long is taken over', async (t)
 t.test('pings for the member are answered, and nothing else', async (t) => {
   const label = labelOf('gyre')
   const key = newKey()
-  const sealed = new Datagrams(
-    { keyring: new Keyring([keyOf(key)]), world: { random: () => 7, epochSeconds: () => 9 } },
+  const sealed = new DatagramCipher(
+    { keyring: new Keyring([parseKey(key)]), world: { random: () => 7, epochSeconds: () => 9 } },
     { cluster: 'gyre' },
   )
   const summed = (packet: Uint8Array): Uint8Array => {
@@ -73,56 +77,56 @@ t.test('pings for the member are answered, and nothing else', async (t) => {
     return writer.bytes.slice(0, writer.length)
   }
   const reader = new PacketReader()
-  for (const keys of [[], [keyOf(key).bytes]]) {
+  for (const keys of [[], [parseKey(key).bytes]]) {
     let last = 0
     const member = { id: 'a', label, cluster: 'gyre', keys }
-    const answerer = new Answerer(
+    const answerer = new PingResponder(
       { world: { random: () => ++last, epochSeconds: () => 9 } },
       member,
     )
-    const close = keys.length === 0 ? summed : (bytes: Uint8Array) => sealed.seal(bytes)
-    const answer = answerer.answerTo(close(packet('a')))!
-    const opened = keys.length === 0 ? answer.subarray(0, -4) : sealed.open(answer)
+    const close = keys.length === 0 ? summed : (bytes: Uint8Array) => sealed.encrypt(bytes)
+    const answer = answerer.respondTo(close(packet('a')))!
+    const opened = keys.length === 0 ? answer.subarray(0, -4) : sealed.decrypt(answer)
     t.ok(typeof opened !== 'string' && reader.read(opened, opened.length))
     t.same([reader.kind, reader.sequence, reader.label], [PACKET.ack, 5, label])
     for (const other of [packet('c'), packet(''), packet('a', label ^ 2), Uint8Array.of(9)]) {
-      t.equal(answerer.answerTo(close(other)), undefined)
+      t.equal(answerer.respondTo(close(other)), undefined)
     }
-    t.equal(answerer.answerTo(Buffer.alloc(60, 1)), undefined)
-    const more = answerer.answerTo(close(packet('a')), () => Uint8Array.of(0x78, 1))
+    t.equal(answerer.respondTo(Buffer.alloc(60, 1)), undefined)
+    const more = answerer.respondTo(close(packet('a')), () => Uint8Array.of(0x78, 1))
     t.equal(more!.length, answer.length + 2, 'with news')
   }
 })
 
 t.test('pings of members without keys are answered as they came', async (t) => {
-  const key = keyOf(newKey())
+  const key = parseKey(newKey())
   const label = labelOf('gyre')
   const member = { id: 'a', label, cluster: 'gyre', keys: [key.bytes], isMixed: true }
-  const answerer = new Answerer({ world: { random: () => 1, epochSeconds: () => 9 } }, member)
+  const answerer = new PingResponder({ world: { random: () => 1, epochSeconds: () => 9 } }, member)
   const writer = new PacketWriter()
   writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
   writer.ping(5, 'a')
   const packet = withChecksum(writer.bytes.subarray(0, writer.length))
-  const answer = withoutChecksum(answerer.answerTo(packet)!)!
+  const answer = withoutChecksum(answerer.respondTo(packet)!)!
   const reader = new PacketReader()
   t.ok(reader.read(answer, answer.length), 'the id of its key does not disturb')
   t.same([reader.kind, reader.sequence], [PACKET.ack, 5])
   packet[3] ^= 1
-  t.equal(answerer.answerTo(packet), undefined)
+  t.equal(answerer.respondTo(packet), undefined)
 })
 
 t.test('the member is defended, and its stall told', async (t) => {
-  const news = new OwnNews()
-  const stage = (afterMs: number, from: number): Stage => {
+  const news = new SelfUpdateSelector()
+  const stage = (afterMs: number, from: number): BlockedStage => {
     const records = [from, from + 1].map((incarnation) => {
       return { incarnation, update: Uint8Array.of(incarnation) }
     })
     return { afterMs, records }
   }
   const told = (stillMs: number, accused = -1): number | undefined =>
-    news.after(stillMs, accused)?.[0]
+    news.select(stillMs, accused)?.[0]
   t.equal(told(5_000), undefined, 'nothing is prepared')
-  news.prepare([stage(0, 11), stage(1_000, 13)])
+  news.setStages([stage(0, 11), stage(1_000, 13)])
   t.equal(told(500), undefined, 'all is as the others know it')
   t.equal(told(500, 10), 11, 'an accusation is answered')
   t.equal(told(500), 11, 'and told to all')
@@ -130,13 +134,13 @@ t.test('the member is defended, and its stall told', async (t) => {
   t.equal(told(500, 12), 12, 'there is no more')
   t.equal(told(1_000), 13, 'it hangs')
   t.equal(told(1_500, 13), 14)
-  news.prepare([stage(0, 21)])
+  news.setStages([stage(0, 21)])
   t.equal(told(9_000), undefined)
 })
 
 t.test('an accusation in a ping is seen', async (t) => {
   const label = labelOf('gyre')
-  const answerer = new Answerer(
+  const answerer = new PingResponder(
     { world: { random: () => 1, epochSeconds: () => 9 } },
     { id: 'a', label, cluster: 'gyre', keys: [] },
   )
@@ -154,7 +158,7 @@ t.test('an accusation in a ping is seen', async (t) => {
     const sum = Buffer.alloc(4)
     sum.writeUInt32BE(crc32(packet))
     let accused: number | undefined
-    answerer.answerTo(Buffer.concat([packet, sum]), (one) => {
+    answerer.respondTo(Buffer.concat([packet, sum]), (one) => {
       accused = one
       return encodeAhead({ ...own, id: 'a', incarnation: 9, identity: undefined })
     })
@@ -167,7 +171,7 @@ t.test('an accusation in a ping is seen', async (t) => {
 
 t.test('once it goes on, its own record outranks what others were told meanwhile', async (t) => {
   const { node } = new Rig().start('b')
-  const said: { stages: readonly Stage[]; told: (incarnation: number) => void }[] = []
+  const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
   const stallRecords = new StallRecords({
     deputy: { foretell: (stages, told) => void said.push({ stages, told }) },
     driver: { node, loop: { input: (act) => act(0) } },

@@ -16,7 +16,7 @@ import {
   type Cluster,
   type ClusterOptions,
 } from '../../lib/index.js'
-import { keyOf, Keyring, SealedTransport } from '../../lib/encryption/index.js'
+import { parseKey, Keyring, EncryptedTransport } from '../../lib/encryption/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
 import { partsOf } from '../base/parts.js'
 import { until } from './until.js'
@@ -104,8 +104,8 @@ t.test('replayed datagrams', async (t) => {
     ...inner,
     send: (_to: unknown, bytes: Uint8Array) => void recorded.push(bytes.slice()),
   }
-  const insider = new SealedTransport(
-    { inner: recording as never, keyring: new Keyring([keyOf(key)]), world: systemRuntime },
+  const insider = new EncryptedTransport(
+    { inner: recording as never, keyring: new Keyring([parseKey(key)]), world: systemRuntime },
     { cluster: 'gyre' },
   )
   const ping = packet('m2', { ping: { sequence: 1, target: Buffer.from('m0') } })

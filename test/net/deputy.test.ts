@@ -9,7 +9,7 @@ import t from 'tap'
 import '../base/children.js'
 import { parseEndpoint, splitEndpoint } from '../../lib/base/endpoint.js'
 import { labelOf, PacketWriter } from '../../lib/core/index.js'
-import { Deputy } from '../../lib/heartbeat/index.js'
+import { HeartbeatThread } from '../../lib/heartbeat/index.js'
 import { joinCluster, newIdentity, newKey } from '../../lib/index.js'
 import { several } from '../base/systems.js'
 import { until } from './until.js'
@@ -122,7 +122,7 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
   two.handle('hi', ({ body }) => void got.push(String(body)))
   await one.send('two', 'hi', Buffer.from('there'))
   await until(() => got.length > 0)
-  const deputy = new Deputy(1_000)
+  const deputy = new HeartbeatThread(1_000)
   const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => bound.close())
   bound.send(parseEndpoint('127.0.0.1:9'), new Uint8Array(65_508), 65_508)
@@ -145,23 +145,23 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
   await once(taken, 'listening')
   t.teardown(() => taken.close())
   const { port } = taken.address() as AddressInfo
-  await t.rejects(new Deputy(1_000).bind(parseEndpoint(`${ip}:${port}`)), {
+  await t.rejects(new HeartbeatThread(1_000).bind(parseEndpoint(`${ip}:${port}`)), {
     code: 'BIND_FAILED',
     message: /EADDRINUSE/,
   })
-  new Deputy(1_000).introduce({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
+  new HeartbeatThread(1_000).setIdentity({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
   await sleep(1)
 })
 
 t.test('what was prepared is told to others, and the main thread hears of it', async (t) => {
-  const deputy = new Deputy(60_000)
+  const deputy = new HeartbeatThread(60_000)
   const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
   const prober = createSocket('udp4').bind(0, '127.0.0.1')
   t.teardown(() => Promise.all([bound.close(), prober.close()]))
   await once(prober, 'listening')
   bound.start({ datagram: () => {}, stream: () => {} })
   const label = labelOf('gyre')
-  deputy.introduce({ id: 'x', label, cluster: 'gyre', keys: [] })
+  deputy.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
   const records = [{ incarnation: 7, update: Uint8Array.of(0x78, 1) }]
   const told = new Promise((resolve) => deputy.foretell([{ afterMs: 1, records }], resolve))
   const writer = new PacketWriter()
@@ -179,7 +179,7 @@ t.test('what was prepared is told to others, and the main thread hears of it', a
 })
 
 t.test('a connection that comes too early is ended', async (t) => {
-  const bound = await new Deputy(1_000).bind(parseEndpoint('127.0.0.1:0'))
+  const bound = await new HeartbeatThread(1_000).bind(parseEndpoint('127.0.0.1:0'))
   const { port } = splitEndpoint(bound.endpoint)
   const early = connect(port, '127.0.0.1')
   early.end('hello')
@@ -191,12 +191,12 @@ t.test('a connection that comes too early is ended', async (t) => {
 
 t.test('when a thread dies, another one takes over', several, async (t) => {
   const ip = '127.0.0.78'
-  const deputy = new Deputy(60_000)
+  const deputy = new HeartbeatThread(60_000)
   const bound = await deputy.bind(parseEndpoint(`${ip}:0`))
   t.teardown(() => bound.close())
   let heard = 0
   bound.start({ datagram: () => heard++, stream: () => {} })
-  deputy.introduce({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
+  deputy.setIdentity({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
   const { socket } = bound as unknown as { socket: { worker: Worker } }
   const first = socket.worker
   await first.terminate()

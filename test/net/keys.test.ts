@@ -9,7 +9,7 @@ import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { askKeyChange } from '../../lib/cluster/index.js'
 import { labelOf } from '../../lib/core/index.js'
 import { type Cluster, type ClusterRing, joinCluster, newKey } from '../../lib/index.js'
-import { keyOf } from '../../lib/encryption/index.js'
+import { parseKey } from '../../lib/encryption/index.js'
 import { bindUdp } from '../../lib/transport/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { onWindows } from '../base/systems.js'
@@ -143,7 +143,7 @@ t.test('a key is changed step by step, and a list shows how far it is', async (t
   const keys = (verb: string, ...flags: string[]): ReturnType<typeof call> => {
     return call('keys', verb, '--member', first.self.endpoint, '--key-file', oldFile, ...flags)
   }
-  const [a, b] = [old, next].map((key) => keyOf(key).id)
+  const [a, b] = [old, next].map((key) => parseKey(key).id)
   t.match(await keys('list'), {
     code: 0,
     lines: [/key +used by +unknown to/, `${a}  2 of 2   none`],
@@ -236,7 +236,7 @@ t.test('four members get their first key, then another one, and answer all reque
   over.abort()
   await asking
   t.same(lost, [])
-  for (const one of members) t.same(one.cluster.keys?.ids, [keyOf(next).id])
+  for (const one of members) t.same(one.cluster.keys?.ids, [parseKey(next).id])
 })
 
 t.test('a damaged datagram of a member without keys is dropped', async (t) => {

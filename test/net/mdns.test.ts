@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Endpoint } from '../../lib/base/endpoint.js'
-import { together } from '../../lib/discovery/discovery.js'
+import { combineSources } from '../../lib/discovery/discovery.js'
 import { mdnsSeeds } from '../../lib/discovery/mdns.js'
 import { joinCluster } from '../../lib/index.js'
 import { until } from './until.js'
@@ -69,7 +69,7 @@ t.test('without the package, or without a network, the other seeds are used', as
       throw new Error('no entry')
     },
   }
-  const all = together([missing, broken])
+  const all = combineSources([missing, broken])
   all.announce!('127.0.0.1:9' as Endpoint)()
   t.match(await all.find(), {
     endpoints: ['127.0.0.1:1'],

@@ -10,7 +10,7 @@ import type { KeyChange } from '../../lib/conversations/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import { labelOf } from '../../lib/core/packets/wire-constants.js'
 import { joinCluster, newKey, type Cluster, type ClusterOptions } from '../../lib/index.js'
-import { keyOf, Keyring, SealedTransport } from '../../lib/encryption/index.js'
+import { parseKey, Keyring, EncryptedTransport } from '../../lib/encryption/index.js'
 import { bindUdp, type Stream, type Transport } from '../../lib/transport/index.js'
 import { parseEndpoint, splitEndpoint } from '../../lib/base/endpoint.js'
 import { until } from './until.js'
@@ -136,8 +136,8 @@ t.test('Keys', async (t) => {
     const late = await join(t, { id: 'm1', seeds, keys: old })
     await until(() => first.members.length === 2)
     await (first.keys as ClusterKeys).rotate(next)
-    t.same(late.keys?.ids, [keyOf(next).id])
-    t.same(first.keys?.ids, [keyOf(next).id])
+    t.same(late.keys?.ids, [parseKey(next).id])
+    t.same(first.keys?.ids, [parseKey(next).id])
   })
 
   t.test('change while all go on seeing each other', async (t) => {
@@ -146,7 +146,8 @@ t.test('Keys', async (t) => {
     const events: string[] = []
     for (const one of all) one.on('member', (member) => events.push(`${one.id}: ${member.state}`))
     await (all[2].keys as ClusterKeys).rotate(next)
-    for (const { keys } of all) t.same([keys?.ids, keys?.used], [[keyOf(next).id], keyOf(next).id])
+    for (const { keys } of all)
+      t.same([keys?.ids, keys?.used], [[parseKey(next).id], parseKey(next).id])
     await sleep(1_500)
     t.same(events, [])
     t.same(
@@ -168,7 +169,7 @@ t.test('Keys', async (t) => {
       code: 'KEYS_INCOMPLETE',
       message: /m2 \(it (cannot be reached|is faulty)/,
     })
-    t.same([all[0].keys?.used, all[1].keys?.used], [keyOf(key).id, keyOf(key).id])
+    t.same([all[0].keys?.used, all[1].keys?.used], [parseKey(key).id, parseKey(key).id])
     await until(() => all[0].members.length === 2)
     await t.rejects((all[0].keys as ClusterKeys).rotate(newKey()), /m2 \(it is faulty/)
     await (all[0].keys as ClusterKeys).rotate(newKey(), { force: true })
@@ -176,7 +177,7 @@ t.test('Keys', async (t) => {
   })
 
   t.test('that a member does not take are given up, and the old ones stay', async (t) => {
-    const keyring = new Keyring([keyOf(newKey())])
+    const keyring = new Keyring([parseKey(newKey())])
     const peers = [{ id: 'deaf', endpoint: parseEndpoint('127.0.0.1:1'), state: 'alive' } as Member]
     const asked: string[] = []
     const askKeyChange = (_to: string, { op }: KeyChange): Promise<string> => {
@@ -246,14 +247,14 @@ t.test('Keys', async (t) => {
     const [member] = await sealed(t, 2, key)
     const plain = await join(t, { id: 'plain' })
     const bound = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    const client = new SealedTransport(
-      { inner: bound, keyring: new Keyring([keyOf(key)]), world: systemRuntime },
+    const client = new EncryptedTransport(
+      { inner: bound, keyring: new Keyring([parseKey(key)]), world: systemRuntime },
       { cluster: 'gyre' },
     )
     t.teardown(() => client.close())
     const change = {
       op: 'install',
-      key: keyOf(newKey()).bytes,
+      key: parseKey(newKey()).bytes,
       id: '',
       force: false,
       target: nobody,

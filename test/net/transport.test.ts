@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { endpointOf, parseEndpoint, splitEndpoint, type Endpoint } from '../../lib/base/endpoint.js'
-import { StreamAdmission } from '../../lib/transport/tcp-stream.js'
+import { InboundConnectionLimiter } from '../../lib/transport/tcp-stream.js'
 import { frame, FrameReader } from '../../lib/transport/frames.js'
 import {
   bindUdp,
@@ -15,7 +15,7 @@ import {
   type Stream,
   type Transport,
 } from '../../lib/transport/index.js'
-import { SendPool, openServer } from '../../lib/transport/udp-transport.js'
+import { SendBufferPool, openServer } from '../../lib/transport/udp-transport.js'
 import '../base/children.js'
 import { onWindows, several } from '../base/systems.js'
 import { until } from './until.js'
@@ -252,14 +252,14 @@ t.test('a port in use is refused by name, for datagrams as for streams', async (
 })
 
 t.test('buffers on their way out are bounded, and used again', async (t) => {
-  const pool = new SendPool()
+  const pool = new SendBufferPool()
   const bytes = Buffer.from('abc')
   const taken = Array.from({ length: 1_024 }, () => pool.take(bytes, 3) as Buffer)
   t.equal(pool.take(bytes, 3), undefined)
   t.equal(taken[5].subarray(0, 3).toString(), 'abc')
-  pool.giveBack(taken[5])
+  pool.release(taken[5])
   t.equal(pool.take(bytes, 2), taken[5])
-  pool.giveBack(taken[6])
+  pool.release(taken[6])
   t.ok((pool.take(new Uint8Array(5_000), 5_000) as Buffer).length >= 5_000, 'grows where it must')
 })
 
@@ -298,7 +298,7 @@ t.test('errors of the sockets, and streams over the limit, are counted', async (
   t.equal(one.failures.socketErrors, 1)
   const { ip, port } = splitEndpoint(one.endpoint)
   one.start({ datagram: () => {}, stream: () => {} })
-  Object.assign(one, { doorway: new StreamAdmission(PLACES) })
+  Object.assign(one, { doorway: new InboundConnectionLimiter(PLACES) })
   const silent = Array.from({ length: PLACES + 5 }, () => connect(port, ip))
   t.teardown(() => silent.forEach((one) => one.destroy()))
   let closed = 0

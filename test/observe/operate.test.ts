@@ -15,7 +15,7 @@ import { VERBS } from '../../lib/cli/admin/admin-commands.js'
 import { observe } from '../../lib/adapters/observe/index.js'
 import { leaveText } from '../../lib/core/index.js'
 import { newIdentity, newKey } from '../../lib/index.js'
-import { KeyIdentity } from '../../lib/encryption/index.js'
+import { SigningIdentity } from '../../lib/encryption/index.js'
 import { freePort } from '../net/free-port.js'
 import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
@@ -364,9 +364,9 @@ t.test("the operator's secret stays with the operator", async (t) => {
   }
   t.match(await forget(await serve(page({ ...first, faults: [] }))), { code: 0 })
   const proof = Buffer.from(String(got[1]), 'base64')
-  const operator = new KeyIdentity({
+  const operator = new SigningIdentity({
     secret: newIdentity(),
-    operator: new KeyIdentity({ secret }).publicKey,
+    operator: new SigningIdentity({ secret }).publicKey,
   })
   t.ok(operator.isOperators(proof, leaveText('gyre', 'x', 7)), 'it has signed what is asked for')
   const old = await serve(page(first))

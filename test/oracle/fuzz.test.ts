@@ -3,8 +3,8 @@ import t from 'tap'
 import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import * as user from '../../lib/wire/user-packet-codec.js'
 import { ALIVE, FAULTY, SUSPECT } from '../../lib/core/index.js'
-import { keyOf, Keyring, newKey } from '../../lib/encryption/index.js'
-import { Datagrams } from '../../lib/encryption/sealed-datagrams.js'
+import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
+import { DatagramCipher } from '../../lib/encryption/sealed-datagrams.js'
 import { frame, FrameReader } from '../../lib/transport/frames.js'
 import { rounds } from '../base/rounds.js'
 import { alive, claim, endpointOfName, LABEL, packet, Rig } from '../core/rig.js'
@@ -112,19 +112,19 @@ t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async
 
   t.test('sealed datagrams', async (t) => {
     const count = Math.floor(INPUTS * 0.2)
-    const keyring = new Keyring([keyOf(newKey())])
+    const keyring = new Keyring([parseKey(newKey())])
     const [from, to] = [1, 2].map(
       () =>
-        new Datagrams(
+        new DatagramCipher(
           { keyring, world: { random: () => next() | 0, epochSeconds: () => 9 } },
           { cluster: 'test' },
         ),
     )
     const text = honestPacket()
     for (let i = 0; i < count; i++) {
-      const honest = [from.seal(text), from.seal(text)]
+      const honest = [from.encrypt(text), from.encrypt(text)]
       const bytes = mutate(honest[0], honest[1])
-      const opened = to.open(bytes)
+      const opened = to.decrypt(bytes)
       const intact = honest.some((one) => Buffer.compare(bytes, one) === 0)
       if (typeof opened !== 'string' && !intact) throw new Error('something forged was opened')
     }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Ownership, type RingMessage, type Term } from '../../lib/ownership/index.js'
+import { OwnershipProtocol, type RingMessage, type Term } from '../../lib/ownership/index.js'
 import { simulate } from '../../sim/index.js'
 import { isWhole } from '../base/rounds.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './rig.js'
@@ -17,7 +17,7 @@ function owner(others: readonly string[]) {
   }
   const view = rollOf([enrolled('a'), ...others.map((id) => enrolled(id))])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const machine = new Ownership(
+  const machine = new OwnershipProtocol(
     { host, work: host, view },
     { id: 'a', incarnation: 1, slots: 16, options, now: 0 },
   )
@@ -201,35 +201,35 @@ t.test('a ring begins without a live member that most others do not hear', async
     const without: string[] = []
     const inbox: { readonly to: string; readonly from: string; readonly message: RingMessage }[] =
       []
-    const machines = new Map<string, Ownership>()
+    const machines = new Map<string, OwnershipProtocol>()
     let drawn = 0
     for (const id of ids) {
       const host: Host = {
         ...deaf,
         send: (to, message) => void inbox.push({ to, from: id, message }),
-        begunWithout: (some) => void without.push(...some),
+        bootstrappedWithout: (some) => void without.push(...some),
         random: () => drawn++,
       }
       const options = { ...ONE_VOTER, intervalMs: 100, mode: 'available', voters: [] } as const
       const view = rollOf(ids.map((one) => enrolled(one)))
       machines.set(
         id,
-        new Ownership(
+        new OwnershipProtocol(
           { host, work: host, view },
           { id, incarnation: 1, slots: 16, options, now: 0 },
         ),
       )
     }
     const isHeard = (from: string, to: string): boolean => from !== 'e' || !silentTo.includes(to)
-    const first = machines.get('a') as Ownership
+    const first = machines.get('a') as OwnershipProtocol
     let now = 0
-    for (; now < 30_000 && !first.informed; now += 100) {
+    for (; now < 30_000 && !first.hasSyncedClaims; now += 100) {
       for (const machine of machines.values()) machine.tick(now)
       for (const { to, from, message } of inbox.splice(0)) {
         if (isHeard(from, to) && isHeard(to, from)) machines.get(to)?.receive(now, from, message)
       }
     }
-    return { without, atMs: first.informed ? now : Infinity }
+    return { without, atMs: first.hasSyncedClaims ? now : Infinity }
   }
   t.ok(begin([]).atMs < 2_000)
   const alone = begin(['a', 'b', 'c', 'd'])

@@ -1,11 +1,11 @@
-import { Claims } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claims.js'
 import {
-  LeaseGrants,
+  LeaseGrantTable,
   type Participant,
-  Ownership,
+  OwnershipProtocol,
   type RingMessage,
 } from '../../lib/ownership/index.js'
-import { ClaimGossip, pages } from '../../lib/ownership/claims/claim-sync.js'
+import { ClaimGossipQueue, pages } from '../../lib/ownership/claims/claim-sync.js'
 import { LeaseQuorum } from '../../lib/ownership/leases/lease-quorum.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
 import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
@@ -14,7 +14,7 @@ import { OutgoingHandoffs } from '../../lib/ownership/handoff/handoff-sender.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './rig.js'
 
 t.test('of two claims the higher term holds, in any order', async (t) => {
-  const [one, other] = [new Claims(128), new Claims(128)]
+  const [one, other] = [new ClaimTable(128), new ClaimTable(128)]
   const heard: [number, string | undefined, bigint][] = [
     [1, 'a', 5n],
     [1, 'b', 7n],
@@ -26,24 +26,24 @@ t.test('of two claims the higher term holds, in any order', async (t) => {
   t.same(one.digest(), other.digest())
   t.equal(one.hash, other.hash)
   t.equal(one.holder(1), 'b')
-  t.same(one.differing(other.digest(), 128), [])
+  t.same(one.differingSlots(other.digest(), 128), [])
   other.merge(100, 'c', 1n)
-  t.ok(one.differing(other.digest(), 128).includes(100))
-  t.same(one.over([0, 1, 2]), [
+  t.ok(one.differingSlots(other.digest(), 128).includes(100))
+  t.same(one.claimsOn([0, 1, 2]), [
     { holder: 'b', term: 7n, slots: [1] },
     { holder: 'a', term: 5n, slots: [2] },
   ])
 })
 
 t.test('holders that own nothing any more are forgotten before there are too many', async (t) => {
-  const claims = new Claims(64)
+  const claims = new ClaimTable(64)
   for (let i = 0; i < 70_000; i++) claims.merge(i % 64, `member-${i}`, BigInt(i + 1))
   for (let slot = 0; slot < 64; slot++) t.match(claims.holder(slot), /^member-69\d\d\d$/)
 })
 
 t.test('news are sent as often as told, and new ones first', async (t) => {
-  const claims = new Claims(1_024)
-  const news = new ClaimGossip({ claims })
+  const claims = new ClaimTable(1_024)
+  const news = new ClaimGossipQueue({ claims })
   const sent = new Map<number, number>()
   const pick = (): number[] => {
     const slots = news.pick().flatMap((claim) => claim.slots)
@@ -66,7 +66,7 @@ t.test('news are sent as often as told, and new ones first', async (t) => {
   add(1_000, 100)
   t.equal(pick()[0], 1_000)
   add(1_001, 0)
-  while (news.waiting) pick()
+  while (news.hasPending) pick()
   t.same(
     [1, first[0], 1_000, 1_001].map((slot) => sent.get(slot)),
     [5, 7, 63, undefined],
@@ -74,7 +74,7 @@ t.test('news are sent as often as told, and new ones first', async (t) => {
 })
 
 t.test('many claims go in several datagrams', async (t) => {
-  const claims = new Claims(4_096)
+  const claims = new ClaimTable(4_096)
   for (let slot = 0; slot < 4_096; slot++)
     claims.merge(slot, `m${slot % 60}`, BigInt(slot % 60) + 1n)
   const all = pages(
@@ -93,7 +93,7 @@ t.test('many claims go in several datagrams', async (t) => {
 })
 
 t.test('a voter keeps its promises', async (t) => {
-  const ballot = new LeaseGrants({ slots: 8, takeAfterMs: 100, opensAt: 50 })
+  const ballot = new LeaseGrantTable({ slots: 8, takeAfterMs: 100, opensAt: 50 })
   const ask = (now: number, asker: string, term: bigint, giver = ''): unknown => {
     return ballot.answer(now, { asker, giver, wants: [{ term, slots: [1] }] })
   }
@@ -113,7 +113,7 @@ t.test('a voter keeps its promises', async (t) => {
 t.test('a right is counted from when it was asked for', async (t) => {
   const quorum = new LeaseQuorum({ votersOf: () => [['a', 'b', 'c']] }, { stopAfterMs: 100 })
   quorum.want(1, 7n)
-  const asked = quorum.ask(1_000)
+  const asked = quorum.buildRequests(1_000)
   t.equal(asked.length, 3)
   t.same(asked[0], { voter: 'a', giver: '', round: 1, wants: [{ term: 7n, slots: [1] }] })
   t.same(quorum.granted(1_090, 'a', 1, [1]), [])
@@ -124,10 +124,10 @@ t.test('a right is counted from when it was asked for', async (t) => {
   t.equal(quorum.until(2), -Infinity)
   t.same(quorum.wantedUpTo(7n), [1])
   for (let slot = 0; slot < 600; slot++) quorum.want(slot, BigInt(slot >> 1) + 1n)
-  const many = quorum.ask(2_000).filter(({ voter }) => voter === 'a')
+  const many = quorum.buildRequests(2_000).filter(({ voter }) => voter === 'a')
   t.ok(many.length > 5)
   t.equal(many.flatMap(({ wants }) => wants.flatMap(({ slots }) => slots)).length, 600)
-  for (let i = 0; i < 200; i++) quorum.ask(3_000 + i)
+  for (let i = 0; i < 200; i++) quorum.buildRequests(3_000 + i)
   t.same(quorum.granted(3_300, 'a', many[0].round, [0]), [], 'too old to count')
 })
 
@@ -136,7 +136,7 @@ t.test('a machine ignores what it has no use for, and ends', async (t) => {
   const host: Host = { ...deaf, send: (to, { kind }) => void sent.push(`${kind} ${to}`) }
   const ringMembers = rollOf([enrolled('a')])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const machine = new Ownership(
+  const machine = new OwnershipProtocol(
     { host, work: host, view: ringMembers },
     { id: 'a', incarnation: 1, slots: 16, options, now: 0 },
   )
@@ -240,7 +240,7 @@ t.test('a move to a member that has been missing for long enough ends', async (t
   const ringMembers = rollOf([enrolled('a')])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
   const own = { id: 'a', incarnation: 1, slots: 16, options }
-  const machine = new Ownership({ host, work: host, view: ringMembers }, { ...own, now: 0 })
+  const machine = new OwnershipProtocol({ host, work: host, view: ringMembers }, { ...own, now: 0 })
   const change = (now: number, members: Participant[]): number => {
     for (const _ of ringMembers.change(members));
     return machine.membersChanged(now)
@@ -253,12 +253,12 @@ t.test('a move to a member that has been missing for long enough ends', async (t
   t.ok(prepared.length > 0, 'it is to have some')
   let now = 50
   let due = change(now, [enrolled('a'), enrolled('b', { part: 'out' })])
-  t.ok(machine.moving, 'it may yet come back')
+  t.ok(machine.hasOutgoingHandoffs, 'it may yet come back')
   while (due <= 200) {
     now = due
     due = machine.tick(now)
   }
-  t.notOk(machine.moving, 'nothing changed but the time')
+  t.notOk(machine.hasOutgoingHandoffs, 'nothing changed but the time')
   const before = prepared.length
   change(300, [enrolled('a'), enrolled('b')])
   machine.tick(330)
@@ -303,11 +303,11 @@ t.test('what cannot be is refused, and told', async (t) => {
 })
 
 t.test('claims of two members under one term stay apart', async (t) => {
-  const claims = new Claims(64)
+  const claims = new ClaimTable(64)
   claims.merge(1, 'a', 5n)
   claims.merge(2, 'b', 5n)
   t.same(
-    claims.over([1, 2]).map(({ holder }) => holder),
+    claims.claimsOn([1, 2]).map(({ holder }) => holder),
     ['a', 'b'],
   )
 })

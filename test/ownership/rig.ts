@@ -1,6 +1,6 @@
 import {
   type Participant,
-  Ownership,
+  OwnershipProtocol,
   type OwnershipHost,
   RingMembers,
   type SlotWork,
@@ -23,11 +23,11 @@ export const deaf: Host = {
   lost: nothing,
   conflict: nothing,
   refused: nothing,
-  remember: nothing,
-  isUnwritten: () => false,
-  sendKept: nothing,
+  persist: nothing,
+  hasPendingWrite: () => false,
+  sendAfterPersist: nothing,
   votersChanged: nothing,
-  begunWithout: nothing,
+  bootstrappedWithout: nothing,
   wallMs: () => 1_000,
   random: () => 1,
 }
@@ -49,7 +49,7 @@ export function rollOf(
 ): RingMembers {
   const ring = new Ring({ slots: 16 })
   const ringMembers = new RingMembers({ ring }, { suspectOwns: false, graceMs: 100 })
-  if (voters.length > 0) ringMembers.elect([voters])
+  if (voters.length > 0) ringMembers.setVoters([voters])
   for (const _ of ringMembers.change(members));
   return ringMembers
 }
@@ -58,7 +58,7 @@ export const enrolled = (id: string, more: Partial<Participant> = {}): Participa
   return { id, state: 'alive', part: 'in', ...more }
 }
 
-export function withOneVoter(host: Host, view: ReturnType<typeof rollOf>): Ownership {
+export function withOneVoter(host: Host, view: ReturnType<typeof rollOf>): OwnershipProtocol {
   const own = { id: 'a', incarnation: 1, slots: 16, options: ONE_VOTER }
-  return new Ownership({ host, work: host, view }, { ...own, now: 0 })
+  return new OwnershipProtocol({ host, work: host, view }, { ...own, now: 0 })
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
-import { Claims } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claims.js'
 import { RingMembers } from '../../lib/ownership/index.js'
-import { Successor } from '../../lib/ownership/takeover/reconciler.js'
+import { TakeoverPolicy } from '../../lib/ownership/takeover/reconciler.js'
 import { Ring } from '../../lib/ring/index.js'
 import { enrolled, rollOf } from './rig.js'
 
@@ -29,16 +29,16 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
   t.same(ringMembers.leaving, ['e'])
   t.ok(ringMembers.isGone(1_100, 'f') && ringMembers.isGone(1_100, 'unknown'), 'for so long')
   t.ok(ringMembers.hasLeft('d'))
-  t.equal(ringMembers.heir(1_050, 3, 'c'), 'a')
+  t.equal(ringMembers.successor(1_050, 3, 'c'), 'a')
   t.notOk(ringMembers.isOverdue(1_050, 'c'))
   t.ok(ringMembers.isOverdue(1_100, 'c'))
-  t.equal(ringMembers.heir(1_200, 3, 'c'), 'a')
+  t.equal(ringMembers.successor(1_200, 3, 'c'), 'a')
   t.notOk(ringMembers.minority)
   const half = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })], ['a', 'b'])
-  t.same([half.minority, half.sight], [true, '1 of 2 voters'])
+  t.same([half.minority, half.liveSummary], [true, '1 of 2 voters'])
   const pair = rollOf([enrolled('a'), enrolled('b')])
   for (const _ of pair.change([enrolled('a'), enrolled('b', { state: 'faulty' })]));
-  t.equal(pair.sight, '1 of 2 members')
+  t.equal(pair.liveSummary, '1 of 2 members')
   const silent = ['b', 'c'].map((id) => enrolled(id, { state: 'suspect' }))
   const suspecting = rollOf([enrolled('a'), ...silent])
   t.same([suspecting.minority, suspecting.cutOff], [false, true], 'suspects do not answer')
@@ -49,17 +49,17 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
   )
   const slices = large.change([enrolled('x')])
   slices.next()
-  t.equal(large.heir(1, 1, 'y'), undefined, 'nobody inherits while it is being worked out')
+  t.equal(large.successor(1, 1, 'y'), undefined, 'nobody inherits while it is being worked out')
   for (const _ of changing);
   for (const _ of slices);
-  t.equal(large.heir(1, 1, 'y'), 'x')
+  t.equal(large.successor(1, 1, 'y'), 'x')
   for (let i = 0; i < 66_000; i++) large.isGone(5, `stranger-${i}`)
   t.equal(large.isGone(5, 'stranger-1'), false)
 })
 
 t.test('slots that a member left behind are taken because it left', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'left' })])
-  const successor = new Successor({ id: 'a', claims: new Claims(4), view: ringMembers })
+  const successor = new TakeoverPolicy({ id: 'a', claims: new ClaimTable(4), view: ringMembers })
   t.equal(successor.reasonOf('b'), 'leave')
   t.equal(successor.reasonOf('c'), 'failure')
   t.equal(successor.reasonOf('a'), 'join')
@@ -79,11 +79,11 @@ t.test('a member is older than another one if both are known', async (t) => {
 
 t.test('of several lists of voters, the one with the fewest in sight is told', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b')])
-  ringMembers.elect([
+  ringMembers.setVoters([
     ['a', 'b'],
     ['a', 'c', 'd'],
   ])
-  t.equal(ringMembers.sight, '1 of 3 voters')
+  t.equal(ringMembers.liveSummary, '1 of 3 voters')
 })
 
 t.test('a slot whose heir does not take it goes to its next owner after a while', async (t) => {
@@ -93,7 +93,7 @@ t.test('a slot whose heir does not take it goes to its next owner after a while'
   for (const _ of view.change([...others, enrolled('c', { state: 'faulty' })]));
   t.ok(view.isGone(1_000, 'c'))
   const slots = before.flatMap((owner, slot) => (owner === 'c' ? [slot] : []))
-  const heirs = (now: number): unknown[] => slots.map((slot) => view.heir(now, slot, 'c'))
+  const heirs = (now: number): unknown[] => slots.map((slot) => view.successor(now, slot, 'c'))
   const targets = slots.map((slot) => view.target(slot))
   t.strictNotSame(heirs(1_050), targets, 'not each heir is the next owner')
   t.same(heirs(1_100), targets)

@@ -49,18 +49,18 @@ t.test('a clock that is set while a member runs changes no term', async (t) => {
     t.notOk(b.clock.isTooHigh(a.clock.next()))
     t.notOk(a.clock.isTooHigh(b.clock.next()), 'and it refuses none')
     a.set(0)
-    t.ok(b.clock.mint() <= a.clock.latest())
+    t.ok(b.clock.mint() <= a.clock.maxAccepted())
   }
 })
 
 t.test('a clock that was ahead at the start goes by the others', async (t) => {
   const [first, newcomer] = [termClock('a', { wrongMs: 30 * HOUR_MS }), termClock('b')]
   t.ok(newcomer.clock.isTooHigh(first.clock.next()))
-  first.clock.meet(newcomer.clock.timeMs)
-  newcomer.clock.meet(first.clock.timeMs)
+  first.clock.observePeerTime(newcomer.clock.timeMs)
+  newcomer.clock.observePeerTime(first.clock.timeMs)
   t.equal(first.aheadMs(), 0)
   t.equal(newcomer.aheadMs(), 0)
-  first.clock.meet(newcomer.clock.timeMs - HOUR_MS)
+  first.clock.observePeerTime(newcomer.clock.timeMs - HOUR_MS)
   t.equal(first.aheadMs(), 0, 'messages take time')
 })
 
@@ -69,7 +69,7 @@ t.test('members whose clocks were all set accept terms of before and after', asy
     const [old, restarted] = [termClock('a'), termClock('b', { wrongMs: hours * HOUR_MS })]
     old.set(hours * HOUR_MS)
     t.notOk(old.clock.isTooHigh(restarted.clock.next()))
-    restarted.clock.meet(old.clock.timeMs)
+    restarted.clock.observePeerTime(old.clock.timeMs)
     t.equal(
       restarted.clock.isTooHigh(old.clock.next()),
       hours < 0,

@@ -1,4 +1,4 @@
-import { Claims } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claims.js'
 import t from 'tap'
 import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
 import type { RingMessage, VoterMemory } from '../../lib/ownership/index.js'
@@ -36,7 +36,7 @@ class Meeting {
     const memory = this.memories.get(id)
     this.members.set(
       id,
-      new VoterConfig({ id, claims: new Claims(16), options, host, clock }, { memory }),
+      new VoterConfig({ id, claims: new ClaimTable(16), options, host, clock }, { memory }),
     )
   }
 
@@ -171,7 +171,7 @@ t.test('promises that are renewed do not wait until a higher ceiling is written'
   const host = { ...deaf, remember: () => (isUnwritten = true), isUnwritten: () => isUnwritten }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
   const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
-  const parts = { id: 'a', claims: new Claims(16), options, host, clock }
+  const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts, { memory: undefined })
   t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
   t.notOk(voter.prepare(5n), 'however long that takes')
@@ -192,7 +192,7 @@ t.test('a vote is written before it goes out, and counts after a restart', async
   const host = { ...deaf, send: () => t.fail('not written'), sendKept }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
   const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
-  const parts = { id: 'a', claims: new Claims(16), options, host, clock }
+  const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts, { memory })
   const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
   const vote = { kind: 'vote', epoch: 0, isKept: true }
@@ -275,7 +275,7 @@ class Storm {
     const options = { voters: ['a', 'b', 'c'], takeAfterMs: 50, intervalMs: STEP_MS }
     const clock = new TermClock({ wallMs: () => 1e6 + this.now }, { id, now: this.now })
     this.clocks.set(id, clock)
-    const parts = { id, claims: new Claims(16), options, host, clock }
+    const parts = { id, claims: new ClaimTable(16), options, host, clock }
     this.members.set(id, new VoterConfig(parts, { memory }))
   }
 

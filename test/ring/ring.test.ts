@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { keyOfHash } from '../../lib/ring/key-hash.js'
 import { diff, hashKey, Ring, type RingKey, type RingMember } from '../../lib/ring/index.js'
-import { Matching } from '../../lib/ring/load-bound.js'
+import { BoundedLoadMatcher } from '../../lib/ring/load-bound.js'
 import {
   beats,
   cost,
@@ -333,9 +333,10 @@ t.test('ties go by id, and to the lower slot', async (t) => {
   t.notOk(beats(b, 1, a, 1))
   t.ok(beats(b, 2, a, 1), 'the higher draw costs less')
   const equalCosts = { size: 2, at: (_slot: number, rank: number) => rank, costOf: () => 1 }
-  const run = new Matching({ ranking: equalCosts }, { slots: 4, limits: Int32Array.of(2, 4) }).run(
-    1,
-  )
+  const run = new BoundedLoadMatcher(
+    { ranking: equalCosts },
+    { slots: 4, limits: Int32Array.of(2, 4) },
+  ).run(1)
   let slices = 1
   let next = run.next()
   for (; next.done !== true; next = run.next()) slices++

@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { Ownership } from '../../lib/ownership/index.js'
+import type { OwnershipProtocol } from '../../lib/ownership/index.js'
 import {
   SlotOwnershipCheck,
   type CheckedMember,
@@ -12,7 +12,7 @@ import * as Rules from '../../sim/network/rules.js'
 function actor(index: number, slots: readonly number[], term = 1n): CheckedMember {
   const heldSlots = new Map(slots.map((slot) => [slot, { slot, term }]))
   const claims = { holder: () => `node-${index}` }
-  const ownership = { heldSlots, claims } as unknown as Ownership
+  const ownership = { heldSlots, claims } as unknown as OwnershipProtocol
   const ring = { ownerOfSlot: () => 'node-0' }
   return { index, id: `node-${index}`, ownership, ring, acts: (slot) => heldSlots.has(slot) }
 }

@@ -1,12 +1,12 @@
 import { EventEmitter, once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import t from 'tap'
-import { StreamAdmission, TcpStream } from '../../lib/transport/tcp-stream.js'
+import { InboundConnectionLimiter, TcpStream } from '../../lib/transport/tcp-stream.js'
 
 const PLACES = 100
 
 t.test('a new stream replaces the least needed one', async (t) => {
-  const doorway = new StreamAdmission(PLACES)
+  const doorway = new InboundConnectionLimiter(PLACES)
   const gone: number[] = []
   const streams = Array.from({ length: PLACES + 4 }, (_, i) => {
     const socket = Object.assign(new EventEmitter(), { remoteAddress: i % 4 === 0 ? 'a' : 'b' })
@@ -20,10 +20,10 @@ t.test('a new stream replaces the least needed one', async (t) => {
     }
   })
   const admit = (i: number): void => void doorway.admit(streams[i].stream, streams[i].socket)
-  streams[7].stream.heard = 0
-  streams[8].stream.heard = 1
-  streams[9].stream.heard = 1
-  streams[PLACES + 3].stream.heard = 0
+  streams[7].stream.receivedCount = 0
+  streams[8].stream.receivedCount = 1
+  streams[9].stream.receivedCount = 1
+  streams[PLACES + 3].stream.receivedCount = 0
   for (let i = 0; i < PLACES; i++) admit(i)
   t.same(gone, [])
   for (let i = PLACES; i < PLACES + 4; i++) admit(i)

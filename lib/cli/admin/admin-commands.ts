@@ -4,7 +4,7 @@ import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus, SeenPacket } from '../../cluster/index.js'
 import { leaveText } from '../../core/index.js'
-import { KeyIdentity } from '../../encryption/index.js'
+import { SigningIdentity } from '../../encryption/index.js'
 import {
   parse,
   parseFlags,
@@ -265,7 +265,7 @@ async function signed(page: Page, id: string, secret: string, isSent: boolean): 
     throw new UsageError(`${sentence}: ask another member, update this one, or add --send-secret`)
   }
   const incarnation = members.find((one) => one.id === id)?.incarnation ?? 0
-  const proof = new KeyIdentity({ secret }).prove(leaveText(cluster, id, incarnation))
+  const proof = new SigningIdentity({ secret }).prove(leaveText(cluster, id, incarnation))
   return Buffer.from(proof).toString('base64')
 }
 

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { keyOf, type Keyring } from '../../encryption/index.js'
+import { parseKey, type Keyring } from '../../encryption/index.js'
 import type { KeyChange } from '../../conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
@@ -55,7 +55,7 @@ export class ClusterKeys {
 
   /** The id of the key that this member seals with. */
   get used(): string {
-    return this.parts.keyring.used.id
+    return this.parts.keyring.active.id
   }
 
   /**
@@ -98,8 +98,8 @@ export class ClusterKeys {
    * @throws GyreError `BAD_OPTION` if this member uses it; otherwise as `rotate`
    */
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    const { used } = this.parts.keyring
-    if (keyOf(key).id === used.id) {
+    const { active: used } = this.parts.keyring
+    if (parseKey(key).id === used.id) {
       throw new GyreError('BAD_OPTION', `keys: ${used.id} is in use: have another one used first`)
     }
     await this.use(used.bytes, options)
@@ -112,7 +112,7 @@ export class ClusterKeys {
     key: string | Uint8Array,
     { force = false }: KeyOptions,
   ): Promise<void> {
-    const { id, bytes } = keyOf(key)
+    const { id, bytes } = parseKey(key)
     const change = { key: bytes, id, force, target: NO_KEY }
     /** How many steps each member has done. */
     const done = new Map<string, number>()
@@ -159,14 +159,14 @@ export class ClusterKeys {
     if (op === 'only') this.changing = undefined
     const { keyring, notifier } = this.parts
     const step = (keys: Keyring): void => {
-      if (op === 'install') keys.install(keyOf(key))
+      if (op === 'install') keys.install(parseKey(key))
       else if (op === 'use') keys.use(id)
       else if (op === 'only') keys.keepOnly(id)
       else if (op === 'remove') keys.remove(id)
       else throw new GyreError('BAD_OPTION', `keys: unknown operation ${JSON.stringify(op)}`)
     }
     const alter = async (): Promise<void> => {
-      await keyring.alter(step)
+      await keyring.update(step)
       notifier.log('info', { event: 'keys', op, key: id }, `keys: ${op} ${id}`)
     }
     const applied = this.applying.then(alter)

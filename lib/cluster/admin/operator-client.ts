@@ -9,7 +9,7 @@ import {
   labelOf,
   splitEndpoint,
 } from '../../core/index.js'
-import { Keyring, SealedTransport, keyOf, readRefusal } from '../../encryption/index.js'
+import { Keyring, EncryptedTransport, parseKey, readRefusal } from '../../encryption/index.js'
 import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
@@ -45,13 +45,13 @@ export function askKeyChange(
   given: string,
   force: boolean,
 ): Promise<void> {
-  const { bytes: key, id } = keyOf(given)
+  const { bytes: key, id } = parseKey(given)
   const op = deed === 'rotate' ? deed : `${deed}-all`
   const change = { op, key, id, force, target: new Uint8Array(0) }
   return overStream(member, ours, async (stream) => {
     const opener = new KeyChangeInitiator(change, ROTATION_MS)
     const refused = await open(stream, opener, (run) => run(0))
-    const why = refused?.sentence ?? opener.refusal
+    const why = refused?.message ?? opener.refusal
     if (why !== '') throw new GyreError('KEYS_INCOMPLETE', `${member}: ${why}`)
   })
 }
@@ -101,7 +101,7 @@ async function asked(
   const reply = await stream.receive(ANSWER_MS)
   const refused = reply && readRefusal(reply)
   if (refused)
-    throw new GyreError('JOIN_REFUSED', `${member}: ${refused.sentence}`, { endpoint: member })
+    throw new GyreError('JOIN_REFUSED', `${member}: ${refused.message}`, { endpoint: member })
   return reply && decodeStream(reply)
 }
 
@@ -113,8 +113,8 @@ export async function outside(
 ): Promise<Transport> {
   const bound = await bindUdp(bind)
   if (keys.length === 0) return bound
-  const keyring = new Keyring(keys.map((key) => keyOf(key)))
-  return new SealedTransport({ inner: bound, keyring, world: systemRuntime }, { cluster })
+  const keyring = new Keyring(keys.map((key) => parseKey(key)))
+  return new EncryptedTransport({ inner: bound, keyring, world: systemRuntime }, { cluster })
 }
 
 /** A transport of our own that takes datagrams, too: those of members have a checksum, or are sealed. */

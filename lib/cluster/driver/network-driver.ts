@@ -147,7 +147,7 @@ export class Driver implements Outbox {
     for (const keyId of this.transport.keyIds as readonly string[]) {
       const opener = new KeyChangeInitiator(change, timeoutMs)
       const refused = await this.lines.hold(endpoint, opener, keyId)
-      why = refused?.sentence ?? opener.refusal
+      why = refused?.message ?? opener.refusal
       // A joiner may know only a key that we no longer use.
       if (refused?.reason !== 'UNKNOWN_KEY') break
     }
@@ -178,7 +178,7 @@ export class Driver implements Outbox {
     })
     const refused = await this.lines.hold(to, opener, keyId)
     if (refused !== undefined) {
-      const { reason, sentence } = refused
+      const { reason, message: sentence } = refused
       throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`, {
         endpoint: to,
       })

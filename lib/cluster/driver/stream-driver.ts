@@ -13,7 +13,12 @@ import {
   type StreamMessage,
   type Told,
 } from '../../conversations/index.js'
-import { type KeyRefusal, isSealed, notSealed, readRefusal } from '../../encryption/index.js'
+import {
+  type KeyRefusal,
+  isEncryptedFrame,
+  NO_KEYS_REFUSAL,
+  readRefusal,
+} from '../../encryption/index.js'
 import {
   type Stream,
   StreamRefused,
@@ -172,9 +177,9 @@ export class Reception {
   /** Serves one stream, and closes it, unless we have asked for it ourselves. */
   async serve(stream: Stream): Promise<void> {
     const first = await stream.receive(MESSAGE_TIMEOUT_MS)
-    if (first && isSealed(first)) stream.send(notSealed)
+    if (first && isEncryptedFrame(first)) stream.send(NO_KEYS_REFUSAL)
     const message = first && decodeStream(first)
-    if (first && !message && !isSealed(first)) this.parts.loop.node.counters.streamsUnread++
+    if (first && !message && !isEncryptedFrame(first)) this.parts.loop.node.counters.streamsUnread++
     const isReady = !this.parts.loop.stopped && this.parts.loop.node.started
     const isTaken = message && isReady && (await this.handle(stream, message))
     if (!isTaken) stream.close()

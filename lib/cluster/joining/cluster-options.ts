@@ -21,16 +21,16 @@ import { utf8Length } from '../../base/utf8.js'
 import { type Logger, type Tracing, debugLogger, adaptConsole } from '../../runtime/index.js'
 import {
   type Key,
-  KeyIdentity,
+  SigningIdentity,
   Keyring,
-  SEAL_BYTES,
+  ENCRYPTION_OVERHEAD_BYTES,
   type TrustedKeys,
-  keyOf,
+  parseKey,
   KeyringFile,
   readKeyring,
   writeKeyring,
 } from '../../encryption/index.js'
-import { Deputy } from '../../heartbeat/index.js'
+import { HeartbeatThread } from '../../heartbeat/index.js'
 import { Networks, type Transport } from '../../transport/index.js'
 import { type Discovery, type Seed, canBeStale, seedsOf } from '../../discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'
@@ -250,13 +250,13 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly protocol: ProtocolOptions
   readonly traits: Traits
   /** Undefined: no thread answers for this one. */
-  readonly deputy: Deputy | undefined
+  readonly deputy: HeartbeatThread | undefined
   readonly networks: Networks | undefined
   readonly logger: Logger
   readonly keyring: Keyring | undefined
   /** Whether it talks with members that have no keys, though it has some. */
   readonly isMixed: boolean
-  readonly identity: KeyIdentity | undefined
+  readonly identity: SigningIdentity | undefined
 }
 
 const quiet: Logger = {
@@ -326,12 +326,14 @@ export function settingsOf(options: ClusterOptions): Settings {
     snapshot: options.snapshot,
     cluster,
     // The seal must fit into a datagram too.
-    protocol: keyring ? { ...protocol, mtuBytes: protocol.mtuBytes - SEAL_BYTES } : protocol,
+    protocol: keyring
+      ? { ...protocol, mtuBytes: protocol.mtuBytes - ENCRYPTION_OVERHEAD_BYTES }
+      : protocol,
     traits,
     ...waiting,
     transport: options.transport,
     networks: options.networks && new Networks(options.networks),
-    deputy: options.thread ? new Deputy(waiting.hangMs) : undefined,
+    deputy: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,
     signal: options.signal,
     logger: adaptConsole(options.logger ?? quiet),
     tracing: options.tracing,
@@ -355,9 +357,9 @@ function isMixed({ unencrypted = 'refuse', keys, keyring }: ClusterOptions): boo
   return isAllowed
 }
 
-function identityOf(options: ClusterOptions): KeyIdentity | undefined {
+function identityOf(options: ClusterOptions): SigningIdentity | undefined {
   const { identity, trusted, operator } = options
-  if (identity !== undefined) return new KeyIdentity({ secret: identity, trusted, operator })
+  if (identity !== undefined) return new SigningIdentity({ secret: identity, trusted, operator })
   if (trusted !== undefined) throw badOption('trusted: expected identity too')
   if (operator !== undefined) throw badOption('operator: expected identity too')
   return undefined
@@ -377,8 +379,8 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
     )
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)
-  const file = new KeyringFile({ kept: held }, { path })
-  keyring.keep = (all) => file.keep(all)
+  const file = new KeyringFile({ persisted: held }, { path })
+  keyring.persist = (all) => file.persist(all)
   return keyring
 }
 
@@ -386,7 +388,7 @@ function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
   const keys = typeof given === 'string' || given instanceof Uint8Array ? [given] : given
   if (!Array.isArray(keys) || keys.length === 0)
     throw new OptionError('keys', 'expected at least one key')
-  return keys.map((key: string | Uint8Array) => keyOf(key))
+  return keys.map((key: string | Uint8Array) => parseKey(key))
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../core/index.js'
-import { type Discovery, together } from '../../discovery/index.js'
+import { type Discovery, combineSources } from '../../discovery/index.js'
 import type { Remembered } from '../members/member-roster.js'
 
 /**
@@ -21,7 +21,7 @@ export class RememberedPeers {
       return found
     }
     const known = { find: () => Promise.resolve({ endpoints: past.endpoints, failures: [] }) }
-    this.discovery = together([{ ...together([given]), find }, known])
+    this.discovery = combineSources([{ ...combineSources([given]), find }, known])
   }
 
   /** Returns the members that may answer at an address, or undefined if the address needs no verification. */

@@ -1,10 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, parseEndpoint } from '../../core/index.js'
-import { BLOCK_BYTES, readReplaced, replaceFile, within } from '../../files/replace-file.js'
+import {
+  BLOCK_BYTES,
+  readReplaced,
+  replaceFile,
+  withWriteTimeout,
+} from '../../files/replace-file.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { VoterMemory } from '../../ownership/index.js'
-import type { KeyIdentity, TrustedKeys } from '../../encryption/index.js'
+import type { SigningIdentity, TrustedKeys } from '../../encryption/index.js'
 import type { Roster, SnapshotContent } from '../members/member-roster.js'
 
 /** Least interval of two writes. */
@@ -114,7 +119,7 @@ interface SnapshotParts {
   readonly runtime: Runtime
   readonly roster: Pick<Roster, 'remember'>
   readonly rings: RingsKept
-  readonly identity?: Pick<KeyIdentity, 'pins'> | undefined
+  readonly identity?: Pick<SigningIdentity, 'pins'> | undefined
   readonly notifier: Pick<EventNotifier, 'fault'>
 }
 
@@ -204,7 +209,7 @@ export class Snapshot {
   /** Resolves with whether the writes that were begun so far have worked, within the time that they have. */
   private async written(): Promise<boolean> {
     const { writeMsMax = WRITE_MS_MAX } = this.options
-    return within(writeMsMax, this.writes).catch(({ code }: NodeJS.ErrnoException) => {
+    return withWriteTimeout(writeMsMax, this.writes).catch(({ code }: NodeJS.ErrnoException) => {
       this.fail(String(code))
       return false
     })

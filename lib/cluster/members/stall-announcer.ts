@@ -6,7 +6,7 @@ import {
   type SwimNode,
   type Word,
 } from '../../core/index.js'
-import type { Deputy, Stage } from '../../heartbeat/index.js'
+import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
 import type { OwnTraits } from './traits.js'
 
@@ -14,7 +14,7 @@ import type { OwnTraits } from './traits.js'
 const DENIALS = 4
 
 interface StallRecordsParts {
-  readonly deputy: Pick<Deputy, 'foretell'>
+  readonly deputy: Pick<HeartbeatThread, 'foretell'>
   readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
   /** The cluster's name. */
   readonly cluster: string
@@ -60,7 +60,7 @@ export class StallRecords {
     this.foretell(stages)
   }
 
-  private foretell(stages: readonly Stage[]): void {
+  private foretell(stages: readonly BlockedStage[]): void {
     const { deputy, driver } = this.parts
     deputy.foretell(stages, (incarnation) => {
       driver.loop.input((now) => driver.node.outbid(now, incarnation))
@@ -68,7 +68,7 @@ export class StallRecords {
   }
 
   /** Our record with other metadata. */
-  private record(incarnation: number, meta: Uint8Array): Stage['records'][number] {
+  private record(incarnation: number, meta: Uint8Array): BlockedStage['records'][number] {
     const { cluster, identity, driver } = this.parts
     const { table, self } = driver.node
     const own = { cluster, identity, id: table.id(self), endpoint: table.endpoint(self) }

@@ -1,17 +1,17 @@
 import type { Term } from '../model/term.js'
-import type { Conflict, HeldSlot, SharedParts } from '../model/host.js'
+import type { Conflict, HeldSlot, OwnershipContext } from '../model/host.js'
 
 /**
  * How long a slot is not defended again, in ms: two members that both defend it must come to an end. Then
  * the higher term holds.
  */
-const ONCE_IN_MS = 5_000
+const DEFEND_COOLDOWN_MS = 5_000
 
 /** Upper bound for claims on their way from members that we have just met. */
-const NEW_MS = 3_000
+const NEWCOMER_MS = 3_000
 
 /** Upper bound for claims on their way once we see most of the ring again. */
-const WEAK_MS = 10_000
+const MINORITY_MEMORY_MS = 10_000
 
 /**
  * In mode `available` each side of a partition has an owner for each slot. When it heals, the one that
@@ -22,37 +22,37 @@ const WEAK_MS = 10_000
  * Nor does a member that has begun the ring by itself, and then meets one that had it before: mostly it has
  * started again without seeds, and the other one has the state of the slots in memory.
  */
-export class HealPolicy {
+export class PartitionHealPolicy {
   /**
    * Slots that we have owned while we saw less than half of the ring; forgotten some time after we see more
    * again.
    */
-  private readonly weak = new Set<number>()
-  private weakUntil = -Infinity
+  private readonly minoritySlots = new Set<number>()
+  private minorityUntil = -Infinity
   /** Until when we are new to the others: from our start on, and some time after we have met the first. */
   private newUntil = Infinity
   private readonly defendedAt = new Map<number, number>()
 
-  private readonly parts: Pick<SharedParts, 'held'>
+  private readonly parts: Pick<OwnershipContext, 'held'>
 
-  constructor(parts: Pick<SharedParts, 'held'>) {
+  constructor(parts: Pick<OwnershipContext, 'held'>) {
     this.parts = parts
   }
 
   /** Notes that we see less than half of the ring, and own these slots. */
-  weaken(slots: Iterable<number>): void {
-    for (const slot of slots) this.weak.add(slot)
-    this.weakUntil = Infinity
+  enterMinority(slots: Iterable<number>): void {
+    for (const slot of slots) this.minoritySlots.add(slot)
+    this.minorityUntil = Infinity
   }
 
   /** Notes that we see at least half of the ring. */
-  recover(now: number): void {
-    if (this.weakUntil === Infinity) this.weakUntil = now + WEAK_MS
+  leaveMinority(now: number): void {
+    if (this.minorityUntil === Infinity) this.minorityUntil = now + MINORITY_MEMORY_MS
   }
 
   /** Notes that we know other members. */
-  meetOthers(now: number): void {
-    if (this.newUntil === Infinity) this.newUntil = now + NEW_MS
+  recordPeerContact(now: number): void {
+    if (this.newUntil === Infinity) this.newUntil = now + NEWCOMER_MS
   }
 
   /**
@@ -65,7 +65,7 @@ export class HealPolicy {
 
   /** A slot is no longer ours. */
   forget(slot: number): void {
-    this.weak.delete(slot)
+    this.minoritySlots.delete(slot)
   }
 
   /**
@@ -73,10 +73,12 @@ export class HealPolicy {
    * the slot, the one that opened the ring first (`isOlder`) wins, because only that one may defend it again
    * immediately.
    */
-  defends(now: number, slot: number, term: Term, isOlder: boolean): boolean {
-    if (now >= this.weakUntil) this.weak.clear()
-    if (this.weak.has(slot) || term <= (this.parts.held.get(slot) as HeldSlot).term) return false
-    if (!isOlder && now - (this.defendedAt.get(slot) ?? -Infinity) < ONCE_IN_MS) return false
+  shouldDefend(now: number, slot: number, term: Term, isOlder: boolean): boolean {
+    if (now >= this.minorityUntil) this.minoritySlots.clear()
+    if (this.minoritySlots.has(slot) || term <= (this.parts.held.get(slot) as HeldSlot).term)
+      return false
+    if (!isOlder && now - (this.defendedAt.get(slot) ?? -Infinity) < DEFEND_COOLDOWN_MS)
+      return false
     this.defendedAt.set(slot, now)
     return true
   }
@@ -88,14 +90,14 @@ const CONTESTED_INTERVALS = 25
 /** Slots on which two claims have met recently. */
 export class RecentConflicts {
   private readonly until = new Map<number, number>()
-  private readonly parts: Pick<SharedParts, 'held' | 'work' | 'options'>
+  private readonly parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>
 
-  constructor(parts: Pick<SharedParts, 'held' | 'work' | 'options'>) {
+  constructor(parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>) {
     this.parts = parts
   }
 
   /** False if no slot is contested; a look-up then need not read the clock. */
-  get any(): boolean {
+  get hasAny(): boolean {
     return this.until.size > 0
   }
 
@@ -111,7 +113,7 @@ export class RecentConflicts {
    * Notes another member's claim on slots that we own. A conflict that we won is reported once while the slot
    * counts as contested; one that we lost, always.
    */
-  meet(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
+  record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
     const { held, work, options } = this.parts
     for (const slot of slots) {
       const isNew = !this.has(now, slot)

@@ -2,9 +2,9 @@ import { assert } from '../../base/error.js'
 import type { Ask, RingMessage, RunId } from '../model/messages.js'
 import { NO_TERM, type Term } from '../model/term.js'
 import type { VoterConfig } from '../voters/voter-config.js'
-import type { SharedParts } from '../model/host.js'
+import type { OwnershipContext } from '../model/host.js'
 
-interface VoterPromise {
+interface LeaseGrant {
   holder: RunId
   term: Term
   /** When the promise ends, by our clock. */
@@ -12,10 +12,10 @@ interface VoterPromise {
 }
 
 /** Stands for a slot that we have promised to no member. */
-const NO_GRANT: VoterPromise = { holder: '', term: NO_TERM, until: -Infinity }
+const NO_GRANT: LeaseGrant = { holder: '', term: NO_TERM, until: -Infinity }
 
 /** The parts of an `ask` that decide a voter's answer. */
-export type Question = Pick<Extract<RingMessage, { kind: 'ask' }>, 'wants' | 'asker' | 'giver'>
+export type LeaseRequest = Pick<Extract<RingMessage, { kind: 'ask' }>, 'wants' | 'asker' | 'giver'>
 
 interface GrantsOptions {
   readonly slots: number
@@ -32,13 +32,13 @@ interface GrantsOptions {
  *     holder:  ask ──────────────── stopAfterMs ─┤ stops
  *     voter:       └─► promise ──────────────────── takeAfterMs ──┤ free
  */
-export class LeaseGrants {
-  private readonly grants: (VoterPromise | undefined)[]
+export class LeaseGrantTable {
+  private readonly grants: (LeaseGrant | undefined)[]
   private readonly options: GrantsOptions
 
   constructor(options: GrantsOptions) {
     this.options = options
-    this.grants = Array<VoterPromise | undefined>(options.slots).fill(undefined)
+    this.grants = Array<LeaseGrant | undefined>(options.slots).fill(undefined)
   }
 
   /**
@@ -47,7 +47,7 @@ export class LeaseGrants {
    */
   answer(
     now: number,
-    { wants, asker, giver }: Question,
+    { wants, asker, giver }: LeaseRequest,
     floor: Term = NO_TERM,
   ): { slots: number[]; seen: Term } {
     const granted: number[] = []
@@ -56,7 +56,7 @@ export class LeaseGrants {
     for (const { term, slots } of wants) {
       for (const slot of slots) {
         const grant = this.grants[slot] ?? NO_GRANT
-        if (isRenewal(grant, asker, term) || this.yields(grant, now, { term, giver, floor })) {
+        if (isRenewal(grant, asker, term) || this.canReplace(grant, now, { term, giver, floor })) {
           assert(term >= grant.term, 'a promise under a term that does not fall', term)
           this.grants[slot] = { holder: asker, term, until: now + this.options.takeAfterMs }
           granted.push(slot)
@@ -75,8 +75,8 @@ export class LeaseGrants {
   }
 
   /** Whether a promise gives way to another member. */
-  private yields(
-    grant: VoterPromise,
+  private canReplace(
+    grant: LeaseGrant,
     now: number,
     { term, giver, floor }: { readonly term: Term; readonly giver: RunId; readonly floor: Term },
   ): boolean {
@@ -94,17 +94,17 @@ function highestOf(...terms: readonly Term[]): Term {
  * Whether the same run asks again under the same term. Under another term it is a new request: the run
  * may have handed the slot off meanwhile, to a member that relies on this promise.
  */
-function isRenewal(grant: VoterPromise, asker: RunId, term: Term): boolean {
+function isRenewal(grant: LeaseGrant, asker: RunId, term: Term): boolean {
   return grant.holder === asker && grant.term === term
 }
 
-interface LeaseVoterParts extends Pick<SharedParts, 'claims' | 'clock' | 'host' | 'options'> {
+interface LeaseVoterParts extends Pick<OwnershipContext, 'claims' | 'clock' | 'host' | 'options'> {
   readonly voterConfig: VoterConfig
 }
 
 /** Grants other members leases on slots, as a voter in mode `majority`. */
 export class LeaseVoter {
-  private readonly grants: LeaseGrants
+  private readonly grants: LeaseGrantTable
   private readonly parts: LeaseVoterParts
   /** See `VoterConfig.entries`. */
   private entries = 0
@@ -113,13 +113,13 @@ export class LeaseVoter {
     this.parts = parts
     const { takeAfterMs } = parts.options
     const opensAt = now + takeAfterMs
-    this.grants = new LeaseGrants({ slots: parts.claims.slots, takeAfterMs, opensAt })
+    this.grants = new LeaseGrantTable({ slots: parts.claims.slots, takeAfterMs, opensAt })
   }
 
   /** Answers a request for leases. A member that knows other voters than we do is told first. */
   answer(now: number, from: string, ask: Ask): void {
     const { voterConfig, clock, host } = this.parts
-    if (ask.voters !== voterConfig.hash) return voterConfig.tell(from, true)
+    if (ask.voters !== voterConfig.hash) return voterConfig.sendVoters(from, true)
     for (const { term } of ask.wants) clock.observe(term)
     if (voterConfig.entries !== this.entries) this.grants.forgetHolders()
     this.entries = voterConfig.entries
@@ -127,6 +127,6 @@ export class LeaseVoter {
     const grant = { kind: 'grant', round: ask.round, ...answer } as const
     const wanted = ask.wants.map(({ term }) => term)
     if (voterConfig.prepare(highestOf(NO_TERM, ...wanted))) host.send(from, grant)
-    else host.sendKept(from, grant)
+    else host.sendAfterPersist(from, grant)
   }
 }

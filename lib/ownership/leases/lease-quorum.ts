@@ -1,10 +1,10 @@
 import { assert } from '../../base/error.js'
 import type { RunId, Want } from '../model/messages.js'
 import type { OwnershipOptions } from '../model/voters.js'
-import { byTerm, NO_TERM, type Term } from '../model/term.js'
+import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 
 /** A slot that we want or have, and the voters that have granted it. */
-interface Claimed {
+interface LeaseState {
   readonly term: Term
   /** The `giver` of `ask`: the run that handed it off to us, our own, or empty. */
   readonly giver: RunId
@@ -23,7 +23,7 @@ interface Claimed {
 }
 
 /** An `ask` that is to be sent. */
-export interface Asking {
+export interface OutgoingAsk {
   readonly voter: string
   readonly round: number
   readonly wants: readonly Want[]
@@ -38,11 +38,11 @@ interface PendingAsk {
 }
 
 /** Most bytes of wants in one `ask`, so that it fits into a datagram; bytes of a term, and of a slot. */
-const WANTS_BYTES = 750
+const MAX_WANTS_BYTES = 750
 const TERM_BYTES = 16
 const SLOT_BYTES = 3
 /** Most requests remembered; answers to older ones are ignored. */
-const ROUNDS_MAX = 4_096
+const MAX_PENDING_ASKS = 4_096
 
 interface QuorumParts {
   /** The lists of voters of a slot; a lease needs a majority of each. */
@@ -56,7 +56,7 @@ interface QuorumParts {
 export class LeaseQuorum {
   private readonly parts: QuorumParts
   private readonly options: Pick<OwnershipOptions, 'stopAfterMs'>
-  private readonly claimed = new Map<number, Claimed>()
+  private readonly claimed = new Map<number, LeaseState>()
   private readonly rounds = new Map<number, PendingAsk>()
   private round = 0
 
@@ -88,7 +88,7 @@ export class LeaseQuorum {
 
   /** The process that is named as the giver in the requests for a slot, or an empty string. */
   giver(slot: number): RunId {
-    return (this.claimed.get(slot) as Claimed).giver
+    return (this.claimed.get(slot) as LeaseState).giver
   }
 
   /** Until when a slot is ours, by our clock; −Infinity: it is not. */
@@ -106,7 +106,7 @@ export class LeaseQuorum {
    * The requests to send now, for all slots that we own or want. Renewals go by themselves: a voter writes
    * before it grants a new term, and its disk may be slow.
    */
-  ask(now: number): Asking[] {
+  buildRequests(now: number): OutgoingAsk[] {
     const batches = new Map<string, { voter: string; giver: RunId; slots: number[] }>()
     for (const [slot, { giver, grants }] of this.claimed) {
       for (const voter of new Set(this.parts.votersOf(slot).flat())) {
@@ -116,30 +116,30 @@ export class LeaseQuorum {
         else batch.slots.push(slot)
       }
     }
-    const askings: Asking[] = []
+    const requests: OutgoingAsk[] = []
     for (const { voter, giver, slots } of batches.values()) {
       for (const wants of this.pages(slots)) {
         const round = ++this.round
         this.rounds.set(round, { sentAt: now, voter, wants })
-        askings.push({ voter, giver, round, wants })
+        requests.push({ voter, giver, round, wants })
       }
     }
     // The oldest are forgotten first: a map is walked in the order of insertion.
     for (const round of this.rounds.keys()) {
-      if (this.rounds.size <= ROUNDS_MAX) break
+      if (this.rounds.size <= MAX_PENDING_ASKS) break
       this.rounds.delete(round)
     }
-    return askings
+    return requests
   }
 
   private pages(slots: readonly number[]): Want[][] {
     const all: Want[][] = [[]]
-    let room = WANTS_BYTES
-    for (const [term, wanted] of byTerm(slots, (slot) => this.term(slot))) {
+    let room = MAX_WANTS_BYTES
+    for (const [term, wanted] of groupByTerm(slots, (slot) => this.term(slot))) {
       for (let at = 0; at < wanted.length;) {
         if (room < TERM_BYTES + SLOT_BYTES) {
           all.push([])
-          room = WANTS_BYTES
+          room = MAX_WANTS_BYTES
         }
         const part = wanted.slice(at, at + Math.floor((room - TERM_BYTES) / SLOT_BYTES))
         all.at(-1)?.push({ term, slots: part })
@@ -197,15 +197,17 @@ export class LeaseQuorum {
   /** Whether to ask for a slot under a higher term, rather than wait for the other voters. */
   needsHigherTerm(slot: number): boolean {
     const claimed = this.claimed.get(slot)
-    return claimed !== undefined && (claimed.isOutbidAgain || this.isMost(slot, claimed.outbidBy))
+    return (
+      claimed !== undefined && (claimed.isOutbidAgain || this.blocksQuorum(slot, claimed.outbidBy))
+    )
   }
 
   /** Whether enough voters have refused us a slot that the others are no majority. */
   isRefused(slot: number): boolean {
-    return this.isMost(slot, this.claimed.get(slot)?.refusals)
+    return this.blocksQuorum(slot, this.claimed.get(slot)?.refusals)
   }
 
-  private isMost(slot: number, refusals: ReadonlySet<string> | undefined): boolean {
+  private blocksQuorum(slot: number, refusals: ReadonlySet<string> | undefined): boolean {
     if (refusals === undefined || refusals.size === 0) return false
     return this.parts.votersOf(slot).some((voters) => {
       const others = voters.filter((voter) => !refusals.has(voter))

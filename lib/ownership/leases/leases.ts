@@ -1,9 +1,9 @@
-import type { HeldSlot, SharedParts } from '../model/host.js'
+import type { HeldSlot, OwnershipContext } from '../model/host.js'
 import type { VoterConfig } from '../voters/voter-config.js'
 import type { Ask, Grant, RunId } from '../model/messages.js'
 import { STORE, type OwnershipOptions } from '../model/voters.js'
 import { LeaseQuorum } from './lease-quorum.js'
-import { byTerm, NO_TERM, type Term } from '../model/term.js'
+import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 
 /**
  * Whether voters have granted us a slot under a certain term. `asked`: not yet; `none`: we no longer ask for
@@ -12,22 +12,22 @@ import { byTerm, NO_TERM, type Term } from '../model/term.js'
 export type GrantState = 'granted' | 'asked' | 'none'
 
 /** Requests to voters within `stopAfterMs`: a lease survives three lost ones in a row. */
-const ASKS = 5
+const RENEWALS_PER_LEASE = 5
 
-interface LeaseParts extends Pick<SharedParts, 'runId' | 'clock' | 'held'> {
+interface LeaseParts extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
   readonly options: Pick<OwnershipOptions, 'stopAfterMs'>
   /** Undefined: a store decides, in mode `lease`. */
   readonly voterConfig: VoterConfig | undefined
 }
 
 /** Our leases as an owner, which end unless voters renew them. */
-export class Leases {
+export class LeaseManager {
   private readonly quorum: LeaseQuorum
   private readonly parts: LeaseParts
   /** Slots that this member owns, and that get a higher term as soon as voters grant it. */
-  private readonly rising = new Map<number, Term>()
+  private readonly pendingRaises = new Map<number, Term>()
   /** The highest term for which a voter has refused us. */
-  private refused: Term = NO_TERM
+  private highestRefusal: Term = NO_TERM
   /** When we ask next. */
   private askAt = -Infinity
 
@@ -42,7 +42,7 @@ export class Leases {
   }
 
   /** Whether there is anything to ask for. */
-  get busy(): boolean {
+  get isBusy(): boolean {
     return this.quorum.size > 0
   }
 
@@ -54,7 +54,7 @@ export class Leases {
   /** Stops asking for a slot. */
   drop(slot: number): void {
     this.quorum.drop(slot)
-    this.rising.delete(slot)
+    this.pendingRaises.delete(slot)
   }
 
   /** Starts to ask voters for slots that we do not yet ask for under a term higher than `above`. */
@@ -82,10 +82,10 @@ export class Leases {
    * Goes on asking for a slot whose lease has ended, and returns the term: the latest one that voters have
    * granted us. They may not know a later one, under which the slot was to go or to rise.
    */
-  askAgain(slot: number): Term {
+  reacquire(slot: number): Term {
     const { held, runId } = this.parts
     const { term } = held.get(slot) as HeldSlot
-    this.rising.delete(slot)
+    this.pendingRaises.delete(slot)
     const isKnown = this.quorum.term(slot) === term || this.quorum.isGranted(-Infinity, slot)
     if (!isKnown) this.quorum.want(slot, term, runId)
     return this.quorum.term(slot)
@@ -98,7 +98,7 @@ export class Leases {
   pledge(slots: readonly number[], term: Term): void {
     for (const slot of slots) {
       this.quorum.want(slot, term, this.parts.runId, this.quorum.until(slot))
-      this.rising.delete(slot)
+      this.pendingRaises.delete(slot)
     }
     this.askAt = -Infinity
   }
@@ -107,7 +107,7 @@ export class Leases {
    * Asks voters for a term above this one for slots that we own, unless we already do. They stay ours
    * meanwhile.
    */
-  lift(ours: readonly number[], above: Term): void {
+  requestHigherTerm(ours: readonly number[], above: Term): void {
     const slots = ours.filter((slot) => this.quorum.term(slot) <= above)
     if (slots.length === 0) return
     const term = this.parts.clock.mint()
@@ -117,7 +117,8 @@ export class Leases {
 
   /** Keeps slots that were pledged under this term: they get it as soon as voters grant it. */
   raiseTo(slots: readonly number[], term: Term): void {
-    for (const slot of slots) if (this.quorum.term(slot) === term) this.rising.set(slot, term)
+    for (const slot of slots)
+      if (this.quorum.term(slot) === term) this.pendingRaises.set(slot, term)
   }
 
   /** Whether voters have granted us a slot under `term`. */
@@ -132,11 +133,11 @@ export class Leases {
   }
 
   /** The requests to send now, each with its voter; none if the last ones are too recent. */
-  *asks(now: number): Generator<{ readonly voter: string; readonly ask: Ask }> {
+  *dueRequests(now: number): Generator<{ readonly voter: string; readonly ask: Ask }> {
     if (now < this.askAt) return
-    this.askAt = now + this.parts.options.stopAfterMs / ASKS
+    this.askAt = now + this.parts.options.stopAfterMs / RENEWALS_PER_LEASE
     const voters = this.parts.voterConfig?.hash ?? 0
-    for (const { voter, ...asking } of this.quorum.ask(now)) {
+    for (const { voter, ...asking } of this.quorum.buildRequests(now)) {
       yield { voter, ask: { kind: 'ask', asker: this.parts.runId, voters, ...asking } }
     }
   }
@@ -152,36 +153,37 @@ export class Leases {
    * above all that they may have missed. So we ask as soon as too few of the others are left, or our lease is
    * half over. What we own stays ours meanwhile.
    */
-  rise(now: number): void {
-    if (this.refused === NO_TERM) return
+  raiseRefusedTerms(now: number): void {
+    if (this.highestRefusal === NO_TERM) return
     const { held, options } = this.parts
     const halfOver = now + options.stopAfterMs / 2
     const low = [...held.values()].filter(({ slot, term }) => {
       const asked = this.quorum.term(slot)
-      if (asked > this.refused || (asked !== term && asked !== this.rising.get(slot))) return false
+      if (asked > this.highestRefusal || (asked !== term && asked !== this.pendingRaises.get(slot)))
+        return false
       return this.quorum.isRefused(slot) || this.quorum.until(slot) < halfOver
     })
     const slots = low.map(({ slot }) => slot)
-    this.lift(slots, this.refused)
+    this.requestHigherTerm(slots, this.highestRefusal)
   }
 
   /** Slots that this member owns for which voters have granted a higher term, by that term. */
-  risen(now: number): Map<Term, number[]> {
-    const slots = [...this.rising.keys()].filter((slot) => {
-      const term = this.rising.get(slot) as Term
+  takeGrantedRaises(now: number): Map<Term, number[]> {
+    const slots = [...this.pendingRaises.keys()].filter((slot) => {
+      const term = this.pendingRaises.get(slot) as Term
       return this.parts.held.has(slot) && this.grantOf(now, slot, term) === 'granted'
     })
-    for (const slot of slots) this.rising.delete(slot)
-    return byTerm(slots, (slot) => this.quorum.term(slot))
+    for (const slot of slots) this.pendingRaises.delete(slot)
+    return groupByTerm(slots, (slot) => this.quorum.term(slot))
   }
 
   /** Handles a voter's answer. Returns, by term, the slots that we have won but do not own yet. */
   granted(now: number, from: string, { round, slots, seen }: Grant): Map<Term, number[]> {
     this.parts.clock.observe(seen)
-    if (seen > this.refused) this.refused = seen
+    if (seen > this.highestRefusal) this.highestRefusal = seen
     const won = this.quorum.granted(now, from, round, slots)
     const fresh = won.filter((slot) => !this.parts.held.has(slot))
-    return byTerm(fresh, (slot) => this.quorum.term(slot))
+    return groupByTerm(fresh, (slot) => this.quorum.term(slot))
   }
 
   /**

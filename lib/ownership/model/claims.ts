@@ -10,23 +10,23 @@ export interface Claim {
 }
 
 /** The slots are divided into this many parts, which members compare by their hashes. */
-export const PARTS = 64
+export const DIGEST_PARTS = 64
 
 /** Most holders kept at a time. When they are used up, those without slots are dropped. */
-const IDS_MAX = 0xffff
+const MAX_HOLDERS = 0xffff
 
 /**
  * The highest claim known for each slot. Of two claims the one with the higher term wins, in whatever
  * order they arrive, so all members end up with the same table.
  */
-export class Claims {
+export class ClaimTable {
   readonly slots: number
   private readonly terms: BigInt64Array
   private readonly holders: Uint16Array
   /** Holders' ids by index; index 0 stands for no holder. */
   private readonly ids: (string | undefined)[] = [undefined]
   private readonly indexes = new Map<string, number>()
-  private readonly hashes = new Int32Array(PARTS)
+  private readonly hashes = new Int32Array(DIGEST_PARTS)
   /** How many claims have been merged: tells whether a cached answer still holds. */
   changes = 0
 
@@ -61,7 +61,7 @@ export class Claims {
     if (term <= this.terms[slot]) return false
     const index = this.indexOf(holder)
     // More holders than a ring can have: some do not exist.
-    if (index === IDS_MAX) return false
+    if (index === MAX_HOLDERS) return false
     this.changes++
     this.hashes[this.partOf(slot)] ^= this.hashOf(slot)
     this.terms[slot] = term
@@ -81,11 +81,11 @@ export class Claims {
   }
 
   partOf(slot: number): number {
-    return Math.floor((slot * PARTS) / this.slots)
+    return Math.floor((slot * DIGEST_PARTS) / this.slots)
   }
 
   /** The claims on these slots, grouped by term. */
-  over(slots: Iterable<number>): Claim[] {
+  claimsOn(slots: Iterable<number>): Claim[] {
     const groups: Claim[] = []
     // By holder, since two members can have minted one term: see `Term`.
     const byHolder = new Map<number, Map<Term, number[]>>()
@@ -105,12 +105,12 @@ export class Claims {
   }
 
   /** The slots of the parts whose hashes differ, up to this many. */
-  differing(digest: readonly number[], most: number): number[] {
+  differingSlots(digest: readonly number[], most: number): number[] {
     const slots: number[] = []
     this.hashes.forEach((hash, part) => {
       if (hash === digest[part]) return
-      const first = Math.ceil((part * this.slots) / PARTS)
-      const end = Math.ceil(((part + 1) * this.slots) / PARTS)
+      const first = Math.ceil((part * this.slots) / DIGEST_PARTS)
+      const end = Math.ceil(((part + 1) * this.slots) / DIGEST_PARTS)
       for (let slot = first; slot < end && slots.length < most; slot++) slots.push(slot)
     })
     return slots
@@ -134,9 +134,9 @@ export class Claims {
     if (id === undefined) return 0
     let index = this.indexes.get(id)
     if (index === undefined) {
-      if (this.ids.length === IDS_MAX) this.forgetUnused()
+      if (this.ids.length === MAX_HOLDERS) this.forgetUnused()
       index = this.ids.length
-      if (index === IDS_MAX) return IDS_MAX
+      if (index === MAX_HOLDERS) return MAX_HOLDERS
       this.ids.push(id)
       this.indexes.set(id, index)
     }

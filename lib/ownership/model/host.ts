@@ -1,6 +1,6 @@
-import type { Grant, RingMessage, RunId, VoterVote, VotersNews } from './messages.js'
+import type { Grant, RingMessage, RunId, VoterVote, VotersUpdate } from './messages.js'
 import type { Term, TermClock } from './term.js'
-import type { Claims } from './claims.js'
+import type { ClaimTable } from './claims.js'
 import type { OwnershipOptions, VoterMemory } from './voters.js'
 
 /**
@@ -23,7 +23,7 @@ export interface RingView {
   /** The member that should own a slot. */
   target(slot: number): string | undefined
   /** The member that takes over a slot from its owner `gone`; undefined: none at the moment. */
-  heir(now: number, slot: number, gone: string): string | undefined
+  successor(now: number, slot: number, gone: string): string | undefined
   /** Whether a member is gone, so that its slots are taken over without a hand-off. */
   isGone(now: number, id: string): boolean
   /** When time alone will next change an answer of `isGone` or `heir`; Infinity: never. */
@@ -81,18 +81,18 @@ export interface OwnershipHost {
   /** Sends a datagram, which may be lost. */
   send(to: string, message: RingMessage): void
   /** Has the member remember this across restarts, in place of what it has remembered before. */
-  remember(memory: VoterMemory): void
+  persist(memory: VoterMemory): void
   /** Whether memory is still on its way to the disk; never for a member that keeps none. */
-  isUnwritten(): boolean
+  hasPendingWrite(): boolean
   /**
    * Sends a datagram once all that is to be remembered outlasts a loss of power. Where it cannot, a message
    * that has `isKept` says so, and a `grant` refuses all slots.
    */
-  sendKept(to: string, message: VotersNews | VoterVote | Grant): void
+  sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void
   /** The voters have changed, in mode `majority`. */
   votersChanged(): void
   /** The ring has begun without these live members: most others have heard nothing from them, either. */
-  begunWithout(ids: readonly string[]): void
+  bootstrappedWithout(ids: readonly string[]): void
   /** Milliseconds since 1970. */
   wallMs(): number
   /** 32 random bits. */
@@ -128,13 +128,13 @@ export interface Conflict {
 }
 
 /** The parts that all others of a ring's ownership use. */
-export interface SharedParts {
+export interface OwnershipContext {
   /** Our member's id. */
   readonly id: string
   readonly runId: RunId
   readonly options: OwnershipOptions
   /** Each slot's owner, as far as this member knows. */
-  readonly claims: Claims
+  readonly claims: ClaimTable
   readonly clock: TermClock
   /** Slots that we own, each with its term. Only `OwnedSlots` changes them. */
   readonly held: ReadonlyMap<number, HeldSlot>

@@ -14,13 +14,17 @@ export interface Want {
 }
 
 /** The highest term that fits into 63 bits. */
-const TERM_MAX: Term = 2n ** 63n - 1n
+const MAX_TERM: Term = 2n ** 63n - 1n
 
 /**
  * Whether a message names only slots that there are, each once in a list, and terms that can be: `latest`
  * at most.
  */
-export function fits(message: RingMessage, slots: number, latest: Term = TERM_MAX): boolean {
+export function isValidMessage(
+  message: RingMessage,
+  slots: number,
+  latest: Term = MAX_TERM,
+): boolean {
   const areSlots = (list: readonly number[]): boolean => {
     return list.every((slot) => slot < slots) && new Set(list).size === list.length
   }
@@ -37,7 +41,7 @@ export function fits(message: RingMessage, slots: number, latest: Term = TERM_MA
 }
 
 /** Whether these can be voters: some, each once, and others to come only while they change. */
-function areVoters({ epoch, ids, next }: VotersNews): boolean {
+function areVoters({ epoch, ids, next }: VotersUpdate): boolean {
   const isList = (list: readonly string[]): boolean => new Set(list).size === list.length
   return ids.length > 0 && next.length > 0 === (epoch % 2 === 1) && isList(ids) && isList(next)
 }
@@ -159,6 +163,6 @@ export interface Vote {
 
 export type Ask = Extract<RingMessage, { kind: 'ask' }>
 export type Grant = Extract<RingMessage, { kind: 'grant' }>
-export type VotersNews = Extract<RingMessage, { kind: 'voters' }>
-export type Proposing = Extract<RingMessage, { kind: 'propose' }>
+export type VotersUpdate = Extract<RingMessage, { kind: 'voters' }>
+export type Proposal = Extract<RingMessage, { kind: 'propose' }>
 export type VoterVote = Extract<RingMessage, { kind: 'vote' }>

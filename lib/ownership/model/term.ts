@@ -19,10 +19,10 @@ const HOUR_MS = 3_600_000
 /** Terms of an earlier run are this much below those that are refused: members' clocks differ. */
 const EARLIER_MARGIN_MS = 2 * HOUR_MS
 /** As for incarnations: more is a wrong clock, or a lie. */
-const SKEW_MS_MAX = 24 * HOUR_MS
+const MAX_SKEW_MS = 24 * HOUR_MS
 const ID_MASK = (1 << 20) - 1
 /** A term has 63 bits: this is the year 2248. */
-const TERM_MS_MAX = 2 ** 43
+const MAX_TERM_MS = 2 ** 43
 
 interface TermClockOptions {
   readonly id: string
@@ -91,7 +91,7 @@ export class TermClock {
     // Some machines start in the past, until their clock is set: only then others accept such terms.
     const isDue = this.earlierMs <= this.acceptedMs - EARLIER_MARGIN_MS
     const ms = Math.max(this.timeMs, this.lastMs + 1, isDue ? this.earlierMs + 1 : 0)
-    assert(ms < TERM_MS_MAX, 'a time of 43 bits', ms)
+    assert(ms < MAX_TERM_MS, 'a time of 43 bits', ms)
     return (BigInt(ms) << ID_BITS) | this.mark
   }
 
@@ -103,7 +103,7 @@ export class TermClock {
   }
 
   /** The highest term that we accept: a day ahead of our clock. */
-  latest(): Term {
+  maxAccepted(): Term {
     return BigInt(this.acceptedMs) << ID_BITS
   }
 
@@ -122,18 +122,18 @@ export class TermClock {
    * clock that was ahead when its process started would lead to terms that others refuse. A difference below
    * an hour remains, or messages that take time would slow all clocks down.
    */
-  meet(timeMs: number): void {
+  observePeerTime(timeMs: number): void {
     if (timeMs < this.timeMs - HOUR_MS) this.aheadMs = timeMs - this.now
   }
 
   private get acceptedMs(): number {
     this.highestMs = Math.max(this.highestMs, Math.floor(this.wallMs()) - this.now)
-    return this.now + this.highestMs + SKEW_MS_MAX
+    return this.now + this.highestMs + MAX_SKEW_MS
   }
 }
 
 /** Groups slots by their terms. */
-export function byTerm(
+export function groupByTerm(
   slots: readonly number[],
   termOf: (slot: number) => Term,
 ): Map<Term, number[]> {
@@ -148,7 +148,7 @@ export function byTerm(
 }
 
 /** The term that the same member would mint so much later. */
-export function later(term: Term, ms: number): Term {
+export function addMs(term: Term, ms: number): Term {
   return term + (BigInt(ms) << ID_BITS)
 }
 

@@ -1,5 +1,5 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
-import type { SharedParts } from '../model/host.js'
+import type { OwnershipContext } from '../model/host.js'
 
 /** How long a reply counts as fresh, in gossip intervals. */
 const FRESH_INTERVALS = 10
@@ -11,7 +11,7 @@ const HEAL_INTERVALS = 50
 /** How long a permission is retained, in gossip intervals. */
 const PERMIT_INTERVALS = 50
 
-interface TakeoverQuorumParts extends Pick<SharedParts, 'id' | 'view' | 'options'> {
+interface TakeoverQuorumParts extends Pick<OwnershipContext, 'id' | 'view' | 'options'> {
   readonly claimSync: Pick<ClaimSync, 'requestDigest'>
 }
 

@@ -1,4 +1,4 @@
-import type { Ownership } from '../../../lib/ownership/index.js'
+import type { OwnershipProtocol } from '../../../lib/ownership/index.js'
 import type { CheckedWorld } from '../check.js'
 
 /**
@@ -7,7 +7,7 @@ import type { CheckedWorld } from '../check.js'
  */
 export function canOwn(
   world: Pick<CheckedWorld, 'id' | 'running'>,
-  members: readonly { readonly ownership: Pick<Ownership, 'voterConfig'> }[],
+  members: readonly { readonly ownership: Pick<OwnershipProtocol, 'voterConfig'> }[],
   slot: number,
 ): boolean {
   const known = members.flatMap(({ ownership }) => ownership.voterConfig ?? [])

@@ -13,7 +13,7 @@ export function whyNotConverged(owners: SimulatedRing): string | undefined {
   const nodes = up.map((index) => owners.node(index)).filter((node) => node !== undefined)
   // If every running member is leaving the ring, there is no member to hand the slots to.
   if (nodes.every((node) => node.ringMembers.participants.length === 0)) return undefined
-  if (nodes.some((node) => node.ownership.moving)) return 'slots are on their way'
+  if (nodes.some((node) => node.ownership.hasOutgoingHandoffs)) return 'slots are on their way'
   for (let slot = 0; slot < plan.slots; slot++) {
     const acting = nodes.filter((node) => node.acts(slot))
     if (canOwn(world, owners.all(), slot) && acting.length !== 1) {

@@ -1,7 +1,7 @@
 import {
   NO_TERM,
   type HeldSlot,
-  type Ownership,
+  type OwnershipProtocol,
   type Reason,
   type Term,
 } from '../../../lib/ownership/index.js'
@@ -21,7 +21,7 @@ export type Report = (check: string, observer: number, subject: number, what: st
 export interface CheckedMember {
   readonly index: number
   readonly id: string
-  readonly ownership: Ownership
+  readonly ownership: OwnershipProtocol
   /** The slot placement that this member has computed. */
   readonly ring: Pick<Ring, 'ownerOfSlot'>
   /** Returns true if the member believes that it may act as the owner of the slot right now. */

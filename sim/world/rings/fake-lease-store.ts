@@ -1,4 +1,4 @@
-import { LeaseGrants, type Ask, type Grant } from '../../../lib/ownership/index.js'
+import { LeaseGrantTable, type Ask, type Grant } from '../../../lib/ownership/index.js'
 import type { World } from '../world.js'
 
 /** The one-way latency between a node and the lease store, in milliseconds. */
@@ -10,11 +10,11 @@ const STORE_LATENCY_MS = 1
  */
 export class FakeLeaseStore {
   private readonly world: World
-  private readonly grants: LeaseGrants
+  private readonly grants: LeaseGrantTable
 
   constructor(world: World, slots: number, takeAfterMs: number) {
     this.world = world
-    this.grants = new LeaseGrants({ slots, takeAfterMs, opensAt: 0 })
+    this.grants = new LeaseGrantTable({ slots, takeAfterMs, opensAt: 0 })
   }
 
   ask(node: number, ask: Ask, answer: (grant: Grant) => void): void {

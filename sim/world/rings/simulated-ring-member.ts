@@ -10,7 +10,7 @@ import type {
   Participant,
   Grant,
   HeldSlot,
-  Ownership,
+  OwnershipProtocol,
   Reason,
   RingMembers,
   SlotWork,
@@ -107,7 +107,7 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
     return this
   }
 
-  get ownership(): Ownership {
+  get ownership(): OwnershipProtocol {
     return this.ownershipDriver.ownership
   }
 
@@ -149,7 +149,7 @@ export class SimulatedRingMember implements RingSurroundings, SlotWork {
   /** True if this member is leaving the ring and has handed off all its slots. */
   get isDone(): boolean {
     const { table, self } = this.process.running
-    const { heldSlots, moving } = this.ownership
+    const { heldSlots, hasOutgoingHandoffs: moving } = this.ownership
     return isLeaving(table.meta(self)) && heldSlots.size === 0 && !moving
   }
 

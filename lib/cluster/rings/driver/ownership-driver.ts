@@ -1,6 +1,6 @@
 import {
   NO_TERM,
-  Ownership,
+  OwnershipProtocol,
   RingMembers,
   STORE,
   type Ask,
@@ -11,7 +11,7 @@ import {
   type SlotWork,
   type Term,
   type VoterMemory,
-  type VotersNews,
+  type VotersUpdate,
   type VoterVote,
 } from '../../../ownership/index.js'
 import { Ring, diff, type Assignment, type Move } from '../../../ring/index.js'
@@ -81,7 +81,7 @@ export class OwnershipDriver implements OwnershipHost {
   readonly ring: Ring
   readonly ringMembers: RingMembers
   readonly follower: PlacementFollower
-  readonly ownership: Ownership
+  readonly ownership: OwnershipProtocol
   private readonly parts: RingSurroundings
   /** Name of the ring in datagrams. */
   private readonly wireName: string
@@ -107,7 +107,7 @@ export class OwnershipDriver implements OwnershipHost {
     const firstWaitMs = FIRST_WAIT_INTERVALS * intervalMs
     const waits = { aloneWaitMs, firstWaitMs, minorityWaitMs: settings.minorityWaitMs }
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
-    this.ownership = new Ownership(
+    this.ownership = new OwnershipProtocol(
       { host: this, work: parts.work, view: this.ringMembers },
       {
         id,
@@ -119,7 +119,7 @@ export class OwnershipDriver implements OwnershipHost {
         now: runtime.now(),
       },
     )
-    this.ringMembers.elect(this.voterLists)
+    this.ringMembers.setVoters(this.voterLists)
     const followed = (moves: readonly Move[]): void => this.followed(moves)
     const failed = (error: unknown): void => {
       this.input(() => {
@@ -138,7 +138,7 @@ export class OwnershipDriver implements OwnershipHost {
   /** Takes a message from another member of the ring. `isDetoured`: it has come over a stream. */
   receive(from: string, message: RingMessage, isDetoured: boolean = false): void {
     this.detours.heard(this.now, from, message, isDetoured)
-    this.ringMembers.heard(this.now, from)
+    this.ringMembers.recordMessage(this.now, from)
     this.input((now) => this.ownership.receive(now, from, message))
   }
 
@@ -192,15 +192,15 @@ export class OwnershipDriver implements OwnershipHost {
     })
   }
 
-  remember(memory: VoterMemory): void {
+  persist(memory: VoterMemory): void {
     this.parts.remember(memory)
   }
 
-  isUnwritten(): boolean {
+  hasPendingWrite(): boolean {
     return this.parts.isUnwritten()
   }
 
-  sendKept(to: string, message: VotersNews | VoterVote | Grant): void {
+  sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void {
     this.parts.whenKept((isKept) => {
       if (message.kind !== 'grant') this.send(to, { ...message, isKept })
       else this.send(to, isKept ? message : { ...message, slots: [], seen: NO_TERM })
@@ -208,11 +208,11 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   votersChanged(): void {
-    this.ringMembers.elect(this.voterLists)
+    this.ringMembers.setVoters(this.voterLists)
     this.parts.votersChanged()
   }
 
-  begunWithout(ids: readonly string[]): void {
+  bootstrappedWithout(ids: readonly string[]): void {
     this.parts.begunWithout(ids)
   }
 

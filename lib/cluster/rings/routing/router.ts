@@ -300,7 +300,7 @@ export class Router {
       return new GyreError('BUSY', `${what}, so the request was not handled: ${why}`, about)
     }
     const sentence = `no owner of slot ${slot} of the ring ${this.name} has taken the request`
-    const why = ringMembers.minority ? `: this member sees ${ringMembers.sight}` : ''
+    const why = ringMembers.minority ? `: this member sees ${ringMembers.liveSummary}` : ''
     return new GyreError('UNOWNED', `${sentence} within ${timeoutMs} ms${why}`, about)
   }
 }

@@ -1,4 +1,4 @@
-import type { Ownership, Reason, Term } from '../../../ownership/index.js'
+import type { OwnershipProtocol, Reason, Term } from '../../../ownership/index.js'
 import {
   CombinedAbortSignal,
   LazyAbortSignal,
@@ -40,7 +40,7 @@ export type Own = SlotContext
 
 /** The parts that all slots of a ring share. */
 interface OwnSlotParts {
-  readonly ownership: Pick<Ownership, 'check'>
+  readonly ownership: Pick<OwnershipProtocol, 'check'>
   readonly runtime: Pick<Runtime, 'now'>
 }
 

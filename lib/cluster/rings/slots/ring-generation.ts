@@ -2,7 +2,7 @@ import { GyreError } from '../../../base/error.js'
 import type {
   Conflict,
   HeldSlot,
-  Ownership,
+  OwnershipProtocol,
   Reason,
   RingMembers,
   SlotWork,
@@ -59,7 +59,7 @@ export class RingGeneration implements SlotWork {
   readonly ring: Ring
   readonly ringMembers: RingMembers
   readonly ownershipDriver: OwnershipDriver
-  readonly ownership: Ownership
+  readonly ownership: OwnershipProtocol
   readonly ownSlots: OwnSlots
   readonly ownerLookup: OwnerLookup
   readonly leases: LeaseClient | undefined

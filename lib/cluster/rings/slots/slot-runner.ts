@@ -1,6 +1,6 @@
 import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
-import type { Ownership } from '../../../ownership/index.js'
+import type { OwnershipProtocol } from '../../../ownership/index.js'
 import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
@@ -41,7 +41,7 @@ type Work<T> = (own: SlotContext) => T | Promise<T>
 type Kind = 'run' | 'leaf' | 'request'
 
 interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'> {
-  readonly ownership: Ownership
+  readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
   readonly ours: ReadonlyMap<number, OwnSlot>
 }
