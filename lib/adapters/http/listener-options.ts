@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
 import type { NamesOf, OptionSpecs } from '../../base/option-validation.js'
 import type { ClusterRing, Member, SlotContext, RingKey } from '../../index.js'
-import type { Upstream } from './upstream.js'
+import type { Upstream } from './peer-http-client.js'
 import { GyreError } from '../../base/error.js'
 import { decoded } from './headers.js'
 

@@ -5,7 +5,7 @@ import type { Driver } from '../driver/network-driver.js'
 import { areApart, type Reachability } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/member-roster.js'
-import type { Rings } from '../rings/rings.js'
+import type { Rings } from '../rings/ring-registry.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 

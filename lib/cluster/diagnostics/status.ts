@@ -11,7 +11,7 @@ import { explain } from './explain-member.js'
 import { judge, type Trouble } from './cluster-diagnosis.js'
 import type { NetworkFault, NetworkFaults } from './network-diagnosis.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
-import type { Rings } from '../rings/rings.js'
+import type { Rings } from '../rings/ring-registry.js'
 import type { TransportFailures } from '../../transport/index.js'
 import type { MessageCounters } from '../messages/message.js'
 

@@ -5,7 +5,7 @@ import { type Abortable, type EventNotifier, AbortSignalHolder } from '../../../
 import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
 import { propertyOf } from '../../messages/remote-error.js'
 import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
-import type { SlotContext } from '../slots/own-slot-handle.js'
+import type { SlotContext } from '../slots/owned-slot.js'
 
 /** Request as the handler of a route gets it, without the slot. */
 interface RouteCall {

@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import type { RingKey } from '../../../ring/index.js'
 import type { Abortable } from '../../../runtime/index.js'
-import { runsNow } from './in-flight-work.js'
+import { runsNow } from './slot-run-gate.js'
 import type { RingParts } from './ring-events.js'
 
 /** Maximum number of characters of a key that an error message shows. */

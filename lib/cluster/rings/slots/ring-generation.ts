@@ -10,7 +10,7 @@ import type {
 } from '../../../ownership/index.js'
 import type { Ring } from '../../../ring/index.js'
 import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
-import { OwnSlots } from './own-slots.js'
+import { OwnSlots } from './owned-slots.js'
 import {
   type OwnershipDriverOptions,
   OwnershipDriver,
@@ -19,9 +19,9 @@ import {
 import type { RingSettings } from '../options/ring-settings.js'
 import { OwnerLookup, type RingTally } from './ring-status.js'
 import { SlotDrainer } from './slot-drainer.js'
-import { SlotFaults } from './slot-faults.js'
+import { SlotFaults } from './slot-fault-reporter.js'
 import { SlotFinalizers } from './slot-finalizers.js'
-import { StateExchange } from './state-exchange.js'
+import { StateExchange } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
 import { type RingChange, type RingParts, termsAsText } from './ring-events.js'

@@ -1,8 +1,8 @@
 import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
-import { HookCalls } from './hook-calls.js'
-import type { SlotContext, OwnSlot } from './own-slot-handle.js'
-import type { SlotFaults } from './slot-faults.js'
+import { HookCalls } from './timed-hook-runner.js'
+import type { SlotContext, OwnSlot } from './owned-slot.js'
+import type { SlotFaults } from './slot-fault-reporter.js'
 
 /** Tells a `Finalizer` why this member gives up a slot. */
 export interface Finalization {

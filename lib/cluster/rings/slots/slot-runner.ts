@@ -4,10 +4,10 @@ import type { OwnershipProtocol } from '../../../ownership/index.js'
 import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
-import type { SlotRuns } from './in-flight-work.js'
-import type { SlotContext, OwnSlot } from './own-slot-handle.js'
+import type { SlotRuns } from './slot-run-gate.js'
+import type { SlotContext, OwnSlot } from './owned-slot.js'
 import type { RingParts } from './ring-events.js'
-import { SlotQueues } from './slot-queues.js'
+import { SlotQueues } from './slot-wait-queues.js'
 
 /** Limits on `ClusterRing.run`, `runSlot` and `settled`. */
 export interface RunOptions {

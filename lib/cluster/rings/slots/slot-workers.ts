@@ -1,6 +1,6 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type RunInContext, captureContext } from '../../../runtime/index.js'
-import type { SlotContext, OwnSlot, OwnTerm } from './own-slot-handle.js'
+import type { SlotContext, OwnSlot, OwnTerm } from './owned-slot.js'
 import type { RingParts } from './ring-events.js'
 
 /** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */

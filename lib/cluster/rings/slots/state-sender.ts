@@ -3,7 +3,7 @@ import { NOTICE, encodeSlotState } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import type { RingParts } from './ring-events.js'
 import { Semaphore } from './semaphore.js'
-import type { SlotFaults } from './slot-faults.js'
+import type { SlotFaults } from './slot-fault-reporter.js'
 import {
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,

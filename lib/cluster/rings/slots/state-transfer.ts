@@ -2,10 +2,14 @@ import type { Reason } from '../../../ownership/index.js'
 import { type Runtime, sleep } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import { type StateTransferHooks, CarrierCalls, type RegisteredCarrier } from './carrier-calls.js'
-import type { OwnSlot } from './own-slot-handle.js'
-import type { SlotFaults } from './slot-faults.js'
-import type { StateExchange } from './state-exchange.js'
+import {
+  type StateTransferHooks,
+  CarrierCalls,
+  type RegisteredCarrier,
+} from './state-hook-runner.js'
+import type { OwnSlot } from './owned-slot.js'
+import type { SlotFaults } from './slot-fault-reporter.js'
+import type { StateExchange } from './state-transfer-endpoint.js'
 import type { ReceivedState } from './state-receiver.js'
 import { STATE_RETRY_MS } from './state-protocol.js'
 import type { OutgoingTransfer } from './state-sender.js'

@@ -15,7 +15,7 @@ import {
 } from './headers.js'
 import { type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
-import type { PassedOptions } from './upstream.js'
+import type { PassedOptions } from './peer-http-client.js'
 
 /**
  * A close frame of a server, with 1012 (service restart): RFC 6455, section 5.5.1, and the registry of

@@ -17,9 +17,9 @@ import {
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
 import type { RingParts } from '../slots/ring-events.js'
-import { calledFrom, runsNow } from '../slots/in-flight-work.js'
+import { calledFrom, runsNow } from '../slots/slot-run-gate.js'
 import type { KeyLocks } from '../slots/key-locks.js'
-import { RequestOrder, type Ticket } from './request-order.js'
+import { RequestOrder, type Ticket } from './request-sequencer.js'
 import {
   type HedgedRequest,
   ROUTE_ROWS,

@@ -16,7 +16,7 @@ import {
   isDue,
   mismatch,
   othersIn,
-} from '../../../lib/cluster/rings/options/rules-in-force.js'
+} from '../../../lib/cluster/rings/options/rule-negotiation.js'
 import {
   ringSettings,
   rulesOf,

@@ -5,7 +5,7 @@ import {
   type Abortable,
   type Runtime,
 } from '../../../runtime/index.js'
-import type { SlotRuns } from './in-flight-work.js'
+import type { SlotRuns } from './slot-run-gate.js'
 
 /** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
 export interface SlotContext {

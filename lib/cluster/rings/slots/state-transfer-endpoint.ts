@@ -7,7 +7,7 @@ import {
 } from '../../../wire/index.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
 import type { RingParts } from './ring-events.js'
-import type { SlotFaults } from './slot-faults.js'
+import type { SlotFaults } from './slot-fault-reporter.js'
 import { StateProtocol } from './state-protocol.js'
 import { StateReceiver } from './state-receiver.js'
 import { StateSender } from './state-sender.js'

@@ -17,9 +17,9 @@ import {
   mismatch,
   othersIn,
   configOf,
-} from './options/rules-in-force.js'
+} from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { RunBook } from './slots/in-flight-work.js'
+import { RunBook } from './slots/slot-run-gate.js'
 import { type ClusterRingOptions, RING_NAMES, ringSettings } from './options/ring-settings.js'
 
 interface OwnParts extends RingParts {

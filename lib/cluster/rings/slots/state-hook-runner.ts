@@ -1,9 +1,9 @@
 import { type RunInContext, type Runtime, captureContext, sleep } from '../../../runtime/index.js'
 import { badOption, checkBody } from '../../messages/message.js'
-import { HookCalls, type HookResult } from './hook-calls.js'
-import type { SlotContext, OwnSlot } from './own-slot-handle.js'
+import { HookCalls, type HookResult } from './timed-hook-runner.js'
+import type { SlotContext, OwnSlot } from './owned-slot.js'
 import type { Semaphore } from './semaphore.js'
-import type { SlotFaults } from './slot-faults.js'
+import type { SlotFaults } from './slot-fault-reporter.js'
 import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
 
 /**
