@@ -4,7 +4,6 @@ import {
   type ClusterRing,
   type Codec,
   type RingClock,
-  type RingPeers,
   type RingKey,
   type RouteHandler,
   type RoutedRequest,
@@ -122,9 +121,9 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
       return error
     },
   }
-  const own = new LoadingCache<Held<T>>(ring.peers, { max, ttlMs, timeout })
+  const own = new LoadingCache<Held<T>>(ring.peers.clock, { max, ttlMs, timeout })
   // As bytes: each caller gets a value of its own, and may change it.
-  const copies = new LoadingCache<Uint8Array>(ring.peers, { max, ttlMs: copyMs })
+  const copies = new LoadingCache<Uint8Array>(ring.peers.clock, { max, ttlMs: copyMs })
   const answer: RouteHandler = async (request) => {
     const key = String(request.key)
     const loadOwn = async (): Promise<Held<T>> => ({ value: await load(key) })
@@ -207,7 +206,7 @@ class LoadingCache<T extends object> {
   private readonly kept: LRU<Kept<T>>
   private readonly loads = new Map<string, Load<T>>()
 
-  constructor({ clock }: Pick<RingPeers, 'clock'>, { max, ttlMs, timeout }: LoadingOptions) {
+  constructor(clock: RingClock, { max, ttlMs, timeout }: LoadingOptions) {
     this.timeout = timeout
     this.clock = clock
     this.ttlMs = ttlMs

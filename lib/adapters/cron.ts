@@ -44,7 +44,7 @@ class JobRuns {
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
 
-  constructor({ ring }: { readonly ring: ClusterRing }) {
+  constructor(ring: ClusterRing) {
     this.ring = ring
     ring.peers.handle(RUN_BEGINS, (key) => (this.note(textOf(key)) ? YES : NO))
     ring.peers.handle(RUN_REQUEST, async (key) => ((await this.allows(textOf(key))) ? YES : NO))
@@ -235,7 +235,7 @@ export interface RunsOnRing {
  * one in `majority` and `lease`.
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
-  const runs = known.get(ring) ?? new JobRuns({ ring })
+  const runs = known.get(ring) ?? new JobRuns(ring)
   known.set(ring, runs)
   return { shouldRun: (key) => runs.isOurs(key), onComplete: (key) => runs.complete(key) }
 }

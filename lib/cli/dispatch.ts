@@ -9,18 +9,14 @@ import { demoMember } from './demo/member-process.js'
 import { doctor, DOCTOR_HELP } from './doctor.js'
 import { messageWithFlag } from './flag-errors.js'
 import { init, INIT_HELP } from './init.js'
-import { keygen, KEYGEN_HELP, keys, KEYS_HELP } from './keys.js'
-import {
-  EXPLAIN_HELP,
-  LINKS_HELP,
-  STATUS_HELP,
-  TOP_HELP,
-  explain,
-  links,
-  status,
-  top,
-} from './status.js'
-import { helpOf, monitor, MONITOR_HELP, operate, VERBS } from './admin/admin-commands.js'
+import { keygen, KEYGEN_HELP } from './keygen.js'
+import { keys, KEYS_HELP } from './keys.js'
+import { EXPLAIN_HELP, explain } from './explain.js'
+import { LINKS_HELP, links } from './links.js'
+import { STATUS_HELP, status } from './status.js'
+import { TOP_HELP, top } from './top.js'
+import { helpOf, operate, VERBS } from './admin/admin-commands.js'
+import { monitor, MONITOR_HELP } from './admin/monitor.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
 

@@ -15,7 +15,7 @@ import { seedsOf, withDefaultPort } from '../discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
 import { bindUdp } from '../transport/index.js'
 import { endpointIn } from './flag-errors.js'
-import { OPEN_HELP, outsideOptions } from './keys.js'
+import { OPEN_HELP, outsideOptions } from './key-files.js'
 
 export const DOCTOR_HELP = `gyre doctor — find out why a member does not join, or is called dead
 
@@ -48,7 +48,7 @@ class DoctorReport {
   isWell = true
   private readonly terminal: Terminal
 
-  constructor({ terminal }: { readonly terminal: Terminal }) {
+  constructor(terminal: Terminal) {
     this.terminal = terminal
   }
 
@@ -71,7 +71,7 @@ class DoctorReport {
 /** `gyre doctor`. Resolves with the exit code. */
 export async function doctor(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
-  const report = new DoctorReport({ terminal })
+  const report = new DoctorReport(terminal)
   const file = values['key-file']
   const ours = outsideOptions(values)
   if (file !== undefined) checkMode(file, report)

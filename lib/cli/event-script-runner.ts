@@ -23,10 +23,7 @@ export class EventScript {
   private readonly timeoutMs: number
 
   /** `failed` is called when the program has failed, with the reason. */
-  constructor(
-    { failed }: { readonly failed: (why: string) => void },
-    { path, timeoutMs = EVENT_MS }: { readonly path: string; readonly timeoutMs?: number },
-  ) {
+  constructor(path: string, failed: (why: string) => void, timeoutMs: number = EVENT_MS) {
     this.failed = failed
     this.path = path
     this.timeoutMs = timeoutMs

@@ -16,7 +16,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { GyreError } from '../base/error.js'
 import { newKey } from '../encryption/index.js'
 import { parse, UsageError, type Terminal } from '../terminal/index.js'
-import { writeSecret } from './keys.js'
+import { writeSecret } from './key-files.js'
 
 export const INIT_HELP = `gyre init FOLDER — begin a service of your own
 

@@ -2,26 +2,22 @@ import { endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
 import { joinCluster, type Cluster, type ClusterOptions, type OwnTraitsChange } from '../index.js'
 import { Sidecar, type ServiceSettings } from '../adapters/sidecar/index.js'
 
-interface CopiesParts {
-  readonly first: Cluster
-  /** Called if another member than the first ends by itself. */
-  readonly lost: () => void
-}
-
 /**
  * The copies of a service on this host. Each has a member, with a share, a health check and a
  * state of its own: the first copy that of the agent itself.
  */
 export class Copies {
-  private readonly parts: CopiesParts
+  private readonly first: Cluster
+  private readonly lost: () => void
   private readonly options: ClusterOptions
   private readonly further: Cluster[] = []
   private readonly sidecars: Sidecar[] = []
   private isEnding = false
 
   /** `options`: those of the first member. */
-  constructor(parts: CopiesParts, options: ClusterOptions) {
-    this.parts = parts
+  constructor(first: Cluster, options: ClusterOptions, lost: () => void) {
+    this.first = first
+    this.lost = lost
     this.options = options
   }
 
@@ -30,7 +26,7 @@ export class Copies {
    * @throws GyreError as `joinCluster` and `Sidecar.start`
    */
   async start(service: ServiceSettings, urls: readonly string[], weight: number): Promise<void> {
-    const { first } = this.parts
+    const { first } = this
     const { signal: stopping } = this.options
     this.sidecars.push(await Sidecar.start({ cluster: first, stopping }, { ...service, weight }))
     const { ip } = splitEndpoint(parseEndpoint(this.options.bind ?? first.self.endpoint))
@@ -64,8 +60,7 @@ export class Copies {
   }
 
   private async join(ip: string): Promise<Cluster> {
-    const { options, further } = this
-    const { first, lost } = this.parts
+    const { options, further, first, lost } = this
     const number = further.length + 2
     const cluster = await joinCluster({
       ...options,

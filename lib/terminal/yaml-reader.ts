@@ -28,10 +28,7 @@ export class Value {
   private readonly offset: number
 
   /** `offset`: where it stands if it is missing. */
-  constructor(
-    { node, source }: { readonly node: Node | null; readonly source: ValuePosition },
-    { name, offset = 0 }: { readonly name: string; readonly offset?: number },
-  ) {
+  constructor(node: Node | null, source: ValuePosition, name: string, offset: number = 0) {
     this.node = node
     this.name = name
     this.source = source
@@ -66,7 +63,7 @@ export class Value {
         const known = allowed.join(', ')
         this.source.refuse(from as number, `unknown key '${name}': expected one of ${known}`)
       }
-      fields.set(name, new Value({ node: value, source: this.source }, { name, offset: from }))
+      fields.set(name, new Value(value, this.source, name, from))
     }
     return fields
   }
@@ -83,7 +80,7 @@ export class Value {
   list(): Value[] {
     if (!yaml.isSeq(this.node)) return this.fail('a list')
     return (this.node.items as Node[]).map(
-      (item, i) => new Value({ node: item, source: this.source }, { name: `${this.name}[${i}]` }),
+      (item, i) => new Value(item, this.source, `${this.name}[${i}]`),
     )
   }
 
@@ -251,5 +248,5 @@ export function readDocument(
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false })
   const [error] = document.errors
   if (error !== undefined) source.refuse(...grammarFault(text, error))
-  return new Value({ node: document.contents as Node | null, source }, { name: FILE })
+  return new Value(document.contents as Node | null, source, FILE)
 }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { AgentLog } from '../../lib/cli/agent.js'
+import { AgentLog } from '../../lib/cli/agent-log.js'
 import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from './terminal.js'
 
@@ -73,7 +73,7 @@ t.test('gyre', async (t) => {
 
 t.test('the log of an agent has one line for the many moves of a ring', async (t) => {
   const said: object[] = []
-  const log = new AgentLog({ say: (event) => void said.push(event) })
+  const log = new AgentLog((event) => void said.push(event))
   log.tell({ event: 'member', member: 'b', state: 'faulty' })
   for (const [ring, gained, lost, owned] of [
     ['jobs', 20, 0, 84],

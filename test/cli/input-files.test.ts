@@ -7,7 +7,7 @@ import { agent } from '../../lib/cli/agent.js'
 import { FakeTerminal } from './terminal.js'
 import { Actions } from '../../lib/adapters/observe/operator-actions.js'
 import { readConfig } from '../../lib/cli/config.js'
-import { readKeys } from '../../lib/cli/keys.js'
+import { readKeys } from '../../lib/cli/key-files.js'
 import type { Page } from '../../lib/cli/admin/admin-client.js'
 import { VERBS } from '../../lib/cli/admin/admin-commands.js'
 import { fileSeeds } from '../../lib/discovery/file.js'
@@ -56,7 +56,7 @@ const TOKEN = 'a-token-of-some-length'
 /** Whether a member with this file lets the holder of a token act. */
 function accepts(tokenFile: string, token: string): boolean {
   const request = { headers: { authorization: `Bearer ${token}` } } as IncomingMessage
-  return new Actions({} as never, { tokenFile }).isAllowed(request)
+  return new Actions({} as never, () => {}, tokenFile).isAllowed(request)
 }
 
 const key = newKey()

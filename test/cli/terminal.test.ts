@@ -3,7 +3,7 @@ import t from 'tap'
 import { describeSystemError, GyreError, OptionError } from '../../lib/base/error.js'
 import { cut } from '../../lib/cli/demo/demo-display.js'
 import { hireProcess } from '../../lib/cli/demo/member-process.js'
-import { explanationLines } from '../../lib/cli/status.js'
+import { explanationLines } from '../../lib/cli/explain.js'
 import { messageWithFlag } from '../../lib/cli/flag-errors.js'
 import { fitted, processTerminal, table, type Terminal, widthOf } from '../../lib/terminal/index.js'
 

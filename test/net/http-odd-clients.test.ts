@@ -100,10 +100,7 @@ t.test('after a long upload that was refused at once, the connection goes on', a
   })
   behind.listen(0, '127.0.0.1')
   await once(behind, 'listening')
-  const service = new Service(
-    {},
-    { url: `http://127.0.0.1:${(behind.address() as AddressInfo).port}` },
-  )
+  const service = new Service(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
   const front = createServer((...exchange) => void service.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')

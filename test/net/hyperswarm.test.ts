@@ -153,9 +153,7 @@ t.test('A connection', async (t) => {
       stream: (stream: Stream) => void streams.push(stream),
       closed: () => void closed++,
     }
-    const peers = ends.map(
-      (one, i) => new Peer({ connection: one, events }, { ownKey: new Uint8Array(32).fill(i) }),
-    )
+    const peers = ends.map((one, i) => new Peer(one, events, new Uint8Array(32).fill(i)))
     return { ...rest, ends, peers, streams, hellos, closed: () => closed }
   }
 
@@ -216,22 +214,20 @@ t.test('A swarm over connections by hand', async (t) => {
     on: (_event, listener) => void connections.push(listener),
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm({ swarm: fake }, { topic: publicKey, nat: true })
+  const swarm = new Swarm(fake, publicKey, true)
   const changes: number[] = []
   const end = swarm.seeds.watch!(() => changes.push(swarm.size))
   const { ends, fire, destroyed } = connected()
   connections[0](ends[0])
   const other = new Peer(
+    ends[1],
     {
-      connection: ends[1],
-      events: {
-        hello: () => {},
-        datagram: () => {},
-        stream: () => {},
-        closed: () => {},
-      },
+      hello: () => {},
+      datagram: () => {},
+      stream: () => {},
+      closed: () => {},
     },
-    { ownKey: new Uint8Array(32).fill(1) },
+    new Uint8Array(32).fill(1),
   )
   const stream = other.open()!
   t.equal(await stream.receive(100), undefined, 'nobody listens here yet')
@@ -260,16 +256,14 @@ t.test('A swarm over connections by hand', async (t) => {
   fire(0, 'close')
   t.equal(swarm.size, 1)
   new Peer(
+    second.ends[1],
     {
-      connection: second.ends[1],
-      events: {
-        hello: () => {},
-        datagram: () => {},
-        stream: () => {},
-        closed: () => {},
-      },
+      hello: () => {},
+      datagram: () => {},
+      stream: () => {},
+      closed: () => {},
     },
-    { ownKey: new Uint8Array(32).fill(1) },
+    new Uint8Array(32).fill(1),
   ).hello('nonsense' as never)
   t.same(second.destroyed, [0], 'who cannot say where it is, is none of ours')
   second.fire(0, 'close')
@@ -295,7 +289,7 @@ t.test('a swarm that is closed while it looks, looks no more', async (t) => {
     on: () => {},
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm({ swarm: fake }, { topic: new Uint8Array(32), nat: true })
+  const swarm = new Swarm(fake, new Uint8Array(32), true)
   await until(() => refreshed === 1)
   await swarm.close()
   release()
@@ -312,7 +306,7 @@ t.test('a swarm that stays alone backs off, and then reports the cause', async (
     on: () => {},
     destroy: async () => {},
   }
-  const swarm = new Swarm({ swarm: fake }, { topic: new Uint8Array(32), nat: true })
+  const swarm = new Swarm(fake, new Uint8Array(32), true)
   t.teardown(() => swarm.close())
   await until(() => lookups === 1)
   t.same(await swarm.seeds.find(), { endpoints: [], failures: [] })

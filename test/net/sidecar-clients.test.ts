@@ -204,7 +204,7 @@ t.test('an answer that cannot be passed on is asked for once, and reported', asy
   t.match(lines[0], /answer of the service was not passed on: GET \/: /)
   // Without anybody to tell.
   const { port } = service.address() as AddressInfo
-  const alone = new Service({}, { url: `http://127.0.0.1:${port}` })
+  const alone = new Service(`http://127.0.0.1:${port}`)
   const front = createServer((...exchange) => void alone.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')

@@ -191,7 +191,7 @@ t.test('a service may listen on a Unix socket', async (t) => {
   const behind = createHttp((asked, response) => response.end(`${asked.headers['gyre-slot']}`))
   behind.listen(path)
   await once(behind, 'listening')
-  const here = new Service({}, { url: `unix:${path}` })
+  const here = new Service(`unix:${path}`)
   t.same(await here.health('/', 1_000), { is: 'healthy' })
   t.equal(String(Buffer.from(await here.tell('/', { slot: 1, token: '2' }))), 'undefined')
   const own = { slot: 7, token: '1' } as SlotContext
@@ -216,7 +216,7 @@ t.test('a Unix socket whose queue is full is tried again', async (t) => {
   const child = spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   await once(child.stdout, 'data')
-  const here = new Service({}, { url: `unix:${path}` })
+  const here = new Service(`unix:${path}`)
   t.teardown(() => here.close())
   child.kill('SIGSTOP')
   const asked = Array.from({ length: 8 }, () => here.tell('/', { slot: 1, token: '2' }))

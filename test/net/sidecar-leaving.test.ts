@@ -72,10 +72,7 @@ t.test('a program for events that cannot start for want of files ends nothing', 
   const program = `
     import { closeSync, openSync } from 'node:fs'
     import { EventScript } from './lib/cli/event-script.ts'
-    const script = new EventScript(
-      { failed: (why) => void failures.push(why) },
-      { path: '/bin/true', timeoutMs: 1_000 },
-    )
+    const script = new EventScript('/bin/true', (why) => void failures.push(why), 1_000)
     const [failures, files] = [[], []]
     try {
       for (;;) files.push(openSync('/dev/null'))

@@ -14,7 +14,7 @@ import { until } from './until.js'
 // The paths by which an agent takes and gives the state of slots: a client that reached them could take,
 // erase or forge the state of all users.
 
-const inner = new InnerPaths({ inner: ['/slots/acquire', '/slots/release'] })
+const inner = new InnerPaths(['/slots/acquire', '/slots/release'])
 
 /** All targets with up to two changes of `/slots/acquire`. */
 function spellings(): string[] {

@@ -225,7 +225,7 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
 })
 
 t.test('a service that is not there is unwell, and its clients are told', async (t) => {
-  const gone = new Service({}, { url: 'http://127.0.0.1:1' })
+  const gone = new Service('http://127.0.0.1:1')
   t.same(await gone.health('/', 1_000), { is: 'unhealthy' })
   await t.rejects(gone.tell('/slots', { slot: 1, token: '2' }))
   // One that is unwell, and silent, is not asked again and again.
@@ -233,7 +233,7 @@ t.test('a service that is not there is unwell, and its clients are told', async 
   t.equal((await gone.tell('/slots', { slot: 1, token: '2' })).length, 0)
   t.equal((await gone.tell('/slots', { slot: 1, token: '2' })).length, 0)
   const { port } = await service(t)
-  const here = new Service({}, { url: `http://127.0.0.1:${port}` })
+  const here = new Service(`http://127.0.0.1:${port}`)
   await t.rejects(here.tell('/missing', { slot: 1, token: '2' }), { message: /\/missing with 404/ })
   t.equal((await here.tell(undefined, { slot: 1, token: '2' })).length, 0)
   const front = createHttp((...exchange) => void gone.answer(...exchange, undefined))
@@ -253,7 +253,7 @@ t.test('a service that is not there is unwell, and its clients are told', async 
 
 t.test('what a client no longer waits for ends, and holds up no move', async (t) => {
   const { port } = await service(t)
-  const here = new Service({}, { url: `http://127.0.0.1:${port}` })
+  const here = new Service(`http://127.0.0.1:${port}`)
   t.teardown(() => here.close())
   const ended = new Promise<string>((resolve) => {
     const front = createHttp(async (request, response) => {
@@ -275,7 +275,7 @@ t.test('what a client no longer waits for ends, and holds up no move', async (t)
 t.test('a program for events runs once for each, and never holds up too many', async (t) => {
   const failures: string[] = []
   const failed = (why: string): void => void failures.push(why)
-  const script = new EventScript({ failed }, { path: '/nowhere' })
+  const script = new EventScript('/nowhere', failed)
   for (let i = 0; i < 150; i++) script.tell({ event: `e${i}` })
   await until(() => failures.length === 102)
   t.match(failures.at(-1), /e149/, 'the first one, and the last hundred')
@@ -285,7 +285,7 @@ t.test('a program for events runs once for each, and never holds up too many', a
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-script-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   writeFileSync(pathTo(folder, 'ends'), '#!/bin/sh\nkill -9 $$\n', { mode: 0o755 })
-  const killed = new EventScript({ failed }, { path: pathTo(folder, 'ends') })
+  const killed = new EventScript(pathTo(folder, 'ends'), failed)
   killed.tell({ event: 'last' })
   await killed.end()
   t.match(failures.at(-1), /ends has failed for last: killed/)
@@ -295,7 +295,7 @@ t.test('a program for events runs once for each, and never holds up too many', a
   closeSync(file)
   t.match(failures.at(-1), /ends has failed for busy: spawn ETXTBSY/)
   writeFileSync(pathTo(folder, 'hangs'), '#!/bin/sh\nexec sleep 20\n', { mode: 0o755 })
-  const hangs = new EventScript({ failed }, { path: pathTo(folder, 'hangs'), timeoutMs: 100 })
+  const hangs = new EventScript(pathTo(folder, 'hangs'), failed, 100)
   hangs.tell({ event: 'slow' })
   await hangs.end()
   t.match(failures.at(-1), /hangs has failed for slow: killed/)
@@ -315,7 +315,7 @@ t.test('a service that accepts no connection for a while still gets the state', 
   const others = Array.from({ length: 4 }, () => connect(Number(port), '127.0.0.1'))
   t.teardown(() => others.map((one) => one.destroy()))
   await sleep(100)
-  const server = new Service({}, { url: `http://127.0.0.1:${port}` })
+  const server = new Service(`http://127.0.0.1:${port}`)
   t.teardown(() => server.close())
   t.same(await server.tell('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
 })

@@ -184,10 +184,7 @@ t.test('A connection to upgrade', async (t) => {
       Readable.from(all).pipe(response)
     }).listen(0, '127.0.0.1')
     await once(behind, 'listening')
-    const service = new Service(
-      {},
-      { url: `http://127.0.0.1:${(behind.address() as AddressInfo).port}` },
-    )
+    const service = new Service(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
     t.teardown(() => void [service.close(), behind.close()])
     const all = await pair({
       upgrade: (incoming, socket, ...more) => {

@@ -3,10 +3,7 @@ import { InnerPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
 
 // Which requests of clients an agent refuses, since only it may ask for these paths.
 
-const inner = new InnerPaths({
-  inner: ['/slots/acquire', '/slots/release'],
-  open: '/slots/healthz',
-})
+const inner = new InnerPaths(['/slots/acquire', '/slots/release'], '/slots/healthz')
 
 t.test('an inner path is known in each spelling that some framework takes for it', async (t) => {
   const spelt = [
@@ -65,11 +62,8 @@ t.test('all other paths are open', async (t) => {
     '/slots/healthz?deep',
   ]
   for (const target of open) t.notOk(inner.has(target), target)
-  t.notOk(
-    new InnerPaths({ inner: [] }).has('/slots/acquire'),
-    'a service without state has no inner paths',
-  )
-  const below = new InnerPaths({ inner: ['/state?of=slots'], open: '/state/healthz' })
+  t.notOk(new InnerPaths([]).has('/slots/acquire'), 'a service without state has no inner paths')
+  const below = new InnerPaths(['/state?of=slots'], '/state/healthz')
   t.same(
     ['/state/healthz', '/state/healthz/', '/state', '/state?of=users'].map((path) =>
       below.has(path),
@@ -77,11 +71,8 @@ t.test('all other paths are open', async (t) => {
     [false, true, true, true],
     'a health path below an inner one is open, as it stands in the configuration',
   )
-  t.ok(
-    new InnerPaths({ inner: ['/state'], open: '/state' }).has('/state'),
-    'an inner path is no health path',
-  )
-  const root = new InnerPaths({ inner: ['/'] })
+  t.ok(new InnerPaths(['/state'], '/state').has('/state'), 'an inner path is no health path')
+  const root = new InnerPaths(['/'])
   t.same(
     ['/', '//', '/x/..', '/users'].map((path) => root.has(path)),
     [true, true, true, false],

@@ -21,7 +21,7 @@ export class DuplicateKeys {
   private readonly records = new Map<string, Buffer>()
 
   /** `now` is in milliseconds since 1970. */
-  constructor({ secretKey, now }: { readonly secretKey: Uint8Array; readonly now: number }) {
+  constructor(secretKey: Uint8Array, now: number) {
     this.secretKey = secretKey
     this.startedAt = now
     this.ownRecord = this.recordOf(now)

@@ -28,11 +28,6 @@ export interface PeerEvents {
   otherInstance?(record: Buffer): void
 }
 
-interface PeerParts {
-  readonly connection: NoiseConnection
-  readonly events: PeerEvents
-}
-
 /** The connection to one other member. It carries datagrams, and many streams at a time. */
 export class Peer {
   private readonly connection: NoiseConnection
@@ -43,7 +38,7 @@ export class Peer {
   private next: number
 
   /** The side with the smaller public key opens streams with odd numbers, the other with even ones. */
-  constructor({ connection, events }: PeerParts, { ownKey }: { readonly ownKey: Uint8Array }) {
+  constructor(connection: NoiseConnection, events: PeerEvents, ownKey: Uint8Array) {
     this.connection = connection
     this.events = events
     this.next = Buffer.compare(ownKey, connection.remotePublicKey) < 0 ? 1 : 2
@@ -138,23 +133,23 @@ export class Peer {
   }
 }
 
-interface PeerStreamParts {
+interface PeerStreamDeps {
   readonly write: (bytes: Uint8Array) => void
   readonly finish: () => void
 }
 
 /** Stream over the connection to a peer, beside others. */
 class PeerStream implements Stream {
-  private readonly parts: PeerStreamParts
+  private readonly deps: PeerStreamDeps
   private readonly arrivals = new Arrivals()
   private ended = false
 
-  constructor(parts: PeerStreamParts) {
-    this.parts = parts
+  constructor(deps: PeerStreamDeps) {
+    this.deps = deps
   }
 
   send(message: Uint8Array): void {
-    if (!this.ended) this.parts.write(message)
+    if (!this.ended) this.deps.write(message)
   }
 
   receive(timeoutMs: number): Promise<Uint8Array | undefined> {
@@ -163,7 +158,7 @@ class PeerStream implements Stream {
 
   close(): void {
     this.end()
-    this.parts.finish()
+    this.deps.finish()
   }
 
   arrive(message: Uint8Array): void {

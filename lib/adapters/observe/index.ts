@@ -1,5 +1,3 @@
-import { performance } from 'node:perf_hooks'
-import { setTimeout } from 'node:timers'
 import { readFileSync } from 'node:fs'
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import { type AddressInfo, isIP, type Socket } from 'node:net'
@@ -12,6 +10,7 @@ import { Actions } from './operator-actions.js'
 import { EventStream } from './event-stream.js'
 import { exportMetrics } from './metrics.js'
 import { PAGE, Views } from './status-endpoints.js'
+import { Pace } from './cpu-throttle.js'
 
 /** `gyre/observe`: a cluster as seen by one of its members, over HTTP: page, status, metrics, health. */
 export { exportMetrics, FAMILIES, type Family, type Sample } from './metrics.js'
@@ -68,7 +67,7 @@ const CONNECTIONS_MAX = 512
  * @throws GyreError `BAD_OPTION`
  */
 export function observe(cluster: Cluster, options: ObserveOptions = {}): Observer {
-  return new Observer({ cluster }, options)
+  return new Observer(cluster, options)
 }
 
 /** Shows one member over HTTP: `observe` makes it. */
@@ -84,15 +83,15 @@ export class Observer {
   private hidePage: () => void = () => {}
 
   /** @internal Use `observe`. */
-  constructor({ cluster }: { readonly cluster: Cluster }, options: ObserveOptions) {
+  constructor(cluster: Cluster, options: ObserveOptions) {
     checkOptionNames({ hosts: true, ready: true, tokenFile: true, setTraits: true }, options)
     this.hosts = (options.hosts ?? []).map((name) => name.toLowerCase())
     this.cluster = cluster
     this.registry = exportMetrics(cluster)
-    this.events = new EventStream({ cluster })
-    this.views = new Views({ cluster, events: this.events, ready: options.ready ?? (() => true) })
+    this.events = new EventStream(cluster)
+    this.views = new Views(cluster, this.events.recent, options.ready ?? (() => true))
     const { tokenFile, setTraits = (change) => cluster.setTraits(change) } = options
-    if (tokenFile !== undefined) this.actions = new Actions({ cluster, setTraits }, { tokenFile })
+    if (tokenFile !== undefined) this.actions = new Actions(cluster, setTraits, tokenFile)
   }
 
   /** Listens to the event `request` of a server, or handles a path in a framework. */
@@ -275,30 +274,3 @@ function sendAs(response: ServerResponse, status: number, type: string, text: st
 }
 
 const EVENTS = 'text/event-stream'
-/** Upper bound on answers that wait for their turn. */
-const WAITING_MAX = 64
-/** Pause after each answer, as a multiple of the time that the answer took. */
-const PAUSE_FACTOR = 3
-
-/** Makes answers one after the other, so that they take at most a quarter of the process's time. */
-class Pace {
-  private free: Promise<void> = Promise.resolve()
-  private waiting = 0
-
-  /** @throws GyreError `BUSY` if too many wait already */
-  async run<T>(work: () => T): Promise<T> {
-    if (this.waiting >= WAITING_MAX) throw new GyreError('BUSY', 'too many requests: try again')
-    this.waiting++
-    const before = this.free
-    let next!: () => void
-    this.free = new Promise((resolve) => (next = resolve))
-    await before
-    this.waiting--
-    const began = performance.now()
-    try {
-      return work()
-    } finally {
-      setTimeout(next, PAUSE_FACTOR * (performance.now() - began))
-    }
-  }
-}

@@ -65,22 +65,19 @@ function topicOf(query: URLSearchParams): string {
   return query.get('topic') ?? ''
 }
 
-interface ActionsParts {
-  readonly cluster: Cluster
-  readonly setTraits: (change: OwnTraitsChange) => void
-}
-
 const READ_BEFORE =
   'something has read the request before: put the observer before parsers of bodies'
 
 /** Lets the holders of a token act on a member. */
 export class Actions {
-  private readonly parts: ActionsParts
+  private readonly cluster: Cluster
+  private readonly setTraits: ActionRequest['setTraits']
   private readonly token: string
 
   /** @throws GyreError `BAD_OPTION` if all users can read the file, or its token is short */
-  constructor(parts: ActionsParts, { tokenFile }: { readonly tokenFile: string }) {
-    this.parts = parts
+  constructor(cluster: Cluster, setTraits: ActionRequest['setTraits'], tokenFile: string) {
+    this.cluster = cluster
+    this.setTraits = setTraits
     const fail = (why: string): GyreError => new OptionError('tokenFile', why)
     let mode: string | undefined
     try {
@@ -105,7 +102,7 @@ export class Actions {
     if (body === undefined) return [413, `expected a body of at most ${BODY_BYTES_MAX} bytes`]
     const operator = request.headers['gyre-operator']?.toString()
     const of = query.get('of') ?? ''
-    const { cluster, setTraits } = this.parts
+    const { cluster, setTraits } = this
     const answer = await ACTIONS[name](cluster, { of, query, body, operator, setTraits })
     const from = String(request.socket.remoteAddress)
     const fields = { event: 'action', action: name, of, from }

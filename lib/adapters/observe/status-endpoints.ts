@@ -3,7 +3,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
-import type { EventStream } from './event-stream.js'
+import type { RecentChanges } from './recent-changes.js'
 
 /** An answer: its status, and its content as data, or as text. */
 export type PageAnswer = readonly [status: number, content: unknown]
@@ -13,18 +13,14 @@ const READY_TIMEOUT_MS = 1_000
 /** Probes are not rate-limited, so they read the member's whole status at most this often. */
 const HEALTH_CACHE_MS = 5_000
 
-interface ViewsParts {
-  readonly cluster: Cluster
-  readonly events: Pick<EventStream, 'recent'>
-  /** Whether the service wants requests. */
-  readonly ready: () => boolean | PromiseLike<boolean>
-}
+/** Returns whether the service is ready for requests. */
+type ReadinessCheck = () => boolean | PromiseLike<boolean>
 
 /** Reads the pages that a member shows of its cluster, by path. */
 export class Views {
   private readonly cluster: Cluster
-  private readonly events: ViewsParts['events']
-  private readonly ready: ViewsParts['ready']
+  private readonly changes: RecentChanges
+  private readonly ready: ReadinessCheck
   /** The text of a successful `/healthz`, and the time until which it is reused. */
   private healthy = { text: 'ok', until: 0 }
   /** Questions to all members that are under way: further readers share their answers. */
@@ -32,9 +28,9 @@ export class Views {
   private agreeing: Promise<Agreement> | undefined
   private finding: Promise<Readonly<Record<string, string>>> | undefined
 
-  constructor({ cluster, events, ready }: ViewsParts) {
+  constructor(cluster: Cluster, changes: RecentChanges, ready: ReadinessCheck) {
     this.cluster = cluster
-    this.events = events
+    this.changes = changes
     this.ready = ready
   }
 
@@ -119,7 +115,7 @@ export class Views {
     const [, first, second = '', third] = pathname.split('/').map(decodeURIComponent)
     if (first === 'status') return [200, cluster.status()]
     if (first === 'changes') {
-      return [200, this.events.recent.after(Number(searchParams.get('after')))]
+      return [200, this.changes.after(Number(searchParams.get('after')))]
     }
     if (first === 'members') return [200, cluster.status().members]
     if (first === 'explain') return [200, cluster.explain(second === '' ? cluster.id : second)]

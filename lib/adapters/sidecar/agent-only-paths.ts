@@ -29,7 +29,7 @@ export class InnerPaths {
   private readonly open: string | undefined
 
   /** `open` may be asked by all, even below an inner path. */
-  constructor({ inner, open }: { readonly inner: readonly string[]; readonly open?: string }) {
+  constructor(inner: readonly string[], open?: string) {
     this.inner = inner.map((path) => partsOf(readable(new URL(path, 'http://service').pathname)))
     this.open = open === undefined || inner.includes(open) ? undefined : open.split('?', 1)[0]
   }

@@ -39,7 +39,7 @@ const REPEATED: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD'])
 
 type Slot = Pick<SlotContext, 'slot' | 'token'>
 
-interface ServiceParts {
+interface ServiceListeners {
   /** Called with tokens above ours that the service has met, and the slot of the request. */
   readonly seen?: (token: string, slot: number | undefined) => void
   /** Called with the reason why an answer of the service was not passed on. */
@@ -78,11 +78,11 @@ export class Service {
   private isUnwell = false
   /** Whether it has not answered while it was unwell. */
   private isSilent = false
-  private readonly parts: ServiceParts
+  private readonly listeners: ServiceListeners
 
   /** `url`: `http://HOST:PORT`, or `unix:/PATH`. */
-  constructor(parts: ServiceParts, { url }: { readonly url: string }) {
-    this.parts = parts
+  constructor(url: string, listeners: ServiceListeners = {}) {
+    this.listeners = listeners
     const isUnix = url.startsWith(UNIX)
     this.socketPath = isUnix ? url.slice(UNIX.length) : undefined
     this.url = isUnix ? 'http://localhost' : new URL(url).origin
@@ -107,7 +107,7 @@ export class Service {
       const passed = await passOn(request, response, this.to(own))
       if (passed.outcome === 'answered') return
       if (passed.outcome !== 'unreadable') continue
-      this.parts.failed?.(`${request.method} ${request.url}: ${passed.why}`)
+      this.listeners.failed?.(`${request.method} ${request.url}: ${passed.why}`)
       return void response.writeHead(502).end(UNREADABLE)
     }
     if (isSent) response.writeHead(502).end('the service has not answered\n')
@@ -204,7 +204,7 @@ export class Service {
    */
   private to(own: Slot | undefined): Parameters<typeof passOn>[2] {
     const headers = own === undefined ? [] : ['gyre-slot', `${own.slot}`, 'gyre-token', own.token]
-    const seen = (token: string): void => this.parts.seen?.(token, own?.slot)
+    const seen = (token: string): void => this.listeners.seen?.(token, own?.slot)
     return { pool: this.pool, origin: this.url, headers, seen }
   }
   /**

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import type { ClusterRing } from '../../index.js'
 
 /** Cookie of the agent, in which a client keeps its key. */
 const COOKIE = 'gyre-key'
@@ -13,22 +14,17 @@ export function cookieOf({ headers }: IncomingMessage, name: string): string | u
   return cookies.find((cookie) => cookie.startsWith(`${name}=`))?.slice(name.length + 1)
 }
 
-interface SessionsParts {
-  /** Whether this member owns a key. */
-  readonly owns: (key: string) => boolean
-}
-
 /**
  * Keys of clients that have none of their own, in a cookie, as load balancers set it. A service makes the id
  * of a session itself, and keeps the session in the memory of the copy that was asked: by that id, the next
  * page would lead to another copy.
  */
 export class Sessions {
-  private readonly parts: SessionsParts
+  private readonly ring: Pick<ClusterRing, 'owns'>
   private readonly keys = new WeakMap<IncomingMessage, string>()
 
-  constructor(parts: SessionsParts) {
-    this.parts = parts
+  constructor(ring: Pick<ClusterRing, 'owns'>) {
+    this.ring = ring
   }
 
   /** The key of a request; undefined if `begin` was not called for it. */
@@ -48,7 +44,7 @@ export class Sessions {
   /** Makes a key that this member owns, if it finds one: the first request then stays here. */
   private newKey(): string {
     const keys = Array.from({ length: KEY_TRIES }, () => randomUUID())
-    return keys.find((key) => this.parts.owns(key)) ?? keys[0]
+    return keys.find((key) => this.ring.owns(key)) ?? keys[0]
   }
 }
 

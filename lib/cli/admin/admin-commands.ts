@@ -2,12 +2,11 @@ import { isUtf8 } from 'node:buffer'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
-import type { ClusterStatus, MemberStatus, RingStatus, SeenPacket } from '../../cluster/index.js'
+import type { ClusterStatus, MemberStatus, RingStatus } from '../../cluster/index.js'
 import { leaveText } from '../../core/index.js'
 import { SigningIdentity } from '../../encryption/index.js'
 import {
   parse,
-  parseFlags,
   readText,
   table,
   UsageError,
@@ -308,14 +307,14 @@ function write(file: string, told: object): void {
   }
 }
 
-const SHARED = {
+export const SHARED = {
   ...PLACE_FLAGS,
   'token-file': { type: 'string' },
   'operator-file': { type: 'string' },
   json: { type: 'boolean', default: false },
 } as const satisfies Flags
 
-const SHARED_HELP = `${PLACE_HELP.replace('its own port or that', 'the port')}
+export const SHARED_HELP = `${PLACE_HELP.replace('its own port or that', 'the port')}
   --token-file FILE     its token, for all that acts or reads values
   --operator-file FILE  with identities: the operator's secret, to forget a member
   --json                JSON instead of lines`
@@ -348,38 +347,6 @@ export async function operate(
   const lines = values.json ? [jsonOf(verb, answer)] : linesOf(verb, answer)
   for (const line of lines) terminal.out(line)
   return (verb.isFailure as ((answer: unknown) => boolean) | undefined)?.(answer) ? 1 : 0
-}
-
-export const MONITOR_HELP: string = `gyre monitor — what happens in the cluster, as it happens, until Ctrl-C
-
-  --packets             also what the member sends and receives, decoded: at most 100 a second
-${SHARED_HELP}`
-
-/** `gyre monitor`. Resolves with the exit code. */
-export async function monitor(args: readonly string[], terminal: Terminal): Promise<number> {
-  const flags = { ...SHARED, packets: { type: 'boolean', default: false } } as const
-  const values = parseFlags(args, flags)
-  const page = new Page({ url: placeIn(values), tokenFile: values['token-file'] })
-  const path = values.packets ? 'events?packets' : 'events'
-  await page.events(path, terminal.interrupted, (event, data) => {
-    const { at, by, ...rest } = JSON.parse(data) as Record<string, string>
-    if (values.json) return terminal.out(jsonLine({ event, at, by, ...rest }))
-    const details = Object.entries(rest).map(([name, value]) => `${name} ${value}`)
-    const isPacket = event === 'packet'
-    const line = isPacket ? packetLine(rest as never) : `${event}: ${details.join(', ')}`
-    terminal.out(printable(`${at.slice(11, 23)} ${by} ${line}`))
-  })
-  return 0
-}
-
-/** A packet in one line: `→ 10.0.0.5:7946 ping 17 of api-2, 48 bytes; api-3 suspect (12)`. */
-function packetLine(packet: SeenPacket): string {
-  const { sent, peer, kind, sequence, target, about, bytes, news, skipped } = packet
-  const words = [sent ? '→' : '←', peer, kind, sequence, target && `of ${target}`, about]
-  const line = `${words.filter((word) => word !== undefined).join(' ')}, ${bytes} bytes`
-  const told = news.map(({ member, state, incarnation }) => `${member} ${state} (${incarnation})`)
-  const left = skipped > 0 ? [`${skipped} more before it`] : []
-  return [line, ...told, ...left].join('; ')
 }
 
 function jsonOf({ isSaved = false }: Verb, answer: unknown): string {

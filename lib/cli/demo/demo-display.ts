@@ -28,10 +28,7 @@ export class Show {
   private readonly isJson: boolean
 
   /** `isJson`: the output is for programs, and news go to the other stream. */
-  constructor(
-    { terminal }: { readonly terminal: Terminal },
-    { isJson }: { readonly isJson: boolean },
-  ) {
+  constructor(terminal: Terminal, isJson: boolean) {
     this.terminal = terminal
     this.isJson = isJson
   }

@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import { BusyTimes, CpuWait } from './cpu-wait-monitor.js'
+import { BusyTimes } from './cpu-starvation-log.js'
+import { CpuWait } from './cpu-wait-monitor.js'
 import { Ledger } from './ownership-ledger.js'
 import type { DemoReport, Hand, Hire } from './member-process.js'
 import type { Row, Show } from './demo-display.js'
@@ -24,7 +25,7 @@ export class Interrupted extends Error {}
 
 /** The demo in acts: start, kill, leave, join, end. */
 export class Play {
-  private readonly parts: PlayParts
+  private readonly deps: PlayDeps
   private readonly options: PlayOptions
   private readonly ledger: Ledger
   private readonly players: Player[] = []
@@ -39,8 +40,8 @@ export class Play {
   private doublyOwned = 0
   private lastChangeAt = 0
 
-  constructor(parts: PlayParts, options: PlayOptions) {
-    this.parts = parts
+  constructor(deps: PlayDeps, options: PlayOptions) {
+    this.deps = deps
     this.options = options
     this.extraMs = 2 * options.actMsMax
     this.ledger = new Ledger(options.slots)
@@ -71,8 +72,8 @@ export class Play {
   }
 
   private async linger(): Promise<void> {
-    this.parts.show.say('the cluster goes on until Ctrl-C')
-    while (!this.parts.interrupted.aborted) await pause(50)
+    this.deps.show.say('the cluster goes on until Ctrl-C')
+    while (!this.deps.interrupted.aborted) await pause(50)
   }
 
   private outcome(
@@ -93,7 +94,7 @@ export class Play {
   }
 
   private async start(): Promise<void> {
-    this.parts.show.say(`starting ${this.options.nodes} members`)
+    this.deps.show.say(`starting ${this.options.nodes} members`)
     const first = this.add([])
     await this.until('the first member is ready', () => first.readyAt > 0)
     while (this.players.length < this.options.nodes) {
@@ -105,7 +106,7 @@ export class Play {
     await this.settle('all see all, and every slot has one owner')
     const owned = [...this.ledger.loads().values()]
     const [least, most] = [Math.min(...owned), Math.max(...owned)]
-    this.parts.show.say(
+    this.deps.show.say(
       `${this.options.nodes} members, ${least}…${most} of ${this.options.slots} slots each`,
     )
     await pause(this.options.pauseMs)
@@ -117,7 +118,7 @@ export class Play {
     const killedAt = unixNow()
     victim.hand.kill()
     this.ledger.record({ t: killedAt, member: victim.id, gained: [], lost: 'all' })
-    this.parts.show.say(`killed ${victim.id} (pid ${victim.hand.pid}) with SIGKILL`)
+    this.deps.show.say(`killed ${victim.id} (pid ${victim.hand.pid}) with SIGKILL`)
     const survivors = this.living()
     const seen = (): number[] => survivors.flatMap((one) => one.faultySeen.get(victim.id) ?? [])
     await this.until('all survivors say faulty', () => seen().length === survivors.length)
@@ -126,7 +127,7 @@ export class Play {
     const firstFaultyMs = round(Math.min(...seen()) - killedAt)
     const allFaultyMs = round(Math.max(...seen()) - killedAt)
     const allOwnedMs = round(this.ledger.stretch(killedAt).allOwnedMs)
-    this.parts.show.say(
+    this.deps.show.say(
       `${victim.id} is faulty for all after ${allFaultyMs} ms, its slots have moved`,
     )
     await pause(this.options.pauseMs)
@@ -141,7 +142,7 @@ export class Play {
     await this.until('the leaver has gone', () => leaver.state === 'left')
     await this.settle('every slot has one owner after the leave')
     const unownedMs = round(this.ledger.stretch(since).unownedMs)
-    this.parts.show.say(
+    this.deps.show.say(
       `${leaver.id} has left, no slot was without an owner for more than ${unownedMs} ms`,
     )
     await pause(this.options.pauseMs)
@@ -155,7 +156,7 @@ export class Play {
     await this.until('the newcomer owns slots', () => owned() > 0)
     await this.settle('every slot has one owner after the join')
     const settledMs = round(Math.max(0, this.lastChangeAt - joiner.readyAt))
-    this.parts.show.say(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
+    this.deps.show.say(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
     await pause(this.options.pauseMs)
     return { settledMs }
   }
@@ -174,7 +175,7 @@ export class Play {
     const id = `member-${this.players.length + 1}`
     const { slots, profile } = this.options
     const observe = this.options.observe && seeds.length === 0
-    const hand = this.parts.hire({ id, seeds, slots, profile, observe }, (report) =>
+    const hand = this.deps.hire({ id, seeds, slots, profile, observe }, (report) =>
       this.hear(player, report),
     )
     const player: Player = {
@@ -199,7 +200,7 @@ export class Play {
         player.endpoint = report.endpoint
         break
       case 'page':
-        this.parts.show.say(`look at the cluster: ${report.url}`)
+        this.deps.show.say(`look at the cluster: ${report.url}`)
         break
       case 'member':
         this.hearOfMember(player, report)
@@ -227,7 +228,7 @@ export class Play {
     if (this.dead.has(report.member)) return
     this.falseFaulty++
     this.mishap(report.t)
-    this.parts.show.say(`${observer.id} calls ${report.member} faulty, which is alive`)
+    this.deps.show.say(`${observer.id} calls ${report.member} faulty, which is alive`)
   }
 
   private living(): Player[] {
@@ -261,7 +262,7 @@ export class Play {
     const since = unixNow()
     let deadline = since + this.options.actMsMax
     while (!holds()) {
-      if (this.parts.interrupted.aborted) throw new Interrupted()
+      if (this.deps.interrupted.aborted) throw new Interrupted()
       const now = unixNow()
       if (now > deadline) {
         const moreMs = Math.min(this.extraMs, EXTRA_MS)
@@ -286,7 +287,7 @@ export class Play {
     const rows = this.players.map(({ id, hand, state, live, done }) => {
       return { id, pid: hand.pid, state, live, slots: loads.get(id) ?? 0, done }
     })
-    this.parts.show.draw(rows, this.options.slots)
+    this.deps.show.draw(rows, this.options.slots)
   }
 }
 
@@ -327,7 +328,7 @@ export interface Outcome {
   readonly ok: boolean
 }
 
-interface PlayParts {
+interface PlayDeps {
   readonly show: Show
   readonly hire: Hire
   readonly interrupted: AbortSignal

@@ -1,0 +1,37 @@
+import { jsonLine, printable } from '../../base/printable.js'
+import type { SeenPacket } from '../../cluster/index.js'
+import { parseFlags, type Terminal } from '../../terminal/index.js'
+import { Page, placeIn } from './admin-client.js'
+import { SHARED, SHARED_HELP } from './admin-commands.js'
+
+export const MONITOR_HELP: string = `gyre monitor — what happens in the cluster, as it happens, until Ctrl-C
+
+  --packets             also what the member sends and receives, decoded: at most 100 a second
+${SHARED_HELP}`
+
+/** `gyre monitor`. Resolves with the exit code. */
+export async function monitor(args: readonly string[], terminal: Terminal): Promise<number> {
+  const flags = { ...SHARED, packets: { type: 'boolean', default: false } } as const
+  const values = parseFlags(args, flags)
+  const page = new Page({ url: placeIn(values), tokenFile: values['token-file'] })
+  const path = values.packets ? 'events?packets' : 'events'
+  await page.events(path, terminal.interrupted, (event, data) => {
+    const { at, by, ...rest } = JSON.parse(data) as Record<string, string>
+    if (values.json) return terminal.out(jsonLine({ event, at, by, ...rest }))
+    const details = Object.entries(rest).map(([name, value]) => `${name} ${value}`)
+    const isPacket = event === 'packet'
+    const line = isPacket ? packetLine(rest as never) : `${event}: ${details.join(', ')}`
+    terminal.out(printable(`${at.slice(11, 23)} ${by} ${line}`))
+  })
+  return 0
+}
+
+/** A packet in one line: `→ 10.0.0.5:7946 ping 17 of api-2, 48 bytes; api-3 suspect (12)`. */
+function packetLine(packet: SeenPacket): string {
+  const { sent, peer, kind, sequence, target, about, bytes, news, skipped } = packet
+  const words = [sent ? '→' : '←', peer, kind, sequence, target && `of ${target}`, about]
+  const line = `${words.filter((word) => word !== undefined).join(' ')}, ${bytes} bytes`
+  const told = news.map(({ member, state, incarnation }) => `${member} ${state} (${incarnation})`)
+  const left = skipped > 0 ? [`${skipped} more before it`] : []
+  return [line, ...told, ...left].join('; ')
+}

@@ -1,0 +1,88 @@
+import { printable } from '../base/printable.js'
+
+/** Something that an agent reports, as one line of output. */
+export interface AgentEvent {
+  readonly event:
+    | 'ready'
+    | 'observed'
+    | 'serving'
+    | 'member'
+    | 'ring'
+    | 'action'
+    | 'keys'
+    | 'alone'
+    | 'superseded'
+    | 'fault'
+    | 'left'
+  readonly [detail: string]: unknown
+}
+
+/** Time for which an agent gathers the moves of a ring's slots: a death moves them in a dozen steps. */
+const MOVES_MS = 1_000
+
+/** Log of an agent for people: a few lines for each thing that happens. */
+export class AgentLog {
+  private readonly say: (event: AgentEvent) => void
+  /** Moves of slots that are not told yet, by ring. */
+  private readonly moves = new Map<unknown, AgentEvent>()
+  private timer: NodeJS.Timeout | undefined
+
+  constructor(say: (event: AgentEvent) => void) {
+    this.say = say
+  }
+
+  tell(event: AgentEvent): void {
+    if (event.event === 'ring') this.gather(event)
+    else {
+      if (event.event === 'left') this.end()
+      this.say(event)
+    }
+  }
+
+  /** Tells what is left. */
+  end(): void {
+    clearTimeout(this.timer)
+    this.timer = undefined
+    for (const event of this.moves.values()) this.say(event)
+    this.moves.clear()
+  }
+
+  private gather(event: AgentEvent): void {
+    const before = this.moves.get(event.ring)
+    const sum = (of: 'gained' | 'lost'): number => Number(before?.[of] ?? 0) + Number(event[of])
+    this.moves.set(event.ring, { ...event, gained: sum('gained'), lost: sum('lost') })
+    this.timer ??= setTimeout(() => this.end(), MOVES_MS)
+  }
+}
+
+/** An event as a line for people. */
+export function sentence(id: string, event: AgentEvent): string {
+  return printable(`${new Date().toISOString()} ${id} ${saying(event)}`)
+}
+
+function saying(event: AgentEvent): string {
+  switch (event.event) {
+    case 'ready':
+      return `is ready at ${event.endpoint}, sees ${event.members} live`
+    case 'observed':
+      return `can be looked at: ${event.url}`
+    case 'serving':
+      return `answers for the service at ${event.endpoint}`
+    case 'member':
+      return `sees ${event.member} ${event.state} (was ${event.was})`
+    case 'ring':
+      return `owns ${event.owned} slots of ${event.ring} (+${event.gained} −${event.lost})`
+    case 'action':
+      return `was asked by ${event.from}: ${`${event.action} ${event.of}`.trim()}`
+    case 'keys':
+      return `changes its keys: ${event.op} ${event.key}`
+    case 'alone':
+      return 'is alone: no other member answers'
+    case 'superseded':
+      return `is superseded: ${event.by} has taken its id`
+    case 'fault':
+      return `reports: ${event.message}`
+    default:
+      return 'has left'
+  }
+}

@@ -1,0 +1,87 @@
+import { JSON_FLAGS } from './cluster-status.js'
+import { jsonLine, printable } from '../base/printable.js'
+import { askExplanation } from '../cluster/index.js'
+import { type Terminal, noPositionals, parse, spanSaid } from '../terminal/index.js'
+import type { Explanation, MemberEvent } from '../index.js'
+import { outsideOptions } from './key-files.js'
+import { AskedMember } from './admin/member-client.js'
+import { PLACE_HELP, placeIn } from './admin/admin-client.js'
+import { part } from './admin/admin-commands.js'
+
+export const EXPLAIN_HELP: string = `gyre explain [ID] — why a member has its state, as another one sees it
+
+  ID                    the member to explain (default the one that is asked)
+${PLACE_HELP}
+  --key-file FILE       the cluster's keys, one a line, if it has any
+  --cluster NAME        the cluster's name (default gyre)
+  --json                one JSON object`
+
+/** `gyre explain`. Resolves with the exit code: 1 if the asked member does not know the other one. */
+export async function explain(args: readonly string[], terminal: Terminal): Promise<number> {
+  const { values, positionals } = parse(args, JSON_FLAGS)
+  const [about = '', ...others] = positionals
+  noPositionals(others)
+  const ours = outsideOptions(values, terminal)
+  const member = new AskedMember(placeIn(values))
+  const explanation = await member.ask(
+    (endpoint) => askExplanation(endpoint, ours, about),
+    `explain/${part(about)}`,
+    'events',
+  )
+  if (values.json) terminal.out(jsonLine(explanation))
+  else for (const line of explanationLines(explanation)) terminal.out(printable(line))
+  return explanation.state === 'absent' ? 1 : 0
+}
+
+/** An explanation as lines for people: docs/operations/troubleshooting.md shows some. */
+export function explanationLines(explanation: Explanation): string[] {
+  const { id, state, suspicion, events } = explanation
+  if (state === 'absent')
+    return [`${id} is not known here: 'gyre status' lists the members that are`]
+  const lines = [reasonOf(explanation)]
+  if (suspicion !== undefined) {
+    const { agoMs, leftMs, accusers } = suspicion
+    const rest = `faulty in ${Math.max(0, leftMs)} ms unless it refutes`
+    lines.push(`suspected ${agoMs} ms ago by ${accusers.join(', ')}; ${rest}`)
+  }
+  const earlier = events.length - EVENTS_SHOWN
+  if (earlier > 0) lines.push(`  ${earlier} earlier events: --json has them`)
+  const last = events.slice(-EVENTS_SHOWN)
+  const width = Math.max(...last.map(({ agoMs }) => agoSaid(agoMs).length))
+  return [...lines, ...last.map((event) => eventLine(event, width))]
+}
+
+const EVENTS_SHOWN = 12
+
+/** Signs of a fault, the surest first, and what they mean. */
+const SIGNS: readonly (readonly [MemberEvent['what'], string])[] = [
+  ['streams refused', 'its process has ended, its host lives'],
+  ['stream unanswered', 'its machine or the network is down'],
+  ['gave no answer', 'it gave no answer'],
+]
+
+/** Says in a sentence what a member is, and why. */
+function reasonOf({ id, state, degraded, events }: Explanation): string {
+  const began = events.findLast(({ what }) => what === 'declared faulty')
+  const isSince = state === 'faulty' && began !== undefined
+  const standing = isSince ? `has been faulty for ${spanSaid(began.agoMs)}` : `is ${state}`
+  const recent = events.slice(events.findLastIndex(({ what }) => what === 'answered') + 1)
+  const sign = SIGNS.find(([sought]) => recent.some(({ what }) => what === sought))
+  const isIll = state === 'faulty' || state === 'suspect'
+  const why = isIll && sign !== undefined ? `: ${sign[1]}` : ''
+  return `${id} ${standing}${degraded ? ', and says that it is slow' : ''}${why}`
+}
+
+/** A time in the past. What follows one after the other needs its milliseconds. */
+function agoSaid(ms: number): string {
+  return ms < 10_000 ? `${ms} ms` : spanSaid(ms)
+}
+
+/** Stands for a member that the asked one does not know. */
+const UNKNOWN = '?'
+
+function eventLine({ agoMs, what, by, rttMs }: MemberEvent, width: number): string {
+  const isNamed = by !== undefined && by !== UNKNOWN
+  const detail = isNamed ? `: ${by}` : rttMs !== undefined ? ` in ${rttMs} ms` : ''
+  return `  ${agoSaid(agoMs).padStart(width)} ago  ${what}${detail}`
+}

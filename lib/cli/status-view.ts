@@ -1,0 +1,175 @@
+import { printable } from '../base/printable.js'
+import type { ClusterStatus, MemberStatus, RingStatus } from '../cluster/index.js'
+import { type Terminal, fitted, spanSaid, table, tableWidth, widthOf } from '../terminal/index.js'
+import { OPEN_HELP } from './key-files.js'
+import { namedFew, NAMES } from './status-summary.js'
+
+/** Where lines are shown; 0: without a bound. */
+interface Screen extends Pick<Terminal, 'columns' | 'hasColours'> {
+  readonly rows: number
+  /** Members that are above the window. */
+  readonly above?: number
+}
+
+const COLOURS = {
+  bold: (text: string) => `\u001b[1m${text}\u001b[22m`,
+  dim: (text: string) => `\u001b[2m${text}\u001b[22m`,
+  red: (text: string) => `\u001b[31m${text}\u001b[39m`,
+  yellow: (text: string) => `\u001b[33m${text}\u001b[39m`,
+  green: (text: string) => `\u001b[32m${text}\u001b[39m`,
+} as const
+type Colour = keyof typeof COLOURS
+
+/** Says why live members have no work. */
+const IDLE =
+  "no work, since the weight is 0: drained ('gyre weight 1' there ends that), or its service is unwell"
+
+/**
+ * Lines for people: what is wrong, rings, and members with their slots. In a window that is too low for all,
+ * some members are shown, those first that need a look.
+ */
+export function linesOf(
+  { id, cluster, phase, alone, members, rings, open }: ClusterStatus,
+  notes: readonly string[] = [],
+  { columns, rows, hasColours = false, above = 0 }: Screen = { columns: 0, rows: 0 },
+): string[] {
+  const paint = (colour: Colour | undefined, line: string): string => {
+    const shown = fitted(line, columns || Infinity)
+    return hasColours && colour !== undefined ? COLOURS[colour](shown) : shown
+  }
+  const live = members.filter(({ state }) => state === 'alive')
+  const idle = live.filter(({ weight }) => weight === 0).map((one) => one.id)
+  const told: readonly (readonly [Colour | undefined, string])[] = [
+    ['bold', `${cluster}, as ${id} sees it (${alone ? 'alone' : phase})`],
+    ...notes.map((note) => ['red', note] as const),
+    ...(notes.length === 0 ? [['green', `${live.length} live, all well`] as const] : []),
+    ...(idle.length > 0 ? [['yellow', `${namedFew(idle)}: ${IDLE}`] as const] : []),
+    ...(open ? [['yellow', `open to the network: ${OPEN_HELP}`] as const] : []),
+    ...ringLines(rings, rows).map((line) => [undefined, line] as const),
+  ]
+  const head = told.flatMap(([colour, text]) => {
+    return wrapped(printable(text), columns).map((line) => paint(colour, line))
+  })
+  const sorted = members.toSorted(byUrgency)
+  const [names, ...all] = memberTable(sorted, rings, columns)
+  const lines = all.map((line, place) => paint(colourOf(sorted[place]), line))
+  const room = rows === 0 ? Infinity : Math.max(2, rows - head.length - 2)
+  if (lines.length <= room) return [...head, paint('bold', names), ...lines]
+  const begin = Math.min(above, lines.length - room + 1)
+  const shown = lines.slice(begin, begin + room - 1)
+  const place = `  ${begin + 1}…${begin + shown.length} of ${lines.length} members`
+  return [...head, paint('bold', names), ...shown, paint('dim', place)]
+}
+
+/** Breaks a line between words, where it is wider than the terminal. */
+export function wrapped(text: string, columns: number): string[] {
+  const lines = ['']
+  for (const word of text.split(' ')) {
+    const line = lines.at(-1) as string
+    const longer = line === '' ? word : `${line} ${word}`
+    if (columns === 0 || line.trim() === '' || widthOf(longer) <= columns)
+      lines.splice(-1, 1, longer)
+    else lines.push(`  ${word}`)
+  }
+  return lines
+}
+
+/** Time for which a member counts as new. */
+const NEW_MS = 300_000
+
+/** Puts those first that are ill, then drained, then new ones. Who has left comes last. */
+function byUrgency(one: MemberStatus, other: MemberStatus): number {
+  return urgencyOf(other) - urgencyOf(one) || NAMES.compare(one.id, other.id)
+}
+
+function urgencyOf({ state, degraded, weight, sinceMs }: MemberStatus): number {
+  if (state === 'left') return 0
+  if (state !== 'alive') return state === 'faulty' ? 6 : 5
+  if (degraded) return 4
+  if (weight === 0) return 3
+  return sinceMs < NEW_MS ? 2 : 1
+}
+
+function colourOf(member: MemberStatus): Colour | undefined {
+  return (['dim', undefined, undefined, 'yellow', 'yellow', 'yellow', 'red'] as const)[
+    urgencyOf(member)
+  ]
+}
+
+function standingOf({ state, degraded, weight, accusers }: MemberStatus): string {
+  const why = accusers.length > 0 ? ` by ${accusers.join(', ')}` : ''
+  const isDrained = state === 'alive' && weight === 0
+  return `${state}${why}${degraded ? ', slow' : ''}${isDrained ? ', drained' : ''}`
+}
+
+/** The last round trip; of one that is gone it would say nothing. */
+function tripOf({ state, rttMs }: MemberStatus): string {
+  return rttMs === undefined || state === 'faulty' || state === 'left' ? '' : `${rttMs} ms`
+}
+
+/** Column of the members' table. */
+interface Column {
+  readonly head: string
+  cell(member: MemberStatus): string
+}
+
+/** More rings than this have no column: `gyre ring NAME` shows each. */
+const RING_COLUMNS = 6
+
+/** Slots of a ring that each member owns and, if others are due to it: `12→16`. */
+function ringColumn({ name, shares }: RingStatus): Column {
+  const byId = new Map(shares.map((share) => [share.id, share]))
+  return {
+    head: name,
+    cell({ id }) {
+      const { owned = 0, due = 0 } = byId.get(id) ?? {}
+      if (owned === due) return byId.has(id) ? `${owned}` : ''
+      return `${owned}→${due}`
+    },
+  }
+}
+
+/** The members as a table, with as many columns as the terminal has room for. */
+function memberTable(
+  members: readonly MemberStatus[],
+  rings: readonly RingStatus[],
+  width: number,
+): string[] {
+  const needed: Column[] = [
+    { head: 'member', cell: ({ id }) => id },
+    { head: 'state', cell: standingOf },
+    { head: 'since', cell: ({ sinceMs }) => spanSaid(sinceMs) },
+  ]
+  // The first ones matter most.
+  const further: Column[] = [
+    ...rings.slice(0, RING_COLUMNS).map(ringColumn),
+    { head: 'weight', cell: ({ weight }) => `${weight}` },
+    { head: 'address', cell: ({ endpoint }) => endpoint },
+    { head: 'round trip', cell: tripOf },
+  ]
+  const rowsOf = (count: number): string[][] => {
+    const columns = [...needed, ...further.slice(0, count)]
+    const cells = members.map((member) => columns.map(({ cell }) => printable(cell(member))))
+    return [columns.map(({ head }) => printable(head)), ...cells]
+  }
+  const fits = (count: number): boolean => tableWidth(rowsOf(count), NAME_WIDTH) <= width
+  let count = further.length
+  if (width > 0) while (count > 0 && !fits(count)) count--
+  return table(rowsOf(count), width)
+}
+
+/** Names are cut to this width before a column is left out. */
+const NAME_WIDTH = 24
+/** Lines for rings in a window; those that are settled are counted. */
+const RING_LINES = 3
+
+function ringLines(rings: readonly RingStatus[], rows: number): string[] {
+  const all = rings.toSorted((one, other) => Number(one.settled) - Number(other.settled))
+  const shown = rows === 0 || rings.length <= RING_LINES ? rings : all.slice(0, RING_LINES - 1)
+  const lines = shown.map(({ name, mode, slots, settled, unowned }) => {
+    const standing = settled ? 'settled' : `slots are moving, ${unowned} without an owner`
+    return `ring ${name}: ${mode}, ${slots} slots, ${standing}`
+  })
+  const more = rings.length - shown.length
+  return more > 0 ? [...lines, `${more} more rings`] : lines
+}
