@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ANSWER_MS, type Status } from './data.ts'
+import { REQUEST_TIMEOUT_MS, type Status } from './data.ts'
 import { Id } from './id.tsx'
 
 const ACTIONS = {
@@ -10,14 +10,14 @@ const ACTIONS = {
 } as const
 
 /** An action that a button elsewhere on the page proposes. */
-export interface Wish {
+export interface ActionRequest {
   readonly action: keyof typeof ACTIONS
   /** Weight or member; empty: the action needs none. */
   readonly of: string
 }
 
 /** Result of an action, for people; `undo`: the weight that the member had before it was drained. */
-interface Said {
+interface ActionResult {
   readonly text: string
   readonly isDone: boolean
   readonly undo?: number
@@ -25,21 +25,21 @@ interface Said {
 
 interface ActionsProps {
   readonly status: Status
-  readonly wish: Wish | undefined
+  readonly request: ActionRequest | undefined
 }
 
 /** Acts on the member that serves the page. */
-export function Actions({ status: { id, members }, wish }: ActionsProps) {
-  const [{ action, of }, setForm] = useState<Wish>({ action: 'drain', of: '' })
+export function Actions({ status: { id, members }, request: wish }: ActionsProps) {
+  const [{ action, of }, setForm] = useState<ActionRequest>({ action: 'drain', of: '' })
   const [token, setToken] = useState('')
-  const [said, setSaid] = useState<Said>()
+  const [result, setResult] = useState<ActionResult>()
   const details = useRef<HTMLDetailsElement>(null)
   const tokenField = useRef<HTMLInputElement>(null)
   const needsMore = action === 'weight' || action === 'forget'
-  const change = (next: Wish): void => {
+  const change = (next: ActionRequest): void => {
     setForm(next)
     // It was about something else.
-    setSaid(undefined)
+    setResult(undefined)
   }
   useEffect(() => {
     if (wish === undefined || details.current === null) return
@@ -48,24 +48,24 @@ export function Actions({ status: { id, members }, wish }: ActionsProps) {
     tokenField.current?.focus()
   }, [wish])
 
-  const send = async (next: Wish): Promise<void> => {
+  const send = async (next: ActionRequest): Promise<void> => {
     const what = `${next.action}${next.of === '' ? '' : ` ${next.of}`}`
     const { weight = 1 } = members.find((one) => one.id === id) ?? {}
-    setSaid({ text: `${what}: asking ${id} …`, isDone: true })
+    setResult({ text: `${what}: asking ${id} …`, isDone: true })
     try {
       const answer = await fetch(`actions/${next.action}?of=${encodeURIComponent(next.of)}`, {
         method: 'POST',
         headers: { authorization: `Bearer ${token}` },
-        signal: AbortSignal.timeout(ANSWER_MS),
+        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       })
       const text = (await answer.text()).trim()
-      if (!answer.ok) return setSaid({ text: `${id} refuses to ${what}: ${text}`, isDone: false })
+      if (!answer.ok) return setResult({ text: `${id} refuses to ${what}: ${text}`, isDone: false })
       const undo = next.action === 'drain' && weight !== 0 ? weight : undefined
-      setSaid({ text: `${what}: done by ${id}`, isDone: true, undo })
+      setResult({ text: `${what}: done by ${id}`, isDone: true, undo })
     } catch (error) {
       const why = `no answer from ${id} (${(error as Error).message})`
       const text = `${what}: ${why}. It may have been done all the same: look before you try again.`
-      setSaid({ text, isDone: false })
+      setResult({ text, isDone: false })
     }
   }
   const run = (event: Event): void => {
@@ -84,7 +84,7 @@ export function Actions({ status: { id, members }, wish }: ActionsProps) {
           <select
             value={action}
             onChange={(event) =>
-              change({ action: event.currentTarget.value as Wish['action'], of: '' })
+              change({ action: event.currentTarget.value as ActionRequest['action'], of: '' })
             }
           >
             {Object.entries(ACTIONS).map(([name, says]) => (
@@ -116,10 +116,10 @@ export function Actions({ status: { id, members }, wish }: ActionsProps) {
         <button>Do it</button>
       </form>
       <p>
-        <output class={said?.isDone === false ? 'bad' : ''}>{said?.text}</output>{' '}
-        {said?.undo !== undefined && (
-          <button onClick={() => void send({ action: 'weight', of: `${said.undo}` })}>
-            undo: weight {said.undo} again
+        <output class={result?.isDone === false ? 'bad' : ''}>{result?.text}</output>{' '}
+        {result?.undo !== undefined && (
+          <button onClick={() => void send({ action: 'weight', of: `${result.undo}` })}>
+            undo: weight {result.undo} again
           </button>
         )}
       </p>

@@ -1,11 +1,11 @@
-import type { Agreed } from './data.ts'
+import type { AgreementReport } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
 /** More members than this are not compared in the table. */
 const COLUMNS = 30
 
 /** Whether all members see the same; where not, who sees what. */
-export function Agreement({ agreed: { views, silent } }: { readonly agreed: Agreed }) {
+export function Agreement({ agreed: { views, silent } }: { readonly agreed: AgreementReport }) {
   const told = views.flatMap(({ observers, states }) => (states ? [{ observers, states }] : []))
   const ids = [...new Set(told.flatMap(({ states }) => Object.keys(states)))].toSorted()
   // Who came after a death has never heard of the dead member.

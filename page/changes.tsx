@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks'
-import { read, span } from './data.ts'
+import { read, formatDuration } from './data.ts'
 import { Id } from './id.tsx'
-import { useRepeated } from './polling.ts'
+import { usePolling } from './polling.ts'
 
 interface Change {
   readonly number: number
@@ -26,7 +26,8 @@ const SHOWN = 8
 const WORDS: Readonly<Record<string, (change: Change) => string>> = {
   joined: () => 'has joined',
   missing: () => 'is missing',
-  back: ({ awayMs }) => (awayMs === undefined ? 'is back' : `is back, after ${span(awayMs)} away`),
+  back: ({ awayMs }) =>
+    awayMs === undefined ? 'is back' : `is back, after ${formatDuration(awayMs)} away`,
   left: () => 'has left, as planned',
   forgotten: () => 'was forgotten: it will not come back',
   weight: ({ weight }) => (weight === 0 ? 'was drained' : `has weight ${weight} now`),
@@ -40,7 +41,7 @@ export function Changes() {
   const [recent, setRecent] = useState<Recent>()
   const [isAll, setAll] = useState(false)
   const known = useRef<Recent | undefined>(undefined)
-  useRepeated(async () => {
+  usePolling(async () => {
     const before = known.current
     const told = await read<Recent>(`changes?after=${before?.last ?? 0}`).catch(() => undefined)
     if (told === undefined) return 1_000

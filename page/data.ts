@@ -50,7 +50,7 @@ export interface View {
   readonly states?: Readonly<Record<string, string>>
 }
 
-export interface Agreed {
+export interface AgreementReport {
   readonly views: readonly View[]
   readonly silent: readonly string[]
 }
@@ -59,17 +59,17 @@ export interface Agreed {
 export type Pages = Readonly<Record<string, string>>
 
 /** Time limit of each question: a member that hangs must not look well. */
-export const ANSWER_MS = 3_000
+export const REQUEST_TIMEOUT_MS = 3_000
 
 /** Reads a path of the member that serves the page. */
 export async function read<T>(path: string): Promise<T> {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(ANSWER_MS) })
+  const answer = await fetch(path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
   if (!answer.ok) throw new Error(await answer.text())
   return (await answer.json()) as T
 }
 
 /** A span of time, short. */
-export function span(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000)
   if (seconds < 60) return `${seconds} s`
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks'
-import type { Wish } from './actions.tsx'
-import { compare, isLive, span, type Pages, type Status, type Trouble } from './data.ts'
-import { Id, Ids, Sentence } from './id.tsx'
-import { Why } from './members.tsx'
+import type { ActionRequest } from './actions.tsx'
+import { compare, isLive, formatDuration, type Pages, type Status, type Trouble } from './data.ts'
+import { Id, Ids, Message } from './id.tsx'
+import { MemberHistory } from './members.tsx'
 
 /** More troubles than this are counted only. */
-const SHOWN = 6
+const MAX_PROBLEMS = 6
 
 export function headlineOf({ members, phase, troubles }: Status): string {
   if (troubles.length > 0) return troubles[0].sentence
@@ -14,13 +14,13 @@ export function headlineOf({ members, phase, troubles }: Status): string {
   return `${live} ${live === 1 ? 'member' : 'members'} live, all well${leaving}.`
 }
 
-interface VerdictProps {
+interface HealthSummaryProps {
   readonly status: Status
-  act(wish: Wish): void
+  act(request: ActionRequest): void
 }
 
 /** Says at one glance whether all is well; if not: what is wrong, since when, what it means, what to do. */
-export function Verdict({ status, act }: VerdictProps) {
+export function HealthSummary({ status, act }: HealthSummaryProps) {
   const { troubles } = status
   const [first, ...more] = troubles
   const drained = status.members.filter((one) => isLive(one) && one.weight === 0)
@@ -30,16 +30,16 @@ export function Verdict({ status, act }: VerdictProps) {
       <p class="headline">
         <span aria-hidden="true">{{ fine: '✓', busy: '◐', bad: '✕' }[tone]} </span>
         <b role="status">
-          <Sentence text={headlineOf(status)} ids={first?.members ?? []} />
+          <Message text={headlineOf(status)} ids={first?.members ?? []} />
         </b>{' '}
         {first && <Since trouble={first} />}
       </p>
       {first && <Advice trouble={first} act={act} />}
-      {more.slice(0, SHOWN - 1).map((trouble) => (
+      {more.slice(0, MAX_PROBLEMS - 1).map((trouble) => (
         <div class="more">
           <p>
             <b>
-              <Sentence text={trouble.sentence} ids={trouble.members} />
+              <Message text={trouble.sentence} ids={trouble.members} />
             </b>{' '}
             <Since trouble={trouble} />
           </p>
@@ -56,7 +56,7 @@ export function Verdict({ status, act }: VerdictProps) {
           )}
         </p>
       )}
-      {troubles.length > SHOWN && <p>{troubles.length - SHOWN} more.</p>}
+      {troubles.length > MAX_PROBLEMS && <p>{troubles.length - MAX_PROBLEMS} more.</p>}
       {status.open && (
         <p>
           <b>Open to the network:</b> any process that reaches a member can join.{' '}
@@ -73,12 +73,19 @@ function Since({ trouble: { sinceMs } }: { readonly trouble: Trouble }) {
   const at = new Date(Date.now() - sinceMs)
   return (
     <span>
-      since {sinceMs > 86_400_000 ? at.toLocaleString() : at.toLocaleTimeString()} ({span(sinceMs)})
+      since {sinceMs > 86_400_000 ? at.toLocaleString() : at.toLocaleTimeString()} (
+      {formatDuration(sinceMs)})
     </span>
   )
 }
 
-function Advice({ trouble, act }: { readonly trouble: Trouble; act(wish: Wish): void }) {
+function Advice({
+  trouble,
+  act,
+}: {
+  readonly trouble: Trouble
+  act(request: ActionRequest): void
+}) {
   const { code, effect, help, members } = trouble
   const [why, setWhy] = useState<string>()
   const isOfMembers = code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'
@@ -88,7 +95,7 @@ function Advice({ trouble, act }: { readonly trouble: Trouble; act(wish: Wish): 
         <b>For the work:</b> {effect}.
       </p>
       <p>
-        <b>What to do:</b> <Sentence text={help} ids={members} isWhole />.
+        <b>What to do:</b> <Message text={help} ids={members} isWhole />.
       </p>
       {isOfMembers && (
         <p>
@@ -111,12 +118,12 @@ function Advice({ trouble, act }: { readonly trouble: Trouble; act(wish: Wish): 
           ))}
         </p>
       )}
-      {why !== undefined && members.includes(why) && <Why id={why} />}
+      {why !== undefined && members.includes(why) && <MemberHistory id={why} />}
     </>
   )
 }
 
-interface NoAnswerProps {
+interface NoResponseProps {
   /** Undefined: it has never answered this page. */
   readonly status: Status | undefined
   readonly ageMs: number
@@ -125,13 +132,13 @@ interface NoAnswerProps {
 }
 
 /** Stands in for the verdict when the member itself does not answer. */
-export function NoAnswer({ status, ageMs, reason, pages }: NoAnswerProps) {
+export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
   return (
     <section class="card verdict bad">
       <p class="headline">
         <span aria-hidden="true">✕ </span>
         <b role="status">No answer from {status ? <Id id={status.id} /> : 'this member'}</b>{' '}
-        {status && `for ${span(ageMs)}`}
+        {status && `for ${formatDuration(ageMs)}`}
       </p>
       <p>
         {status && 'What you see below is as it was then. '}It hangs, has ended, or cannot be
@@ -146,15 +153,15 @@ export function NoAnswer({ status, ageMs, reason, pages }: NoAnswerProps) {
 }
 
 /** Upper bound on links: a few are enough to go on. */
-const LINKS_MAX = 6
+const MAX_LINKS = 6
 
 /** Links to the pages of members that were live. */
-export function Links({ status, pages }: Pick<NoAnswerProps, 'status' | 'pages'>) {
+export function Links({ status, pages }: Pick<NoResponseProps, 'status' | 'pages'>) {
   const all = status?.members.filter((one) => isLive(one) && one.id in pages) ?? []
   const live = all.toSorted((one, other) => compare(one.id, other.id))
   return (
     <>
-      {live.slice(0, LINKS_MAX).map(({ id }) => (
+      {live.slice(0, MAX_LINKS).map(({ id }) => (
         <>
           <a href={pages[id]}>
             <Id id={id} />

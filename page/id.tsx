@@ -1,10 +1,10 @@
 /** Letters that an id may have, and how many are left of a longer one, at its begin and end. */
-const [LETTERS_MAX, BEGIN, END] = [18, 8, 9]
+const [MAX_LENGTH, BEGIN, END] = [18, 8, 9]
 
 /** An id, cut in the middle if it is long: names of pods differ at their ends. */
 export function Id({ id }: { readonly id: string }) {
   const letters = [...id]
-  if (letters.length <= LETTERS_MAX) return <bdi>{id}</bdi>
+  if (letters.length <= MAX_LENGTH) return <bdi>{id}</bdi>
   const short = `${letters.slice(0, BEGIN).join('')}…${letters.slice(-END).join('')}`
   return (
     <bdi title={id}>
@@ -30,7 +30,7 @@ export function Ids({ ids }: { readonly ids: readonly string[] }) {
   )
 }
 
-interface SentenceProps {
+interface MessageProps {
   readonly text: string
   readonly ids: readonly string[]
   /** Whether ids stay whole: people copy commands. */
@@ -38,7 +38,7 @@ interface SentenceProps {
 }
 
 /** A sentence of the member's, in which these ids may be: their letters must not turn the others round. */
-export function Sentence({ text, ids, isWhole = false }: SentenceProps) {
+export function Message({ text, ids, isWhole = false }: MessageProps) {
   const found = ids.slice(0, 4).map((id) => id.replaceAll(/[^\p{L}\p{N}]/gu, String.raw`\$&`))
   if (found.length === 0) return <>{text}</>
   const parts = text.split(new RegExp(String.raw`(?<=^|[\s(])(${found.join('|')})(?=$|[\s,:)])`))

@@ -1,13 +1,18 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Wish } from './actions.tsx'
-import { compare, isLive, read, span } from './data.ts'
+import type { ActionRequest } from './actions.tsx'
+import { compare, isLive, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
-const WORDS = { alive: 'alive', suspect: 'no answer', faulty: 'missing', left: 'left' } as const
+const STATE_LABELS = {
+  alive: 'alive',
+  suspect: 'no answer',
+  faulty: 'missing',
+  left: 'left',
+} as const
 /** Rows that are shown at first, and on request; more only by a search. */
-const [ROWS, ROWS_MAX] = [40, 200]
+const [ROWS, MAX_ROWS] = [40, 200]
 /** A member counts as new for so long. */
 const NEW_MS = 300_000
 
@@ -19,7 +24,7 @@ interface Note {
 }
 
 /** Why a member has its state: what the asked member has noted about it. */
-export function Why({ id }: { readonly id: string }) {
+export function MemberHistory({ id }: { readonly id: string }) {
   const [notes, setNotes] = useState<readonly Note[]>()
   useEffect(() => {
     let over = false
@@ -108,13 +113,13 @@ interface RowProps extends Pick<MembersProps, 'pages' | 'act'> {
 }
 
 function stateOf({ state, degraded, weight, sinceMs }: MemberStatus): string {
-  if (state !== 'alive') return `${WORDS[state]}, ${span(sinceMs)}`
+  if (state !== 'alive') return `${STATE_LABELS[state]}, ${formatDuration(sinceMs)}`
   const traits = [
     weight === 0 ? 'drained' : 'alive',
     degraded && 'slow',
     weight !== 0 && weight !== 1 && `weight ${weight}`,
     // A drained one has been alive for so long, not drained.
-    weight !== 0 && sinceMs < NEW_MS && `for ${span(sinceMs)}`,
+    weight !== 0 && sinceMs < NEW_MS && `for ${formatDuration(sinceMs)}`,
   ]
   return traits.filter(Boolean).join(', ')
 }
@@ -164,7 +169,7 @@ function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) 
               )}
               {id in pages && isLive(member) && <a href={pages[id]}>its own page, to act on it</a>}
             </p>
-            <Why id={id} />
+            <MemberHistory id={id} />
           </td>
         </tr>
       )}
@@ -185,7 +190,7 @@ function byRank(one: MemberStatus, other: MemberStatus): number {
 interface MembersProps {
   readonly status: Status
   readonly pages: Pages
-  act(wish: Wish): void
+  act(request: ActionRequest): void
 }
 
 /** Members by zone, zones with trouble first. */
@@ -195,9 +200,9 @@ export function Members({ status, pages, act }: MembersProps) {
   const [search, setSearch] = useState('')
   const [isAll, setAll] = useState(false)
   const found = members.filter(({ id, state, zone = '' }) => {
-    return `${id} ${state} ${WORDS[state]} ${zone}`.includes(search)
+    return `${id} ${state} ${STATE_LABELS[state]} ${zone}`.includes(search)
   })
-  const rows = found.toSorted(byRank).slice(0, isAll || search !== '' ? ROWS_MAX : ROWS)
+  const rows = found.toSorted(byRank).slice(0, isAll || search !== '' ? MAX_ROWS : ROWS)
   const columns = rings.map((ring) => columnOf(ring, members))
   const hasZones = members.some(({ zone }) => zone !== undefined)
   const liveIn = (name: string): number => {
@@ -211,8 +216,8 @@ export function Members({ status, pages, act }: MembersProps) {
     byZone.set(zone, [...(byZone.get(zone) ?? []), member])
   }
   const zones = [...byZone].toSorted(([one, [first]], [other, [second]]) => {
-    const isIll = (worst: MemberStatus): number => Number(rankOf(worst) < 3)
-    return isIll(second) - isIll(first) || compare(one ?? '', other ?? '')
+    const isUnhealthy = (worst: MemberStatus): number => Number(rankOf(worst) < 3)
+    return isUnhealthy(second) - isUnhealthy(first) || compare(one ?? '', other ?? '')
   })
   return (
     <section class="card">
@@ -276,7 +281,7 @@ export function Members({ status, pages, act }: MembersProps) {
       {found.length > rows.length && (
         <p>
           {found.length - rows.length} more.{' '}
-          {rows.length < ROWS_MAX ? (
+          {rows.length < MAX_ROWS ? (
             <button onClick={() => setAll(true)}>show them</button>
           ) : (
             'Search for them.'

@@ -1,14 +1,21 @@
 import { render } from 'preact'
 import { useState } from 'preact/hooks'
-import { Actions, type Wish } from './actions.tsx'
+import { Actions, type ActionRequest } from './actions.tsx'
 import { Agreement } from './agreement.tsx'
-import { ANSWER_MS, read, span, type Agreed, type Pages, type Status } from './data.ts'
+import {
+  REQUEST_TIMEOUT_MS,
+  read,
+  formatDuration,
+  type AgreementReport,
+  type Pages,
+  type Status,
+} from './data.ts'
 import { Changes } from './changes.tsx'
 import { Id } from './id.tsx'
 import { Members } from './members.tsx'
-import { useRepeated } from './polling.ts'
+import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
-import { Links, NoAnswer, Verdict, headlineOf } from './health-summary.tsx'
+import { Links, NoResponse, HealthSummary, headlineOf } from './health-summary.tsx'
 
 /** In a large cluster all members are asked less often. */
 const everyMs = (members: number): number => Math.max(1_000, 20 * members)
@@ -22,59 +29,61 @@ interface Seen {
 
 function Page() {
   const [seen, setSeen] = useState<Seen>()
-  const [agreed, setAgreed] = useState<Agreed>()
+  const [agreed, setAgreed] = useState<AgreementReport>()
   const [pages, setPages] = useState<Pages>({})
   const [lost, setLost] = useState<string>()
-  const [wish, setWish] = useState<Wish>()
+  const [wish, setWish] = useState<ActionRequest>()
   const [now, setNow] = useState(Date.now())
-  useRepeated(async () => {
+  usePolling(async () => {
     try {
       const status = await read<Status>('status')
       setSeen({ status, at: Date.now() })
       setLost(undefined)
     } catch (error) {
       const { name, message } = error as Error
-      setLost(name === 'TimeoutError' ? `nothing within ${span(ANSWER_MS)}` : message)
+      setLost(
+        name === 'TimeoutError' ? `nothing within ${formatDuration(REQUEST_TIMEOUT_MS)}` : message,
+      )
     }
     return 1_000
   }, true)
   // By itself: a member that stands still takes seconds not to answer.
-  useRepeated(async () => {
-    const told = await read<Agreed>('agreement').catch(() => undefined)
+  usePolling(async () => {
+    const told = await read<AgreementReport>('agreement').catch(() => undefined)
     setAgreed(told)
     const asked = told?.views.reduce((sum, { observers }) => sum + observers.length, 0)
     return everyMs(asked ?? 0)
   })
   // While it answers: afterwards these are the way to go on.
-  useRepeated(async () => {
+  usePolling(async () => {
     const told = await read<Pages>('pages').catch(() => undefined)
     if (told) setPages(told)
     return told ? PAGES_EVERY_MS : 5_000
   })
-  useRepeated(async () => {
+  usePolling(async () => {
     setNow(Date.now())
     return 1_000
   })
   if (seen === undefined) {
     document.title = lost === undefined ? 'gyre' : 'gyre: no answer'
     if (lost === undefined) return <p role="status">Asking the member …</p>
-    return <NoAnswer status={undefined} ageMs={0} reason={lost} pages={pages} />
+    return <NoResponse status={undefined} ageMs={0} reason={lost} pages={pages} />
   }
   const { status, at } = seen
   const ageMs = Math.max(0, now - at)
   document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no answer'}`
-  const act = (next: Wish): void => setWish({ ...next })
+  const act = (next: ActionRequest): void => setWish({ ...next })
   return (
     <>
       <header>
         <h1>{status.cluster}</h1>
         {lost === undefined ? (
-          <Verdict status={status} act={act} />
+          <HealthSummary status={status} act={act} />
         ) : (
-          <NoAnswer status={status} ageMs={ageMs} reason={lost} pages={pages} />
+          <NoResponse status={status} ageMs={ageMs} reason={lost} pages={pages} />
         )}
         <p class="quiet">
-          As <Id id={status.id} /> sees it, {span(ageMs)} ago.{' '}
+          As <Id id={status.id} /> sees it, {formatDuration(ageMs)} ago.{' '}
           {lost === undefined && Object.keys(pages).length > 0 && (
             <>
               Look from: <Links status={status} pages={pages} />
@@ -89,7 +98,7 @@ function Page() {
         </div>
         <Rings status={status} />
         {agreed && <Agreement agreed={agreed} />}
-        <Actions status={status} wish={wish} />
+        <Actions status={status} request={wish} />
       </main>
     </>
   )

@@ -3,7 +3,7 @@ import { read, type MemberStatus, type RingStatus, type Status } from './data.ts
 import { Ids } from './id.tsx'
 import { columnOf } from './members.tsx'
 
-interface Outlook {
+interface PlanSummary {
   readonly moves: number
   readonly loads: Readonly<Record<string, number>>
 }
@@ -16,7 +16,7 @@ function WhatIf({ ring }: { readonly ring: RingStatus }) {
     if (id === '') return
     const path = `rings/${encodeURIComponent(ring.name)}/plan?remove=${encodeURIComponent(id)}`
     try {
-      const { moves, loads } = await read<Outlook>(path)
+      const { moves, loads } = await read<PlanSummary>(path)
       const most = Math.max(0, ...Object.values(loads))
       setOutlook(`${moves} slots would move; no member would have more than ${most}.`)
     } catch (error) {

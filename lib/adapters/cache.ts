@@ -50,7 +50,7 @@ export interface CacheOptions<T> {
 
 type Limit = 'loadTimeoutMs' | 'ttlMs' | 'copyMs' | 'max'
 
-const ROWS: OptionSpecs<Limit> = {
+const LIMIT_SPECS: OptionSpecs<Limit> = {
   loadTimeoutMs: { range: [1, 3_600_000], whole: true, default: 30_000 },
   ttlMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   copyMs: { range: [0, 60_000], whole: true, default: 1_000 },
@@ -72,7 +72,7 @@ export interface RingCache<T> {
 }
 
 /** Wraps a value, so that `undefined` can be cached, too. */
-interface Held<T> {
+interface Boxed<T> {
   readonly value: T
 }
 
@@ -100,7 +100,7 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     options,
   )
   const { load, name = 'cache', codec = json<T>() } = options
-  const { loadTimeoutMs, ttlMs, copyMs, max } = resolveOptions(ROWS, {
+  const { loadTimeoutMs, ttlMs, copyMs, max } = resolveOptions(LIMIT_SPECS, {
     loadTimeoutMs: options.loadTimeoutMs,
     ttlMs: options.ttlMs,
     copyMs: options.copyMs,
@@ -121,16 +121,16 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
       return error
     },
   }
-  const own = new LoadingCache<Held<T>>(ring.peers.clock, { max, ttlMs, timeout })
+  const own = new LoadingCache<Boxed<T>>(ring.peers.clock, { max, ttlMs, timeout })
   // As bytes: each caller gets a value of its own, and may change it.
   const copies = new LoadingCache<Uint8Array>(ring.peers.clock, { max, ttlMs: copyMs })
-  const answer: RouteHandler = async (request) => {
+  const handleGet: RouteHandler = async (request) => {
     const key = String(request.key)
-    const loadOwn = async (): Promise<Held<T>> => ({ value: await load(key) })
-    const held = own.peek(key) ?? (await whileWanted(request, own.get(key, loadOwn)))
+    const loadOwn = async (): Promise<Boxed<T>> => ({ value: await load(key) })
+    const held = own.peek(key) ?? (await untilAborted(request, own.get(key, loadOwn)))
     return codec.encode(held.value)
   }
-  ring.handle(get, answer, { idempotent: true })
+  ring.handle(get, handleGet, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
   ring.handle(drop, forget, { idempotent: true })
   // The owner in between may have changed them; and until a slot has gone, values still come to it.
@@ -146,22 +146,22 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   ring.on('invalidate', clear)
   return {
     async get(key) {
-      return codec.decode(await copies.get(key, () => ring.forward(get, key, NOTHING)))
+      return codec.decode(await copies.get(key, () => ring.forward(get, key, EMPTY_BODY)))
     },
     async delete(key) {
       copies.delete(key)
-      await ring.forward(drop, key, NOTHING)
+      await ring.forward(drop, key, EMPTY_BODY)
     },
   }
 }
 
-const NOTHING = new Uint8Array(0)
+const EMPTY_BODY = new Uint8Array(0)
 
 /**
  * Waits for a load until the caller gives up. Otherwise, abandoned requests for a key whose load hangs would
  * use up the route's `inFlightMax` and block all other keys.
  */
-function whileWanted<T>({ signal, own }: RoutedRequest, loading: Promise<T>): Promise<T> {
+function untilAborted<T>({ signal, own }: RoutedRequest, loading: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     // A handoff aborts the signal too, but then the caller still wants the value.
     signal.addEventListener('abort', () => own.moving.aborted || reject(signal.reason))
@@ -169,7 +169,7 @@ function whileWanted<T>({ signal, own }: RoutedRequest, loading: Promise<T>): Pr
   })
 }
 
-interface Kept<T> {
+interface CacheEntry<T> {
   readonly value: T
   readonly untilMs: number
 }
@@ -203,7 +203,7 @@ class LoadingCache<T extends object> {
   private readonly clock: RingClock
   private readonly timeout: LoadTimeout | undefined
   private readonly ttlMs: number
-  private readonly kept: LRU<Kept<T>>
+  private readonly entry: LRU<CacheEntry<T>>
   private readonly loads = new Map<string, Load<T>>()
 
   constructor(clock: RingClock, { max, ttlMs, timeout }: LoadingOptions) {
@@ -211,53 +211,53 @@ class LoadingCache<T extends object> {
     this.clock = clock
     this.ttlMs = ttlMs
     // The package's own time to live follows the wall clock, which jumps.
-    this.kept = new LRU(max)
+    this.entry = new LRU(max)
   }
 
   /** Keys of all values, those included that are being loaded. */
   get keys(): string[] {
-    return [...this.kept.keys(), ...this.loads.keys()]
+    return [...this.entry.keys(), ...this.loads.keys()]
   }
 
   /** The value, if it is here. */
   peek(key: string): T | undefined {
-    const kept = this.kept.get(key)
-    return kept !== undefined && this.clock.now() < kept.untilMs ? kept.value : undefined
+    const entry = this.entry.get(key)
+    return entry !== undefined && this.clock.now() < entry.untilMs ? entry.value : undefined
   }
 
   async get(key: string, load: () => Promise<T>): Promise<T> {
     for (;;) {
       const value = this.peek(key)
       if (value !== undefined) return value
-      const underWay = this.loads.get(key) ?? { value: undefined, isOutdated: false }
-      this.loads.set(key, underWay)
-      const loaded = await (underWay.value ??= this.attempt(key, underWay, load))
-      if (!underWay.isOutdated) return loaded
+      const pending = this.loads.get(key) ?? { value: undefined, isOutdated: false }
+      this.loads.set(key, pending)
+      const loaded = await (pending.value ??= this.attempt(key, pending, load))
+      if (!pending.isOutdated) return loaded
     }
   }
 
   delete(key: string): void {
-    this.kept.delete(key)
-    const underWay = this.loads.get(key)
-    if (underWay !== undefined) underWay.isOutdated = true
+    this.entry.delete(key)
+    const pending = this.loads.get(key)
+    if (pending !== undefined) pending.isOutdated = true
     this.loads.delete(key)
   }
 
   /** Calls `load` once. Whichever attempt settles first decides, even if it has timed out. */
-  private attempt(key: string, underWay: Load<T>, load: () => Promise<T>): Promise<T> {
+  private attempt(key: string, pending: Load<T>, load: () => Promise<T>): Promise<T> {
     const { clock, timeout } = this
     return new Promise((resolve, reject) => {
       const cancelTimer =
         timeout &&
         clock.after(timeout.ms, () => {
-          underWay.value = undefined
+          pending.value = undefined
           reject(timeout.report(key))
         })
-      const isCurrent = (): boolean => this.loads.get(key) === underWay
+      const isCurrent = (): boolean => this.loads.get(key) === pending
       const run = async (): Promise<T> => {
         try {
           const value = await load()
-          if (isCurrent()) this.kept.set(key, { value, untilMs: clock.now() + this.ttlMs })
+          if (isCurrent()) this.entry.set(key, { value, untilMs: clock.now() + this.ttlMs })
           return value
         } finally {
           cancelTimer?.()

@@ -23,7 +23,7 @@ const DUE_POLL_MS = 1_000
 const RUN_MEMORY_MS = 60_000
 const DUE_MEMORY_MS = 3_600_000
 /** Upper bound on the runs that are remembered. */
-const RUNS_MAX = 10_000
+const MAX_REMEMBERED_RUNS = 10_000
 
 /** A job that has at least one run in progress in this process. */
 interface ActiveJob {
@@ -37,57 +37,57 @@ interface ActiveJob {
 }
 
 /** Remembers which runs have begun on any member of a ring, and decides which member does the next one. */
-class JobRuns {
+class CronRunCoordinator {
   private readonly ring: ClusterRing
   /** Runs that have begun, by key, with the time at which each can be forgotten; the oldest first. */
-  private readonly begun = new Map<string, number>()
+  private readonly started = new Map<string, number>()
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
 
   constructor(ring: ClusterRing) {
     this.ring = ring
-    ring.peers.handle(RUN_BEGINS, (key) => (this.note(textOf(key)) ? YES : NO))
-    ring.peers.handle(RUN_REQUEST, async (key) => ((await this.allows(textOf(key))) ? YES : NO))
+    ring.peers.handle(RUN_BEGINS, (key) => (this.markStarted(textOf(key)) ? YES : NO))
+    ring.peers.handle(RUN_REQUEST, async (key) => ((await this.grantRun(textOf(key))) ? YES : NO))
     ring.peers.handle(RUN_DUE, (key) => (isDue(textOf(key)) ? YES : NO))
     ring.peers.handle(RUN_BLOCKED, (key) => (this.blocks(textOf(key)) ? YES : NO))
   }
 
   /** Resolves with whether the run with this key is for this process, once that is known. */
-  async isOurs(key: string): Promise<boolean> {
+  async shouldRunHere(key: string): Promise<boolean> {
     const { clock } = this.ring.peers
     const since = clock.now()
-    const job = this.active.get(nameOf(key))
+    const job = this.active.get(jobNameOf(key))
     if (job !== undefined) job.mayOverlap = true
-    while (!this.begun.has(key) && clock.now() < since + OWNER_WAIT_MS) {
-      if (await this.begin(key, 'here')) return true
-      if (clock.now() > since + CLOCK_SKEW_MS && (await this.mayDo(key))) {
+    while (!this.started.has(key) && clock.now() < since + OWNER_WAIT_MS) {
+      if (await this.tryStart(key, 'here')) return true
+      if (clock.now() > since + CLOCK_SKEW_MS && (await this.requestRun(key))) {
         void this.track(key)
         return true
       }
-      await this.pause(this.ring.owns(nameOf(key)) ? DUE_POLL_MS : POLL_MS)
+      await this.sleep(this.ring.owns(jobNameOf(key)) ? DUE_POLL_MS : POLL_MS)
     }
     return false
   }
 
   /** Records that a run in this process has finished, and releases its slot. */
   complete(key: string): void {
-    const job = this.active.get(nameOf(key))
+    const job = this.active.get(jobNameOf(key))
     if (job === undefined) return
     job.runs.get(key)?.()
     job.runs.delete(key)
-    if (job.runs.size === 0) this.active.delete(nameOf(key))
+    if (job.runs.size === 0) this.active.delete(jobNameOf(key))
   }
 
   /** Records that a run starts in this process. Resolves when node-cron reports its completion. */
   private track(key: string): Promise<void> {
-    const job = this.active.get(nameOf(key)) ?? { runs: new Map(), mayOverlap: false }
-    this.active.set(nameOf(key), job)
+    const job = this.active.get(jobNameOf(key)) ?? { runs: new Map(), mayOverlap: false }
+    this.active.set(jobNameOf(key), job)
     return new Promise((resolve) => void job.runs.set(key, resolve))
   }
 
   /** Whether a run in progress in this process must finish before the run with this key may start. */
   private blocks(key: string): boolean {
-    return this.active.get(nameOf(key))?.mayOverlap === false
+    return this.active.get(jobNameOf(key))?.mayOverlap === false
   }
 
   /**
@@ -100,21 +100,21 @@ class JobRuns {
       return answers.some((answer) => answer.length > 0)
     }
     if (!(await isBlocked())) return true
-    await this.pause(CLOCK_SKEW_MS)
+    await this.sleep(CLOCK_SKEW_MS)
     if (!(await isBlocked())) return true
-    this.note(key)
+    this.markStarted(key)
     return false
   }
 
-  private pause(ms: number): Promise<void> {
+  private sleep(ms: number): Promise<void> {
     return new Promise((resolve) => void this.ring.peers.clock.after(ms, resolve))
   }
 
   /** Whether another member may do a run of a job that we own. */
-  private async allows(key: string): Promise<boolean> {
-    if (!this.active.has(nameOf(key))) return this.begin(key, 'elsewhere')
+  private async grantRun(key: string): Promise<boolean> {
+    if (!this.active.has(jobNameOf(key))) return this.tryStart(key, 'elsewhere')
     // Our own node-cron has come to it, and has not asked: `noOverlap` skips it.
-    if (isDue(key, -CLOCK_SKEW_MS)) this.note(key)
+    if (isDue(key, -CLOCK_SKEW_MS)) this.markStarted(key)
     return false
   }
 
@@ -122,17 +122,20 @@ class JobRuns {
    * Asks the owner for a run: it may have got the name too late to know of it. If the owner has no jobs, the
    * first of the next members that has some does the run.
    */
-  private async mayDo(key: string): Promise<boolean> {
+  private async requestRun(key: string): Promise<boolean> {
     const { ring } = this
-    const owner = ring.owner(nameOf(key))?.member
+    const owner = ring.owner(jobNameOf(key))?.member
     if (owner === undefined || owner.isSelf) return false
-    for (const { id, isSelf } of [owner, ...ring.preferenceList(nameOf(key), ring.loads().size)]) {
+    for (const { id, isSelf } of [
+      owner,
+      ...ring.preferenceList(jobNameOf(key), ring.loads().size),
+    ]) {
       if (isSelf) break
       const asked = ring.peers.request(id, RUN_REQUEST, Buffer.from(key))
       const answer = await asked.catch(({ code }) => (code === 'NO_HANDLER' ? undefined : NO))
       if (answer !== undefined) return answer.length > 0
     }
-    return (await this.isUnblocked(key)) && this.isFirst(key)
+    return (await this.isUnblocked(key)) && this.announceRun(key)
   }
 
   /**
@@ -140,20 +143,20 @@ class JobRuns {
    * soon as that is decided. The slot is held until the other members know of the run or, if the run takes
    * place `here`, until it completes.
    */
-  private async begin(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
-    if (!this.ring.owns(nameOf(key))) return false
+  private async tryStart(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
+    if (!this.ring.owns(jobNameOf(key))) return false
     try {
       return await new Promise<boolean>((decide, fail) => {
         const holdSlot = async (): Promise<void> => {
           const starts =
-            (await this.isDueForMost(key)) &&
+            (await this.isDueForMajority(key)) &&
             (await this.isUnblocked(key)) &&
-            (await this.isFirst(key))
+            (await this.announceRun(key))
           const completed = starts && where === 'here' ? this.track(key) : undefined
           decide(starts)
           await completed
         }
-        this.ring.run(nameOf(key), holdSlot).catch(fail)
+        this.ring.run(jobNameOf(key), holdSlot).catch(fail)
       })
     } catch (error) {
       // The slot has just moved.
@@ -163,30 +166,30 @@ class JobRuns {
   }
 
   /** Whether it is not too early for a run: our own clock may be ahead. */
-  private async isDueForMost(key: string): Promise<boolean> {
-    if (this.begun.has(key) || !isDue(key)) return false
+  private async isDueForMajority(key: string): Promise<boolean> {
+    if (this.started.has(key) || !isDue(key)) return false
     const answers = await this.ring.peers.requestAll(RUN_DUE, Buffer.from(key))
     const early = answers.filter((answer) => answer.length === 0)
     return 2 * early.length <= answers.length
   }
 
   /** Announces a run to all members. Resolves with whether none knew of it. */
-  private async isFirst(key: string): Promise<boolean> {
-    if (this.note(key)) return false
+  private async announceRun(key: string): Promise<boolean> {
+    if (this.markStarted(key)) return false
     const known = await this.ring.peers.requestAll(RUN_BEGINS, Buffer.from(key))
     return known.every((answer) => answer.length === 0)
   }
 
   /** Remembers that a run has begun. Returns whether that was known. */
-  private note(key: string): boolean {
-    if (this.begun.has(key)) return true
+  private markStarted(key: string): boolean {
+    if (this.started.has(key)) return true
     const now = this.ring.peers.clock.now()
-    for (const [old, until] of this.begun) {
-      if (until > now && this.begun.size < RUNS_MAX) break
-      this.begun.delete(old)
+    for (const [old, until] of this.started) {
+      if (until > now && this.started.size < MAX_REMEMBERED_RUNS) break
+      this.started.delete(old)
     }
-    const dueMs = dueOf(key) + DUE_MEMORY_MS - Date.now()
-    this.begun.set(key, now + Math.max(RUN_MEMORY_MS, dueMs))
+    const dueMs = dueTimeOf(key) + DUE_MEMORY_MS - Date.now()
+    this.started.set(key, now + Math.max(RUN_MEMORY_MS, dueMs))
     return false
   }
 }
@@ -198,22 +201,22 @@ function textOf(key: Uint8Array): string {
 const TIME = /:(\d{4}-\d\d-\d\dT[\d:.]+Z)$/
 
 /** Name of a job: the key without the time of the run at its end, so that all its runs have one owner. */
-function nameOf(key: string): string {
+function jobNameOf(key: string): string {
   return key.replace(TIME, '')
 }
 
 /** Time at which a run is due, in milliseconds since 1970; 0: the key does not tell it. */
-function dueOf(key: string): number {
+function dueTimeOf(key: string): number {
   return Date.parse(TIME.exec(key)?.[1] ?? '') || 0
 }
 
 /** Whether a run is due by the clock of this machine, or will be within `withinMs`. */
 function isDue(key: string, withinMs: number = CLOCK_SKEW_MS): boolean {
-  return Date.now() + withinMs >= dueOf(key)
+  return Date.now() + withinMs >= dueTimeOf(key)
 }
 
 /** Runs by ring: all jobs of a ring share them. */
-const known = new WeakMap<ClusterRing, JobRuns>()
+const known = new WeakMap<ClusterRing, CronRunCoordinator>()
 
 /** A `RunCoordinator` for node-cron. */
 export interface RunsOnRing {
@@ -235,7 +238,7 @@ export interface RunsOnRing {
  * one in `majority` and `lease`.
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
-  const runs = known.get(ring) ?? new JobRuns(ring)
+  const runs = known.get(ring) ?? new CronRunCoordinator(ring)
   known.set(ring, runs)
-  return { shouldRun: (key) => runs.isOurs(key), onComplete: (key) => runs.complete(key) }
+  return { shouldRun: (key) => runs.shouldRunHere(key), onComplete: (key) => runs.complete(key) }
 }

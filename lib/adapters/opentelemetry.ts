@@ -61,7 +61,7 @@ function instrumentOf(meter: Meter, { type, help: description }: Family, name: s
  * A longer context is ignored: another member may send anything. Baggage may have 8,192 bytes by the
  * recommendation of the W3C, each of which becomes up to three here.
  */
-const CONTEXT_LENGTH_MAX = 32_768
+const MAX_CONTEXT_LENGTH = 32_768
 
 /**
  * Makes a span of each request, query and reliable message between members, and of each request that a ring
@@ -73,7 +73,7 @@ const CONTEXT_LENGTH_MAX = 32_768
  */
 export function traceMessages(): Tracing {
   const tracer = trace.getTracer('gyre')
-  const within = async <T>(
+  const inSpan = async <T>(
     kind: SpanKind,
     { topic, kind: what, peer }: TracedCall,
     parent: Context,
@@ -83,7 +83,7 @@ export function traceMessages(): Tracing {
     const span = tracer.startSpan(`${what} ${topic}`, { kind, attributes }, parent)
     const working = context.with(trace.setSpan(parent, span), work)
     void working
-      .catch((error: unknown) => fail(span, error))
+      .catch((error: unknown) => recordFailure(span, error))
       .finally(() => span.end())
       // What an exporter throws concerns no message.
       .catch(() => {})
@@ -91,11 +91,11 @@ export function traceMessages(): Tracing {
   }
   return {
     outgoing(about, call) {
-      return within(SpanKind.CLIENT, about, context.active(), () => {
+      return inSpan(SpanKind.CLIENT, about, context.active(), () => {
         const carrier: Record<string, string> = {}
         propagation.inject(context.active(), carrier)
         const text = new URLSearchParams(carrier).toString()
-        if (text.length <= CONTEXT_LENGTH_MAX) return call(text)
+        if (text.length <= MAX_CONTEXT_LENGTH) return call(text)
         // The spans stay together without it.
         delete carrier.baggage
         return call(new URLSearchParams(carrier).toString())
@@ -103,13 +103,13 @@ export function traceMessages(): Tracing {
     },
     incoming(about, text, handle) {
       const carrier =
-        text.length > CONTEXT_LENGTH_MAX ? {} : Object.fromEntries(new URLSearchParams(text))
-      return within(SpanKind.SERVER, about, propagation.extract(ROOT_CONTEXT, carrier), handle)
+        text.length > MAX_CONTEXT_LENGTH ? {} : Object.fromEntries(new URLSearchParams(text))
+      return inSpan(SpanKind.SERVER, about, propagation.extract(ROOT_CONTEXT, carrier), handle)
     },
   }
 }
 
-function fail(span: Span, error: unknown): void {
+function recordFailure(span: Span, error: unknown): void {
   const message = errorMessage(error)
   span.recordException(error instanceof Error ? error : message)
   span.setStatus({ code: SpanStatusCode.ERROR, message })

@@ -18,24 +18,24 @@ export interface AgentEvent {
 }
 
 /** Time for which an agent gathers the moves of a ring's slots: a death moves them in a dozen steps. */
-const MOVES_MS = 1_000
+const MERGE_WINDOW_MS = 1_000
 
 /** Log of an agent for people: a few lines for each thing that happens. */
 export class AgentLog {
-  private readonly say: (event: AgentEvent) => void
+  private readonly print: (event: AgentEvent) => void
   /** Moves of slots that are not told yet, by ring. */
   private readonly moves = new Map<unknown, AgentEvent>()
   private timer: NodeJS.Timeout | undefined
 
-  constructor(say: (event: AgentEvent) => void) {
-    this.say = say
+  constructor(print: (event: AgentEvent) => void) {
+    this.print = print
   }
 
-  tell(event: AgentEvent): void {
-    if (event.event === 'ring') this.gather(event)
+  add(event: AgentEvent): void {
+    if (event.event === 'ring') this.merge(event)
     else {
       if (event.event === 'left') this.end()
-      this.say(event)
+      this.print(event)
     }
   }
 
@@ -43,24 +43,24 @@ export class AgentLog {
   end(): void {
     clearTimeout(this.timer)
     this.timer = undefined
-    for (const event of this.moves.values()) this.say(event)
+    for (const event of this.moves.values()) this.print(event)
     this.moves.clear()
   }
 
-  private gather(event: AgentEvent): void {
+  private merge(event: AgentEvent): void {
     const before = this.moves.get(event.ring)
     const sum = (of: 'gained' | 'lost'): number => Number(before?.[of] ?? 0) + Number(event[of])
     this.moves.set(event.ring, { ...event, gained: sum('gained'), lost: sum('lost') })
-    this.timer ??= setTimeout(() => this.end(), MOVES_MS)
+    this.timer ??= setTimeout(() => this.end(), MERGE_WINDOW_MS)
   }
 }
 
 /** An event as a line for people. */
-export function sentence(id: string, event: AgentEvent): string {
-  return printable(`${new Date().toISOString()} ${id} ${saying(event)}`)
+export function formatLine(id: string, event: AgentEvent): string {
+  return printable(`${new Date().toISOString()} ${id} ${describeEvent(event)}`)
 }
 
-function saying(event: AgentEvent): string {
+function describeEvent(event: AgentEvent): string {
   switch (event.event) {
     case 'ready':
       return `is ready at ${event.endpoint}, sees ${event.members} live`

@@ -8,7 +8,7 @@ import {
   gatherReplies,
   readStatus,
 } from '../cluster/index.js'
-import { AskedMember } from './admin/member-client.js'
+import { MemberClient } from './admin/member-client.js'
 
 /** Flags of the commands that ask a member over its own port, or its page. */
 export const MEMBER_FLAGS = {
@@ -21,10 +21,10 @@ export const MEMBER_FLAGS = {
 export const JSON_FLAGS = { ...MEMBER_FLAGS, json: { type: 'boolean' } } as const
 
 /** Members that are asked at one time. */
-const AT_ONCE = 32
+const MAX_CONCURRENT_REQUESTS = 32
 
 /** Answers of the members of a cluster. */
-export interface ClusterAnswers<T> {
+export interface ClusterStatuses<T> {
   /** The member that was asked first. */
   readonly first: ClusterStatus
   /** The parts of the answers that are kept, that of the first included. */
@@ -34,18 +34,18 @@ export interface ClusterAnswers<T> {
 }
 
 /** Reads a status as a page tells it: that of an earlier release has fewer fields. */
-function fromPage(status: ClusterStatus): ClusterStatus {
+function normaliseStatus(status: ClusterStatus): ClusterStatus {
   return readStatus(Buffer.from(JSON.stringify(status)), status.id)
 }
 
 /** The status of a member. @throws GyreError as `AskedMember.ask` */
-export async function statusFrom(
-  member: AskedMember,
-  ours: OutsideOptions,
+export async function fetchStatus(
+  member: MemberClient,
+  options: OutsideOptions,
 ): Promise<ClusterStatus> {
-  const ask = (endpoint: Endpoint): Promise<ClusterStatus> => askStatus(endpoint, ours)
+  const ask = (endpoint: Endpoint): Promise<ClusterStatus> => askStatus(endpoint, options)
   const status = await member.ask(ask, 'status', 'members')
-  return member.isPage ? fromPage(status) : status
+  return member.isAdminServer ? normaliseStatus(status) : status
 }
 
 /** The status of a member, or why there is none, as a page tells it. */
@@ -59,35 +59,37 @@ interface PageStatus {
  * Asks a member for its status and, with `isForAll`, all others that it knows to be alive. `keep` takes what
  * is needed of each status: a thousand whole ones would take 165 MB.
  */
-export async function askAll<T>(
-  member: AskedMember,
-  ours: OutsideOptions,
-  isForAll: boolean,
+export async function fetchStatuses<T>(
+  member: MemberClient,
+  options: OutsideOptions,
+  includeOthers: boolean,
   keep: (status: ClusterStatus) => T,
-): Promise<ClusterAnswers<T>> {
-  const first = await statusFrom(member, ours)
+): Promise<ClusterStatuses<T>> {
+  const first = await fetchStatus(member, options)
   const [all, silent]: [T[], string[]] = [[keep(first)], []]
-  if (member.isPage) {
+  if (member.isAdminServer) {
     // Behind a page members ask each other: this host may not reach them, nor have their keys.
-    const answers = isForAll ? ((await member.page.get('cluster')) as readonly PageStatus[]) : []
+    const answers = includeOthers
+      ? ((await member.admin.get('cluster')) as readonly PageStatus[])
+      : []
     for (const { member: id, status, error } of answers) {
       if (status === undefined) silent.push(`${id}: ${error}`)
-      else if (id !== first.id) all.push(keep(fromPage(status)))
+      else if (id !== first.id) all.push(keep(normaliseStatus(status)))
     }
     return { first, all, silent }
   }
   const own = await member.endpoint()
   const asked = first.members.filter(({ id, state }) => {
-    return isForAll && state === 'alive' && id !== first.id
+    return includeOthers && state === 'alive' && id !== first.id
   })
   const askOther = async ({ id, endpoint }: MemberStatus): Promise<void> => {
     // Another member may reach it where this host does not.
-    const status = await askStatus(endpoint, ours).catch((error: unknown) => {
+    const status = await askStatus(endpoint, options).catch((error: unknown) => {
       const why = (): void => void silent.push(`${id}: ${errorMessage(error)}`)
-      return askStatus(own, ours, id).catch(why)
+      return askStatus(own, options, id).catch(why)
     })
     if (status) all.push(keep(status))
   }
-  for await (const _ of gatherReplies(asked, askOther, AT_ONCE, () => {}));
+  for await (const _ of gatherReplies(asked, askOther, MAX_CONCURRENT_REQUESTS, () => {}));
   return { first, all, silent }
 }

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../cluster/index.js'
 import { PROFILES } from '../core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
-import { Page, placeIn } from './admin/admin-client.js'
+import { AdminClient, addressFrom } from './admin/admin-client.js'
 
 export const COMPLETION_HELP = `gyre completion SHELL — have bash, zsh or fish complete these commands
 
@@ -53,16 +53,16 @@ export async function completion(
 /** With this argument the scripts ask for the ids of members. */
 const IDS = 'ids'
 /** Time-out of the page that knows them: a person waits. */
-const IDS_MS = 1_000
+const IDS_TIMEOUT_MS = 1_000
 /** Ids that shells take as they are. They would run others, such as `$(…)`, as programs. */
-const PLAIN = /^[\w.:@+-]+$/
+const SHELL_SAFE = /^[\w.:@+-]+$/
 
 /** Prints the ids of members, one a line. Without a page there are none. */
 async function printIds(terminal: Terminal): Promise<number> {
-  const page = new Page({ url: placeIn({}), answerMs: IDS_MS })
-  const told = await page.get('status').catch(() => ({ members: [] }))
-  for (const { id } of (told as Pick<ClusterStatus, 'members'>).members) {
-    if (PLAIN.test(id)) terminal.out(id)
+  const page = new AdminClient({ url: addressFrom({}), timeoutMs: IDS_TIMEOUT_MS })
+  const status = await page.get('status').catch(() => ({ members: [] }))
+  for (const { id } of (status as Pick<ClusterStatus, 'members'>).members) {
+    if (SHELL_SAFE.test(id)) terminal.out(id)
   }
   return 0
 }
@@ -114,17 +114,20 @@ async function allWords(commands: Commands): Promise<Words> {
   const takingIds: string[] = []
   for (const name of Object.keys(commands)) {
     const help =
-      name === 'help' || name === 'version' ? '' : await linesFrom(commands[name], '--help')
+      name === 'help' || name === 'version' ? '' : await captureOutput(commands[name], '--help')
     after.set(name, wordsIn(name, help))
     if (/^gyre .*\bID\b.* — /.test(help)) takingIds.push(name)
   }
-  const list = await linesFrom(commands.sim, 'list')
+  const list = await captureOutput(commands.sim, 'list')
   const scenarios = [...list.matchAll(/^ {2}([a-z][\w-]*) {2}/gm)].map(([, name]) => name)
   return { after, takingIds, scenarios }
 }
 
 /** Output of a command. */
-async function linesFrom(command: Commands[string], ...args: readonly string[]): Promise<string> {
+async function captureOutput(
+  command: Commands[string],
+  ...args: readonly string[]
+): Promise<string> {
   const lines: string[] = []
   const listener = { out: (line: string) => void lines.push(line) } as unknown as Terminal
   await command(args, listener)

@@ -15,7 +15,7 @@ import { EXPLAIN_HELP, explain } from './explain.js'
 import { LINKS_HELP, links } from './links.js'
 import { STATUS_HELP, status } from './status.js'
 import { TOP_HELP, top } from './top.js'
-import { helpOf, operate, VERBS } from './admin/admin-commands.js'
+import { helpOf, runAdminCommand, ADMIN_COMMANDS } from './admin/admin-commands.js'
 import { monitor, MONITOR_HELP } from './admin/monitor.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
@@ -43,14 +43,16 @@ Any member can be asked over its own port (--member HOST:PORT), or over its page
 Members that serve a page (--observe) can be asked there (--member, with the page's port):
 
   gyre monitor${' '.repeat(18)}what happens, as it happens
-${Object.entries(VERBS)
-  .map(([name, { takes, says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`)
+${Object.entries(ADMIN_COMMANDS)
+  .map(
+    ([name, { usage: takes, summary: says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`,
+  )
   .join('\n')}`
 
 type Command = Commands[string]
 
-const verbs = Object.keys(VERBS).map((name): [string, Command] => {
-  return [name, withHelp(helpOf(name), (args, terminal) => operate(name, args, terminal))]
+const verbs = Object.keys(ADMIN_COMMANDS).map((name): [string, Command] => {
+  return [name, withHelp(helpOf(name), (args, terminal) => runAdminCommand(name, args, terminal))]
 })
 
 const COMMANDS: Commands = {
@@ -71,16 +73,16 @@ const COMMANDS: Commands = {
   monitor: withHelp(MONITOR_HELP, monitor),
   ...Object.fromEntries(verbs),
   completion: withHelp(COMPLETION_HELP, (args, terminal) => completion(COMMANDS, args, terminal)),
-  help: show(HELP),
-  version: show(version()),
+  help: printText(HELP),
+  version: printText(version()),
 }
 
 /** Other names of commands; and the processes that `gyre demo` starts. */
 const HIDDEN: Commands = {
-  '--help': show(HELP),
-  '-h': show(HELP),
-  '--version': show(version()),
-  '-v': show(version()),
+  '--help': printText(HELP),
+  '-h': printText(HELP),
+  '--version': printText(version()),
+  '-v': printText(version()),
   'demo-member': demoMember,
 }
 
@@ -96,12 +98,12 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
     }
     return await all[name](rest, terminal)
   } catch (error) {
-    return tell(error, terminal, Object.hasOwn(COMMANDS, name) ? `${name} --help` : 'help')
+    return reportError(error, terminal, Object.hasOwn(COMMANDS, name) ? `${name} --help` : 'help')
   }
 }
 
 /** `help`: the command that says how it is done. */
-function tell(error: unknown, terminal: Terminal, help: string): number {
+function reportError(error: unknown, terminal: Terminal, help: string): number {
   if (error instanceof UsageError) {
     terminal.err(`gyre: ${error.message} (see 'gyre ${help}')`)
     return EXIT_USAGE
@@ -122,7 +124,7 @@ function withHelp(help: string, command: Command): Command {
   }
 }
 
-function show(text: string): Command {
+function printText(text: string): Command {
   return async (_args, terminal) => {
     terminal.out(text)
     return 0

@@ -14,8 +14,8 @@ import { ownAddresses } from '../runtime/index.js'
 import { seedsOf, withDefaultPort } from '../discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
 import { bindUdp } from '../transport/index.js'
-import { endpointIn } from './flag-errors.js'
-import { OPEN_HELP, outsideOptions } from './key-files.js'
+import { parseEndpointFlag } from './flag-errors.js'
+import { UNAUTHENTICATED_WARNING, outsideOptions } from './key-files.js'
 
 export const DOCTOR_HELP = `gyre doctor — find out why a member does not join, or is called dead
 
@@ -34,25 +34,25 @@ const FLAGS = {
 } as const
 
 /** Members that are looked at. */
-const ASKED_MAX = 16
+const MAX_CHECKED_MEMBERS = 16
 /** The default of `mtuBytes`, and a length that every network carries. */
 const [LONG, SHORT] = [1_400, 500]
 /** Clocks that differ by more are worth a word; members refuse each other only from a day on. */
-const CLOCKS_MS = 60_000
+const MAX_CLOCK_SKEW_MS = 60_000
 
 /** A fault, and what to do about it. */
-type Advice = readonly [wrong: string, help?: string]
+type Finding = readonly [wrong: string, help?: string]
 
 /** Says what is well and what is wrong. */
 class DoctorReport {
-  isWell = true
+  hasPassed = true
   private readonly terminal: Terminal
 
   constructor(terminal: Terminal) {
     this.terminal = terminal
   }
 
-  well(what: string): void {
+  pass(what: string): void {
     this.terminal.out(printable(`ok     ${what}`))
   }
 
@@ -61,8 +61,8 @@ class DoctorReport {
     this.terminal.out(printable(`note   ${what}`))
   }
 
-  wrong([what, help]: Advice): void {
-    this.isWell = false
+  fail([what, help]: Finding): void {
+    this.hasPassed = false
     this.terminal.out(printable(`WRONG  ${what}`))
     if (help !== undefined) this.terminal.out(printable(`       ${help}`))
   }
@@ -73,41 +73,41 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
   const values = parseFlags(args, FLAGS)
   const report = new DoctorReport(terminal)
   const file = values['key-file']
-  const ours = outsideOptions(values)
+  const options = outsideOptions(values)
   if (file !== undefined) checkMode(file, report)
-  const bind = values.bind === undefined ? undefined : endpointIn('bind', values.bind)
+  const bind = values.bind === undefined ? undefined : parseEndpointFlag('bind', values.bind)
   if (bind !== undefined) await checkPort(bind, report)
   const { endpoints, failures } = await seedsOf((values.seed ?? []).map(withDefaultPort)).find()
   for (const { message } of failures) {
-    report.wrong([message, 'correct the seed, or the service that knows it'])
+    report.fail([message, 'correct the seed, or the service that knows it'])
   }
   let isTried = false
-  for (const endpoint of endpoints.slice(0, ASKED_MAX)) {
-    const status = await checkMember(endpoint, ours, report)
-    if (status && !isTried) await checkReached(endpoint, status, bind, ours, report)
+  for (const endpoint of endpoints.slice(0, MAX_CHECKED_MEMBERS)) {
+    const status = await checkMember(endpoint, options, report)
+    if (status && !isTried) await checkReached(endpoint, status, bind, options, report)
     isTried ||= status !== undefined
   }
   if (endpoints.length === 0) {
-    report.wrong(['there is no address of another member', 'give one with --seed'])
+    report.fail(['there is no address of another member', 'give one with --seed'])
   }
-  return report.isWell ? 0 : 1
+  return report.hasPassed ? 0 : 1
 }
 
 function checkMode(file: string, report: DoctorReport): void {
   const mode = permissiveMode(statSync(file), process.platform)
-  if (mode === undefined) report.well(`${file} is not readable for all`)
-  else report.wrong([`all users can read ${file} (mode ${mode})`, `chmod 600 ${file}`])
+  if (mode === undefined) report.pass(`${file} is not readable for all`)
+  else report.fail([`all users can read ${file} (mode ${mode})`, `chmod 600 ${file}`])
 }
 
 async function checkPort(bind: Endpoint, report: DoctorReport): Promise<void> {
   try {
     await (await bindUdp(bind)).close()
-    report.well(`${bind} is free, for UDP and TCP`)
+    report.pass(`${bind} is free, for UDP and TCP`)
   } catch (error) {
     const { code } = (error as GyreError).cause as NodeJS.ErrnoException
     if (code === 'EADDRINUSE')
-      return report.well(`${bind} is in use: by the member, if it runs already`)
-    report.wrong([
+      return report.pass(`${bind} is in use: by the member, if it runs already`)
+    report.fail([
       errorMessage(error),
       'choose an address of this machine, and another port above 1,023',
     ])
@@ -116,44 +116,44 @@ async function checkPort(bind: Endpoint, report: DoctorReport): Promise<void> {
 
 async function checkMember(
   at: Endpoint,
-  ours: OutsideOptions,
+  options: OutsideOptions,
   report: DoctorReport,
 ): Promise<ClusterStatus | undefined> {
-  const status = await askStatus(at, ours).catch((error: GyreError) => error)
+  const status = await askStatus(at, options).catch((error: GyreError) => error)
   if (status instanceof Error) {
-    report.wrong(adviceFor(at, status, ours))
+    report.fail(adviceFor(at, status, options))
     return undefined
   }
   const { id, cluster, members, timeMs, open } = status
-  if (cluster !== ours.cluster) {
-    report.wrong([
+  if (cluster !== options.cluster) {
+    report.fail([
       `${at} belongs to the cluster ${cluster}`,
       `give --cluster ${shellQuote(cluster)}`,
     ])
     return undefined
   }
   const live = members.filter(({ state }) => state === 'alive').length
-  report.well(`${at} is ${id}; live members: ${live}`)
-  if (open) report.note(`${id} is open to the network: ${OPEN_HELP}`)
+  report.pass(`${at} is ${id}; live members: ${live}`)
+  if (open) report.note(`${id} is open to the network: ${UNAUTHENTICATED_WARNING}`)
   const apartMs = Math.abs(timeMs - Date.now())
-  if (apartMs > CLOCKS_MS) {
+  if (apartMs > MAX_CLOCK_SKEW_MS) {
     const apart = `its clock and ours are ${Math.round(apartMs / 1_000)} s apart`
-    report.wrong([apart, 'set them by NTP: a day is too much'])
+    report.fail([apart, 'set them by NTP: a day is too much'])
   }
-  await checkDatagrams(at, id, ours, report)
+  await checkDatagrams(at, id, options, report)
   return status
 }
 
 async function checkDatagrams(
   at: Endpoint,
   id: string,
-  ours: OutsideOptions,
+  options: OutsideOptions,
   report: DoctorReport,
 ): Promise<void> {
-  const tripMs = await askPing(at, ours, id, LONG)
-  if (tripMs !== undefined) return report.well(`${at} answers over UDP in ${tripMs.toFixed(1)} ms`)
-  const isShort = (await askPing(at, ours, id, SHORT)) !== undefined
-  report.wrong(
+  const tripMs = await askPing(at, options, id, LONG)
+  if (tripMs !== undefined) return report.pass(`${at} answers over UDP in ${tripMs.toFixed(1)} ms`)
+  const isShort = (await askPing(at, options, id, SHORT)) !== undefined
+  report.fail(
     isShort
       ? [`${at}: datagrams of ${LONG} bytes are lost`, 'set protocol: { mtuBytes } to what arrives']
       : [`${at} does not answer over UDP`, 'open its port for UDP in both directions'],
@@ -165,7 +165,7 @@ async function checkReached(
   at: Endpoint,
   { id: asked, members }: ClusterStatus,
   bind: Endpoint | undefined,
-  ours: OutsideOptions,
+  options: OutsideOptions,
   report: DoctorReport,
 ): Promise<void> {
   const ips = ownAddresses()
@@ -173,23 +173,23 @@ async function checkReached(
     const { ip } = splitEndpoint(endpoint)
     return state === 'alive' && (ips.includes(ip) || ip === '::1' || ip.startsWith('127.'))
   })
-  for (const { id, endpoint } of here.slice(0, ASKED_MAX)) {
-    const status = await askStatus(endpoint, ours).catch(() => undefined)
+  for (const { id, endpoint } of here.slice(0, MAX_CHECKED_MEMBERS)) {
+    const status = await askStatus(endpoint, options).catch(() => undefined)
     const faults = status?.faults.filter(({ member }) => member === id) ?? []
-    for (const { sentence } of faults) report.wrong([`${id}: ${sentence}`])
-    if (status?.reached && faults.length === 0) report.well(`others reach ${id} at ${endpoint}`)
+    for (const { sentence } of faults) report.fail([`${id}: ${sentence}`])
+    if (status?.reached && faults.length === 0) report.pass(`others reach ${id} at ${endpoint}`)
   }
   if (here.length > 0 || bind === undefined) return
   const { port } = splitEndpoint(bind)
-  const reached = port && (await askDialBack(at, ours, bind).catch(() => undefined))
+  const reached = port && (await askDialBack(at, options, bind).catch(() => undefined))
   if (!reached) return
   for (const [isOpen, kind] of [
     [reached.datagrams, 'UDP'],
     [reached.streams, 'TCP'],
   ] as const) {
-    if (isOpen) report.well(`${asked} reaches port ${port} of this host over ${kind}`)
+    if (isOpen) report.pass(`${asked} reaches port ${port} of this host over ${kind}`)
     else
-      report.wrong([
+      report.fail([
         `${asked} does not reach port ${port} of this host over ${kind}`,
         `open it for ${kind}`,
       ])
@@ -200,7 +200,7 @@ async function checkReached(
 const LOCAL_NETWORK =
   'or allow this terminal under System Settings, Privacy & Security, Local Network'
 
-function adviceFor(at: Endpoint, error: GyreError, { cluster }: OutsideOptions): Advice {
+function adviceFor(at: Endpoint, error: GyreError, { cluster }: OutsideOptions): Finding {
   if (error.code !== 'SEED_UNREACHED') {
     return [errorMessage(error), `give the member's --cluster (now: ${cluster}) and --key-file`]
   }

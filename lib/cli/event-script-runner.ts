@@ -2,38 +2,38 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
 /** Upper bound on events that wait for their turn; more of them push out the oldest. */
-const WAITING_MAX = 100
+const MAX_QUEUED_EVENTS = 100
 
 /** Time-out of the program for one event. */
-const EVENT_MS = 5_000
+const SCRIPT_TIMEOUT_MS = 5_000
 
-interface Named {
+interface ScriptEvent {
   readonly event: string
   readonly [detail: string]: unknown
 }
 
 /** Runs a program for each event, one after the other, with the event as JSON on its standard input. */
-export class EventScript {
+export class EventScriptRunner {
   private readonly path: string
-  private readonly waiting: Named[] = []
+  private readonly waiting: ScriptEvent[] = []
   private readonly failed: (why: string) => void
   private running: Promise<void> | undefined
   /** Events that were pushed out since that was last said. */
-  private missed = 0
+  private dropped = 0
   private readonly timeoutMs: number
 
   /** `failed` is called when the program has failed, with the reason. */
-  constructor(path: string, failed: (why: string) => void, timeoutMs: number = EVENT_MS) {
+  constructor(path: string, failed: (why: string) => void, timeoutMs: number = SCRIPT_TIMEOUT_MS) {
     this.failed = failed
     this.path = path
     this.timeoutMs = timeoutMs
   }
 
   /** `event.event` names it, also in the environment variable `GYRE_EVENT`. */
-  tell(event: Named): void {
-    if (this.waiting.push(event) > WAITING_MAX) {
+  enqueue(event: ScriptEvent): void {
+    if (this.waiting.push(event) > MAX_QUEUED_EVENTS) {
       this.waiting.shift()
-      this.missed++
+      this.dropped++
     }
     this.running ??= this.runAll()
   }
@@ -47,19 +47,20 @@ export class EventScript {
   private async runAll(): Promise<void> {
     for (let event = this.waiting.shift(); event; event = this.waiting.shift()) {
       await this.run(event)
-      if (this.missed > 0) this.failed(`${this.path} is slow: ${this.missed} events were left out`)
-      this.missed = 0
+      if (this.dropped > 0)
+        this.failed(`${this.path} is slow: ${this.dropped} events were left out`)
+      this.dropped = 0
     }
     this.running = undefined
   }
 
-  private async run(event: Named): Promise<void> {
-    const code = await this.codeFor(event).catch((error: Error) => error.message)
+  private async run(event: ScriptEvent): Promise<void> {
+    const code = await this.spawnScript(event).catch((error: Error) => error.message)
     if (code !== 0) this.failed(`${this.path} has failed for ${event.event}: ${code ?? 'killed'}`)
   }
 
   /** Resolves with the program's exit code; null: it was killed. */
-  private async codeFor(event: Named): Promise<number | null> {
+  private async spawnScript(event: ScriptEvent): Promise<number | null> {
     const env = { ...process.env, GYRE_EVENT: event.event }
     const input = `${JSON.stringify(event)}\n`
     const limits = { timeout: this.timeoutMs, killSignal: 'SIGKILL' } as const

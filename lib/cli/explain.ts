@@ -1,17 +1,17 @@
 import { JSON_FLAGS } from './cluster-status.js'
 import { jsonLine, printable } from '../base/printable.js'
 import { askExplanation } from '../cluster/index.js'
-import { type Terminal, noPositionals, parse, spanSaid } from '../terminal/index.js'
+import { type Terminal, rejectPositionals, parse, formatDuration } from '../terminal/index.js'
 import type { Explanation, MemberEvent } from '../index.js'
 import { outsideOptions } from './key-files.js'
-import { AskedMember } from './admin/member-client.js'
-import { PLACE_HELP, placeIn } from './admin/admin-client.js'
-import { part } from './admin/admin-commands.js'
+import { MemberClient } from './admin/member-client.js'
+import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { encodeSegment } from './admin/admin-commands.js'
 
 export const EXPLAIN_HELP: string = `gyre explain [ID] — why a member has its state, as another one sees it
 
   ID                    the member to explain (default the one that is asked)
-${PLACE_HELP}
+${ADDRESS_HELP}
   --key-file FILE       the cluster's keys, one a line, if it has any
   --cluster NAME        the cluster's name (default gyre)
   --json                one JSON object`
@@ -20,12 +20,12 @@ ${PLACE_HELP}
 export async function explain(args: readonly string[], terminal: Terminal): Promise<number> {
   const { values, positionals } = parse(args, JSON_FLAGS)
   const [about = '', ...others] = positionals
-  noPositionals(others)
-  const ours = outsideOptions(values, terminal)
-  const member = new AskedMember(placeIn(values))
+  rejectPositionals(others)
+  const options = outsideOptions(values, terminal)
+  const member = new MemberClient(addressFrom(values))
   const explanation = await member.ask(
-    (endpoint) => askExplanation(endpoint, ours, about),
-    `explain/${part(about)}`,
+    (endpoint) => askExplanation(endpoint, options, about),
+    `explain/${encodeSegment(about)}`,
     'events',
   )
   if (values.json) terminal.out(jsonLine(explanation))
@@ -47,14 +47,14 @@ export function explanationLines(explanation: Explanation): string[] {
   const earlier = events.length - EVENTS_SHOWN
   if (earlier > 0) lines.push(`  ${earlier} earlier events: --json has them`)
   const last = events.slice(-EVENTS_SHOWN)
-  const width = Math.max(...last.map(({ agoMs }) => agoSaid(agoMs).length))
+  const width = Math.max(...last.map(({ agoMs }) => formatAge(agoMs).length))
   return [...lines, ...last.map((event) => eventLine(event, width))]
 }
 
 const EVENTS_SHOWN = 12
 
 /** Signs of a fault, the surest first, and what they mean. */
-const SIGNS: readonly (readonly [MemberEvent['what'], string])[] = [
+const CAUSES: readonly (readonly [MemberEvent['what'], string])[] = [
   ['streams refused', 'its process has ended, its host lives'],
   ['stream unanswered', 'its machine or the network is down'],
   ['gave no answer', 'it gave no answer'],
@@ -64,17 +64,17 @@ const SIGNS: readonly (readonly [MemberEvent['what'], string])[] = [
 function reasonOf({ id, state, degraded, events }: Explanation): string {
   const began = events.findLast(({ what }) => what === 'declared faulty')
   const isSince = state === 'faulty' && began !== undefined
-  const standing = isSince ? `has been faulty for ${spanSaid(began.agoMs)}` : `is ${state}`
+  const standing = isSince ? `has been faulty for ${formatDuration(began.agoMs)}` : `is ${state}`
   const recent = events.slice(events.findLastIndex(({ what }) => what === 'answered') + 1)
-  const sign = SIGNS.find(([sought]) => recent.some(({ what }) => what === sought))
+  const sign = CAUSES.find(([sought]) => recent.some(({ what }) => what === sought))
   const isIll = state === 'faulty' || state === 'suspect'
   const why = isIll && sign !== undefined ? `: ${sign[1]}` : ''
   return `${id} ${standing}${degraded ? ', and says that it is slow' : ''}${why}`
 }
 
 /** A time in the past. What follows one after the other needs its milliseconds. */
-function agoSaid(ms: number): string {
-  return ms < 10_000 ? `${ms} ms` : spanSaid(ms)
+function formatAge(ms: number): string {
+  return ms < 10_000 ? `${ms} ms` : formatDuration(ms)
 }
 
 /** Stands for a member that the asked one does not know. */
@@ -83,5 +83,5 @@ const UNKNOWN = '?'
 function eventLine({ agoMs, what, by, rttMs }: MemberEvent, width: number): string {
   const isNamed = by !== undefined && by !== UNKNOWN
   const detail = isNamed ? `: ${by}` : rttMs !== undefined ? ` in ${rttMs} ms` : ''
-  return `  ${agoSaid(agoMs).padStart(width)} ago  ${what}${detail}`
+  return `  ${formatAge(agoMs).padStart(width)} ago  ${what}${detail}`
 }

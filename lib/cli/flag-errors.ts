@@ -50,14 +50,14 @@ export function messageWithFlag(error: GyreError): string {
  * The address in a flag; `localhost:7946` and `:7946` are on loopback, as without the flag.
  * @throws GyreError `BAD_ENDPOINT` with the flag's name
  */
-export function endpointIn(flag: string, text: string): Endpoint {
+export function parseEndpointFlag(flag: string, text: string): Endpoint {
   // Others could not reach loopback.
   const full = flag === 'advertise' ? text : withHost(text)
-  return named(flag, () => parseEndpoint(full))
+  return withFlagName(flag, () => parseEndpoint(full))
 }
 
 /** Reads the value of a flag; errors begin with the flag's name. */
-export function named<T>(flag: string, read: () => T): T {
+export function withFlagName<T>(flag: string, read: () => T): T {
   try {
     return read()
   } catch (cause) {

@@ -56,7 +56,7 @@ export async function init(
     if (existsSync(folder) && readdirSync(folder).length > 0) {
       throw new GyreError('BAD_OPTION', `${positionals[0]} is not empty`)
     }
-    fill(folder, name, gyre)
+    copyTemplate(folder, name, gyre)
   } catch (cause) {
     if (cause instanceof GyreError) throw cause
     const { code } = cause as NodeJS.ErrnoException
@@ -67,7 +67,7 @@ export async function init(
 }
 
 /** Copies the template, with the service's own name in it, and with that gyre. */
-function fill(folder: string, name: string, gyre: string): void {
+function copyTemplate(folder: string, name: string, gyre: string): void {
   const { version, files } = JSON.parse(
     readFileSync(join(gyre, 'package.json'), 'utf8'),
   ) as Manifest
@@ -117,18 +117,18 @@ function edit(file: string, change: (text: string) => string): void {
  * nor the build of an image would find that folder.
  */
 function pack(gyre: string, files: readonly string[], into: string): void {
-  const parcel = mkdtempSync(join(tmpdir(), 'gyre-init-'))
+  const staging = mkdtempSync(join(tmpdir(), 'gyre-init-'))
   try {
     const tops = new Set(files.map((path) => path.split('/')[0]))
     for (const top of [...tops, 'package.json', 'README.md', 'LICENSE']) {
-      copy(join(gyre, top), join(parcel, top))
+      copy(join(gyre, top), join(staging, top))
     }
     // It is built, and npm would warn of a script.
-    edit(join(parcel, 'package.json'), (text) => text.replace('"prepare":', '"_prepare":'))
+    edit(join(staging, 'package.json'), (text) => text.replace('"prepare":', '"_prepare":'))
     // Settings of the npm that may have started us, such as a workspace, are not meant for this one.
     const own = Object.entries(process.env).filter(([key]) => !/^npm_(?!config_cache$)/i.test(key))
     const { status, error, stderr } = spawnSync('npm', ['pack', '--ignore-scripts'], {
-      cwd: parcel,
+      cwd: staging,
       env: { ...Object.fromEntries(own), npm_config_pack_destination: into },
       shell: process.platform === 'win32',
     })
@@ -136,6 +136,6 @@ function pack(gyre: string, files: readonly string[], into: string): void {
     const why = error?.message ?? String(stderr)
     throw new GyreError('BAD_OPTION', `npm, which packs gyre for the service, failed: ${why}`)
   } finally {
-    rmSync(parcel, { recursive: true, force: true })
+    rmSync(staging, { recursive: true, force: true })
   }
 }

@@ -5,10 +5,10 @@ import { permissiveMode } from '../base/utf8.js'
 import type { OutsideOptions } from '../cluster/index.js'
 import { keyLines, parseKey } from '../encryption/index.js'
 import { type Terminal, UsageError, readText } from '../terminal/index.js'
-import { named } from './flag-errors.js'
+import { withFlagName } from './flag-errors.js'
 
 /** Advice for a cluster that processes without a key can join. */
-export const OPEN_HELP =
+export const UNAUTHENTICATED_WARNING =
   "any process that reaches a member can join: 'gyre keygen FILE', then --key-file FILE (docs/operations/operations.md)"
 
 /**
@@ -41,7 +41,7 @@ export function outsideOptions(
   const { cluster = 'gyre', 'key-file': file } = flags
   return {
     cluster,
-    keys: file === undefined ? [] : named('key-file', () => readKeys(file, terminal)),
+    keys: file === undefined ? [] : withFlagName('key-file', () => readKeys(file, terminal)),
   }
 }
 

@@ -2,7 +2,7 @@ import { type Stats, fstatSync } from 'node:fs'
 import { permissiveMode } from '../base/utf8.js'
 import { newIdentity, newKey } from '../index.js'
 import { SigningIdentity } from '../encryption/index.js'
-import { type Terminal, noPositionals, parse } from '../terminal/index.js'
+import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'
 import { writeSecret } from './key-files.js'
 
 export const KEYGEN_HELP = `gyre keygen [FILE] — make a new key for a cluster: 32 random bytes in base64
@@ -18,7 +18,7 @@ export async function keygen(
 ): Promise<number> {
   const { values, positionals } = parse(args, { identity: { type: 'boolean' } })
   const [file, ...others] = positionals
-  noPositionals(others)
+  rejectPositionals(others)
   const secret = values.identity ? newIdentity() : newKey()
   const comment = values.identity ? [`# public ${new SigningIdentity({ secret }).publicKey}`] : []
   if (file === undefined) {

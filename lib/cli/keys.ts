@@ -1,10 +1,10 @@
 import { jsonLine, printable } from '../base/printable.js'
 import { type ClusterStatus, type KeyDeed, askKeyChange } from '../cluster/index.js'
 import { parseKey } from '../encryption/index.js'
-import { type Terminal, UsageError, noPositionals, parse, table } from '../terminal/index.js'
-import { AskedMember } from './admin/member-client.js'
-import { PLACE_HELP, placeIn } from './admin/admin-client.js'
-import { MEMBER_FLAGS, type ClusterAnswers, askAll } from './cluster-status.js'
+import { type Terminal, UsageError, rejectPositionals, parse, table } from '../terminal/index.js'
+import { MemberClient } from './admin/member-client.js'
+import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { MEMBER_FLAGS, type ClusterStatuses, fetchStatuses } from './cluster-status.js'
 import { outsideOptions, readSecrets, checkKey } from './key-files.js'
 
 export const KEYS_HELP: string = `gyre keys — list and change the keys of a running cluster
@@ -15,7 +15,7 @@ export const KEYS_HELP: string = `gyre keys — list and change the keys of a ru
   gyre keys use         have all members encrypt with it; they still understand the others
   gyre keys remove      have all members forget a key that is not in use
 
-${PLACE_HELP}
+${ADDRESS_HELP}
   --key-file FILE       the cluster's present keys, one a line
   --new-key-file FILE   the key to rotate to, install, use or remove (gyre keygen FILE)
                         after a change put the key in use first in the members' key files
@@ -45,30 +45,33 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
   if (verb !== 'list' && !Object.hasOwn(DONE, verb)) {
     throw new UsageError(`keys: expected list, rotate, install, use or remove, got '${verb}'`)
   }
-  noPositionals(others)
+  rejectPositionals(others)
   const needed = (flag: 'key-file' | 'new-key-file'): string => {
     const value = values[flag]
     if (value === undefined) throw new UsageError(`keys ${verb}: expected --${flag}`)
     return value
   }
-  const member = new AskedMember(placeIn(values))
+  const member = new MemberClient(addressFrom(values))
   needed('key-file')
-  const ours = outsideOptions(values, terminal)
+  const options = outsideOptions(values, terminal)
   if (verb === 'list') {
-    const known = await askAll(member, ours, true, (one) => ({ id: one.id, keys: one.keys }))
+    const known = await fetchStatuses(member, options, true, (one) => ({
+      id: one.id,
+      keys: one.keys,
+    }))
     return list(known, values.json === true, terminal)
   }
   const [given] = readSecrets(needed('new-key-file'), terminal)
   checkKey(needed('new-key-file'), given)
   const { force = false } = values
-  await member.act((endpoint) => askKeyChange(endpoint, ours, verb as KeyDeed, given, force))
+  await member.act((endpoint) => askKeyChange(endpoint, options, verb as KeyDeed, given, force))
   terminal.out(`${DONE[verb as KeyDeed]} ${parseKey(given).id}`)
   return 0
 }
 
 /** Prints who has which key. Returns the exit code: 1 unless all members use the same one. */
 function list(
-  { all, silent }: ClusterAnswers<Pick<ClusterStatus, 'id' | 'keys'>>,
+  { all, silent }: ClusterStatuses<Pick<ClusterStatus, 'id' | 'keys'>>,
   json: boolean,
   terminal: Terminal,
 ): number {

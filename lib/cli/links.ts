@@ -1,15 +1,15 @@
 import { jsonLine, printable } from '../base/printable.js'
 import type { ClusterStatus, NetworkFault } from '../cluster/index.js'
 import { type Terminal, parseFlags, table } from '../terminal/index.js'
-import { JSON_FLAGS, askAll } from './cluster-status.js'
+import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './key-files.js'
-import { AskedMember } from './admin/member-client.js'
-import { PLACE_HELP, placeIn } from './admin/admin-client.js'
-import { summaryOf, troubleLines } from './status-summary.js'
+import { MemberClient } from './admin/member-client.js'
+import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { summaryOf, problemLines } from './status-summary.js'
 
 export const LINKS_HELP: string = `gyre links — which members reach each other, and how
 
-${PLACE_HELP}
+${ADDRESS_HELP}
   --key-file FILE       the cluster's keys, one a line, if it has any
   --cluster NAME        the cluster's name (default gyre)
   --json                one JSON object for each member that was asked
@@ -21,21 +21,21 @@ ${PLACE_HELP}
 Of more than 16 members only those are shown that are not reached by all.`
 
 /** How a member reaches others for which it tells a fault. */
-const WAYS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
+const PATH_LABELS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
   NO_DATAGRAMS: 'TCP only',
   NO_STREAMS: 'detour',
   NOT_REACHED: 'if it calls',
 }
-const COLUMNS_MAX = 16
+const MAX_COLUMNS = 16
 
 /** `gyre links`. Resolves with the exit code: 1 if two members do not reach each other. */
 export async function links(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, JSON_FLAGS)
-  const ours = outsideOptions(values, terminal)
-  const member = new AskedMember(placeIn(values))
-  const { all: asked, silent } = await askAll(member, ours, true, (one) => {
+  const options = outsideOptions(values, terminal)
+  const member = new MemberClient(addressFrom(values))
+  const { all: asked, silent } = await fetchStatuses(member, options, true, (one) => {
     const { id, troubles } = summaryOf(one)
-    return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: waysOf(one) }
+    return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }
   })
   const all = asked.toSorted((one, other) => (one.id < other.id ? -1 : 1))
   // What a member says of itself holds for all who reach it.
@@ -46,25 +46,27 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
   else {
     const ids = [...new Set(all.flatMap(({ ways }) => Object.keys(ways)))].toSorted()
     const isOdd = (id: string): boolean => all.some(({ ways }) => ways[id] !== 'ok')
-    const columns = ids.length > COLUMNS_MAX ? ids.filter(isOdd) : ids
+    const columns = ids.length > MAX_COLUMNS ? ids.filter(isOdd) : ids
     const rows = all.map(({ id, ways }) => {
       return [id, ...columns.map((to) => (to === id ? '' : (ways[to] ?? 'unknown')))]
     })
-    const lines = [...table([['from', ...columns], ...rows]), ...troubleLines(all)]
+    const lines = [...table([['from', ...columns], ...rows]), ...problemLines(all)]
     for (const line of lines) terminal.out(printable(line))
   }
   for (const one of silent) terminal.err(printable(`no answer from ${one}`))
-  const known = ['ok', WAYS.NO_DATAGRAMS, WAYS.NO_STREAMS]
-  const areWell = all.every(({ ways }) => Object.values(ways).every((way) => known.includes(way)))
-  return areWell && silent.length === 0 ? 0 : 1
+  const known = ['ok', PATH_LABELS.NO_DATAGRAMS, PATH_LABELS.NO_STREAMS]
+  const areConnected = all.every(({ ways }) =>
+    Object.values(ways).every((way) => known.includes(way)),
+  )
+  return areConnected && silent.length === 0 ? 0 : 1
 }
 
 /** How a member reaches each one that has not left; for itself: how others reach it. */
-function waysOf({ members, faults }: ClusterStatus): Record<string, string> {
+function pathsOf({ members, faults }: ClusterStatus): Record<string, string> {
   const present = members.filter(({ state }) => state !== 'left')
   const ways = present.map((one) => {
-    const fault = faults.find(({ code, member }) => member === one.id && code in WAYS)
-    const way = fault === undefined ? 'ok' : WAYS[fault.code]
+    const fault = faults.find(({ code, member }) => member === one.id && code in PATH_LABELS)
+    const way = fault === undefined ? 'ok' : PATH_LABELS[fault.code]
     return [one.id, one.state === 'alive' ? way : one.state]
   })
   return Object.fromEntries(ways) as Record<string, string>

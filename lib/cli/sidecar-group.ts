@@ -10,9 +10,9 @@ export class Copies {
   private readonly first: Cluster
   private readonly lost: () => void
   private readonly options: ClusterOptions
-  private readonly further: Cluster[] = []
+  private readonly others: Cluster[] = []
   private readonly sidecars: Sidecar[] = []
-  private isEnding = false
+  private isLeaving = false
 
   /** `options`: those of the first member. */
   constructor(first: Cluster, options: ClusterOptions, lost: () => void) {
@@ -50,8 +50,8 @@ export class Copies {
 
   /** Has all members but the first hand off their slots, and end. */
   async leave(): Promise<void> {
-    this.isEnding = true
-    await Promise.all(this.further.map((one) => one.leave()))
+    this.isLeaving = true
+    await Promise.all(this.others.map((one) => one.leave()))
   }
 
   async close(): Promise<void> {
@@ -60,7 +60,7 @@ export class Copies {
   }
 
   private async join(ip: string): Promise<Cluster> {
-    const { options, further, first, lost } = this
+    const { options, others: further, first, lost } = this
     const number = further.length + 2
     const cluster = await joinCluster({
       ...options,
@@ -72,7 +72,7 @@ export class Copies {
       keyring: options.keyring && `${options.keyring}-${number}`,
     })
     further.push(cluster)
-    cluster.on('closed', () => this.isEnding || lost())
+    cluster.on('closed', () => this.isLeaving || lost())
     return cluster
   }
 }

@@ -1,8 +1,15 @@
 import { printable } from '../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus } from '../cluster/index.js'
-import { type Terminal, fitted, spanSaid, table, tableWidth, widthOf } from '../terminal/index.js'
-import { OPEN_HELP } from './key-files.js'
-import { namedFew, NAMES } from './status-summary.js'
+import {
+  type Terminal,
+  truncateToWidth,
+  formatDuration,
+  table,
+  tableWidth,
+  widthOf,
+} from '../terminal/index.js'
+import { UNAUTHENTICATED_WARNING } from './key-files.js'
+import { abbreviateIds, ID_ORDER } from './status-summary.js'
 
 /** Where lines are shown; 0: without a bound. */
 interface Screen extends Pick<Terminal, 'columns' | 'hasColours'> {
@@ -28,27 +35,27 @@ const IDLE =
  * Lines for people: what is wrong, rings, and members with their slots. In a window that is too low for all,
  * some members are shown, those first that need a look.
  */
-export function linesOf(
+export function renderStatus(
   { id, cluster, phase, alone, members, rings, open }: ClusterStatus,
   notes: readonly string[] = [],
   { columns, rows, hasColours = false, above = 0 }: Screen = { columns: 0, rows: 0 },
 ): string[] {
   const paint = (colour: Colour | undefined, line: string): string => {
-    const shown = fitted(line, columns || Infinity)
+    const shown = truncateToWidth(line, columns || Infinity)
     return hasColours && colour !== undefined ? COLOURS[colour](shown) : shown
   }
   const live = members.filter(({ state }) => state === 'alive')
   const idle = live.filter(({ weight }) => weight === 0).map((one) => one.id)
-  const told: readonly (readonly [Colour | undefined, string])[] = [
+  const summary: readonly (readonly [Colour | undefined, string])[] = [
     ['bold', `${cluster}, as ${id} sees it (${alone ? 'alone' : phase})`],
     ...notes.map((note) => ['red', note] as const),
     ...(notes.length === 0 ? [['green', `${live.length} live, all well`] as const] : []),
-    ...(idle.length > 0 ? [['yellow', `${namedFew(idle)}: ${IDLE}`] as const] : []),
-    ...(open ? [['yellow', `open to the network: ${OPEN_HELP}`] as const] : []),
+    ...(idle.length > 0 ? [['yellow', `${abbreviateIds(idle)}: ${IDLE}`] as const] : []),
+    ...(open ? [['yellow', `open to the network: ${UNAUTHENTICATED_WARNING}`] as const] : []),
     ...ringLines(rings, rows).map((line) => [undefined, line] as const),
   ]
-  const head = told.flatMap(([colour, text]) => {
-    return wrapped(printable(text), columns).map((line) => paint(colour, line))
+  const head = summary.flatMap(([colour, text]) => {
+    return wrapText(printable(text), columns).map((line) => paint(colour, line))
   })
   const sorted = members.toSorted(byUrgency)
   const [names, ...all] = memberTable(sorted, rings, columns)
@@ -62,7 +69,7 @@ export function linesOf(
 }
 
 /** Breaks a line between words, where it is wider than the terminal. */
-export function wrapped(text: string, columns: number): string[] {
+export function wrapText(text: string, columns: number): string[] {
   const lines = ['']
   for (const word of text.split(' ')) {
     const line = lines.at(-1) as string
@@ -79,7 +86,7 @@ const NEW_MS = 300_000
 
 /** Puts those first that are ill, then drained, then new ones. Who has left comes last. */
 function byUrgency(one: MemberStatus, other: MemberStatus): number {
-  return urgencyOf(other) - urgencyOf(one) || NAMES.compare(one.id, other.id)
+  return urgencyOf(other) - urgencyOf(one) || ID_ORDER.compare(one.id, other.id)
 }
 
 function urgencyOf({ state, degraded, weight, sinceMs }: MemberStatus): number {
@@ -96,14 +103,14 @@ function colourOf(member: MemberStatus): Colour | undefined {
   ]
 }
 
-function standingOf({ state, degraded, weight, accusers }: MemberStatus): string {
+function stateLabel({ state, degraded, weight, accusers }: MemberStatus): string {
   const why = accusers.length > 0 ? ` by ${accusers.join(', ')}` : ''
   const isDrained = state === 'alive' && weight === 0
   return `${state}${why}${degraded ? ', slow' : ''}${isDrained ? ', drained' : ''}`
 }
 
 /** The last round trip; of one that is gone it would say nothing. */
-function tripOf({ state, rttMs }: MemberStatus): string {
+function roundTripLabel({ state, rttMs }: MemberStatus): string {
   return rttMs === undefined || state === 'faulty' || state === 'left' ? '' : `${rttMs} ms`
 }
 
@@ -114,7 +121,7 @@ interface Column {
 }
 
 /** More rings than this have no column: `gyre ring NAME` shows each. */
-const RING_COLUMNS = 6
+const MAX_RING_COLUMNS = 6
 
 /** Slots of a ring that each member owns and, if others are due to it: `12→16`. */
 function ringColumn({ name, shares }: RingStatus): Column {
@@ -137,23 +144,23 @@ function memberTable(
 ): string[] {
   const needed: Column[] = [
     { head: 'member', cell: ({ id }) => id },
-    { head: 'state', cell: standingOf },
-    { head: 'since', cell: ({ sinceMs }) => spanSaid(sinceMs) },
+    { head: 'state', cell: stateLabel },
+    { head: 'since', cell: ({ sinceMs }) => formatDuration(sinceMs) },
   ]
   // The first ones matter most.
-  const further: Column[] = [
-    ...rings.slice(0, RING_COLUMNS).map(ringColumn),
+  const optional: Column[] = [
+    ...rings.slice(0, MAX_RING_COLUMNS).map(ringColumn),
     { head: 'weight', cell: ({ weight }) => `${weight}` },
     { head: 'address', cell: ({ endpoint }) => endpoint },
-    { head: 'round trip', cell: tripOf },
+    { head: 'round trip', cell: roundTripLabel },
   ]
   const rowsOf = (count: number): string[][] => {
-    const columns = [...needed, ...further.slice(0, count)]
+    const columns = [...needed, ...optional.slice(0, count)]
     const cells = members.map((member) => columns.map(({ cell }) => printable(cell(member))))
     return [columns.map(({ head }) => printable(head)), ...cells]
   }
   const fits = (count: number): boolean => tableWidth(rowsOf(count), NAME_WIDTH) <= width
-  let count = further.length
+  let count = optional.length
   if (width > 0) while (count > 0 && !fits(count)) count--
   return table(rowsOf(count), width)
 }
@@ -161,11 +168,12 @@ function memberTable(
 /** Names are cut to this width before a column is left out. */
 const NAME_WIDTH = 24
 /** Lines for rings in a window; those that are settled are counted. */
-const RING_LINES = 3
+const MAX_RING_LINES = 3
 
 function ringLines(rings: readonly RingStatus[], rows: number): string[] {
   const all = rings.toSorted((one, other) => Number(one.settled) - Number(other.settled))
-  const shown = rows === 0 || rings.length <= RING_LINES ? rings : all.slice(0, RING_LINES - 1)
+  const shown =
+    rows === 0 || rings.length <= MAX_RING_LINES ? rings : all.slice(0, MAX_RING_LINES - 1)
   const lines = shown.map(({ name, mode, slots, settled, unowned }) => {
     const standing = settled ? 'settled' : `slots are moving, ${unowned} without an owner`
     return `ring ${name}: ${mode}, ${slots} slots, ${standing}`

@@ -1,17 +1,17 @@
 import { jsonLine } from '../base/printable.js'
 import type { Trouble } from '../cluster/index.js'
 import { type Terminal, parseFlags } from '../terminal/index.js'
-import { JSON_FLAGS, askAll } from './cluster-status.js'
+import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './key-files.js'
-import { AskedMember } from './admin/member-client.js'
-import { PLACE_HELP, placeIn } from './admin/admin-client.js'
+import { MemberClient } from './admin/member-client.js'
+import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type StatusSummary, summaryOf, troubleLines } from './status-summary.js'
-import { linesOf } from './status-view.js'
+import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
+import { renderStatus } from './status-view.js'
 
 export const STATUS_HELP: string = `gyre status — members and rings, as one member sees them
 
-${PLACE_HELP}
+${ADDRESS_HELP}
   --all                 ask all members that it knows, too, and say where they differ
   --key-file FILE       the cluster's keys, one a line, if it has any
   --cluster NAME        the cluster's name (default gyre)
@@ -21,20 +21,25 @@ const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 /** `gyre status`. Resolves with the exit code: 1 if something is wrong. */
 export async function status(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
-  const ours = outsideOptions(values, terminal)
-  const member = new AskedMember(placeIn(values))
-  const { first, all, silent } = await askAll(member, ours, values.all === true, (one) => {
-    if (values.json) terminal.out(jsonLine(one))
-    return summaryOf(one)
-  })
-  let doubled = doubledIn(all)
+  const options = outsideOptions(values, terminal)
+  const member = new MemberClient(addressFrom(values))
+  const { first, all, silent } = await fetchStatuses(
+    member,
+    options,
+    values.all === true,
+    (one) => {
+      if (values.json) terminal.out(jsonLine(one))
+      return summaryOf(one)
+    },
+  )
+  let doubled = doubleOwnershipNotes(all)
   if (doubled.length > 0) {
     // A slot that has moved between two answers was counted twice.
-    await sleep(AGAIN_MS)
-    doubled = doubledIn((await askAll(member, ours, true, summaryOf)).all)
+    await sleep(RECHECK_DELAY_MS)
+    doubled = doubleOwnershipNotes((await fetchStatuses(member, options, true, summaryOf)).all)
   }
-  const notes = [...notesOf(all, silent), ...doubled]
-  const lines = linesOf(first, [...troubleLines(all), ...notes], { ...terminal, rows: 0 })
+  const notes = [...disagreementNotes(all, silent), ...doubled]
+  const lines = renderStatus(first, [...problemLines(all), ...notes], { ...terminal, rows: 0 })
   if (!values.json) for (const line of lines) terminal.out(line)
   const isWrong = all.some(({ troubles }) => troubles.some(isFailure))
   return isWrong || notes.length > 0 ? 1 : 0
@@ -47,10 +52,10 @@ function isFailure({ code }: Trouble): boolean {
   return !HARMLESS.includes(code)
 }
 
-const AGAIN_MS = 1_000
+const RECHECK_DELAY_MS = 1_000
 
 /** Rings whose members own more slots together than there are. */
-function doubledIn(all: readonly StatusSummary[]): string[] {
+function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
   const rings = new Map<string, number>()
   for (const { name, slots, own } of all.flatMap(({ owned }) => owned)) {
     rings.set(name, (rings.get(name) ?? -slots) + own)
@@ -60,7 +65,7 @@ function doubledIn(all: readonly StatusSummary[]): string[] {
 }
 
 /** Faults that only the answers of several members show, for people. `silent`: those that gave none. */
-export function notesOf(
+export function disagreementNotes(
   all: readonly Pick<StatusSummary, 'id' | 'seen'>[],
   silent: readonly string[],
 ): string[] {

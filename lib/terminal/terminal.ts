@@ -1,5 +1,5 @@
 /** Hears of a key: a letter, or an escape sequence. */
-type Pressed = (key: string) => void
+type KeyListener = (key: string) => void
 
 /** Terminal of a command: where it writes, and how it is told to end. */
 export interface Terminal {
@@ -17,7 +17,7 @@ export interface Terminal {
    * Calls back with each key that is pressed, until the returned function is called. Ctrl-C is one of them
    * meanwhile. Undefined: there is no keyboard.
    */
-  readonly keys?: ((pressed: Pressed) => () => void) | undefined
+  readonly keys?: ((pressed: KeyListener) => () => void) | undefined
   /**
    * Aborted by SIGINT, SIGTERM, SIGHUP, SIGBREAK or the message `shutdown` of the parent process, or when the
    * reader of the output has ended.
@@ -60,7 +60,7 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
     },
     get keys() {
       return stdin.isTTY && stdout.isTTY
-        ? (pressed: Pressed) => listenForKeys(stdin, pressed)
+        ? (pressed: KeyListener) => listenForKeys(stdin, pressed)
         : undefined
     },
     get interrupted() {
@@ -101,7 +101,7 @@ function listen(host: NodeJS.Process, end: () => void): void {
 /** A letter, or the escape sequence of an arrow and its like. */
 const KEY = /\u001b\[[\d;]*[A-Za-z~]|[^]/gu
 
-function listenForKeys(stdin: NodeJS.Process['stdin'], pressed: Pressed): () => void {
+function listenForKeys(stdin: NodeJS.Process['stdin'], pressed: KeyListener): () => void {
   const read = (typed: string): void => {
     for (const [key] of typed.matchAll(KEY)) pressed(key)
   }

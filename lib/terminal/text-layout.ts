@@ -1,17 +1,17 @@
 /** A span of time as people say it: `12 s`, `12 min`, `3 h`, `2 d`. */
-export function spanSaid(ms: number): string {
-  const [unit, size] = SPANS.find(([, length]) => ms >= 2 * length) ?? ['s', 1_000]
+export function formatDuration(ms: number): string {
+  const [unit, size] = DURATION_UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1_000]
   return `${Math.round(ms / size)} ${unit}`
 }
 
-const SPANS = [
+const DURATION_UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],
   ['min', 60_000],
 ] as const
 
 /** Least width to which names are cut. */
-const NAME_LEAST = 12
+const MIN_NAME_WIDTH = 12
 /** Letters that take two columns of a terminal: emoji, and those of China, Japan and Korea. */
 const WIDE =
   /[\p{Emoji_Presentation}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}]/u
@@ -22,7 +22,7 @@ export function widthOf(text: string): number {
 }
 
 /** The beginning of a text, as far as it fits into `width` columns. */
-export function fitted(text: string, width: number): string {
+export function truncateToWidth(text: string, width: number): string {
   let room = width
   const letters = [...text]
   const end = letters.findIndex((letter) => (room -= widthOf(letter)) < 0)
@@ -30,12 +30,12 @@ export function fitted(text: string, width: number): string {
 }
 
 /** Leaves out the middle of a name that is too long: the ends tell names of pods apart. */
-function middleCut(name: string, width: number): string {
+function truncateMiddle(name: string, width: number): string {
   if (widthOf(name) <= width) return name
   const end = Math.floor((width - 1) / 2)
   const turned = [...name].toReversed().join('')
-  const last = [...fitted(turned, end)].toReversed().join('')
-  return `${fitted(name, width - 1 - end)}…${last}`
+  const last = [...truncateToWidth(turned, end)].toReversed().join('')
+  return `${truncateToWidth(name, width - 1 - end)}…${last}`
 }
 
 /** Widths of the columns of a table. */
@@ -55,8 +55,8 @@ export function tableWidth(rows: readonly (readonly string[])[], most: number): 
  */
 export function table(whole: readonly (readonly string[])[], width: number = 0): string[] {
   const room = width - tableWidth(whole, 0)
-  const most = width === 0 ? Infinity : Math.max(NAME_LEAST, room)
-  const rows = whole.map(([name, ...rest]) => [middleCut(name, most), ...rest])
+  const most = width === 0 ? Infinity : Math.max(MIN_NAME_WIDTH, room)
+  const rows = whole.map(([name, ...rest]) => [truncateMiddle(name, most), ...rest])
   const widths = columnWidths(rows)
   return rows.map((row) => {
     const cells = row.map((cell, column) => cell + ' '.repeat(widths[column] - widthOf(cell)))

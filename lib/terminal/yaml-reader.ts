@@ -20,15 +20,15 @@ function msOf(text: string): number | undefined {
 const FILE = 'the file'
 
 /** A value of a YAML file, with its name and position for error messages. */
-export class Value {
+export class YamlValue {
   private readonly node: Node | null
-  private readonly source: ValuePosition
+  private readonly source: YamlSource
   /** Name in error messages. */
   readonly name: string
   private readonly offset: number
 
   /** `offset`: where it stands if it is missing. */
-  constructor(node: Node | null, source: ValuePosition, name: string, offset: number = 0) {
+  constructor(node: Node | null, source: YamlSource, name: string, offset: number = 0) {
     this.node = node
     this.name = name
     this.source = source
@@ -48,14 +48,14 @@ export class Value {
   }
 
   /** The keys of a mapping, only these allowed. */
-  fields(...allowed: readonly string[]): Map<string, Value> {
+  fields(...allowed: readonly string[]): Map<string, YamlValue> {
     if (this.node === null && this.name === FILE)
       this.refuse('the file is empty: expected KEY: VALUE')
     if (!yaml.isMap(this.node)) {
       const isText = yaml.isScalar(this.node) && typeof this.node.value === 'string'
       return this.fail(isText ? 'KEY: VALUE, with a space after the colon' : 'a mapping')
     }
-    const fields = new Map<string, Value>()
+    const fields = new Map<string, YamlValue>()
     for (const { key, value } of this.node.items as Pair<Node, Node | null>[]) {
       const name = String(key.toJSON())
       const from = key.range?.[0]
@@ -63,7 +63,7 @@ export class Value {
         const known = allowed.join(', ')
         this.source.refuse(from as number, `unknown key '${name}': expected one of ${known}`)
       }
-      fields.set(name, new Value(value, this.source, name, from))
+      fields.set(name, new YamlValue(value, this.source, name, from))
     }
     return fields
   }
@@ -77,10 +77,10 @@ export class Value {
     return this.node === null || (yaml.isScalar(this.node) && this.node.value === null)
   }
 
-  list(): Value[] {
+  list(): YamlValue[] {
     if (!yaml.isSeq(this.node)) return this.fail('a list')
     return (this.node.items as Node[]).map(
-      (item, i) => new Value(item, this.source, `${this.name}[${i}]`),
+      (item, i) => new YamlValue(item, this.source, `${this.name}[${i}]`),
     )
   }
 
@@ -123,46 +123,46 @@ export class Value {
     return found ?? this.fail(`one of ${choices.join(', ')}`)
   }
 
-  number(least: number, most: number): number {
+  number(min: number, max: number): number {
     const value = this.numeral
-    if (typeof value === 'number' && value >= least && value <= most) return value
-    return this.fail(`a number in ${least}…${most}`)
+    if (typeof value === 'number' && value >= min && value <= max) return value
+    return this.fail(`a number in ${min}…${max}`)
   }
 
-  whole(least: number, most: number): number {
+  whole(min: number, max: number): number {
     const value = this.numeral
-    if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most) {
+    if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) {
       return value as number
     }
-    return this.fail(`a whole number in ${least}…${most}`)
+    return this.fail(`a whole number in ${min}…${max}`)
   }
 
   /** A time with its unit, in milliseconds. */
-  ms(least: number = 0, most: number = Infinity): number {
+  ms(min: number = 0, max: number = Infinity): number {
     const ms = msOf(String(this.scalar()))
     if (ms === undefined) return this.fail('a time with its unit, as 500ms, 2s or 5m')
-    return ms >= least && ms <= most ? ms : this.fail(`a time of ${least}…${most} ms`)
+    return ms >= min && ms <= max ? ms : this.fail(`a time of ${min}…${max} ms`)
   }
 
   /** A time, or a range of times such as `0.2s..3s`, in milliseconds. */
-  span(least: number = 0, most: number = Infinity): Span {
+  span(min: number = 0, max: number = Infinity): Span {
     const parts = String(this.scalar()).split('..')
-    if (parts.length !== 2) return this.ms(least, most)
+    if (parts.length !== 2) return this.ms(min, max)
     const [from, to] = parts.map((part) => msOf(part.trim()) ?? NaN)
-    if (from >= least && from <= to && to <= most) return [from, to]
+    if (from >= min && from <= to && to <= max) return [from, to]
     return this.fail('a range of times that rises, as 200ms..3s')
   }
 
   /** A whole number, or a range of them such as `2..9`. */
-  wholeRange(least: number, most: number): readonly [least: number, most: number] {
+  wholeRange(min: number, max: number): readonly [least: number, most: number] {
     const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(String(this.scalar())) ?? []
     if (first === undefined) {
-      const one = this.whole(least, most)
+      const one = this.whole(min, max)
       return [one, one]
     }
     const [from, to] = [Number(first), Number(last)]
-    if (from >= least && from <= to && to <= most) return [from, to]
-    return this.fail(`a range that rises, in ${least}…${most}`)
+    if (from >= min && from <= to && to <= max) return [from, to]
+    return this.fail(`a range that rises, in ${min}…${max}`)
   }
 
   /** A part of 1, written `0.1` or `10%`. */
@@ -180,7 +180,7 @@ export class Value {
 }
 
 /** Position of a value, for error messages. */
-interface ValuePosition {
+interface YamlSource {
   placeOf(offset: number): string
   refuse(offset: number, message: string): never
   /** Puts in the values of `${NAME}`; `missing` throws. */
@@ -188,7 +188,7 @@ interface ValuePosition {
 }
 
 /** Sentences for the errors of YAML's grammar that people make, by their codes. */
-const GRAMMAR: Readonly<Record<string, string>> = {
+const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'expected spaces at the start of the line, got a tab',
   BAD_INDENT: 'expected as many spaces before it as before the lines that belong with it',
   DUPLICATE_KEY: 'it is there twice: delete one',
@@ -201,20 +201,23 @@ const NO_BREAK = 'it has a space that does not break, as on web pages: type the 
 const OPEN_QUOTE = /^(?:.*?[:[,-] +)?(["'])(?:(?!\1).)*$/m
 
 /** Says what is wrong with the grammar of a text, and where. */
-function grammarFault(text: string, { code, pos, message }: YAMLParseError): [number, string] {
+function describeSyntaxError(
+  text: string,
+  { code, pos, message }: YAMLParseError,
+): [number, string] {
   const quote = message.startsWith('Missing closing') ? OPEN_QUOTE.exec(text) : null
   const at = quote?.index ?? pos[0]
   const begin = text.lastIndexOf('\n', at - 1) + 1
   const [line] = text.slice(begin).split('\n', 1)
   const [, key] = /^[\s{-]*([\w-]+)\s*:/.exec(line) ?? []
   const [, bracket] = /end with a ([\]}])/.exec(message) ?? []
-  let fault = GRAMMAR[code] ?? QUOTES
+  let fault = SYNTAX_MESSAGES[code] ?? QUOTES
   if (line.includes('\u00a0')) fault = NO_BREAK
   else if (quote !== null) fault = `expected a closing ${quote[1]}`
   else if (bracket !== undefined) fault = `expected ${bracket} before this`
   else if (code === 'BLOCK_AS_IMPLICIT_KEY' && !/: .*: /.test(line)) {
     const isFirst = text.slice(begin, at).trim() === ''
-    fault = isFirst ? GRAMMAR.BAD_INDENT : 'the next line begins with too many spaces'
+    fault = isFirst ? SYNTAX_MESSAGES.BAD_INDENT : 'the next line begins with too many spaces'
   }
   return [at, key === undefined ? fault : `${key}: ${fault}`]
 }
@@ -228,10 +231,10 @@ export function readDocument(
   file: string,
   refuse: (message: string) => never,
   variables?: (name: string) => string | undefined,
-): Value {
+): YamlValue {
   yaml ??= createRequire(import.meta.url)('yaml') as typeof Yaml
   const lines = new yaml.LineCounter()
-  const source: ValuePosition = {
+  const source: YamlSource = {
     placeOf(offset) {
       const { line, col } = lines.linePos(offset)
       return `${file}:${line}:${col}`
@@ -247,6 +250,6 @@ export function readDocument(
   }
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false })
   const [error] = document.errors
-  if (error !== undefined) source.refuse(...grammarFault(text, error))
-  return new Value(document.contents as Node | null, source, FILE)
+  if (error !== undefined) source.refuse(...describeSyntaxError(text, error))
+  return new YamlValue(document.contents as Node | null, source, FILE)
 }

@@ -1,4 +1,4 @@
-import { type Terminal, wholeNumber } from '../../lib/terminal/index.js'
+import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import { OwnershipModel } from '../exhaustive/ownership-model.js'
 import type { Bounds } from '../exhaustive/ownership-state.js'
 import { searchAll, type Searched } from '../exhaustive/search.js'
@@ -30,8 +30,8 @@ export function exploreVerb(
   flags: SimFlags,
   terminal: Terminal,
 ): number {
-  const depth = wholeNumber('depth', flags.depth, 0, 3)
-  const most = wholeNumber('states', flags.states ?? String(STATES[depth]), 1, STATES_MAX)
+  const depth = parseIntegerFlag('depth', flags.depth, 0, 3)
+  const most = parseIntegerFlag('states', flags.states ?? String(STATES[depth]), 1, STATES_MAX)
   checkPlant(flags.plant)
   const ownership = searchOwnership(BOUNDS[depth], flags.plant, { most })
   const isFound = ownership.failure !== undefined

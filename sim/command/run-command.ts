@@ -1,4 +1,4 @@
-import { type Terminal, wholeNumber } from '../../lib/terminal/index.js'
+import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import type { Experiment, Row } from '../experiments/index.js'
 import { exporters, writeAll } from '../report/outputs.js'
 import type { Course } from '../report/message-recorder.js'
@@ -19,7 +19,7 @@ export async function runVerb(
   flags: SimFlags,
   terminal: Terminal,
 ): Promise<number> {
-  const seed = wholeNumber('seed', flags.seed, 0, SEED_MAX)
+  const seed = parseIntegerFlag('seed', flags.seed, 0, SEED_MAX)
   const one = await targetOf(name, { ...flags, sets: flags.set })
   return isExperiment(one) ? measure(one, seed, flags, terminal) : play(one, seed, flags, terminal)
 }

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os'
-import { type Terminal, wholeNumber } from '../../lib/terminal/index.js'
+import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
 import { workOff } from '../runs/worker-pool.js'
@@ -29,7 +29,7 @@ export async function sweepVerb(
   const [shard, shards] = shardOf(flags.shard ?? '1/1')
   const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i)
   const ours = seeds.filter((_, i) => i % shards === shard - 1)
-  const jobs = wholeNumber('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
+  const jobs = parseIntegerFlag('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
   // A mistake in the options is told before any thread starts.
   const { module } = target.planFor(first)
   // The shipped simulations keep nothing in module variables, so their runs can share a thread.

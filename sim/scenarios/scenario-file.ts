@@ -7,7 +7,7 @@ import {
 import { SITUATIONS } from '../checks/index.js'
 import type { Latency } from '../network/latency.js'
 import type { NetworkOptions } from '../network/network.js'
-import { powerExpected, readDocument, type Value } from '../../lib/terminal/index.js'
+import { expectedPowerOfTwo, readDocument, type YamlValue } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
 import { MAX_PRELUDE_COUNT, PRELUDES, type Prelude } from '../plans/prelude.js'
@@ -97,7 +97,7 @@ export function readScenario(text: string, file: string): Scenario {
 }
 
 /** Parses a prelude, which is `short`, `long`, or a mapping of counts that default to 0. */
-function preludeOf(value: Value): Prelude {
+function preludeOf(value: YamlValue): Prelude {
   if (!value.isMapping) return PRELUDES[value.oneOf(['short', 'long'])]
   const fields = value.fields(...Object.keys(PRELUDES.short))
   const count = (name: keyof Prelude, most = MAX_PRELUDE_COUNT): number =>
@@ -120,7 +120,7 @@ const RING_FIELDS = [
 ] as const
 
 /** Parses the `ring` section. The index of every participant must be lower than `nodes`. */
-function ringOf(value: Value | undefined, nodes: number): RingPlan | undefined {
+function ringOf(value: YamlValue | undefined, nodes: number): RingPlan | undefined {
   if (value === undefined) return undefined
   const fields = value.fields(...RING_FIELDS)
   const participants = fields.get('participants')
@@ -136,17 +136,17 @@ function ringOf(value: Value | undefined, nodes: number): RingPlan | undefined {
   }
 }
 
-function powerOfTwo(value: Value | undefined): number | undefined {
+function powerOfTwo(value: YamlValue | undefined): number | undefined {
   const number = value?.whole(1, 65_536)
-  const power = number === undefined ? undefined : powerExpected(number)
+  const power = number === undefined ? undefined : expectedPowerOfTwo(number)
   return power === undefined ? number : value?.fail(power)
 }
 
-function optionsOf(value: Value | undefined, profile: ProfileName): Partial<ProtocolOptions> {
+function optionsOf(value: YamlValue | undefined, profile: ProfileName): Partial<ProtocolOptions> {
   const known = PROFILES.lan
-  const fields = value?.fields(...Object.keys(known)) ?? new Map<string, Value>()
+  const fields = value?.fields(...Object.keys(known)) ?? new Map<string, YamlValue>()
   const options = Object.fromEntries([...fields].map(([name, one]) => [name, one.scalar()]))
-  const check = (place: Value, given: Partial<ProtocolOptions>): void => {
+  const check = (place: YamlValue, given: Partial<ProtocolOptions>): void => {
     try {
       protocolOptions(profile, given)
     } catch (error) {
@@ -159,7 +159,7 @@ function optionsOf(value: Value | undefined, profile: ProfileName): Partial<Prot
   return options
 }
 
-function networkOf(value: Value | undefined): NetworkOptions {
+function networkOf(value: YamlValue | undefined): NetworkOptions {
   const fields = value?.fields('latency', 'loss', 'until', 'sites', 'siteLatency', 'asymmetry')
   const latency = fields?.get('latency')
   const siteLatency = fields?.get('siteLatency')
@@ -177,7 +177,7 @@ function networkOf(value: Value | undefined): NetworkOptions {
  * Parses a latency, which is either a constant such as `2ms` or a mapping that describes a
  * distribution.
  */
-function latencyOf(value: Value): Latency {
+function latencyOf(value: YamlValue): Latency {
   if (!value.isMapping) return { kind: 'constant', ms: value.ms() }
   const fields = value.fields('uniform', 'min', 'exponential', 'lognormal', 'sigma')
   const ms = (name: string): number => fields.get(name)?.ms() ?? 0
@@ -190,7 +190,7 @@ function latencyOf(value: Value): Latency {
   return { kind: 'lognormal', medianMs: ms('lognormal'), sigma }
 }
 
-function swarmOf(value: Value | undefined, durationMs: number): Swarm | undefined {
+function swarmOf(value: YamlValue | undefined, durationMs: number): Swarm | undefined {
   if (value === undefined) return undefined
   const fields = value.fields('faults', 'kinds', 'from', 'until', 'for')
   const kinds = fields.get('kinds')?.list()
@@ -204,20 +204,20 @@ function swarmOf(value: Value | undefined, durationMs: number): Swarm | undefine
   }
 }
 
-function expectOf(value: Value | undefined): Record<string, number> {
-  const fields = value?.fields(...Object.keys(FIGURES)) ?? new Map<string, Value>()
+function expectOf(value: YamlValue | undefined): Record<string, number> {
+  const fields = value?.fields(...Object.keys(FIGURES)) ?? new Map<string, YamlValue>()
   return Object.fromEntries([...fields].map(([name, bound]) => [name, figureOf(name, bound)]))
 }
 
-function budgetOf(value: Value | undefined): Budget {
-  const fields = value?.fields(...Object.keys(FIGURES)) ?? new Map<string, Value>()
-  const bounds = ([name, bound]: [string, Value]): [string, Budget[string]] => {
+function budgetOf(value: YamlValue | undefined): Budget {
+  const fields = value?.fields(...Object.keys(FIGURES)) ?? new Map<string, YamlValue>()
+  const bounds = ([name, bound]: [string, YamlValue]): [string, Budget[string]] => {
     const parts = [...bound.fields('mean', 'p50', 'p99')]
     return [name, Object.fromEntries(parts.map(([part, most]) => [part, figureOf(name, most)]))]
   }
   return Object.fromEntries([...fields].map(bounds))
 }
 
-function figureOf(name: string, value: Value): number {
+function figureOf(name: string, value: YamlValue): number {
   return name.endsWith('Ms') ? value.ms() : value.number(0, 1e12)
 }

@@ -1,4 +1,4 @@
-import type { Span, Value } from '../../lib/terminal/index.js'
+import type { Span, YamlValue } from '../../lib/terminal/index.js'
 import { FAULTS } from './faults.js'
 import type { FaultKind } from '../plans/plan.js'
 import type { Entry, NodeSet } from './scenario.js'
@@ -18,7 +18,7 @@ interface TimelineLimits {
  *
  * @throws SimError `USAGE` if the entry is invalid.
  */
-export function readEntry(value: Value, limits: TimelineLimits): Entry {
+export function readEntry(value: YamlValue, limits: TimelineLimits): Entry {
   const fields = value.fields('at', 'every', 'until', 'each', 'for', ...KINDS)
   const kinds = KINDS.filter((kind) => fields.has(kind))
   if (kinds.length !== 1) return value.fail(`one fault of ${KINDS.join(', ')}`)
@@ -46,7 +46,7 @@ export function readEntry(value: Value, limits: TimelineLimits): Entry {
     value.refuse(`${kind} is not about single nodes: it takes no 'each'`)
   }
   return {
-    ...readTargetsAndArguments(fields.get(kind) as Value, kind, limits, eachOf !== undefined),
+    ...readTargetsAndArguments(fields.get(kind) as YamlValue, kind, limits, eachOf !== undefined),
     atMs,
     forMs: fields.get('for')?.span(),
     everyMs,
@@ -57,12 +57,12 @@ export function readEntry(value: Value, limits: TimelineLimits): Entry {
 }
 
 function groupsOf(
-  fields: ReadonlyMap<string, Value>,
+  fields: ReadonlyMap<string, YamlValue>,
   kind: FaultKind,
   limits: TimelineLimits,
 ): { groups?: number[][] } {
   if (FAULTS[kind].about !== 'groups') return {}
-  const value = fields.get(kind) as Value
+  const value = fields.get(kind) as YamlValue
   const groups = value.list().map((group) => nodeList(group, limits))
   const all = groups.flat()
   const twice = all.find((node, i) => all.indexOf(node) < i)
@@ -75,7 +75,7 @@ function groupsOf(
  * nodes.
  */
 function readTargetsAndArguments(
-  value: Value,
+  value: YamlValue,
   kind: FaultKind,
   limits: TimelineLimits,
   isEach: boolean,
@@ -105,7 +105,7 @@ function readTargetsAndArguments(
 }
 
 /** Parses a set of nodes, written as `3`, `[1, 4]`, `0..7`, `all` or `random 2`. */
-export function nodesOf(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): NodeSet {
+export function nodesOf(value: YamlValue, { nodes }: Pick<TimelineLimits, 'nodes'>): NodeSet {
   const numbers = numbersOf(value)
   if (numbers !== undefined) return inRange(value, numbers, nodes)
   const text = String(value.scalar())
@@ -116,17 +116,17 @@ export function nodesOf(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>):
 }
 
 /** Parses an explicit list of nodes, written as `3`, `[1, 4]` or `0..7`. */
-export function nodeList(value: Value, { nodes }: Pick<TimelineLimits, 'nodes'>): number[] {
+export function nodeList(value: YamlValue, { nodes }: Pick<TimelineLimits, 'nodes'>): number[] {
   const numbers = numbersOf(value) ?? value.fail('nodes, as 3, [1, 4] or 0..7')
   return inRange(value, numbers, nodes)
 }
 
-function inRange(value: Value, numbers: number[], nodes: number): number[] {
+function inRange(value: YamlValue, numbers: number[], nodes: number): number[] {
   const beyond = numbers.find((node) => node >= nodes)
   return beyond === undefined ? numbers : value.fail(`nodes below ${nodes}`)
 }
 
-function numbersOf(value: Value): number[] | undefined {
+function numbersOf(value: YamlValue): number[] | undefined {
   if (value.isList) return value.list().flatMap((item) => numbersOf(item) ?? item.fail('a node'))
   const text = String(value.scalar())
   const [, first, last = first] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []

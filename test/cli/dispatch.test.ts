@@ -74,16 +74,16 @@ t.test('gyre', async (t) => {
 t.test('the log of an agent has one line for the many moves of a ring', async (t) => {
   const said: object[] = []
   const log = new AgentLog((event) => void said.push(event))
-  log.tell({ event: 'member', member: 'b', state: 'faulty' })
+  log.add({ event: 'member', member: 'b', state: 'faulty' })
   for (const [ring, gained, lost, owned] of [
     ['jobs', 20, 0, 84],
     ['users', 8, 0, 37],
     ['jobs', 0, 9, 75],
   ] as const) {
-    log.tell({ event: 'ring', ring, gained, lost, owned })
+    log.add({ event: 'ring', ring, gained, lost, owned })
   }
   t.equal(said.length, 1, 'slots are on their way')
-  log.tell({ event: 'left' })
+  log.add({ event: 'left' })
   t.match(said.slice(1), [
     { ring: 'jobs', gained: 20, lost: 9, owned: 75 },
     { ring: 'users', gained: 8, lost: 0, owned: 37 },

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import { agent } from '../../lib/cli/agent.js'
 import { FakeTerminal } from './terminal.js'
-import { Actions } from '../../lib/adapters/observe/operator-actions.js'
+import { OperatorActions } from '../../lib/adapters/observe/operator-actions.js'
 import { readConfig } from '../../lib/cli/config.js'
 import { readKeys } from '../../lib/cli/key-files.js'
-import type { Page } from '../../lib/cli/admin/admin-client.js'
-import { VERBS } from '../../lib/cli/admin/admin-commands.js'
+import type { AdminClient } from '../../lib/cli/admin/admin-client.js'
+import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 import { fileSeeds } from '../../lib/discovery/file.js'
 import { newKey } from '../../lib/index.js'
 import { find } from '../../sim/command/find.js'
@@ -42,7 +42,10 @@ async function restored(path: string): Promise<unknown> {
     get: () => Promise.resolve({ id: 'a' }),
     act: (action: string, body: unknown) => Promise.resolve((given[action] = String(body))),
   }
-  await VERBS.restore.run(page as unknown as Page, { args: { FILE: path }, flags: {} })
+  await ADMIN_COMMANDS.restore.run(page as unknown as AdminClient, {
+    args: { FILE: path },
+    flags: {},
+  })
   return given
 }
 
@@ -56,7 +59,7 @@ const TOKEN = 'a-token-of-some-length'
 /** Whether a member with this file lets the holder of a token act. */
 function accepts(tokenFile: string, token: string): boolean {
   const request = { headers: { authorization: `Bearer ${token}` } } as IncomingMessage
-  return new Actions({} as never, () => {}, tokenFile).isAllowed(request)
+  return new OperatorActions({} as never, () => {}, tokenFile).isAllowed(request)
 }
 
 const key = newKey()

@@ -1,11 +1,17 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { describeSystemError, GyreError, OptionError } from '../../lib/base/error.js'
-import { cut } from '../../lib/cli/demo/demo-display.js'
-import { hireProcess } from '../../lib/cli/demo/member-process.js'
+import { truncate } from '../../lib/cli/demo/demo-display.js'
+import { spawnMemberProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/explain.js'
 import { messageWithFlag } from '../../lib/cli/flag-errors.js'
-import { fitted, processTerminal, table, type Terminal, widthOf } from '../../lib/terminal/index.js'
+import {
+  truncateToWidth,
+  processTerminal,
+  table,
+  type Terminal,
+  widthOf,
+} from '../../lib/terminal/index.js'
 
 t.test('the terminal of this process writes, draws over itself, and hears signals', async (t) => {
   const written: string[] = []
@@ -89,7 +95,7 @@ t.test('a member of the demo is a process that reports and can be ended', async 
   const reports: string[] = []
   const options = { id: 'x', seeds: ['127.0.0.1:1'], slots: 64, profile: 'local' as const }
   const main = new URL('../../dist/lib/cli/main.js', import.meta.url)
-  const hand = hireProcess(
+  const hand = spawnMemberProcess(
     options,
     ({ kind }) => {
       if (kind === 'work') hand.leave()
@@ -102,7 +108,11 @@ t.test('a member of the demo is a process that reports and can be ended', async 
   t.ok(reports.includes('ready'))
   t.equal(reports.at(-1), 'left')
   hand.leave()
-  const other = hireProcess({ ...options, seeds: [], observe: true }, () => other.kill(), main)
+  const other = spawnMemberProcess(
+    { ...options, seeds: [], observe: true },
+    () => other.kill(),
+    main,
+  )
   await other.gone
 })
 
@@ -151,7 +161,7 @@ t.test('keys are read one by one from a keyboard, and colours need a terminal', 
 
 t.test('tables count the columns that letters take', async (t) => {
   t.equal(widthOf('a世🎉'), 5)
-  t.same([fitted('a世界', 4), fitted('a世界', 5)], ['a世', 'a世界'])
+  t.same([truncateToWidth('a世界', 4), truncateToWidth('a世界', 5)], ['a世', 'a世界'])
   const rows = [
     ['id', 'x'],
     ['世界'.repeat(9), '1'],
@@ -160,9 +170,9 @@ t.test('tables count the columns that letters take', async (t) => {
 })
 
 t.test('a line is cut to the width of the terminal, colours not counted', async (t) => {
-  t.equal(cut('abcdef', 4), 'abcd')
-  t.equal(cut('ab\u001b[31mcdef\u001b[39m', 3), 'ab\u001b[31mc\u001b[39m')
-  t.equal(cut('🎉🎉🎉', 2), '🎉🎉')
+  t.equal(truncate('abcdef', 4), 'abcd')
+  t.equal(truncate('ab\u001b[31mcdef\u001b[39m', 3), 'ab\u001b[31mc\u001b[39m')
+  t.equal(truncate('🎉🎉🎉', 2), '🎉🎉')
 })
 
 t.test('gyre explain prints what docs/operations/troubleshooting.md shows', async (t) => {

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { DuplicateKeys } from '../../lib/adapters/hyperswarm/duplicate-key-detector.js'
+import { DuplicateKeyDetector } from '../../lib/adapters/hyperswarm/duplicate-key-detector.js'
 
-function instance(now: number, key: number = 1): DuplicateKeys {
-  return new DuplicateKeys(new Uint8Array(64).fill(key), now)
+function instance(now: number, key: number = 1): DuplicateKeyDetector {
+  return new DuplicateKeyDetector(new Uint8Array(64).fill(key), now)
 }
 
 t.test('only a later process with the same key supersedes a member', async (t) => {

@@ -3,16 +3,16 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { BusyTimes } from '../../lib/cli/demo/cpu-starvation-log.js'
-import { CpuWait, cpuShare } from '../../lib/cli/demo/cpu-wait-monitor.js'
+import { CpuStarvationLog } from '../../lib/cli/demo/cpu-starvation-log.js'
+import { CpuWaitMonitor, cpuShare } from '../../lib/cli/demo/cpu-wait-monitor.js'
 import { calledAs, demo, summary } from '../../lib/cli/demo/demo.js'
-import { Ledger } from '../../lib/cli/demo/ownership-ledger.js'
+import { OwnershipLedger } from '../../lib/cli/demo/ownership-ledger.js'
 import {
   type DemoReport,
-  type Hire,
+  type SpawnMember,
   demoMember,
-  hireProcess,
-  workingMember,
+  spawnMemberProcess,
+  startDemoMember,
 } from '../../lib/cli/demo/member-process.js'
 import type { Outcome } from '../../lib/cli/demo/demo-runner.js'
 import { FakeTerminal } from '../cli/terminal.js'
@@ -20,8 +20,8 @@ import { until } from './until.js'
 
 // What `gyre demo` does, in this process.
 
-const hireHere: Hire = (options, report) => {
-  const joined = workingMember(options, report)
+const hireHere: SpawnMember = (options, report) => {
+  const joined = startDemoMember(options, report)
   let finish = (): void => {}
   const gone = new Promise<void>((resolve) => (finish = resolve))
   return {
@@ -77,7 +77,7 @@ t.test('gyre demo', async (t) => {
   })
 
   t.test('a false verdict during the shutdown is counted', async (t) => {
-    const hire: Hire = ({ id }, report) => {
+    const hire: SpawnMember = ({ id }, report) => {
       const leave = (): void => {
         if (id !== 'member-1') return
         report({ kind: 'member', t: Date.now(), member: 'member-4', state: 'faulty' })
@@ -94,7 +94,7 @@ t.test('gyre demo', async (t) => {
     waitedMs: number,
   ): Promise<{ readonly code: number; readonly outcome: Outcome }> => {
     const reports: ((report: DemoReport) => void)[] = []
-    const hire: Hire = ({ id, slots }, report) => {
+    const hire: SpawnMember = ({ id, slots }, report) => {
       reports.push(report)
       const now = Date.now()
       const all = Array.from({ length: slots }, (_, i) => i)
@@ -149,7 +149,7 @@ t.test('gyre demo', async (t) => {
     ] as const) {
       const terminal = new FakeTerminal()
       const hired: string[] = []
-      const hire: Hire = (options) => {
+      const hire: SpawnMember = (options) => {
         hired.push(options.profile)
         terminal.interrupt()
         return { pid: 1, kill() {}, leave() {}, gone: Promise.resolve() }
@@ -164,7 +164,7 @@ t.test('gyre demo', async (t) => {
     const waits: number[] = []
     const options = { id: 'x', seeds: [], slots: 64, profile: 'local' as const }
     const main = new URL('../../dist/lib/cli/main.js', import.meta.url)
-    const hand = hireProcess(
+    const hand = spawnMemberProcess(
       options,
       (report) => void (report.kind === 'work' && waits.push(report.waitedMs)),
       main,
@@ -181,7 +181,7 @@ t.test('gyre demo', async (t) => {
 
   t.test('a process that works itself has not waited, and gets a processor', async (t) => {
     let clocks: readonly [number, number] = [0, 0]
-    const wait = new CpuWait(() => clocks)
+    const wait = new CpuWaitMonitor(() => clocks)
     for (const [nowMs, usedMs, waitedMs] of [
       [50, 10, 0],
       [3_100, 3_010, 0],
@@ -256,7 +256,7 @@ t.test('gyre demo', async (t) => {
 })
 
 t.test('A lack of CPU explains what happens during it and soon after', async (t) => {
-  const busy = new BusyTimes()
+  const busy = new CpuStarvationLog()
   busy.add(5_000, 900)
   t.notOk(busy.explains(5_000), 'too short to matter')
   busy.add(20_000, 4_000)
@@ -273,7 +273,7 @@ t.test('A lack of CPU explains what happens during it and soon after', async (t)
 
 t.test('The ledger', async (t) => {
   t.test('orders what it hears by time, and finds gaps and doubles', async (t) => {
-    const ledger = new Ledger(2)
+    const ledger = new OwnershipLedger(2)
     ledger.record({ t: 30, member: 'b', gained: [0], lost: [] })
     ledger.record({ t: 10, member: 'a', gained: [0, 1], lost: [] })
     ledger.record({ t: 20, member: 'a', gained: [], lost: 'all' })
@@ -281,8 +281,8 @@ t.test('The ledger', async (t) => {
     t.notOk(ledger.settled())
     ledger.record({ t: 45, member: 'b', gained: [1], lost: [] })
     t.ok(ledger.settled())
-    t.same(ledger.stretch(20), { unownedMs: 25, allOwnedMs: 25 })
-    t.same(ledger.stretch(100), { unownedMs: 0, allOwnedMs: 0 })
+    t.same(ledger.gapsSince(20), { unownedMs: 25, allOwnedMs: 25 })
+    t.same(ledger.gapsSince(100), { unownedMs: 0, allOwnedMs: 0 })
     ledger.record({ t: 50, member: 'c', gained: [1], lost: [] })
     t.equal(ledger.doublyOwned(), 1)
     t.same(

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { OwnerSearch } from '../../lib/adapters/http/owner-search.js'
 import { joinSockets } from '../../lib/adapters/http/upgrade-router.js'
-import { Service } from '../../lib/adapters/sidecar/service-client.js'
+import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
 import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
@@ -100,7 +100,7 @@ t.test('after a long upload that was refused at once, the connection goes on', a
   })
   behind.listen(0, '127.0.0.1')
   await once(behind, 'listening')
-  const service = new Service(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
+  const service = new ServiceClient(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
   const front = createServer((...exchange) => void service.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import {
   type Hyperswarm,
   type NoiseConnection,
-  Peer,
+  PeerConnection,
   newHyperswarm,
 } from '../../lib/adapters/hyperswarm/peer-connection.js'
 import { Swarm, type SwarmOptions, openSwarm } from '../../lib/adapters/hyperswarm/index.js'
@@ -148,12 +148,12 @@ t.test('A connection', async (t) => {
     const hellos: string[] = []
     let closed = 0
     const events = {
-      hello: (_peer: Peer, endpoint: string) => void hellos.push(endpoint),
+      hello: (_peer: PeerConnection, endpoint: string) => void hellos.push(endpoint),
       datagram: () => {},
       stream: (stream: Stream) => void streams.push(stream),
       closed: () => void closed++,
     }
-    const peers = ends.map((one, i) => new Peer(one, events, new Uint8Array(32).fill(i)))
+    const peers = ends.map((one, i) => new PeerConnection(one, events, new Uint8Array(32).fill(i)))
     return { ...rest, ends, peers, streams, hellos, closed: () => closed }
   }
 
@@ -219,7 +219,7 @@ t.test('A swarm over connections by hand', async (t) => {
   const end = swarm.seeds.watch!(() => changes.push(swarm.size))
   const { ends, fire, destroyed } = connected()
   connections[0](ends[0])
-  const other = new Peer(
+  const other = new PeerConnection(
     ends[1],
     {
       hello: () => {},
@@ -255,7 +255,7 @@ t.test('A swarm over connections by hand', async (t) => {
   connections[0](second.ends[0])
   fire(0, 'close')
   t.equal(swarm.size, 1)
-  new Peer(
+  new PeerConnection(
     second.ends[1],
     {
       hello: () => {},

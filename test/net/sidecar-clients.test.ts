@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { keySource } from '../../lib/cli/config.js'
 import { Sidecar, type ServiceSettings } from '../../lib/adapters/sidecar/index.js'
-import { Service } from '../../lib/adapters/sidecar/service-client.js'
-import { Sessions } from '../../lib/adapters/sidecar/sticky-sessions.js'
+import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { StickySessions } from '../../lib/adapters/sidecar/sticky-sessions.js'
 import { raw } from './raw.js'
 import { join } from './real-cluster.js'
 import { until } from './until.js'
@@ -204,7 +204,7 @@ t.test('an answer that cannot be passed on is asked for once, and reported', asy
   t.match(lines[0], /answer of the service was not passed on: GET \/: /)
   // Without anybody to tell.
   const { port } = service.address() as AddressInfo
-  const alone = new Service(`http://127.0.0.1:${port}`)
+  const alone = new ServiceClient(`http://127.0.0.1:${port}`)
   const front = createServer((...exchange) => void alone.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')
@@ -226,9 +226,9 @@ t.test('what is asked of the server itself is answered here', async (t) => {
 })
 
 t.test('a client gets a key also where this member owns none', (t) => {
-  const sessions = new Sessions({ owns: () => false })
+  const sessions = new StickySessions({ owns: () => false })
   const request = { headers: {}, rawHeaders: [] } as unknown as IncomingMessage
-  sessions.begin(request, { writeHead: () => {} } as unknown as ServerResponse)
+  sessions.assignKey(request, { writeHead: () => {} } as unknown as ServerResponse)
   t.match(sessions.keyOf(request), /^[0-9a-f-]{36}$/)
   t.end()
 })

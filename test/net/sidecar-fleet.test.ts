@@ -8,7 +8,7 @@ import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { SlotContext } from '../../lib/index.js'
-import { Service } from '../../lib/adapters/sidecar/service-client.js'
+import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
 import '../base/children.js'
 import { until } from './until.js'
 import { freePort } from './free-port.js'
@@ -191,9 +191,9 @@ t.test('a service may listen on a Unix socket', async (t) => {
   const behind = createHttp((asked, response) => response.end(`${asked.headers['gyre-slot']}`))
   behind.listen(path)
   await once(behind, 'listening')
-  const here = new Service(`unix:${path}`)
+  const here = new ServiceClient(`unix:${path}`)
   t.same(await here.health('/', 1_000), { is: 'healthy' })
-  t.equal(String(Buffer.from(await here.tell('/', { slot: 1, token: '2' }))), 'undefined')
+  t.equal(String(Buffer.from(await here.callSlotHook('/', { slot: 1, token: '2' }))), 'undefined')
   const own = { slot: 7, token: '1' } as SlotContext
   const front = createHttp((...exchange) => void here.answer(...exchange, own)).listen(
     0,
@@ -216,10 +216,10 @@ t.test('a Unix socket whose queue is full is tried again', async (t) => {
   const child = spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   await once(child.stdout, 'data')
-  const here = new Service(`unix:${path}`)
+  const here = new ServiceClient(`unix:${path}`)
   t.teardown(() => here.close())
   child.kill('SIGSTOP')
-  const asked = Array.from({ length: 8 }, () => here.tell('/', { slot: 1, token: '2' }))
+  const asked = Array.from({ length: 8 }, () => here.callSlotHook('/', { slot: 1, token: '2' }))
   setTimeout(() => child.kill('SIGCONT'), 100)
   t.same(
     (await Promise.all(asked)).map(String).map((text) => text.length > 0),

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { InnerPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
+import { AgentOnlyPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
 import { Sidecar, type ServiceSettings } from '../../lib/adapters/sidecar/index.js'
 import { keySource } from '../../lib/cli/config.js'
 import { ROUTED } from './frameworks.js'
@@ -14,7 +14,7 @@ import { until } from './until.js'
 // The paths by which an agent takes and gives the state of slots: a client that reached them could take,
 // erase or forge the state of all users.
 
-const inner = new InnerPaths(['/slots/acquire', '/slots/release'])
+const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'])
 
 /** All targets with up to two changes of `/slots/acquire`. */
 function spellings(): string[] {

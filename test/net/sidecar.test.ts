@@ -13,8 +13,8 @@ import { WebSocket } from 'undici'
 import { run } from '../../lib/cli/dispatch.js'
 import { splitEndpoint, type Endpoint } from '../../lib/base/endpoint.js'
 import { keySource } from '../../lib/cli/config.js'
-import { EventScript } from '../../lib/cli/event-script-runner.js'
-import { Service } from '../../lib/adapters/sidecar/service-client.js'
+import { EventScriptRunner } from '../../lib/cli/event-script-runner.js'
+import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
 import '../base/children.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { echo } from './frameworks.js'
@@ -225,17 +225,19 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
 })
 
 t.test('a service that is not there is unwell, and its clients are told', async (t) => {
-  const gone = new Service('http://127.0.0.1:1')
+  const gone = new ServiceClient('http://127.0.0.1:1')
   t.same(await gone.health('/', 1_000), { is: 'unhealthy' })
-  await t.rejects(gone.tell('/slots', { slot: 1, token: '2' }))
+  await t.rejects(gone.callSlotHook('/slots', { slot: 1, token: '2' }))
   // One that is unwell, and silent, is not asked again and again.
-  gone.isWell = false
-  t.equal((await gone.tell('/slots', { slot: 1, token: '2' })).length, 0)
-  t.equal((await gone.tell('/slots', { slot: 1, token: '2' })).length, 0)
+  gone.isHealthy = false
+  t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
+  t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
   const { port } = await service(t)
-  const here = new Service(`http://127.0.0.1:${port}`)
-  await t.rejects(here.tell('/missing', { slot: 1, token: '2' }), { message: /\/missing with 404/ })
-  t.equal((await here.tell(undefined, { slot: 1, token: '2' })).length, 0)
+  const here = new ServiceClient(`http://127.0.0.1:${port}`)
+  await t.rejects(here.callSlotHook('/missing', { slot: 1, token: '2' }), {
+    message: /\/missing with 404/,
+  })
+  t.equal((await here.callSlotHook(undefined, { slot: 1, token: '2' })).length, 0)
   const front = createHttp((...exchange) => void gone.answer(...exchange, undefined))
   front.on('upgrade', (...connection) => gone.upgrade(...connection, undefined))
   front.listen(0, '127.0.0.1')
@@ -245,7 +247,7 @@ t.test('a service that is not there is unwell, and its clients are told', async 
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 503)
   await t.rejects(once(request({ ...to, headers: UPGRADE }).end(), 'response'))
   // One that was well a moment ago.
-  gone.isWell = true
+  gone.isHealthy = true
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 502)
   here.close()
   gone.close()
@@ -253,7 +255,7 @@ t.test('a service that is not there is unwell, and its clients are told', async 
 
 t.test('what a client no longer waits for ends, and holds up no move', async (t) => {
   const { port } = await service(t)
-  const here = new Service(`http://127.0.0.1:${port}`)
+  const here = new ServiceClient(`http://127.0.0.1:${port}`)
   t.teardown(() => here.close())
   const ended = new Promise<string>((resolve) => {
     const front = createHttp(async (request, response) => {
@@ -275,8 +277,8 @@ t.test('what a client no longer waits for ends, and holds up no move', async (t)
 t.test('a program for events runs once for each, and never holds up too many', async (t) => {
   const failures: string[] = []
   const failed = (why: string): void => void failures.push(why)
-  const script = new EventScript('/nowhere', failed)
-  for (let i = 0; i < 150; i++) script.tell({ event: `e${i}` })
+  const script = new EventScriptRunner('/nowhere', failed)
+  for (let i = 0; i < 150; i++) script.enqueue({ event: `e${i}` })
   await until(() => failures.length === 102)
   t.match(failures.at(-1), /e149/, 'the first one, and the last hundred')
   t.equal(failures[1], '/nowhere is slow: 49 events were left out')
@@ -285,18 +287,18 @@ t.test('a program for events runs once for each, and never holds up too many', a
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-script-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   writeFileSync(pathTo(folder, 'ends'), '#!/bin/sh\nkill -9 $$\n', { mode: 0o755 })
-  const killed = new EventScript(pathTo(folder, 'ends'), failed)
-  killed.tell({ event: 'last' })
+  const killed = new EventScriptRunner(pathTo(folder, 'ends'), failed)
+  killed.enqueue({ event: 'last' })
   await killed.end()
   t.match(failures.at(-1), /ends has failed for last: killed/)
   const file = openSync(pathTo(folder, 'ends'), 'a')
-  killed.tell({ event: 'busy' })
+  killed.enqueue({ event: 'busy' })
   await killed.end()
   closeSync(file)
   t.match(failures.at(-1), /ends has failed for busy: spawn ETXTBSY/)
   writeFileSync(pathTo(folder, 'hangs'), '#!/bin/sh\nexec sleep 20\n', { mode: 0o755 })
-  const hangs = new EventScript(pathTo(folder, 'hangs'), failed, 100)
-  hangs.tell({ event: 'slow' })
+  const hangs = new EventScriptRunner(pathTo(folder, 'hangs'), failed, 100)
+  hangs.enqueue({ event: 'slow' })
   await hangs.end()
   t.match(failures.at(-1), /hangs has failed for slow: killed/)
 })
@@ -315,9 +317,9 @@ t.test('a service that accepts no connection for a while still gets the state', 
   const others = Array.from({ length: 4 }, () => connect(Number(port), '127.0.0.1'))
   t.teardown(() => others.map((one) => one.destroy()))
   await sleep(100)
-  const server = new Service(`http://127.0.0.1:${port}`)
+  const server = new ServiceClient(`http://127.0.0.1:${port}`)
   t.teardown(() => server.close())
-  t.same(await server.tell('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
+  t.same(await server.callSlotHook('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
 })
 
 t.test('keys are found in headers, cookies, queries and paths', async (t) => {

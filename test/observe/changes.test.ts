@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events'
 import t from 'tap'
-import { EventStream } from '../../lib/adapters/observe/event-stream.js'
+import { ClusterEventStream } from '../../lib/adapters/observe/event-stream.js'
 import type { PastChange } from '../../lib/adapters/observe/recent-changes.js'
 import { observe } from '../../lib/adapters/observe/index.js'
-import { Views } from '../../lib/adapters/observe/status-endpoints.js'
+import { StatusEndpoints } from '../../lib/adapters/observe/status-endpoints.js'
 import type { Cluster, Member } from '../../lib/index.js'
 import { cluster } from '../net/real-cluster.js'
 
@@ -21,7 +21,7 @@ t.test('a member keeps the changes of the last hour, for people', async (t) => {
     id: 'a',
     members: ['a', 'b', 'c'].map((id) => memberOf(id)),
   })
-  const events = new EventStream(fake as unknown as Cluster)
+  const events = new ClusterEventStream(fake as unknown as Cluster)
   t.teardown(() => events.close())
   const tell = (id: string, was: string, more: Partial<Member> = {}): void => {
     now += 1_000
@@ -99,8 +99,8 @@ t.test('a page links to those of other members that can be reached', async (t) =
   function endpointOf(id: string): object {
     return id in at ? { endpoint: at[id as keyof typeof at] } : {}
   }
-  const events = { recent: {} } as unknown as EventStream
-  const views = new Views(fake as unknown as Cluster, events.recent, () => true)
+  const events = { recent: {} } as unknown as ClusterEventStream
+  const views = new StatusEndpoints(fake as unknown as Cluster, events.recent, () => true)
   const [pages, again] = await Promise.all([views.pages(), views.pages()])
   t.same(pages, {
     b: 'http://10.0.0.2:9700/',

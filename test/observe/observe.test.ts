@@ -5,7 +5,7 @@ import { connect, type AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import { Registry } from 'prom-client'
 import t, { type Test } from 'tap'
-import type { EventStream } from '../../lib/adapters/observe/event-stream.js'
+import type { ClusterEventStream } from '../../lib/adapters/observe/event-stream.js'
 import {
   exportMetrics,
   observe,
@@ -269,7 +269,7 @@ t.test('a reader that does not read is cut off', async (t) => {
   t.teardown(() => slow.destroy())
   slow.write('GET /events HTTP/1.1\r\nhost: localhost\r\n\r\n')
   slow.once('data', () => slow.pause())
-  const { events } = observer as unknown as { events: EventStream }
+  const { events } = observer as unknown as { events: ClusterEventStream }
   const readers = Reflect.get(events, 'readers') as Set<unknown>
   await until(() => readers.size === 1)
   await until(() => {

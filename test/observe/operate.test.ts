@@ -10,8 +10,8 @@ import type { AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
 import { run } from '../../lib/cli/dispatch.js'
-import { Page } from '../../lib/cli/admin/admin-client.js'
-import { VERBS } from '../../lib/cli/admin/admin-commands.js'
+import { AdminClient } from '../../lib/cli/admin/admin-client.js'
+import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 import { observe } from '../../lib/adapters/observe/index.js'
 import { leaveText } from '../../lib/core/index.js'
 import { newIdentity, newKey } from '../../lib/index.js'
@@ -73,7 +73,10 @@ t.test('rings, owners, plans and round trips in a terminal', async (t) => {
   t.match(await ask('plan', 'jobs', '--weight', 'm2'), { code: 64, err: /expected ID:N, got m2/ })
   t.match(await ask('plan', 'jobs'), { code: 0, out: /^0 slots would move/ })
   const moving = { ...rings[0].status, settled: false, moving: 3, unowned: 2 }
-  t.match(VERBS.ring.lines?.(moving as never)[0], /3 of this member are moving, 2 have no owner/)
+  t.match(
+    ADMIN_COMMANDS.ring.lines?.(moving as never)[0],
+    /3 of this member are moving, 2 have no owner/,
+  )
   t.match(await ask('ring', 'none'), { code: 64, err: /refuses: this member has no ring none/ })
   t.match(JSON.parse((await ask('ring', 'jobs', '--json')).out), { name: 'jobs', slots: 64 })
 })
@@ -274,7 +277,7 @@ t.test('pages that hang, and pages of others, are told apart', async (t) => {
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
-  const page = new Page({ url: `http://127.0.0.1:${port}`, answerMs: 50 })
+  const page = new AdminClient({ url: `http://127.0.0.1:${port}`, timeoutMs: 50 })
   const late = { code: 'UNREACHABLE', message: /no page at .*time/ }
   await t.rejects(page.get('a'), late)
   await t.rejects(
@@ -390,7 +393,7 @@ t.test("the operator's secret stays with the operator", async (t) => {
     'the member says what is wrong',
   )
   t.match(await call(...unknown), { code: 0 }, 'without identities nobody signs')
-  const isOverheard = (url: string): boolean => new Page({ url }).isOverheard
+  const isOverheard = (url: string): boolean => new AdminClient({ url }).isPlaintextRemote
   t.same(['https://a/', 'http://localhost:1/', 'http://a/'].map(isOverheard), [false, false, true])
   const [, port] = old.split(':')
   // This host, too, though its address does not say so.

@@ -4,9 +4,9 @@ import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { observe } from '../../lib/adapters/observe/index.js'
 import { run } from '../../lib/cli/dispatch.js'
-import { linesOf } from '../../lib/cli/status-view.js'
-import { notesOf } from '../../lib/cli/status.js'
-import { silence } from '../../lib/cli/top.js'
+import { renderStatus } from '../../lib/cli/status-view.js'
+import { disagreementNotes } from '../../lib/cli/status.js'
+import { noResponseNote } from '../../lib/cli/top.js'
 import { newKey, type MemberStatus, type NetworkFault } from '../../lib/index.js'
 import { partsOf } from '../base/parts.js'
 import { bindUdp } from '../../lib/transport/index.js'
@@ -145,13 +145,13 @@ t.test('trouble is told in words', async (t) => {
   const [member] = status.members
   const trouble = { accusers: ['a'], degraded: true, state: 'suspect', rttMs: 1.5 } as const
   const odd = { ...member, ...trouble, id: 'b' }
-  const lines = linesOf({ ...status, alone: true, members: [member, odd] }, ['oh']).join('\n')
+  const lines = renderStatus({ ...status, alone: true, members: [member, odd] }, ['oh']).join('\n')
   t.match(lines, /as a sees it \(alone\)/)
   t.match(lines, /b +suspect by a, slow +\d+ s .* 1.5 ms/)
   t.match(lines, /slots are moving, \d+ without an owner/)
   t.match(lines, /^.*\noh\n/, 'what is wrong comes first')
   const asked = ['a', 'b', 'c'].map((id, i) => ({ id, seen: i >> 1 }))
-  t.same(notesOf(asked, ['d']), ['others see something else: c', 'no answer from d'])
+  t.same(disagreementNotes(asked, ['d']), ['others see something else: c', 'no answer from d'])
 })
 
 t.test('members that need a look come first, in the window that there is', async (t) => {
@@ -174,24 +174,24 @@ t.test('members that need a look come first, in the window that there is', async
     lines.flatMap((line) => {
       return /^ {2}(\S+) +(?:alive|suspect|faulty|left)/.exec(line)?.[1] ?? []
     })
-  const all = linesOf({ ...status, members })
+  const all = renderStatus({ ...status, members })
   const first = ['dead', 'accused', 'slow', 'drained', 'new', 'pod-0', 'pod-1', 'pod-2']
   t.same(idsIn(all).slice(0, 8), first, 'numbers count as numbers')
   t.same(idsIn(all).slice(-3), ['pod-10', 'pod-11', 'gone'])
   const text = all.join('\n')
   t.match(text, /dead +faulty +3 d [^]*drained +alive, drained +12 min [^]*new +alive +9 s/)
   t.match(text, /\ndrained: no work, since the weight is 0: /)
-  const low = linesOf({ ...status, members }, ['oh'], { columns: 80, rows: 12 })
+  const low = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12 })
   t.equal(low.length, 11)
   t.match(
     low.join('\n'),
     /^gyre.*\noh\ndrained: .*\n {2}.*\nring jobs: .*settled\n {2}member .*\n {2}dead/,
   )
   t.equal(low.at(-1), '  1…4 of 18 members')
-  const end = linesOf({ ...status, members }, ['oh'], { columns: 80, rows: 12, above: 99 })
+  const end = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12, above: 99 })
   t.match(end.slice(-2), [/^ {2}gone +left/, '  15…18 of 18 members'])
   const long = [{ ...well, id: `checkout-${'7'.repeat(90)}-x2kq` }, well]
-  const narrow = linesOf({ ...status, members: long }, [], { columns: 80, rows: 0 })
+  const narrow = renderStatus({ ...status, members: long }, [], { columns: 80, rows: 0 })
   t.match(narrow.join('\n'), /\n {2}checkout-7+…7+-x2kq +alive/)
   t.ok(narrow.every((line) => line.length <= 80))
 })
@@ -210,7 +210,11 @@ t.test('eighty members and two rings fit into a window of 80 x 24', async (t) =>
     { ...first, name: 'users', shares },
   ]
   const show = (more: object, screen: object): string[] => {
-    return linesOf({ ...status, members, rings, ...more }, [], { columns: 80, rows: 24, ...screen })
+    return renderStatus({ ...status, members, rings, ...more }, [], {
+      columns: 80,
+      rows: 24,
+      ...screen,
+    })
   }
   const lines = show({}, {})
   t.equal(lines.length, 23)
@@ -272,7 +276,7 @@ t.test('a trouble names who tells it, unless all do, or it is about that member'
 
 t.test('gyre top names no other member where there is none', async (t) => {
   const status = (await join(t, { id: 'a' })).status()
-  t.equal(silence(status, 4_000), 'no answer from a for 4 s, below is what it saw')
+  t.equal(noResponseNote(status, 4_000), 'no answer from a for 4 s, below is what it saw')
 })
 
 t.test('an agent says where it can be looked at', async (t) => {

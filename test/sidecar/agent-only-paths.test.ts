@@ -1,9 +1,9 @@
 import t from 'tap'
-import { InnerPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
+import { AgentOnlyPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
 
 // Which requests of clients an agent refuses, since only it may ask for these paths.
 
-const inner = new InnerPaths(['/slots/acquire', '/slots/release'], '/slots/healthz')
+const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'], '/slots/healthz')
 
 t.test('an inner path is known in each spelling that some framework takes for it', async (t) => {
   const spelt = [
@@ -62,8 +62,11 @@ t.test('all other paths are open', async (t) => {
     '/slots/healthz?deep',
   ]
   for (const target of open) t.notOk(inner.has(target), target)
-  t.notOk(new InnerPaths([]).has('/slots/acquire'), 'a service without state has no inner paths')
-  const below = new InnerPaths(['/state?of=slots'], '/state/healthz')
+  t.notOk(
+    new AgentOnlyPaths([]).has('/slots/acquire'),
+    'a service without state has no inner paths',
+  )
+  const below = new AgentOnlyPaths(['/state?of=slots'], '/state/healthz')
   t.same(
     ['/state/healthz', '/state/healthz/', '/state', '/state?of=users'].map((path) =>
       below.has(path),
@@ -71,8 +74,8 @@ t.test('all other paths are open', async (t) => {
     [false, true, true, true],
     'a health path below an inner one is open, as it stands in the configuration',
   )
-  t.ok(new InnerPaths(['/state'], '/state').has('/state'), 'an inner path is no health path')
-  const root = new InnerPaths(['/'])
+  t.ok(new AgentOnlyPaths(['/state'], '/state').has('/state'), 'an inner path is no health path')
+  const root = new AgentOnlyPaths(['/'])
   t.same(
     ['/', '//', '/x/..', '/users'].map((path) => root.has(path)),
     [true, true, true, false],

@@ -14,7 +14,7 @@ const MAX_PEERS = 4_096
  * later process is superseded. Only a holder of the secret key can create a record, so a peer cannot stop a
  * member by forging one.
  */
-export class DuplicateKeys {
+export class DuplicateKeyDetector {
   readonly ownRecord: Buffer
   private readonly secretKey: Uint8Array
   private readonly startedAt: number

@@ -11,30 +11,30 @@ const END = 3
 /** The sender's instance record, and a record that it passes on: see `DuplicateKeys`. */
 const INSTANCE = 4
 const OTHER_INSTANCE = 5
-const HEAD_BYTES = 5
+const HEADER_BYTES = 5
 /** Streams that each side may open over one connection. Only their sum is checked: 128. */
-const STREAMS_MAX = 64
+const MAX_STREAMS_PER_SIDE = 64
 
 /** Events of a peer, handled by its swarm. */
 export interface PeerEvents {
   /** The peer has told us the endpoint at which it is reached. */
-  hello(peer: Peer, endpoint: string): void
-  datagram(peer: Peer, bytes: Uint8Array): void
+  hello(peer: PeerConnection, endpoint: string): void
+  datagram(peer: PeerConnection, bytes: Uint8Array): void
   stream(stream: Stream): void
-  closed(peer: Peer): void
+  closed(peer: PeerConnection): void
   /** The peer has sent its own instance record. */
-  instance?(peer: Peer, record: Buffer): void
+  instance?(peer: PeerConnection, record: Buffer): void
   /** The peer has passed on a record that it received under this member's key. */
   otherInstance?(record: Buffer): void
 }
 
 /** The connection to one other member. It carries datagrams, and many streams at a time. */
-export class Peer {
+export class PeerConnection {
   private readonly connection: NoiseConnection
   private readonly events: PeerEvents
   private readonly reader = new FrameReader()
   /** Streams by number: one side opens those with odd numbers, the other those with even ones. */
-  private readonly streams = new Map<number, PeerStream>()
+  private readonly streams = new Map<number, MultiplexedStream>()
   private next: number
 
   /** The side with the smaller public key opens streams with odd numbers, the other with even ones. */
@@ -42,7 +42,7 @@ export class Peer {
     this.connection = connection
     this.events = events
     this.next = Buffer.compare(ownKey, connection.remotePublicKey) < 0 ? 1 : 2
-    connection.on('data', (piece) => this.take(piece))
+    connection.on('data', (piece) => this.onData(piece))
     connection.on('message', (bytes) => events.datagram(this, bytes))
     connection.on('error', () => {})
     connection.on('close', () => this.end())
@@ -70,11 +70,11 @@ export class Peer {
 
   /** Opens a stream; undefined: too many are open. */
   open(): Stream | undefined {
-    if (this.streams.size >= 2 * STREAMS_MAX) return undefined
+    if (this.streams.size >= 2 * MAX_STREAMS_PER_SIDE) return undefined
     const id = this.next
     this.next += 2
     this.write(OPEN, id)
-    return this.adopt(id)
+    return this.addStream(id)
   }
 
   destroy(): void {
@@ -82,15 +82,15 @@ export class Peer {
   }
 
   private write(kind: number, id: number, bytes: Uint8Array = new Uint8Array(0)): void {
-    const message = Buffer.alloc(HEAD_BYTES + bytes.length)
+    const message = Buffer.alloc(HEADER_BYTES + bytes.length)
     message[0] = kind
     message.writeUInt32BE(id, 1)
-    message.set(bytes, HEAD_BYTES)
+    message.set(bytes, HEADER_BYTES)
     this.connection.write(frame(message))
   }
 
-  private adopt(id: number): PeerStream {
-    const stream = new PeerStream({
+  private addStream(id: number): MultiplexedStream {
+    const stream = new MultiplexedStream({
       write: (bytes) => this.write(DATA, id, bytes),
       finish: () => void (this.streams.delete(id) && this.write(END, id)),
     })
@@ -98,7 +98,7 @@ export class Peer {
     return stream
   }
 
-  private take(piece: Buffer): void {
+  private onData(piece: Buffer): void {
     this.reader.push(piece)
     for (let next = this.reader.next(); next !== undefined; next = this.reader.next()) {
       if (next === null || next.length === 0) return this.destroy()
@@ -109,21 +109,22 @@ export class Peer {
   private handle(message: Buffer): void {
     const kind = message[0]
     if (kind === HELLO) return this.events.hello(this, message.toString('utf8', 1))
-    if (message.length < HEAD_BYTES) return this.destroy()
+    if (message.length < HEADER_BYTES) return this.destroy()
     const id = message.readUInt32BE(1)
-    if (kind === DATA) this.streams.get(id)?.arrive(message.subarray(HEAD_BYTES))
+    if (kind === DATA) this.streams.get(id)?.arrive(message.subarray(HEADER_BYTES))
     else if (kind === END) {
       this.streams.get(id)?.end()
       this.streams.delete(id)
     } else if (kind === OPEN) this.accept(id)
-    else if (kind === INSTANCE) this.events.instance?.(this, message.subarray(HEAD_BYTES))
-    else if (kind === OTHER_INSTANCE) this.events.otherInstance?.(message.subarray(HEAD_BYTES))
+    else if (kind === INSTANCE) this.events.instance?.(this, message.subarray(HEADER_BYTES))
+    else if (kind === OTHER_INSTANCE) this.events.otherInstance?.(message.subarray(HEADER_BYTES))
   }
 
   private accept(id: number): void {
     const ours = (id & 1) === (this.next & 1)
-    if (ours || this.streams.has(id) || this.streams.size >= 2 * STREAMS_MAX) this.write(END, id)
-    else this.events.stream(this.adopt(id))
+    if (ours || this.streams.has(id) || this.streams.size >= 2 * MAX_STREAMS_PER_SIDE)
+      this.write(END, id)
+    else this.events.stream(this.addStream(id))
   }
 
   private end(): void {
@@ -139,7 +140,7 @@ interface PeerStreamDeps {
 }
 
 /** Stream over the connection to a peer, beside others. */
-class PeerStream implements Stream {
+class MultiplexedStream implements Stream {
   private readonly deps: PeerStreamDeps
   private readonly arrivals = new Arrivals()
   private ended = false

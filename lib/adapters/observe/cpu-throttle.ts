@@ -3,29 +3,29 @@ import { setTimeout } from 'node:timers'
 import { GyreError } from '../../base/error.js'
 
 /** Upper bound on answers that wait for their turn. */
-const WAITING_MAX = 64
+const MAX_WAITING = 64
 /** Pause after each answer, as a multiple of the time that the answer took. */
 const PAUSE_FACTOR = 3
 
 /** Makes answers one after the other, so that they take at most a quarter of the process's time. */
-export class Pace {
+export class CpuThrottle {
   private free: Promise<void> = Promise.resolve()
   private waiting = 0
 
   /** @throws GyreError `BUSY` if too many wait already */
   async run<T>(work: () => T): Promise<T> {
-    if (this.waiting >= WAITING_MAX) throw new GyreError('BUSY', 'too many requests: try again')
+    if (this.waiting >= MAX_WAITING) throw new GyreError('BUSY', 'too many requests: try again')
     this.waiting++
     const before = this.free
     let next!: () => void
     this.free = new Promise((resolve) => (next = resolve))
     await before
     this.waiting--
-    const began = performance.now()
+    const startedAt = performance.now()
     try {
       return work()
     } finally {
-      setTimeout(next, PAUSE_FACTOR * (performance.now() - began))
+      setTimeout(next, PAUSE_FACTOR * (performance.now() - startedAt))
     }
   }
 }

@@ -6,11 +6,11 @@ import { endpointOf, isLoopback, parseEndpoint, splitEndpoint } from '../../base
 import { GyreError, describeSystemError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
-import { Actions } from './operator-actions.js'
-import { EventStream } from './event-stream.js'
+import { OperatorActions } from './operator-actions.js'
+import { ClusterEventStream } from './event-stream.js'
 import { exportMetrics } from './metrics.js'
-import { PAGE, Views } from './status-endpoints.js'
-import { Pace } from './cpu-throttle.js'
+import { ADMIN_ADDRESS_TOPIC, StatusEndpoints } from './status-endpoints.js'
+import { CpuThrottle } from './cpu-throttle.js'
 
 /** `gyre/observe`: a cluster as seen by one of its members, over HTTP: page, status, metrics, health. */
 export { exportMetrics, FAMILIES, type Family, type Sample } from './metrics.js'
@@ -42,7 +42,7 @@ export interface ObserveOptions {
   readonly setTraits?: ((change: OwnTraitsChange) => void) | undefined
 }
 
-const SAFE = {
+const SECURITY_HEADERS = {
   'cache-control': 'no-store',
   'content-security-policy': [
     "default-src 'none'",
@@ -55,7 +55,7 @@ const SAFE = {
   'x-content-type-options': 'nosniff',
 }
 /** Upper bound on connections at one time, where it listens by itself. */
-const CONNECTIONS_MAX = 512
+const MAX_CONNECTIONS = 512
 
 /**
  * Shows a cluster as one of its members sees it: a page, status, events, metrics and health. Mount
@@ -74,13 +74,13 @@ export function observe(cluster: Cluster, options: ObserveOptions = {}): Observe
 export class Observer {
   private readonly cluster: Cluster
   private readonly hosts: readonly string[]
-  private readonly views: Views
-  private readonly pace = new Pace()
+  private readonly endpoints: StatusEndpoints
+  private readonly throttle = new CpuThrottle()
   private readonly registry: Registry
-  private readonly events: EventStream
-  private readonly actions: Actions | undefined
+  private readonly events: ClusterEventStream
+  private readonly actions: OperatorActions | undefined
   private server: Server | undefined
-  private hidePage: () => void = () => {}
+  private stopAdvertising: () => void = () => {}
 
   /** @internal Use `observe`. */
   constructor(cluster: Cluster, options: ObserveOptions) {
@@ -88,15 +88,15 @@ export class Observer {
     this.hosts = (options.hosts ?? []).map((name) => name.toLowerCase())
     this.cluster = cluster
     this.registry = exportMetrics(cluster)
-    this.events = new EventStream(cluster)
-    this.views = new Views(cluster, this.events.recent, options.ready ?? (() => true))
+    this.events = new ClusterEventStream(cluster)
+    this.endpoints = new StatusEndpoints(cluster, this.events.recent, options.ready ?? (() => true))
     const { tokenFile, setTraits = (change) => cluster.setTraits(change) } = options
-    if (tokenFile !== undefined) this.actions = new Actions(cluster, setTraits, tokenFile)
+    if (tokenFile !== undefined) this.actions = new OperatorActions(cluster, setTraits, tokenFile)
   }
 
   /** Listens to the event `request` of a server, or handles a path in a framework. */
   readonly listener = (request: IncomingMessage, response: ServerResponse): void => {
-    this.answer(request, response).catch((error: Error) => {
+    this.handleRequest(request, response).catch((error: Error) => {
       if (error instanceof GyreError) response.setHeader('gyre-error', error.code)
       send(response, statusOf(error), error.message)
     })
@@ -112,16 +112,16 @@ export class Observer {
     limitConnections(server)
     await new Promise<void>((resolve, reject) => {
       const fail = (cause: NodeJS.ErrnoException): void => {
-        const sentence = `cannot listen at ${address}: ${describeSystemError(cause)}`
-        reject(new GyreError('BIND_FAILED', sentence, { cause }))
+        const message = `cannot listen at ${address}: ${describeSystemError(cause)}`
+        reject(new GyreError('BIND_FAILED', message, { cause }))
       }
       server.once('error', fail)
       server.listen(port, ip, () => resolve())
     })
     this.server = server
     const { port: bound } = server.address() as AddressInfo
-    this.tellPage(endpointOf(ip, bound))
-    if (!isLoopback(address)) this.warn(endpointOf(ip, bound))
+    this.advertise(endpointOf(ip, bound))
+    if (!isLoopback(address)) this.warnExposed(endpointOf(ip, bound))
     return `http://${address.slice(0, address.lastIndexOf(':'))}:${bound}/`
   }
 
@@ -129,45 +129,45 @@ export class Observer {
   async close(): Promise<void> {
     const { server } = this
     this.events.close()
-    this.hidePage()
+    this.stopAdvertising()
     if (server === undefined) return
     const closed = new Promise((resolve) => server.close(resolve))
     server.closeAllConnections()
     await closed
   }
 
-  private warn(endpoint: string): void {
+  private warnExposed(endpoint: string): void {
     const { port } = splitEndpoint(parseEndpoint(endpoint))
     const acts =
       this.actions === undefined
         ? ''
         : '; the token, which lets its holder act, travels unencrypted'
-    const sentence =
+    const message =
       `the page at ${endpoint} is open to the network: whoever reaches it can read members, addresses,` +
       ` rings, metrics and events${acts}. To end this, serve it with '--observe 127.0.0.1:${port}',` +
       ` and look at it over 'ssh -L ${port}:127.0.0.1:${port} HOST'`
-    this.cluster.log('warn', { event: 'open', endpoint }, sentence)
+    this.cluster.log('warn', { event: 'open', endpoint }, message)
   }
 
   /** Has the pages of other members link to ours. */
-  private tellPage(address: string): void {
+  private advertise(address: string): void {
     try {
-      this.hidePage = this.cluster.handle(PAGE, () => Buffer.from(address))
+      this.stopAdvertising = this.cluster.handle(ADMIN_ADDRESS_TOPIC, () => Buffer.from(address))
     } catch {
       // Another observer of this member has told its own.
     }
   }
 
-  private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, headers } = request
     // Proxies may name the host in front of the path: RFC 9112, section 3.2.2.
     const url = new URL(request.url as string, 'http://here')
-    const health = this.views.health(url.pathname)
+    const health = this.endpoints.health(url.pathname)
     if (health !== undefined) return send(response, ...(await health))
     if (!this.isKnownHost(headers.host)) {
       return send(response, 421, 'expected an IP address, localhost, or a host of the option hosts')
     }
-    if (method === 'POST') return this.act(request, response, url)
+    if (method === 'POST') return this.handleAction(request, response, url)
     if (method !== 'GET' && method !== 'HEAD') {
       response.setHeader('allow', 'GET, HEAD, POST')
       return send(response, 405, 'expected GET')
@@ -184,10 +184,10 @@ export class Observer {
       sendAs(response, 200, this.registry.contentType, text)
     } else {
       const isTrusted = this.actions?.isAllowed(request) ?? false
-      const all = await this.toldByAll(url.pathname)
-      const [status, text] = await this.pace.run(() => {
+      const all = await this.readFromAllMembers(url.pathname)
+      const [status, text] = await this.throttle.run(() => {
         const [code, content] =
-          all === undefined ? this.views.read(url, isTrusted) : ([200, all] as const)
+          all === undefined ? this.endpoints.read(url, isTrusted) : ([200, all] as const)
         return [code, typeof content === 'string' ? content : JSON.stringify(content)] as const
       })
       const type = status === 200 ? 'application/json' : 'text/plain; charset=utf-8'
@@ -196,13 +196,17 @@ export class Observer {
   }
 
   /** Reads pages for which other members must be asked. */
-  private async toldByAll(path: string): Promise<object | undefined> {
-    if (path === '/cluster') return this.views.all()
-    if (path === '/pages') return this.views.pages()
-    return path === '/agreement' ? this.views.agreement() : undefined
+  private async readFromAllMembers(path: string): Promise<object | undefined> {
+    if (path === '/cluster') return this.endpoints.all()
+    if (path === '/pages') return this.endpoints.pages()
+    return path === '/agreement' ? this.endpoints.agreement() : undefined
   }
 
-  private async act(request: IncomingMessage, response: ServerResponse, url: URL): Promise<void> {
+  private async handleAction(
+    request: IncomingMessage,
+    response: ServerResponse,
+    url: URL,
+  ): Promise<void> {
     const [, first, name = ''] = url.pathname.split('/')
     if (first !== 'actions') return send(response, 404, 'no such page')
     if (this.actions === undefined) return send(response, 403, 'expected the option tokenFile')
@@ -233,7 +237,7 @@ function limitConnections(server: Server): void {
       count--
     })
     // If all have requests under way, it is the new one.
-    if (++count > CONNECTIONS_MAX) (idle.values().next().value as Socket).destroy()
+    if (++count > MAX_CONNECTIONS) (idle.values().next().value as Socket).destroy()
   })
   server.on('request', ({ socket }, response) => {
     idle.delete(socket)
@@ -270,7 +274,7 @@ function send(response: ServerResponse, status: number, content: unknown): void 
 function sendAs(response: ServerResponse, status: number, type: string, text: string): void {
   // Of the schemes that a client knows, the token is sent with this one: RFC 9110, section 15.5.2.
   const how = status === 401 ? { 'www-authenticate': 'Bearer' } : {}
-  response.writeHead(status, { ...SAFE, ...how, 'content-type': type }).end(text)
+  response.writeHead(status, { ...SECURITY_HEADERS, ...how, 'content-type': type }).end(text)
 }
 
 const EVENTS = 'text/event-stream'

@@ -59,7 +59,7 @@ const FAULTS: Readonly<Record<NetworkFault['code'], true>> = {
 }
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
 /** Upper bound on members that are named: half of a large cluster may be lost to the other half. */
-const NAMED_MAX = 16
+const MAX_NAMED_MEMBERS = 16
 
 const one = (value: number): Sample[] => [{ value, labels: {} }]
 
@@ -77,17 +77,17 @@ function statusOf(cluster: Cluster): ClusterStatus {
 }
 
 /** Memory of what was told at earlier readings. */
-interface Announced {
+interface ScrapeHistory {
   /** Ids of members that were down. */
   readonly down: Set<string>
   /** Whether all others had left when any was last known: they are forgotten after a day. */
   haveLeft: boolean
 }
-const told = new WeakMap<Cluster, Announced>()
+const histories = new WeakMap<Cluster, ScrapeHistory>()
 
-function toldOf(cluster: Cluster): Announced {
-  const known = told.get(cluster) ?? { down: new Set(), haveLeft: false }
-  told.set(cluster, known)
+function historyOf(cluster: Cluster): ScrapeHistory {
+  const known = histories.get(cluster) ?? { down: new Set(), haveLeft: false }
+  histories.set(cluster, known)
   return known
 }
 
@@ -95,21 +95,21 @@ function toldOf(cluster: Cluster): Announced {
  * Names the members that are down: 1. One that was told is 0 from then on, so that its end is seen, too: a
  * series that is missing says nothing, since members that were restarted have not heard of earlier deaths.
  */
-function namesDown(cluster: Cluster): Sample[] {
-  const { down } = toldOf(cluster)
+function downMemberSamples(cluster: Cluster): Sample[] {
+  const { down } = historyOf(cluster)
   const faulty = statusOf(cluster).members.filter(({ state }) => state === 'faulty')
   const now = new Set(faulty.map(({ id }) => id))
-  const over = [...down].filter((id) => !now.has(id))
-  const news = [...now].filter((id) => !down.has(id))
-  const room = Math.max(0, NAMED_MAX - (down.size - over.length))
-  for (const id of news.slice(0, room)) down.add(id)
-  for (const id of over.slice(0, -NAMED_MAX)) down.delete(id)
+  const recovered = [...down].filter((id) => !now.has(id))
+  const newlyDown = [...now].filter((id) => !down.has(id))
+  const room = Math.max(0, MAX_NAMED_MEMBERS - (down.size - recovered.length))
+  for (const id of newlyDown.slice(0, room)) down.add(id)
+  for (const id of recovered.slice(0, -MAX_NAMED_MEMBERS)) down.delete(id)
   return [...down].map((member) => ({ value: Number(now.has(member)), labels: { member } }))
 }
 
 /** Whether others should be there. Those that have left are not missed: the cluster was made smaller. */
-function isForsaken(cluster: Cluster): boolean {
-  const known = toldOf(cluster)
+function isUnexpectedlyAlone(cluster: Cluster): boolean {
+  const known = historyOf(cluster)
   const others = statusOf(cluster).members.filter(({ id }) => id !== cluster.id)
   if (others.length > 0) known.haveLeft = others.every(({ state }) => state === 'left')
   return cluster.alone && !known.haveLeft
@@ -206,8 +206,8 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_down',
     type: 'gauge',
-    help: `1 for each faulty member, of many for ${NAMED_MAX}; 0 once it is back, has left or is forgotten.`,
-    samples: namesDown,
+    help: `1 for each faulty member, of many for ${MAX_NAMED_MEMBERS}; 0 once it is back, has left or is forgotten.`,
+    samples: downMemberSamples,
   },
   {
     name: 'gyre_trouble',
@@ -228,7 +228,7 @@ const ALL: readonly Family[] = [
     name: 'gyre_alone',
     type: 'gauge',
     help: '1 while this member misses the others: its seeds do not answer, or all others are faulty.',
-    samples: (cluster) => one(Number(isForsaken(cluster))),
+    samples: (cluster) => one(Number(isUnexpectedlyAlone(cluster))),
   },
   {
     name: 'gyre_network_faults',
@@ -243,9 +243,9 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_fault',
     type: 'gauge',
-    help: `1 for each member and fault of the network that it has, ${NAMED_MAX} at most.`,
+    help: `1 for each member and fault of the network that it has, ${MAX_NAMED_MEMBERS} at most.`,
     samples: ({ faults }) => {
-      return faults.slice(0, NAMED_MAX).map(({ member, code }) => {
+      return faults.slice(0, MAX_NAMED_MEMBERS).map(({ member, code }) => {
         return { value: 1, labels: { member, code } }
       })
     },

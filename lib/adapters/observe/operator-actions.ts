@@ -4,10 +4,10 @@ import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../../base/error.js'
 import { decodeTextFile, permissiveMode } from '../../base/utf8.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
-import { type PageAnswer, shown } from './status-endpoints.js'
+import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
 /** Upper bound on the body of a request: that of a message. */
-const BODY_BYTES_MAX = 8 * 1_024 * 1_024
+const MAX_BODY_BYTES = 8 * 1_024 * 1_024
 
 /** Arguments of an action. */
 interface ActionRequest {
@@ -21,7 +21,7 @@ interface ActionRequest {
 }
 
 /** Acts on a member. Returns the answer, if that is more than `done`. */
-type Action = (cluster: Cluster, wish: ActionRequest) => unknown
+type Action = (cluster: Cluster, request: ActionRequest) => unknown
 
 /** Actions of operators on a member, by name. */
 const ACTIONS: Readonly<Record<string, Action>> = {
@@ -52,7 +52,9 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     for await (const answer of cluster.query(topicOf(query), body)) {
       const { member, error } = answer
       answers.push(
-        error === undefined ? { member, ...shown(answer.body) } : { member, error: error.message },
+        error === undefined
+          ? { member, ...bytesToJson(answer.body) }
+          : { member, error: error.message },
       )
     }
     return answers
@@ -65,11 +67,11 @@ function topicOf(query: URLSearchParams): string {
   return query.get('topic') ?? ''
 }
 
-const READ_BEFORE =
+const BODY_ALREADY_READ =
   'something has read the request before: put the observer before parsers of bodies'
 
 /** Lets the holders of a token act on a member. */
-export class Actions {
+export class OperatorActions {
   private readonly cluster: Cluster
   private readonly setTraits: ActionRequest['setTraits']
   private readonly token: string
@@ -94,12 +96,16 @@ export class Actions {
    * Does what a request asks for. Returns the status of the answer, and its content.
    * @throws GyreError as the method of `Cluster` does
    */
-  async run(request: IncomingMessage, name: string, query: URLSearchParams): Promise<PageAnswer> {
+  async run(
+    request: IncomingMessage,
+    name: string,
+    query: URLSearchParams,
+  ): Promise<AdminResponse> {
     if (!this.isAllowed(request)) return [401, 'expected the bearer token']
     if (!Object.hasOwn(ACTIONS, name)) return [404, `no such action: ${name}`]
-    if (request.readableDidRead) return [500, READ_BEFORE]
+    if (request.readableDidRead) return [500, BODY_ALREADY_READ]
     const body = await bodyOf(request)
-    if (body === undefined) return [413, `expected a body of at most ${BODY_BYTES_MAX} bytes`]
+    if (body === undefined) return [413, `expected a body of at most ${MAX_BODY_BYTES} bytes`]
     const operator = request.headers['gyre-operator']?.toString()
     const of = query.get('of') ?? ''
     const { cluster, setTraits } = this
@@ -123,7 +129,7 @@ async function bodyOf(request: IncomingMessage): Promise<Uint8Array | undefined>
   let length = 0
   for await (const part of request as AsyncIterable<Buffer>) {
     length += part.length
-    if (length > BODY_BYTES_MAX) return undefined
+    if (length > MAX_BODY_BYTES) return undefined
     parts.push(part)
   }
   return Buffer.concat(parts)

@@ -1,8 +1,8 @@
 import type { Member } from '../../index.js'
 
 /** Upper bounds on the changes that are kept, and on their age. */
-const KEPT_MAX = 200
-const KEPT_MS = 3_600_000
+const MAX_CHANGES = 200
+const RETENTION_MS = 3_600_000
 
 /** Change that this member has seen, for those who come later. */
 export interface PastChange {
@@ -28,7 +28,7 @@ export interface PastChange {
 }
 
 /** Answer to those who ask for the last changes. */
-interface RecentAnswer {
+interface ChangesResponse {
   /** The time from which on all changes are there. */
   readonly since: string
   /** Number of the last change. */
@@ -44,10 +44,10 @@ interface LastSeen {
 }
 
 /** Keeps the changes of the last hour. */
-export class RecentChanges {
+export class MembershipHistory {
   /** The time from which on all changes are kept. */
   private since = new Date(Date.now()).toISOString()
-  private readonly kept: PastChange[] = []
+  private readonly retained: PastChange[] = []
   private readonly seen: Map<string, LastSeen>
   private count = 0
 
@@ -56,7 +56,7 @@ export class RecentChanges {
   }
 
   /** Adds the change of a member, if people want to know of it. */
-  see({ id, state, weight }: Member, was: string): void {
+  recordMember({ id, state, weight }: Member, was: string): void {
     const before = this.seen.get(id)
     const [isGone, wasGone] = [state, was].map((one) => one === 'faulty' || one === 'left')
     const goneAt = wasGone ? before?.goneAt : Date.now()
@@ -76,21 +76,21 @@ export class RecentChanges {
     this.seen.delete(id)
   }
 
-  add(what: PastChange['what'], member: string, more: Partial<PastChange> = {}): void {
-    this.kept.push({
+  add(what: PastChange['what'], member: string, details: Partial<PastChange> = {}): void {
+    this.retained.push({
       number: ++this.count,
       at: new Date(Date.now()).toISOString(),
       what,
       member,
-      ...more,
+      ...details,
     })
-    if (this.kept.length > KEPT_MAX) this.since = (this.kept.shift() as PastChange).at
+    if (this.retained.length > MAX_CHANGES) this.since = (this.retained.shift() as PastChange).at
   }
 
   /** Reads the changes of the last hour behind the one of this number, the oldest first. */
-  after(number: number): RecentAnswer {
-    const from = new Date(Date.now() - KEPT_MS).toISOString()
-    const changes = this.kept.filter((one) => one.number > number && one.at >= from)
+  after(number: number): ChangesResponse {
+    const from = new Date(Date.now() - RETENTION_MS).toISOString()
+    const changes = this.retained.filter((one) => one.number > number && one.at >= from)
     return { since: this.since > from ? this.since : from, last: this.count, changes }
   }
 }

@@ -3,10 +3,10 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
-import type { RecentChanges } from './recent-changes.js'
+import type { MembershipHistory } from './recent-changes.js'
 
 /** An answer: its status, and its content as data, or as text. */
-export type PageAnswer = readonly [status: number, content: unknown]
+export type AdminResponse = readonly [status: number, content: unknown]
 
 /** Timeout of the service's own readiness condition. */
 const READY_TIMEOUT_MS = 1_000
@@ -17,18 +17,18 @@ const HEALTH_CACHE_MS = 5_000
 type ReadinessCheck = () => boolean | PromiseLike<boolean>
 
 /** Reads the pages that a member shows of its cluster, by path. */
-export class Views {
+export class StatusEndpoints {
   private readonly cluster: Cluster
-  private readonly changes: RecentChanges
+  private readonly changes: MembershipHistory
   private readonly ready: ReadinessCheck
   /** The text of a successful `/healthz`, and the time until which it is reused. */
   private healthy = { text: 'ok', until: 0 }
   /** Questions to all members that are under way: further readers share their answers. */
-  private asking: Promise<object[]> | undefined
-  private agreeing: Promise<Agreement> | undefined
-  private finding: Promise<Readonly<Record<string, string>>> | undefined
+  private pendingStatuses: Promise<object[]> | undefined
+  private pendingAgreement: Promise<Agreement> | undefined
+  private pendingPages: Promise<Readonly<Record<string, string>>> | undefined
 
-  constructor(cluster: Cluster, changes: RecentChanges, ready: ReadinessCheck) {
+  constructor(cluster: Cluster, changes: MembershipHistory, ready: ReadinessCheck) {
     this.cluster = cluster
     this.changes = changes
     this.ready = ready
@@ -39,7 +39,7 @@ export class Views {
    * fails for what a restart of this process mends, and for nothing else: else one broken network, or one
    * dead member, would restart all.
    */
-  health(path: string): PageAnswer | Promise<PageAnswer> | undefined {
+  health(path: string): AdminResponse | Promise<AdminResponse> | undefined {
     const { id, phase, faults, self } = this.cluster
     if (path === '/healthz') {
       // Restarted, it would take its id back and end the other process, which would do the same in turn.
@@ -64,7 +64,7 @@ export class Views {
     return this.healthy.text
   }
 
-  private async readiness(): Promise<PageAnswer> {
+  private async readiness(): Promise<AdminResponse> {
     let timer: NodeJS.Timeout | undefined
     const late = new Promise<false>((resolve) => {
       timer = setTimeout(resolve, READY_TIMEOUT_MS, false)
@@ -79,29 +79,37 @@ export class Views {
 
   /** Asks each member for its status; where there is none, the error says why. */
   all(): Promise<object[]> {
-    return (this.asking ??= this.askAll().finally(() => (this.asking = undefined)))
+    return (this.pendingStatuses ??= this.fetchStatuses().finally(
+      () => (this.pendingStatuses = undefined),
+    ))
   }
 
   /** Whether all members see the same of each other. */
   agreement(): Promise<Agreement> {
-    return (this.agreeing ??= this.cluster.agreement().finally(() => (this.agreeing = undefined)))
+    return (this.pendingAgreement ??= this.cluster
+      .agreement()
+      .finally(() => (this.pendingAgreement = undefined)))
   }
 
   /** Finds the pages of other members, by id. @throws GyreError `CLOSED` */
   pages(): Promise<Readonly<Record<string, string>>> {
-    return (this.finding ??= this.findPages().finally(() => (this.finding = undefined)))
+    return (this.pendingPages ??= this.findPages().finally(() => (this.pendingPages = undefined)))
   }
 
   private async findPages(): Promise<Readonly<Record<string, string>>> {
     const { cluster } = this
-    const asked = new Set(cluster.members.slice(0, PAGES_MAX).map(({ id }) => id))
+    const asked = new Set(cluster.members.slice(0, MAX_QUERIED_MEMBERS).map(({ id }) => id))
     asked.delete(cluster.id)
     const options = {
-      timeoutMs: PAGE_MS,
+      timeoutMs: ADDRESS_QUERY_TIMEOUT_MS,
       filter: ({ id }: { readonly id: string }) => asked.has(id),
     }
     const found: [id: string, url: string][] = []
-    for await (const { member, body } of cluster.query(PAGE, new Uint8Array(0), options)) {
+    for await (const { member, body } of cluster.query(
+      ADMIN_ADDRESS_TOPIC,
+      new Uint8Array(0),
+      options,
+    )) {
       const at = cluster.member(member)?.endpoint
       const url = body && at && urlOf(String(Buffer.from(body)), at, cluster.self.endpoint)
       if (url !== undefined) found.push([member, url])
@@ -110,7 +118,7 @@ export class Views {
   }
 
   /** Reads a page; `isTrusted`: with the token. @throws GyreError `BAD_OPTION`, `BAD_KEY`; URIError */
-  read({ pathname, searchParams }: URL, isTrusted: boolean): PageAnswer {
+  read({ pathname, searchParams }: URL, isTrusted: boolean): AdminResponse {
     const { cluster } = this
     const [, first, second = '', third] = pathname.split('/').map(decodeURIComponent)
     if (first === 'status') return [200, cluster.status()]
@@ -127,23 +135,24 @@ export class Views {
   /** State of all members, by member and key; without the token only the size of each value. */
   private state(isTrusted: boolean): object {
     const { members, state } = this.cluster
-    const tell = (value: Uint8Array): object => (isTrusted ? shown(value) : { bytes: value.length })
+    const toJson = (value: Uint8Array): object =>
+      isTrusted ? bytesToJson(value) : { bytes: value.length }
     const entriesOf = (id: string): object => {
-      return Object.fromEntries([...state.of(id)].map(([key, value]) => [key, tell(value)]))
+      return Object.fromEntries([...state.of(id)].map(([key, value]) => [key, toJson(value)]))
     }
     return Object.fromEntries(members.map(({ id }) => [id, entriesOf(id)]))
   }
 
-  private async askAll(): Promise<object[]> {
+  private async fetchStatuses(): Promise<object[]> {
     const answers: object[] = []
-    const tell = ({ member, status, error }: StatusAnswer): object => {
+    const toJson = ({ member, status, error }: StatusAnswer): object => {
       return status === undefined ? { member, error: error?.message } : { member, status }
     }
-    for await (const answer of this.cluster.statuses()) answers.push(tell(answer))
+    for await (const answer of this.cluster.statuses()) answers.push(toJson(answer))
     return answers
   }
 
-  private ring(name: string, what: string | undefined, query: URLSearchParams): PageAnswer {
+  private ring(name: string, what: string | undefined, query: URLSearchParams): AdminResponse {
     const status = this.cluster.status().rings.find((one) => one.name === name)
     if (status === undefined) return [404, `this member has no ring ${name}`]
     const ring = this.cluster.ring(name)
@@ -165,15 +174,15 @@ export class Views {
 }
 
 /** Topic by which members ask each other where their pages are: the address at which they listen. */
-export const PAGE = 'gyre:page'
+export const ADMIN_ADDRESS_TOPIC = 'gyre:page'
 /** Upper bound on the members that are asked, and their time to answer. */
-const PAGES_MAX = 200
-const PAGE_MS = 2_000
+const MAX_QUERIED_MEMBERS = 200
+const ADDRESS_QUERY_TIMEOUT_MS = 2_000
 
 /** The page of a member that listens at `told`, for a reader beside us. Undefined: it cannot be reached. */
-function urlOf(told: string, member: Endpoint, own: Endpoint): string | undefined {
+function urlOf(listenAddress: string, member: Endpoint, own: Endpoint): string | undefined {
   try {
-    const { ip, port } = splitEndpoint(parseEndpoint(told))
+    const { ip, port } = splitEndpoint(parseEndpoint(listenAddress))
     const [host, ours] = [member, own].map((one) => splitEndpoint(one).ip)
     const isAny = ip === '0.0.0.0' || ip === '::'
     if (/^127\.|^::1$/.test(ip) && host !== ours) return undefined
@@ -186,7 +195,9 @@ function urlOf(told: string, member: Endpoint, own: Endpoint): string | undefine
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** Writes users' bytes for JSON: as text where they are text, else in base64. */
-export function shown(bytes: Uint8Array): { readonly text: string } | { readonly base64: string } {
+export function bytesToJson(
+  bytes: Uint8Array,
+): { readonly text: string } | { readonly base64: string } {
   try {
     return { text: decoder.decode(bytes) }
   } catch {
@@ -195,10 +206,10 @@ export function shown(bytes: Uint8Array): { readonly text: string } | { readonly
 }
 
 /** Upper bound on the changes of a plan: each costs time in a large ring. */
-const CHANGES_MAX = 16
+const MAX_PLAN_CHANGES = 16
 
 /** Numbers of a `Plan`. */
-interface Outlook {
+interface PlanSummary {
   /** Number of slots that would move. */
   readonly moves: number
   /** Number of slots that each member would have. */
@@ -209,9 +220,12 @@ interface Outlook {
  * Plans a change of a ring: `remove=ID`, `add=ID` and `weight=ID:2`, each as often as needed.
  * @throws GyreError `BAD_OPTION`
  */
-function planOf(ring: ClusterRing, query: URLSearchParams): Outlook {
-  if (query.size > CHANGES_MAX) {
-    throw new GyreError('BAD_OPTION', `expected at most ${CHANGES_MAX} changes, got ${query.size}`)
+function planOf(ring: ClusterRing, query: URLSearchParams): PlanSummary {
+  if (query.size > MAX_PLAN_CHANGES) {
+    throw new GyreError(
+      'BAD_OPTION',
+      `expected at most ${MAX_PLAN_CHANGES} changes, got ${query.size}`,
+    )
   }
   const weights = query.getAll('weight').map((text): [string, number] => {
     const at = text.lastIndexOf(':')

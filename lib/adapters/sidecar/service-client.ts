@@ -18,24 +18,24 @@ import {
 /** Time-out of a connection, and of an unhealthy service when it packs a slot. */
 const CONNECT_MS = 1_000
 /** Time-out of a connection for a health check: the check itself has a shorter one. */
-const QUESTION_CONNECT_MS = 3_600_000
+const HEALTH_CONNECT_MS = 3_600_000
 /** Time-out of the service when it packs or unpacks a slot: the default of the ring's `drainMs`. */
-const SLOT_MS = 10_000
+const SLOT_HOOK_TIMEOUT_MS = 10_000
 /** Upper bound on slots that it is told of at one time: small servers turn away many new connections. */
-const SLOTS_AT_ONCE = 8
+const MAX_CONCURRENT_HOOKS = 8
 
 /** Headers of the agent's own requests. Clients cannot send them: `takeOwnHeaders`. */
 const OWN_HEADERS = { 'gyre-agent': '1' }
 
 const UNREADABLE = 'the answer of the service is no valid HTTP, or its headers are too long\n'
-const NOTHING = new Uint8Array(0)
+const EMPTY_BODY = new Uint8Array(0)
 const UNIX = 'unix:'
 /** Pause before a full queue of connections is tried again. */
 const QUEUE_FULL_MS = 5
 /** Time for which a connection without requests is kept: gunicorn closes them after 2 s. */
 const IDLE_MS = 1_000
 /** Methods of requests without a body, which do no harm twice. */
-const REPEATED: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD'])
+const RETRYABLE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD'])
 
 type Slot = Pick<SlotContext, 'slot' | 'token'>
 
@@ -56,7 +56,7 @@ export interface Health {
 }
 
 /** Answer whose status is not 200 to 299. */
-class StatusError extends Error {
+class HttpStatusError extends Error {
   readonly status: number
 
   constructor(status: number, path: string) {
@@ -66,16 +66,16 @@ class StatusError extends Error {
 }
 
 /** The program beside the agent, reached by HTTP. */
-export class Service {
+export class ServiceClient {
   private readonly url: string
   /** The Unix socket on which it listens, if it does. */
   private readonly socketPath: string | undefined
   private pool: Pool
   /** Connections over which it is told of slots. */
-  private tells: Pool
+  private hookPool: Pool
   /** Connections for health checks, which go on while it is unwell. */
-  private readonly questions: Pool
-  private isUnwell = false
+  private readonly healthPool: Pool
+  private isUnhealthy = false
   /** Whether it has not answered while it was unwell. */
   private isSilent = false
   private readonly listeners: ServiceListeners
@@ -87,9 +87,9 @@ export class Service {
     this.socketPath = isUnix ? url.slice(UNIX.length) : undefined
     this.url = isUnix ? 'http://localhost' : new URL(url).origin
     this.pool = this.newPool()
-    this.tells = this.newPool(SLOT_MS, SLOTS_AT_ONCE)
+    this.hookPool = this.newPool(SLOT_HOOK_TIMEOUT_MS, MAX_CONCURRENT_HOOKS)
     // While its queue of connections is full, it is busy, not gone.
-    this.questions = this.newPool(QUESTION_CONNECT_MS)
+    this.healthPool = this.newPool(HEALTH_CONNECT_MS)
   }
 
   /** Has the service answer a request. `own`: the slot of its key, which the service is told. */
@@ -102,9 +102,13 @@ export class Service {
     if (request.url === '*') return void response.writeHead(200, { 'content-length': 0 }).end()
     // A connection that was kept may have been closed at the same moment: then another one is taken.
     let isSent = false
-    for (let tries = REPEATED.has(request.method) ? 2 : 1; tries > 0 && !this.isUnwell; tries--) {
+    for (
+      let tries = RETRYABLE_METHODS.has(request.method) ? 2 : 1;
+      tries > 0 && !this.isUnhealthy;
+      tries--
+    ) {
       isSent = true
-      const passed = await passOn(request, response, this.to(own))
+      const passed = await proxyRequest(request, response, this.to(own))
       if (passed.outcome === 'answered') return
       if (passed.outcome !== 'unreadable') continue
       this.listeners.failed?.(`${request.method} ${request.url}: ${passed.why}`)
@@ -121,17 +125,17 @@ export class Service {
     head: Buffer,
     own: SlotContext | undefined,
   ): void {
-    passUpgrade(request, socket, head, this.to(own))
+    proxyUpgrade(request, socket, head, this.to(own))
   }
 
   /** Asks for its health: a status of 200 to 299 says that it is well. */
   async health(path: string, timeoutMs: number): Promise<Health> {
     try {
-      await this.said(new URL(path, this.url), this.questions, { method: 'GET' }, timeoutMs)
+      await this.said(new URL(path, this.url), this.healthPool, { method: 'GET' }, timeoutMs)
       this.isSilent = false
       return { is: 'healthy' }
     } catch (error) {
-      if (error instanceof StatusError) return { is: 'unhealthy', status: error.status }
+      if (error instanceof HttpStatusError) return { is: 'unhealthy', status: error.status }
       const { code, name } = error as NodeJS.ErrnoException
       const isSilent = name === 'TimeoutError' || code === 'UND_ERR_CONNECT_TIMEOUT'
       return { is: isSilent ? 'silent' : 'unhealthy' }
@@ -144,18 +148,23 @@ export class Service {
    * that would only hold up the moves.
    * @throws Error if the answer is not 200 to 299, or does not come, though it is well
    */
-  async tell(path: string | undefined, of: Slot, state?: Uint8Array): Promise<Uint8Array> {
-    if (path === undefined || this.isSilent) return NOTHING
+  async callSlotHook(path: string | undefined, of: Slot, state?: Uint8Array): Promise<Uint8Array> {
+    if (path === undefined || this.isSilent) return EMPTY_BODY
     const url = new URL(path, this.url)
     url.searchParams.set('slot', String(of.slot))
     url.searchParams.set('token', of.token)
     try {
-      const asked = { method: 'POST', body: state ?? NOTHING } as const
-      return await this.said(url, this.tells, asked, this.isUnwell ? CONNECT_MS : SLOT_MS)
+      const asked = { method: 'POST', body: state ?? EMPTY_BODY } as const
+      return await this.said(
+        url,
+        this.hookPool,
+        asked,
+        this.isUnhealthy ? CONNECT_MS : SLOT_HOOK_TIMEOUT_MS,
+      )
     } catch (error) {
-      if (!this.isUnwell) throw error
+      if (!this.isUnhealthy) throw error
       this.isSilent = true
-      return NOTHING
+      return EMPTY_BODY
     }
   }
 
@@ -177,32 +186,32 @@ export class Service {
     const { statusCode: status } = answer
     const said = new Uint8Array(await answer.body.arrayBuffer())
     if (status >= 200 && status < 300) return said
-    throw new StatusError(status, url.pathname)
+    throw new HttpStatusError(status, url.pathname)
   }
 
   /**
    * With false, requests get 502 at once, also those under way, and what it is being told ends: so that its
    * slots can move to a member whose service works.
    */
-  set isWell(isWell: boolean) {
-    this.isUnwell = !isWell
-    if (isWell) return
+  set isHealthy(isHealthy: boolean) {
+    this.isUnhealthy = !isHealthy
+    if (isHealthy) return
     void this.pool.destroy()
-    void this.tells.destroy()
+    void this.hookPool.destroy()
     this.pool = this.newPool()
-    this.tells = this.newPool(SLOT_MS, SLOTS_AT_ONCE)
+    this.hookPool = this.newPool(SLOT_HOOK_TIMEOUT_MS, MAX_CONCURRENT_HOOKS)
   }
 
   close(): void {
     void this.pool.destroy()
-    void this.questions.destroy()
-    void this.tells.destroy()
+    void this.healthPool.destroy()
+    void this.hookPool.destroy()
   }
 
   /**
    * With slot and token the service can fence what it writes. Clients cannot send these headers themselves.
    */
-  private to(own: Slot | undefined): Parameters<typeof passOn>[2] {
+  private to(own: Slot | undefined): Parameters<typeof proxyRequest>[2] {
     const headers = own === undefined ? [] : ['gyre-slot', `${own.slot}`, 'gyre-token', own.token]
     const seen = (token: string): void => this.listeners.seen?.(token, own?.slot)
     return { pool: this.pool, origin: this.url, headers, seen }
@@ -257,7 +266,7 @@ function optionsOf(
  * Passes a request on to a server that is no member, and its answer back. Resolves with `failed` if nothing
  * has been answered: the server cannot be reached, or broke off.
  */
-function passOn(
+function proxyRequest(
   request: IncomingMessage,
   response: ServerResponse,
   to: ProxyTarget,
@@ -273,13 +282,13 @@ function passOn(
     }
     const options = { leftMs: Infinity, needsWord: false, seen: to.seen }
     const answer = new ResponseRelay({ client, settle }, options)
-    if (hasBody) passed.body = partsOf(request) as unknown as Buffer
+    if (hasBody) passed.body = chunksOf(request) as unknown as Buffer
     to.pool.dispatch(passed, answer)
   })
 }
 
 /** The body of a request. If it is refused early, the rest is still read: the next request is behind it. */
-async function* partsOf(request: IncomingMessage): AsyncGenerator<Buffer> {
+async function* chunksOf(request: IncomingMessage): AsyncGenerator<Buffer> {
   try {
     yield* request.iterator({ destroyOnReturn: false })
   } finally {
@@ -288,7 +297,7 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Buffer> {
 }
 
 /** Passes a connection on that is to be upgraded, such as a WebSocket. */
-function passUpgrade(
+function proxyUpgrade(
   request: IncomingMessage,
   socket: Duplex,
   head: Buffer,

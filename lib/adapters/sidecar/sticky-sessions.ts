@@ -6,7 +6,7 @@ import type { ClusterRing } from '../../index.js'
 const COOKIE = 'gyre-key'
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax'
 /** Number of random keys among which one is looked for that this member owns. */
-const KEY_TRIES = 32
+const KEY_CANDIDATES = 32
 
 /** Finds a cookie of a request by its name. */
 export function cookieOf({ headers }: IncomingMessage, name: string): string | undefined {
@@ -19,7 +19,7 @@ export function cookieOf({ headers }: IncomingMessage, name: string): string | u
  * of a session itself, and keeps the session in the memory of the copy that was asked: by that id, the next
  * page would lead to another copy.
  */
-export class Sessions {
+export class StickySessions {
   private readonly ring: Pick<ClusterRing, 'owns'>
   private readonly keys = new WeakMap<IncomingMessage, string>()
 
@@ -33,23 +33,23 @@ export class Sessions {
   }
 
   /** Finds the key of a client's request, or makes one that its answer brings to the client. */
-  begin(request: IncomingMessage, response: ServerResponse): void {
+  assignKey(request: IncomingMessage, response: ServerResponse): void {
     const known = cookieOf(request, COOKIE) || undefined
     const key = known ?? this.newKey()
     this.keys.set(request, key)
-    if (known === undefined) return keepAtClient(response, key)
-    hide(request)
+    if (known === undefined) return addSetCookie(response, key)
+    removeCookie(request)
   }
 
   /** Makes a key that this member owns, if it finds one: the first request then stays here. */
   private newKey(): string {
-    const keys = Array.from({ length: KEY_TRIES }, () => randomUUID())
+    const keys = Array.from({ length: KEY_CANDIDATES }, () => randomUUID())
     return keys.find((key) => this.ring.owns(key)) ?? keys[0]
   }
 }
 
 /** Adds the cookie to whatever answer the service gives. */
-function keepAtClient(response: ServerResponse, key: string): void {
+function addSetCookie(response: ServerResponse, key: string): void {
   const { writeHead } = response
   const write = (status: number, headers: OutgoingHttpHeaders = {}): ServerResponse => {
     const cookies = [headers['set-cookie'] ?? []].flat().map(String)
@@ -60,7 +60,7 @@ function keepAtClient(response: ServerResponse, key: string): void {
 }
 
 /** Takes the agent's cookie out of a request: services do not know it. */
-function hide({ headers, rawHeaders }: IncomingMessage): void {
+function removeCookie({ headers, rawHeaders }: IncomingMessage): void {
   const leftOf = (text: string): string => {
     const others = text.split(';').filter((cookie) => !cookie.trim().startsWith(`${COOKIE}=`))
     return others.join(';').trim()

@@ -3,22 +3,22 @@ import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js
 import { UsageError, readText } from '../../terminal/index.js'
 
 /** Where `gyre agent --observe 127.0.0.1:9700` serves its page. */
-const PAGE = 'http://127.0.0.1:9700/'
+const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
 /** Flags that name the member to ask: two names of one thing, in all commands. */
-export const PLACE_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
+export const ADDRESS_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
 
-export const PLACE_HELP: string = `\
+export const ADDRESS_HELP: string = `\
   --member HOST:PORT    the member to ask, by its own port or that of its page (--observe);
-                        --at is the same (default GYRE_PAGE, or ${PAGE})`
+                        --at is the same (default GYRE_PAGE, or ${DEFAULT_ADMIN_URL})`
 
 /** The address of the member to ask. @throws UsageError */
-export function placeIn(flags: { readonly member?: string; readonly at?: string }): string {
+export function addressFrom(flags: { readonly member?: string; readonly at?: string }): string {
   const { member, at } = flags
   if (member !== undefined && at !== undefined) {
     throw new UsageError('--at: expected --member or --at, got both: they name the same')
   }
-  return member ?? at ?? (process.env.GYRE_PAGE || PAGE)
+  return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
 }
 
 /** Puts loopback in front of a port that has no host, or `localhost`. */
@@ -27,7 +27,7 @@ export function withHost(place: string): string {
 }
 
 /** An answer: data, or text. */
-interface Said {
+interface ParsedResponse {
   readonly isData: boolean
   readonly answer: unknown
 }
@@ -39,34 +39,35 @@ const EVENT = /^event: (.*)\ndata: (.*)\n/gm
 const NO_TOKEN = 'expected the option tokenFile'
 
 /** Time-out of an answer: longer than the calls that the member makes for it. */
-const ANSWER_MS = 15_000
+const DEFAULT_TIMEOUT_MS = 15_000
 
-interface PageOptions {
+interface AdminClientOptions {
   readonly url: string
   readonly tokenFile?: string | undefined
-  readonly answerMs?: number | undefined
+  readonly timeoutMs?: number | undefined
 }
 
 /** The page that a member serves with `--observe`, as commands ask it. */
-export class Page {
+export class AdminClient {
   private readonly url: URL
   private readonly headers: Readonly<Record<string, string>>
-  private readonly answerMs: number
+  private readonly timeoutMs: number
 
   /** `tokenFile`: needed by what acts. @throws UsageError */
-  constructor({ url, tokenFile, answerMs = ANSWER_MS }: PageOptions) {
-    this.answerMs = answerMs
+  constructor({ url, tokenFile, timeoutMs: answerMs = DEFAULT_TIMEOUT_MS }: AdminClientOptions) {
+    this.timeoutMs = answerMs
     const full = /^https?:\/\//i.test(url) ? url : `http://${withHost(url)}`
     const base = full.endsWith('/') ? full : `${full}/`
     if (!URL.canParse(base) || (full !== url && !/:\d+\/$/.test(base))) {
       throw new UsageError(`--at: expected HOST:PORT or http://HOST:PORT, got '${url}'`)
     }
     this.url = new URL(base)
-    this.headers = tokenFile === undefined ? {} : { authorization: `Bearer ${textIn(tokenFile)}` }
+    this.headers =
+      tokenFile === undefined ? {} : { authorization: `Bearer ${readHeaderValue(tokenFile)}` }
   }
 
   /** Whether others on the way can read what is sent: neither this host nor HTTPS is asked. */
-  get isOverheard(): boolean {
+  get isPlaintextRemote(): boolean {
     const { protocol, host, hostname } = this.url
     return protocol === 'http:' && hostname !== 'localhost' && !isLoopback(host)
   }
@@ -78,31 +79,31 @@ export class Page {
 
   /** The data that it shows at a path. @throws GyreError */
   async get(path: string): Promise<unknown> {
-    const said = await this.ask(path, {})
-    if (said.isData) return said.answer
+    const response = await this.request(path, {})
+    if (response.isData) return response.answer
     throw new GyreError('UNREACHABLE', `${this.url.href} is no page of a member`)
   }
 
   /** The metrics, as text. @throws GyreError */
   async metrics(): Promise<string> {
-    return String((await this.ask('metrics', {})).answer)
+    return String((await this.request('metrics', {})).answer)
   }
 
   /** Has the member do something. `operator`: what it needs of the operator. @throws GyreError */
   async act(action: string, body: string | Uint8Array = '', operator?: string): Promise<unknown> {
     const headers: Record<string, string> =
       operator === undefined ? {} : { 'gyre-operator': operator }
-    return (await this.ask(`actions/${action}`, { method: 'POST', body, headers })).answer
+    return (await this.request(`actions/${action}`, { method: 'POST', body, headers })).answer
   }
 
   /** Calls back with each event at a path, until the signal. @throws GyreError if the member goes */
   async events(
     path: string,
     signal: AbortSignal,
-    tell: (event: string, data: string) => void,
+    onEvent: (event: string, data: string) => void,
   ): Promise<void> {
     const timeOut = new AbortController()
-    const timer = setTimeout(() => timeOut.abort(new Error('no answer in time')), this.answerMs)
+    const timer = setTimeout(() => timeOut.abort(new Error('no answer in time')), this.timeoutMs)
     const either = AbortSignal.any([signal, timeOut.signal])
     const answer = await this.fetch(path, { signal: either }).finally(() => clearTimeout(timer))
     const decoder = new TextDecoder()
@@ -111,7 +112,7 @@ export class Page {
       for await (const chunk of answer.body as unknown as AsyncIterable<Uint8Array>) {
         const text = rest + decoder.decode(chunk, { stream: true })
         const end = text.lastIndexOf('\n\n') + 1
-        for (const [, event, data] of text.slice(0, end).matchAll(EVENT)) tell(event, data)
+        for (const [, event, data] of text.slice(0, end).matchAll(EVENT)) onEvent(event, data)
         rest = text.slice(end)
       }
     }
@@ -121,8 +122,8 @@ export class Page {
       throw new GyreError('UNREACHABLE', `${this.url.host} tells no more: it has ended`)
   }
 
-  private async ask(path: string, init: RequestInit): Promise<Said> {
-    const answer = await this.fetch(path, { ...init, signal: AbortSignal.timeout(this.answerMs) })
+  private async request(path: string, init: RequestInit): Promise<ParsedResponse> {
+    const answer = await this.fetch(path, { ...init, signal: AbortSignal.timeout(this.timeoutMs) })
     const isData = answer.headers.get('content-type') === 'application/json'
     return { isData, answer: isData ? await answer.json() : (await answer.text()).trimEnd() }
   }
@@ -147,13 +148,13 @@ export class Page {
     // `fetch` says why only there.
     const { cause = error } = error as { readonly cause?: unknown }
     const advice = 'start the member with --observe, or name another with --member'
-    const sentence = `no page at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
-    return new GyreError('UNREACHABLE', sentence, { cause: error })
+    const message = `no page at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
+    return new GyreError('UNREACHABLE', message, { cause: error })
   }
 }
 
 /** Content of a file, as a header can carry it. @throws UsageError */
-export function textIn(file: string): string {
+export function readHeaderValue(file: string): string {
   const text = readText(file).trim()
   if (/^[ -~]+$/.test(text)) return text
   throw new UsageError(`${file}: expected one line of ASCII characters`)

@@ -1,19 +1,19 @@
 import { jsonLine, printable } from '../../base/printable.js'
 import type { SeenPacket } from '../../cluster/index.js'
 import { parseFlags, type Terminal } from '../../terminal/index.js'
-import { Page, placeIn } from './admin-client.js'
-import { SHARED, SHARED_HELP } from './admin-commands.js'
+import { AdminClient, addressFrom } from './admin-client.js'
+import { COMMON_FLAGS, COMMON_HELP } from './admin-commands.js'
 
 export const MONITOR_HELP: string = `gyre monitor — what happens in the cluster, as it happens, until Ctrl-C
 
   --packets             also what the member sends and receives, decoded: at most 100 a second
-${SHARED_HELP}`
+${COMMON_HELP}`
 
 /** `gyre monitor`. Resolves with the exit code. */
 export async function monitor(args: readonly string[], terminal: Terminal): Promise<number> {
-  const flags = { ...SHARED, packets: { type: 'boolean', default: false } } as const
+  const flags = { ...COMMON_FLAGS, packets: { type: 'boolean', default: false } } as const
   const values = parseFlags(args, flags)
-  const page = new Page({ url: placeIn(values), tokenFile: values['token-file'] })
+  const page = new AdminClient({ url: addressFrom(values), tokenFile: values['token-file'] })
   const path = values.packets ? 'events?packets' : 'events'
   await page.events(path, terminal.interrupted, (event, data) => {
     const { at, by, ...rest } = JSON.parse(data) as Record<string, string>

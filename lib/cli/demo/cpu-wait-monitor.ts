@@ -1,5 +1,5 @@
 /** Interval at which a process checks how late its own timer is. */
-const EVERY_MS = 50
+const SAMPLE_INTERVAL_MS = 50
 
 /** The time that has passed, and the processor time that all threads of the process have used. */
 type Clocks = () => readonly [nowMs: number, usedMs: number]
@@ -13,7 +13,7 @@ const processClocks: Clocks = () => {
  * Measures how long this process waits for a processor. A timer that is late has waited, unless the process
  * itself has worked meanwhile: then the fault is ours and not the machine's.
  */
-export class CpuWait {
+export class CpuWaitMonitor {
   private readonly timer: NodeJS.Timeout
   private readonly clocks: Clocks
   private last: readonly [nowMs: number, usedMs: number]
@@ -22,13 +22,13 @@ export class CpuWait {
   constructor(clocks: Clocks = processClocks) {
     this.clocks = clocks
     this.last = clocks()
-    this.timer = setInterval(() => this.look(), EVERY_MS)
+    this.timer = setInterval(() => this.sample(), SAMPLE_INTERVAL_MS)
     this.timer.unref()
   }
 
   /** The longest wait since the last call, in whole milliseconds. */
   take(): number {
-    this.look()
+    this.sample()
     const waitedMs = this.longestMs
     this.longestMs = 0
     return waitedMs
@@ -38,9 +38,9 @@ export class CpuWait {
     clearInterval(this.timer)
   }
 
-  private look(): void {
+  private sample(): void {
     const [[thenMs, thenUsedMs], [nowMs, usedMs]] = [this.last, this.clocks()]
-    const waitedMs = nowMs - thenMs - EVERY_MS - (usedMs - thenUsedMs)
+    const waitedMs = nowMs - thenMs - SAMPLE_INTERVAL_MS - (usedMs - thenUsedMs)
     this.longestMs = Math.max(this.longestMs, Math.round(waitedMs))
     this.last = [nowMs, usedMs]
   }

@@ -22,9 +22,9 @@ const COLOURS = {
 const BAR_WIDTH = 24
 
 /** Shows the demo: as a table that is drawn again and again or, without a terminal, line by line. */
-export class Show {
+export class DemoDisplay {
   private readonly terminal: Terminal
-  private readonly news: string[] = []
+  private readonly messages: string[] = []
   private readonly isJson: boolean
 
   /** `isJson`: the output is for programs, and news go to the other stream. */
@@ -34,8 +34,8 @@ export class Show {
   }
 
   /** Shows a line of news. */
-  say(line: string): void {
-    this.news.push(line)
+  log(line: string): void {
+    this.messages.push(line)
     if (this.isJson) this.terminal.err(line)
     else if (this.terminal.columns === 0) this.terminal.out(line)
   }
@@ -45,8 +45,8 @@ export class Show {
     const head =
       '  member     pid      state     sees  slots' + ' '.repeat(BAR_WIDTH + 3) + 'work done'
     const table = rows.map((row) => this.row(row, slots))
-    const lines = ['', styleText('bold', head), ...table, '', ...this.news, '']
-    this.terminal.redraw(lines.map((line) => cut(line, this.terminal.columns)))
+    const lines = ['', styleText('bold', head), ...table, '', ...this.messages, '']
+    this.terminal.redraw(lines.map((line) => truncate(line, this.terminal.columns)))
   }
 
   private row(row: Row, slots: number): string {
@@ -62,7 +62,7 @@ export class Show {
 const ESCAPE = new RegExp('(\u001b\\[[0-9;]*m)')
 
 /** Cuts a line to the width; escape sequences are kept and do not count. */
-export function cut(line: string, width: number): string {
+export function truncate(line: string, width: number): string {
   let left = width
   const parts = line.split(ESCAPE)
   const kept = parts.map((part) => {

@@ -1,59 +1,59 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import { BusyTimes } from './cpu-starvation-log.js'
-import { CpuWait } from './cpu-wait-monitor.js'
-import { Ledger } from './ownership-ledger.js'
-import type { DemoReport, Hand, Hire } from './member-process.js'
-import type { Row, Show } from './demo-display.js'
+import { CpuStarvationLog } from './cpu-starvation-log.js'
+import { CpuWaitMonitor } from './cpu-wait-monitor.js'
+import { OwnershipLedger } from './ownership-ledger.js'
+import type { DemoReport, MemberHandle, SpawnMember } from './member-process.js'
+import type { Row, DemoDisplay } from './demo-display.js'
 import type { ProfileName } from '../../core/index.js'
 
 /** Ownership is settled once it has not changed for this long. */
 const QUIET_MS = 400
 const DRAW_MS = 100
-const MISHAPS_MAX = 1_000
+const MAX_FAILURE_TIMES = 1_000
 /** By how much a wait is prolonged at a time, while processes get no CPU. */
 const EXTRA_MS = 5_000
 
 /** From this many slots a member on, every member owns at least one. */
-const SHARE_LEAST = 16
+const MIN_SLOTS_PER_MEMBER = 16
 
 /** Members that start at one time. */
-const AT_ONCE = 2 * availableParallelism()
+const MAX_CONCURRENT_STARTS = 2 * availableParallelism()
 
 /** The demo was interrupted, by Ctrl-C or SIGTERM. */
-export class Interrupted extends Error {}
+export class DemoInterruptedError extends Error {}
 
 /** The demo in acts: start, kill, leave, join, end. */
-export class Play {
-  private readonly deps: PlayDeps
-  private readonly options: PlayOptions
-  private readonly ledger: Ledger
-  private readonly players: Player[] = []
+export class DemoRunner {
+  private readonly deps: DemoRunnerDeps
+  private readonly options: DemoOptions
+  private readonly ledger: OwnershipLedger
+  private readonly members: DemoMember[] = []
   private readonly dead = new Set<string>()
   private readonly problems: string[] = []
-  private readonly busy = new BusyTimes()
+  private readonly busy = new CpuStarvationLog()
   /** When something went wrong. At most `MISHAPS_MAX`: later ones would say nothing new. */
-  private readonly mishaps: number[] = []
+  private readonly failureTimes: number[] = []
   /** How much longer all waits together may take because processes got no CPU. */
   private extraMs: number
   private falseFaulty = 0
   private doublyOwned = 0
   private lastChangeAt = 0
 
-  constructor(deps: PlayDeps, options: PlayOptions) {
+  constructor(deps: DemoRunnerDeps, options: DemoOptions) {
     this.deps = deps
     this.options = options
     this.extraMs = 2 * options.actMsMax
-    this.ledger = new Ledger(options.slots)
+    this.ledger = new OwnershipLedger(options.slots)
   }
 
   async run(): Promise<Outcome> {
-    const wait = new CpuWait()
+    const wait = new CpuWaitMonitor()
     const drawing = setInterval(() => {
       this.busy.add(unixNow(), wait.take())
       this.draw()
     }, DRAW_MS)
-    let acts: Parameters<Play['outcome']>
+    let steps: Parameters<DemoRunner['outcome']>
     try {
       await this.start()
       const kill = await this.kill()
@@ -61,18 +61,18 @@ export class Play {
       const join = await this.join()
       this.draw()
       if (this.options.observe) await this.linger()
-      acts = [kill, leave, join]
+      steps = [kill, leave, join]
     } finally {
       clearInterval(drawing)
       wait.close()
       await this.end()
     }
     // Members report until they exit, so the outcome is computed after the shutdown.
-    return this.outcome(...acts)
+    return this.outcome(...steps)
   }
 
   private async linger(): Promise<void> {
-    this.deps.show.say('the cluster goes on until Ctrl-C')
+    this.deps.display.log('the cluster goes on until Ctrl-C')
     while (!this.deps.interrupted.aborted) await pause(50)
   }
 
@@ -87,47 +87,48 @@ export class Play {
     const ok = problems.length === 0
     const { nodes, profile } = this.options
     const cpuWaitMs = this.busy.longestMs
-    const acts = { nodes, profile, kill: { ...kill, falseFaulty }, leave, join, doubleOwnedSlots }
-    if (ok) return { ...acts, cpuWaitMs, ok }
-    const tooBusy = this.mishaps.every((at) => this.busy.explains(at))
-    return { ...acts, cpuWaitMs, problems, ...(tooBusy ? { tooBusy } : {}), ok }
+    const steps = { nodes, profile, kill: { ...kill, falseFaulty }, leave, join, doubleOwnedSlots }
+    if (ok) return { ...steps, cpuWaitMs, ok }
+    const tooBusy = this.failureTimes.every((at) => this.busy.explains(at))
+    return { ...steps, cpuWaitMs, problems, ...(tooBusy ? { tooBusy } : {}), ok }
   }
 
   private async start(): Promise<void> {
-    this.deps.show.say(`starting ${this.options.nodes} members`)
+    this.deps.display.log(`starting ${this.options.nodes} members`)
     const first = this.add([])
     await this.until('the first member is ready', () => first.readyAt > 0)
-    while (this.players.length < this.options.nodes) {
+    while (this.members.length < this.options.nodes) {
       this.add([first.endpoint])
       // Each start takes a processor for half a second: all at once would take it from each other.
-      const areReady = (): boolean => this.players.every(({ readyAt }) => readyAt > 0)
-      if (this.players.length % AT_ONCE === 0) await this.until('the members are ready', areReady)
+      const areReady = (): boolean => this.members.every(({ readyAt }) => readyAt > 0)
+      if (this.members.length % MAX_CONCURRENT_STARTS === 0)
+        await this.until('the members are ready', areReady)
     }
     await this.settle('all see all, and every slot has one owner')
     const owned = [...this.ledger.loads().values()]
     const [least, most] = [Math.min(...owned), Math.max(...owned)]
-    this.deps.show.say(
+    this.deps.display.log(
       `${this.options.nodes} members, ${least}…${most} of ${this.options.slots} slots each`,
     )
     await pause(this.options.pauseMs)
   }
 
   private async kill(): Promise<Omit<Outcome['kill'], 'falseFaulty'>> {
-    const victim = this.players[1]
+    const victim = this.members[1]
     this.dead.add(victim.id)
     const killedAt = unixNow()
-    victim.hand.kill()
+    victim.handle.kill()
     this.ledger.record({ t: killedAt, member: victim.id, gained: [], lost: 'all' })
-    this.deps.show.say(`killed ${victim.id} (pid ${victim.hand.pid}) with SIGKILL`)
-    const survivors = this.living()
+    this.deps.display.log(`killed ${victim.id} (pid ${victim.handle.pid}) with SIGKILL`)
+    const survivors = this.liveMembers()
     const seen = (): number[] => survivors.flatMap((one) => one.faultySeen.get(victim.id) ?? [])
     await this.until('all survivors say faulty', () => seen().length === survivors.length)
     victim.state = 'faulty'
     await this.settle('every slot has one owner again')
     const firstFaultyMs = round(Math.min(...seen()) - killedAt)
     const allFaultyMs = round(Math.max(...seen()) - killedAt)
-    const allOwnedMs = round(this.ledger.stretch(killedAt).allOwnedMs)
-    this.deps.show.say(
+    const allOwnedMs = round(this.ledger.gapsSince(killedAt).allOwnedMs)
+    this.deps.display.log(
       `${victim.id} is faulty for all after ${allFaultyMs} ms, its slots have moved`,
     )
     await pause(this.options.pauseMs)
@@ -135,14 +136,14 @@ export class Play {
   }
 
   private async leave(): Promise<Outcome['leave']> {
-    const leaver = this.players[2]
+    const leaver = this.members[2]
     this.dead.add(leaver.id)
     const since = unixNow()
-    leaver.hand.leave()
+    leaver.handle.leave()
     await this.until('the leaver has gone', () => leaver.state === 'left')
     await this.settle('every slot has one owner after the leave')
-    const unownedMs = round(this.ledger.stretch(since).unownedMs)
-    this.deps.show.say(
+    const unownedMs = round(this.ledger.gapsSince(since).unownedMs)
+    this.deps.display.log(
       `${leaver.id} has left, no slot was without an owner for more than ${unownedMs} ms`,
     )
     await pause(this.options.pauseMs)
@@ -150,37 +151,37 @@ export class Play {
   }
 
   private async join(): Promise<Outcome['join']> {
-    const joiner = this.add([this.players[0].endpoint])
+    const joiner = this.add([this.members[0].endpoint])
     await this.until('the newcomer is ready', () => joiner.readyAt > 0)
     const owned = (): number => this.ledger.loads().get(joiner.id) ?? 0
     await this.until('the newcomer owns slots', () => owned() > 0)
     await this.settle('every slot has one owner after the join')
     const settledMs = round(Math.max(0, this.lastChangeAt - joiner.readyAt))
-    this.deps.show.say(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
+    this.deps.display.log(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
     await pause(this.options.pauseMs)
     return { settledMs }
   }
 
   /** Has all members leave, and kills those that have not done so after 10 seconds. */
   private async end(): Promise<void> {
-    for (const player of this.players) player.hand.leave()
-    const allGone = Promise.all(this.players.map((player) => player.hand.gone))
+    for (const member of this.members) member.handle.leave()
+    const allGone = Promise.all(this.members.map((member) => member.handle.gone))
     const tooLong = pause(10_000, undefined, { ref: false })
     await Promise.race([allGone, tooLong])
-    for (const player of this.players) player.hand.kill()
+    for (const member of this.members) member.handle.kill()
     await allGone
   }
 
-  private add(seeds: readonly string[]): Player {
-    const id = `member-${this.players.length + 1}`
+  private add(seeds: readonly string[]): DemoMember {
+    const id = `member-${this.members.length + 1}`
     const { slots, profile } = this.options
     const observe = this.options.observe && seeds.length === 0
-    const hand = this.deps.hire({ id, seeds, slots, profile, observe }, (report) =>
-      this.hear(player, report),
+    const handle = this.deps.spawnMember({ id, seeds, slots, profile, observe }, (report) =>
+      this.onReport(member, report),
     )
-    const player: Player = {
+    const member: DemoMember = {
       id,
-      hand,
+      handle,
       state: 'starting',
       readyAt: 0,
       endpoint: '',
@@ -188,51 +189,51 @@ export class Play {
       done: 0,
       faultySeen: new Map(),
     }
-    this.players.push(player)
-    return player
+    this.members.push(member)
+    return member
   }
 
-  private hear(player: Player, report: DemoReport): void {
+  private onReport(member: DemoMember, report: DemoReport): void {
     switch (report.kind) {
       case 'ready':
-        player.state = 'alive'
-        player.readyAt = report.t
-        player.endpoint = report.endpoint
+        member.state = 'alive'
+        member.readyAt = report.t
+        member.endpoint = report.endpoint
         break
       case 'page':
-        this.deps.show.say(`look at the cluster: ${report.url}`)
+        this.deps.display.log(`look at the cluster: ${report.url}`)
         break
       case 'member':
-        this.hearOfMember(player, report)
+        this.onMemberReport(member, report)
         break
       case 'ring':
-        this.ledger.record({ ...report, member: player.id })
+        this.ledger.record({ ...report, member: member.id })
         this.lastChangeAt = Math.max(this.lastChangeAt, report.t)
         break
       case 'work':
-        player.done = report.done
-        player.live = report.live
+        member.done = report.done
+        member.live = report.live
         this.busy.add(report.t, report.waitedMs)
         break
       case 'left':
-        player.state = 'left'
+        member.state = 'left'
     }
   }
 
-  private hearOfMember(observer: Player, report: DemoReport & { kind: 'member' }): void {
-    const subject = this.players.find((player) => player.id === report.member)
+  private onMemberReport(observer: DemoMember, report: DemoReport & { kind: 'member' }): void {
+    const subject = this.members.find((member) => member.id === report.member)
     if (report.state === 'suspect' && subject?.state === 'alive') subject.state = 'suspect'
     if (report.state === 'alive' && subject?.state === 'suspect') subject.state = 'alive'
     if (report.state !== 'faulty') return
     observer.faultySeen.set(report.member, report.t)
     if (this.dead.has(report.member)) return
     this.falseFaulty++
-    this.mishap(report.t)
-    this.deps.show.say(`${observer.id} calls ${report.member} faulty, which is alive`)
+    this.recordFailure(report.t)
+    this.deps.display.log(`${observer.id} calls ${report.member} faulty, which is alive`)
   }
 
-  private living(): Player[] {
-    return this.players.filter((player) => !this.dead.has(player.id))
+  private liveMembers(): DemoMember[] {
+    return this.members.filter((member) => !this.dead.has(member.id))
   }
 
   /**
@@ -240,18 +241,18 @@ export class Play {
    */
   private async settle(what: string): Promise<void> {
     await this.until(what, () => {
-      const living = this.living()
+      const liveMembers = this.liveMembers()
       const loads = this.ledger.loads()
       // A newcomer first gets ready for its slots. With few slots, some members may have none.
-      const share = this.options.slots >= SHARE_LEAST * living.length ? 1 : 0
-      const agreed = living.every(({ id, live }) => {
-        return live === living.length && (loads.get(id) ?? 0) >= share
+      const share = this.options.slots >= MIN_SLOTS_PER_MEMBER * liveMembers.length ? 1 : 0
+      const agreed = liveMembers.every(({ id, live }) => {
+        return live === liveMembers.length && (loads.get(id) ?? 0) >= share
       })
       return agreed && unixNow() - this.lastChangeAt > QUIET_MS && this.ledger.settled()
     })
     const doublyOwned = this.ledger.doublyOwned()
     this.doublyOwned += doublyOwned
-    if (doublyOwned > 0) this.mishap(unixNow())
+    if (doublyOwned > 0) this.recordFailure(unixNow())
   }
 
   /**
@@ -262,13 +263,13 @@ export class Play {
     const since = unixNow()
     let deadline = since + this.options.actMsMax
     while (!holds()) {
-      if (this.deps.interrupted.aborted) throw new Interrupted()
+      if (this.deps.interrupted.aborted) throw new DemoInterruptedError()
       const now = unixNow()
       if (now > deadline) {
         const moreMs = Math.min(this.extraMs, EXTRA_MS)
         if (moreMs === 0 || !this.busy.explains(now)) {
           this.problems.push(`expected within ${round(deadline - since)} ms: ${what}`)
-          return this.mishap(now)
+          return this.recordFailure(now)
         }
         this.extraMs -= moreMs
         deadline += moreMs
@@ -278,16 +279,16 @@ export class Play {
   }
 
   /** Notes that something was wrong at a time. */
-  private mishap(at: number): void {
-    if (this.mishaps.length < MISHAPS_MAX) this.mishaps.push(at)
+  private recordFailure(at: number): void {
+    if (this.failureTimes.length < MAX_FAILURE_TIMES) this.failureTimes.push(at)
   }
 
   private draw(): void {
     const loads = this.ledger.loads()
-    const rows = this.players.map(({ id, hand, state, live, done }) => {
+    const rows = this.members.map(({ id, handle: hand, state, live, done }) => {
       return { id, pid: hand.pid, state, live, slots: loads.get(id) ?? 0, done }
     })
-    this.deps.show.draw(rows, this.options.slots)
+    this.deps.display.draw(rows, this.options.slots)
   }
 }
 
@@ -328,14 +329,14 @@ export interface Outcome {
   readonly ok: boolean
 }
 
-interface PlayDeps {
-  readonly show: Show
-  readonly hire: Hire
+interface DemoRunnerDeps {
+  readonly display: DemoDisplay
+  readonly spawnMember: SpawnMember
   readonly interrupted: AbortSignal
 }
 
 /** The cluster that the demo runs: its members, the slots of its ring, and the profile. */
-interface PlayOptions {
+interface DemoOptions {
   readonly nodes: number
   readonly slots: number
   readonly profile: ProfileName
@@ -347,9 +348,9 @@ interface PlayOptions {
 }
 
 /** A member of the demo, and what its reports have told. */
-interface Player {
+interface DemoMember {
   readonly id: string
-  readonly hand: Hand
+  readonly handle: MemberHandle
   state: Row['state']
   readyAt: number
   endpoint: string

@@ -8,7 +8,7 @@ interface LedgerEntry {
 }
 
 /** How long slots had no owner, in a stretch of time. */
-export interface Stretch {
+export interface OwnershipGaps {
   /** The longest time that any slot had no owner. */
   readonly unownedMs: number
   /**
@@ -22,7 +22,7 @@ export interface Stretch {
  * Collects the members' reports of the slots that they gained and lost, and judges them afterwards.
  * They are sorted by time first, since reports of several processes do not arrive in order.
  */
-export class Ledger {
+export class OwnershipLedger {
   private readonly entries: LedgerEntry[] = []
   readonly slots: number
 
@@ -59,7 +59,7 @@ export class Ledger {
   }
 
   /** Judges the time from `since` until now. */
-  stretch(since: number): Stretch {
+  gapsSince(since: number): OwnershipGaps {
     const emptySince = new Map<number, number>()
     let unownedMs = 0
     let allOwnedMs = 0
