@@ -1,18 +1,22 @@
 import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { Averaging, speedOf, WORKLOADS, type Speed, type Workload } from '../runs/speed.js'
+import { AveragingBenchmark, speedOf, WORKLOADS, type Speed, type Workload } from '../runs/speed.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
 /** What PeerSim's event engine reaches with the averaging protocol, in events a CPU second. */
-const PEERSIM = 3.6e6
+const PEERSIM_EVENTS_PER_SECOND = 3.6e6
 const CYCLES = 100
 
 /** `gyre sim bench`: several workloads run in processes of their own, so that each has its own memory. */
-export function benchVerb(_name: string | undefined, flags: SimFlags, terminal: Terminal): number {
+export function benchCommand(
+  _name: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+): number {
   return bench(WORKLOADS, flags, terminal)
 }
 
@@ -29,29 +33,33 @@ export function bench(
   }
   const alone = wanted.length === 1
   const results = wanted.map((workload) => {
-    const speed = alone ? speedOf(workload) : inProcess(workload)
-    if (!flags.json) for (const line of lines(workload, speed)) terminal.out(line)
-    return Object.assign(speed, { workload, ok: isFast(workload, speed) })
+    const speed = alone ? speedOf(workload) : measureInChildProcess(workload)
+    if (!flags.json) for (const line of formatWorkload(workload, speed)) terminal.out(line)
+    return Object.assign(speed, { workload, ok: meetsGate(workload, speed) })
   })
-  const events = new Averaging().run(CYCLES).speed
-  const averaging = { eventsPerSecond: events, peersim: PEERSIM, times: events / PEERSIM }
+  const events = new AveragingBenchmark().run(CYCLES).speed
+  const averaging = {
+    eventsPerSecond: events,
+    peersim: PEERSIM_EVENTS_PER_SECOND,
+    times: events / PEERSIM_EVENTS_PER_SECOND,
+  }
   const ok = results.every((result) => result.ok)
   if (flags.json) terminal.out(JSON.stringify({ ok, results, averaging }))
   else {
     const million = (events / 1e6).toFixed(1)
     terminal.out(
-      `averaging, n = 10,000: ${million} M events a CPU second (PeerSim ${PEERSIM / 1e6} M)`,
+      `averaging, n = 10,000: ${million} M events a CPU second (PeerSim ${PEERSIM_EVENTS_PER_SECOND / 1e6} M)`,
     )
   }
-  return exitIf(ok)
+  return benchExitCode(ok)
 }
 
 /** The exit code of a bench. */
-export function exitIf(ok: boolean): number {
+export function benchExitCode(ok: boolean): number {
   return ok ? EXIT.pass : EXIT.gate
 }
 
-function inProcess({ name }: Workload): Speed {
+function measureInChildProcess({ name }: Workload): Speed {
   const main = createRequire(import.meta.url).resolve('gyre/package.json')
   const args = [
     join(dirname(main), 'dist/lib/cli/main.js'),
@@ -66,7 +74,7 @@ function inProcess({ name }: Workload): Speed {
   return (JSON.parse(stdout) as { results: Speed[] }).results[0]
 }
 
-function isFast(workload: Workload, speed: Speed): boolean {
+function meetsGate(workload: Workload, speed: Speed): boolean {
   return (
     speed.relative >= workload.least &&
     speed.megabytes <= workload.megabytes &&
@@ -75,13 +83,13 @@ function isFast(workload: Workload, speed: Speed): boolean {
 }
 
 /** One workload and its gate, as text. */
-export function lines(workload: Workload, speed: Speed): string[] {
+export function formatWorkload(workload: Workload, speed: Speed): string[] {
   const { nodes, crashes, least, megabytes } = workload
   const what = `n = ${nodes.toLocaleString('en')}, ${crashes} crashes, ${workload.seconds} s`
   const each = `${speed.relative.toFixed(2)} for this machine (at least ${least})`
   const rate = `${speed.rate.toFixed(1)} virtual s a CPU s, ${each}`
   const memory = `${Math.round(speed.megabytes)} MB${megabytes === Infinity ? '' : ` (at most ${megabytes})`}`
   const events = `${(speed.eventsPerSecond / 1e6).toFixed(2)} M events/s`
-  const verdict = isFast(workload, speed) ? '' : '  BELOW ITS GATE'
+  const verdict = meetsGate(workload, speed) ? '' : '  BELOW ITS GATE'
   return [`${what.padEnd(28)} ${rate}, ${memory}, ${events}${verdict}`]
 }

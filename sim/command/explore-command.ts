@@ -6,7 +6,7 @@ import { injectBug } from '../plants/index.js'
 import { explore, type Explored } from '../runs/explore.js'
 import type { SimFlags } from './flags.js'
 import { outcomeJson } from '../runs/outcome.js'
-import { exitOf, outcomeLines } from './outcome-lines.js'
+import { exitCodeOf, outcomeLines } from './outcome-lines.js'
 import { checkPlant } from './set-flag.js'
 import { EXIT } from './exit-codes.js'
 
@@ -21,17 +21,22 @@ const BOUNDS: readonly Bounds[] = [
   { steps: 6, lost: 1, doubled: 1, late: 1, disasters: 1 },
 ]
 /** States that are reached at the most, for each depth, unless `--states` says otherwise. */
-const STATES = [100_000, 100_000, 60_000, 1_000_000] as const
-const STATES_MAX = 10_000_000
+const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const
+const MAX_STATES = 10_000_000
 
 /** `gyre sim explore`: all that can happen to three members, within bounds. */
-export function exploreVerb(
+export function exploreCommand(
   _name: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
 ): number {
   const depth = parseIntegerFlag('depth', flags.depth, 0, 3)
-  const most = parseIntegerFlag('states', flags.states ?? String(STATES[depth]), 1, STATES_MAX)
+  const most = parseIntegerFlag(
+    'states',
+    flags.states ?? String(DEFAULT_STATE_LIMITS[depth]),
+    1,
+    MAX_STATES,
+  )
   checkPlant(flags.plant)
   const ownership = searchOwnership(BOUNDS[depth], flags.plant, { most })
   const isFound = ownership.failure !== undefined
@@ -45,7 +50,7 @@ export function exploreVerb(
     if (!isFound) for (const line of membershipLines(membership, depth)) terminal.out(line)
   }
   if (isFound) return EXIT.safety
-  return failed === undefined ? EXIT.pass : exitOf(failed)
+  return failed === undefined ? EXIT.pass : exitCodeOf(failed)
 }
 
 function searchOwnership(

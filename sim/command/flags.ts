@@ -1,6 +1,6 @@
 import type { OutputFiles } from '../report/outputs.js'
 
-export const SEED_MAX: number = 2 ** 31 - 1
+export const MAX_SEED: number = 2 ** 31 - 1
 
 /** The options on the command line. */
 export interface SimFlags extends OutputFiles {

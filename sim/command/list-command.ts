@@ -8,7 +8,11 @@ import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
 /** `gyre sim list` */
-export function listVerb(_name: string | undefined, flags: SimFlags, terminal: Terminal): number {
+export function listCommand(
+  _name: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+): number {
   const scenarios = shippedScenarios()
   if (flags.json) {
     const entry = ({ name, says, source, expected }: Entry): Entry => ({
@@ -23,13 +27,13 @@ export function listVerb(_name: string | undefined, flags: SimFlags, terminal: T
     return EXIT.pass
   }
   terminal.out('scenarios: faults, then a healthy core that must come to rest')
-  for (const one of scenarios) show(one, terminal)
+  for (const one of scenarios) printEntry(one, terminal)
   terminal.out('')
   terminal.out('simulations: real clusters with a service on top')
   for (const [name, { says }] of USER_CODE_SWEEPS) terminal.out(`  ${name.padEnd(26)} ${says}`)
   terminal.out('')
   terminal.out('experiments: measured against published or modelled figures')
-  for (const one of EXPERIMENTS) show(one, terminal)
+  for (const one of EXPERIMENTS) printEntry(one, terminal)
   terminal.out('')
   terminal.out('checks: S and R must hold throughout a run, L at its end')
   for (const [name, says] of CHECK_DESCRIPTIONS) terminal.out(`  ${name.padEnd(4)} ${says}`)
@@ -45,7 +49,7 @@ interface Entry {
   readonly expected: string
 }
 
-function show({ name, says, source, expected }: Entry, terminal: Terminal): void {
+function printEntry({ name, says, source, expected }: Entry, terminal: Terminal): void {
   terminal.out(`  ${name.padEnd(26)} ${says}`)
   terminal.out(`  ${''.padEnd(26)}   ${[source, expected].filter(Boolean).join(' — ')}`)
 }

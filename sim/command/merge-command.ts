@@ -4,10 +4,10 @@ import type { Terminal } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
 import type { SweepReport } from '../runs/sweep.js'
-import { seedsOf, tellReport } from './sweep-command.js'
+import { parseSeeds, reportSweep } from './sweep-command.js'
 
 /** `gyre sim merge FILES…`: the shards of a sweep, judged as one. */
-export function mergeVerb(
+export function mergeCommand(
   _name: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
@@ -18,7 +18,7 @@ export function mergeVerb(
     const where = paths.map((path) => ` in ${path}`).join()
     throw new SimError('USAGE', `expected the files that sweeps with --shard have written${where}`)
   }
-  const shards = files.map((file) => reportIn(file))
+  const shards = files.map((file) => readSweepReport(file))
   const [{ scenario, seeds, shard, sometimes, expect, budget }] = shards
   const count = Number(shard.split('/')[1])
   shards.forEach((one, i) => {
@@ -40,7 +40,7 @@ export function mergeVerb(
     )
   }
   const runs = shards.flatMap((one) => one.runs).toSorted((a, b) => a.seed - b.seed)
-  const [first, last] = seedsOf(seeds)
+  const [first, last] = parseSeeds(seeds)
   const whole: SweepReport = {
     scenario,
     seeds,
@@ -53,7 +53,7 @@ export function mergeVerb(
     budget,
     runs,
   }
-  return tellReport(whole, last - first + 1, flags, terminal)
+  return reportSweep(whole, last - first + 1, flags, terminal)
 }
 
 /** A file, or the results in a folder: the shells of Windows do not expand `*.json`. */
@@ -63,7 +63,7 @@ function filesAt(path: string): string[] {
   return names.map((name) => join(path, name))
 }
 
-function reportIn(file: string): SweepReport {
+function readSweepReport(file: string): SweepReport {
   let report: SweepReport
   try {
     report = JSON.parse(readFileSync(file, 'utf8')) as SweepReport

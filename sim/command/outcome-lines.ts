@@ -1,20 +1,20 @@
 import { printable } from '../../lib/base/printable.js'
-import type { Course } from '../report/message-recorder.js'
+import type { RunEventRecorder } from '../report/message-recorder.js'
 import { summaryOf } from '../report/summary.js'
-import { failuresOf, foundSaid } from '../runs/failures.js'
-import { measuredSaid, tokenOf, type Outcome } from '../runs/outcome.js'
+import { failuresOf, formatFinding } from '../runs/failures.js'
+import { formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
 import { EXIT } from './exit-codes.js'
 
 /** Findings of one check that are told one by one. */
-const FOUND_MAX = 4
+const MAX_FINDINGS_SHOWN = 4
 
 /** The exit code of an outcome. */
-export function exitOf({ verdict }: Pick<Outcome, 'verdict'>): number {
+export function exitCodeOf({ verdict }: Pick<Outcome, 'verdict'>): number {
   return EXIT[verdict]
 }
 
 /** Lines about a run, for people. `course`: its events, if they were recorded. */
-export function outcomeLines(outcome: Outcome, course?: Course): string[] {
+export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): string[] {
   const { plan, seed, virtualMs, events, hash, figures, violations, met } = outcome
   const { name, nodes, profile } = plan
   const faults = plan.faults.length === 1 ? '1 fault' : `${plan.faults.length} faults`
@@ -25,7 +25,7 @@ export function outcomeLines(outcome: Outcome, course?: Course): string[] {
       : [`  The prelude ends at ${outcome.preludeMs / 1_000} s.`]),
     ...(course === undefined ? [] : summaryOf(outcome, course)).map((sentence) => `  ${sentence}`),
     ...Object.keys(figures).map((figure) => {
-      return `  ${figure.padEnd(14)} ${measuredSaid(outcome, figure)}`
+      return `  ${figure.padEnd(14)} ${formatMeasured(outcome, figure)}`
     }),
     `  ${events} events, trace ${hash}${met.length > 0 ? `, met ${met.length} situations` : ''}`,
     ...failureLines(violations),
@@ -36,8 +36,8 @@ export function outcomeLines(outcome: Outcome, course?: Course): string[] {
 /** Each check that failed: its rule, and what it found. */
 function failureLines(violations: Outcome['violations']): string[] {
   return failuresOf(violations).flatMap(({ check, rule, found }) => {
-    const told = found.slice(0, FOUND_MAX).flatMap((one) => foundSaid(one).split('\n'))
-    const more = found.length - FOUND_MAX
+    const told = found.slice(0, MAX_FINDINGS_SHOWN).flatMap((one) => formatFinding(one).split('\n'))
+    const more = found.length - MAX_FINDINGS_SHOWN
     const lines = told.concat(more > 0 ? `and ${more} more` : [])
     return [`  FAILED ${check}: ${rule}`].concat(lines.map((line) => `    ${printable(line)}`))
   })

@@ -1,12 +1,12 @@
-import { exporters, writeAll } from '../report/outputs.js'
+import { prepareOutputs, writeAll } from '../report/outputs.js'
 import { perform } from '../runs/perform.js'
 import { shrink } from '../runs/shrink.js'
 import { decodeToken, encodeToken } from '../runs/token.js'
 import { comparesRuns, withTwins } from '../runs/twins.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
-import { exitOf } from './outcome-lines.js'
-import { tell } from './run-command.js'
+import { exitCodeOf } from './outcome-lines.js'
+import { printOutcome } from './run-command.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
@@ -18,17 +18,17 @@ function tokenFrom(text: string | undefined) {
 }
 
 /** `gyre sim replay TOKEN`: the same run, which must fail the same check. */
-export async function replayVerb(
+export async function replayCommand(
   text: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
 ): Promise<number> {
   const { plan, seed, check, hash, expect } = tokenFrom(text)
-  const outputs = exporters(flags)
+  const outputs = prepareOutputs(flags)
   const first = await perform(plan, seed, { observers: outputs.observers, expect })
   const outcome = comparesRuns(check) ? withTwins(first) : first
   writeAll(outputs, outcome)
-  tell(outcome, flags, terminal, outputs.course)
+  printOutcome(outcome, flags, terminal, outputs.events)
   // A run that was ended from outside has none.
   if (hash !== '' && outcome.hash !== hash) {
     terminal.err(`gyre sim: not the same run: trace ${outcome.hash}, expected ${hash}`)
@@ -38,11 +38,11 @@ export async function replayVerb(
     const same = outcome.violations.some((violation) => violation.check === check)
     terminal.out(same ? `  the same check failed: ${check}` : `  ${check} did not fail`)
   }
-  return exitOf(outcome)
+  return exitCodeOf(outcome)
 }
 
 /** `gyre sim shrink TOKEN` */
-export async function shrinkVerb(
+export async function shrinkCommand(
   text: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
@@ -65,5 +65,5 @@ export async function shrinkVerb(
     for (const fault of faults) terminal.out(`  ${JSON.stringify(fault)}`)
     terminal.out(`  again: gyre sim replay ${token}`)
   }
-  return failed ? exitOf(outcome) : EXIT.unknown
+  return failed ? exitCodeOf(outcome) : EXIT.unknown
 }

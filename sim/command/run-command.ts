@@ -1,30 +1,32 @@
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import type { Experiment, Row } from '../experiments/index.js'
-import { exporters, writeAll } from '../report/outputs.js'
-import type { Course } from '../report/message-recorder.js'
+import { prepareOutputs, writeAll } from '../report/outputs.js'
+import type { RunEventRecorder } from '../report/message-recorder.js'
 import type { Outcome } from '../runs/outcome.js'
 import { perform } from '../runs/perform.js'
 import { withTwins } from '../runs/twins.js'
 import { SimError } from '../plans/sim-error.js'
 import { isExperiment, parametersOf } from './find.js'
 import { targetOf, type Target } from './target.js'
-import { SEED_MAX, type SimFlags } from './flags.js'
+import { MAX_SEED, type SimFlags } from './flags.js'
 import { outcomeJson } from '../runs/outcome.js'
-import { exitOf, outcomeLines } from './outcome-lines.js'
+import { exitCodeOf, outcomeLines } from './outcome-lines.js'
 import { EXIT } from './exit-codes.js'
 
 /** `gyre sim run NAME|FILE` */
-export async function runVerb(
+export async function runCommand(
   name: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
 ): Promise<number> {
-  const seed = parseIntegerFlag('seed', flags.seed, 0, SEED_MAX)
+  const seed = parseIntegerFlag('seed', flags.seed, 0, MAX_SEED)
   const one = await targetOf(name, { ...flags, sets: flags.set })
-  return isExperiment(one) ? measure(one, seed, flags, terminal) : play(one, seed, flags, terminal)
+  return isExperiment(one)
+    ? runExperiment(one, seed, flags, terminal)
+    : runTarget(one, seed, flags, terminal)
 }
 
-async function play(
+async function runTarget(
   target: Target,
   seed: number,
   flags: SimFlags,
@@ -34,29 +36,29 @@ async function play(
   if (flags.twins && plan.module !== undefined) {
     throw new SimError('USAGE', '--twins is for scenarios: a simulation has one way to run')
   }
-  const outputs = exporters(flags, target)
+  const outputs = prepareOutputs(flags, target)
   const { observers } = outputs
   const first = await perform(plan, seed, { observers, expect: target.expect })
   const outcome = flags.twins ? withTwins(first) : first
   writeAll(outputs, outcome)
-  tell(outcome, flags, terminal, outputs.course)
+  printOutcome(outcome, flags, terminal, outputs.events)
   if (outcome.violations.some(({ check }) => check === 'S21')) return EXIT.chance
-  return exitOf(outcome)
+  return exitCodeOf(outcome)
 }
 
 /** Prints what came of a run. `course`: what happened in it, if that was recorded. */
-export function tell(
+export function printOutcome(
   outcome: Outcome,
   flags: SimFlags,
   terminal: Terminal,
-  course: Course | undefined,
+  course: RunEventRecorder | undefined,
 ): void {
   if (flags.json) terminal.out(JSON.stringify(outcomeJson(outcome)))
   else if (!flags.quiet) for (const line of outcomeLines(outcome, course)) terminal.out(line)
 }
 
 /** Flags of a run that experiments would ignore: they have a table of their own, of many runs. */
-const RUNS_ALONE: readonly (keyof SimFlags)[] = [
+const SINGLE_RUN_FLAGS: readonly (keyof SimFlags)[] = [
   'twins',
   'profile',
   'prelude',
@@ -71,13 +73,13 @@ const RUNS_ALONE: readonly (keyof SimFlags)[] = [
   'diff',
 ]
 
-async function measure(
+async function runExperiment(
   experiment: Experiment,
   seed: number,
   flags: SimFlags,
   terminal: Terminal,
 ): Promise<number> {
-  const extra = RUNS_ALONE.find((flag) => flags[flag] !== undefined && flags[flag] !== false)
+  const extra = SINGLE_RUN_FLAGS.find((flag) => flags[flag] !== undefined && flags[flag] !== false)
   if (extra !== undefined) {
     const what = `${experiment.name} is an experiment, which takes no --${extra}`
     throw new SimError('USAGE', `${what}: --json has its table`)
@@ -94,14 +96,14 @@ async function measure(
   } else if (!flags.quiet) {
     terminal.out(`${name}: seed ${seed}, ${JSON.stringify(parameters)} (${source})`)
     terminal.out(`  expected: ${expected}`)
-    for (const line of table(rows)) terminal.out(line)
+    for (const line of formatTable(rows)) terminal.out(line)
     const failed = rows.filter((row) => !row.ok).length
     terminal.out(ok ? '  pass' : `  ${failed} of ${rows.length} outside their gates`)
   }
   return ok ? EXIT.pass : EXIT.gate
 }
 
-function table(rows: readonly Row[]): string[] {
+function formatTable(rows: readonly Row[]): string[] {
   const head = { what: '', expected: 'expected', measured: 'measured', gate: 'gate', ok: true }
   const all = [head, ...rows]
   const width = (of: (row: Row) => string): number => Math.max(...all.map((row) => of(row).length))

@@ -19,7 +19,7 @@ export interface Changes {
 }
 
 /** `path=value` of `--set`. @throws SimError `USAGE` */
-export function assignment(text: string): readonly [path: string, value: string] {
+export function parseAssignment(text: string): readonly [path: string, value: string] {
   const at = text.indexOf('=')
   if (at < 1) throw new SimError('USAGE', `--set: expected path=value, got '${text}'`)
   return [text.slice(0, at), text.slice(at + 1)]
@@ -33,14 +33,14 @@ export function numberOf(name: string, value: string): number {
 }
 
 /** @throws SimError `USAGE` */
-export function changesOf(sets: readonly string[]): Changes {
+export function parseSetFlags(sets: readonly string[]): Changes {
   const sizes: Record<string, number> = {}
   const protocol: Record<string, unknown> = {}
   let loss: number | undefined
-  for (const [path, value] of sets.map(assignment)) {
+  for (const [path, value] of sets.map(parseAssignment)) {
     const [head, tail] = path.split('.')
     if (path in SIZES) sizes[path] = sizeOf(path as Size, value)
-    else if (head === 'protocol' && tail in PROFILES.lan) protocol[tail] = plain(value)
+    else if (head === 'protocol' && tail in PROFILES.lan) protocol[tail] = parseOptionValue(value)
     else if (path === 'network.loss') {
       loss = numberOf(path, value)
       if (loss > 1) {
@@ -65,7 +65,7 @@ function sizeOf(path: Size, value: string): number {
 }
 
 /** A value as options have it: true, false, a number, or a word. */
-function plain(value: string): unknown {
+function parseOptionValue(value: string): unknown {
   if (value === 'true' || value === 'false') return value === 'true'
   return Number.isNaN(Number(value)) ? value : Number(value)
 }

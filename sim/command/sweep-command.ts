@@ -2,21 +2,21 @@ import { availableParallelism } from 'node:os'
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
-import { workOff } from '../runs/worker-pool.js'
-import type { SweepReport, Swept, Work } from '../runs/sweep.js'
+import { runJobs } from '../runs/worker-pool.js'
+import type { SweepReport, RunSummary, SweepJob } from '../runs/sweep.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { isExperiment } from './find.js'
-import { SEED_MAX, type SimFlags } from './flags.js'
-import { exitOfSweep, judge, reportLines } from './sweep-report.js'
+import { MAX_SEED, type SimFlags } from './flags.js'
+import { sweepExitCode, evaluateSweep, reportLines } from './sweep-report.js'
 import { targetOf, type Target } from './target.js'
 import { wallMsOf } from './time-limit.js'
 
 /** The time between two updates of the progress bar. */
-const DRAW_MS = 100
-const BAR = 30
+const REDRAW_INTERVAL_MS = 100
+const BAR_WIDTH = 30
 
 /** `gyre sim sweep NAME --seeds A..B` */
-export async function sweepVerb(
+export async function sweepCommand(
   name: string | undefined,
   flags: SimFlags,
   terminal: Terminal,
@@ -25,8 +25,8 @@ export async function sweepVerb(
   if (isExperiment(target)) {
     throw new SimError('USAGE', `${target.name} is an experiment with seeds of its own: run it`)
   }
-  const [first, last] = seedsOf(flags.seeds ?? '1..20')
-  const [shard, shards] = shardOf(flags.shard ?? '1/1')
+  const [first, last] = parseSeeds(flags.seeds ?? '1..20')
+  const [shard, shards] = parseShard(flags.shard ?? '1/1')
   const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i)
   const ours = seeds.filter((_, i) => i % shards === shard - 1)
   const jobs = parseIntegerFlag('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
@@ -34,13 +34,13 @@ export async function sweepVerb(
   const { module } = target.planFor(first)
   // The shipped simulations keep nothing in module variables, so their runs can share a thread.
   const apart = module !== undefined && !USER_CODE_SWEEPS.has(module)
-  const swept: Swept[] = []
+  const swept: RunSummary[] = []
   // The CPU time of the whole process: a worker thread cannot measure its own alone.
   const before = process.cpuUsage()
-  const progress = progressOf(ours.length, terminal, flags)
+  const progress = createProgressBar(ours.length, terminal, flags)
   const stop = terminal.interrupted
   const options = { jobs: Math.min(jobs, ours.length), wallMs: wallMsOf(flags), stop, apart }
-  await workOff(worksOf(target, ours), options, (one) => {
+  await runJobs(jobsOf(target, ours), options, (one) => {
     swept.push(one)
     progress(swept)
   })
@@ -57,38 +57,38 @@ export async function sweepVerb(
     budget: target.budget,
     runs: swept.toSorted((a, b) => a.seed - b.seed),
   }
-  return tellReport(report, ours.length, flags, terminal)
+  return reportSweep(report, ours.length, flags, terminal)
 }
 
-function* worksOf({ planFor, expect }: Target, seeds: readonly number[]): Generator<Work> {
+function* jobsOf({ planFor, expect }: Target, seeds: readonly number[]): Generator<SweepJob> {
   for (const seed of seeds) yield { plan: planFor(seed), seed, expect }
 }
 
 /** Writes and prints what came of a sweep; returns the exit code. `wanted`: how many runs it was to have. */
-export function tellReport(
+export function reportSweep(
   report: SweepReport,
   wanted: number,
   flags: SimFlags,
   terminal: Terminal,
 ): number {
-  const judged = judge(report, wanted)
+  const judged = evaluateSweep(report, wanted)
   const { unmet, spent } = judged
   const json = JSON.stringify({ ...report, unmet, spent })
   writeSweep(flags, json, report, judged)
   if (flags.json) terminal.out(json)
   else for (const line of reportLines(report, judged)) terminal.out(line)
-  return exitOfSweep(report, judged)
+  return sweepExitCode(report, judged)
 }
 
 /** `A..B`. @throws SimError `USAGE` */
-export function seedsOf(text: string): readonly [first: number, last: number] {
+export function parseSeeds(text: string): readonly [first: number, last: number] {
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(text) ?? []
   const [from, to] = [Number(first), Number(last)]
-  if (first !== undefined && from <= to && to <= SEED_MAX && to - from < 1e7) return [from, to]
+  if (first !== undefined && from <= to && to <= MAX_SEED && to - from < 1e7) return [from, to]
   throw new SimError('USAGE', `--seeds: expected A..B, at most ten million of them, got '${text}'`)
 }
 
-function shardOf(text: string): readonly [shard: number, shards: number] {
+function parseShard(text: string): readonly [shard: number, shards: number] {
   const [, first, last] = /^(\d+)\/(\d+)$/.exec(text) ?? []
   const [shard, shards] = [Number(first), Number(last)]
   if (first !== undefined && shard >= 1 && shard <= shards && shards <= 10_000) {
@@ -98,21 +98,21 @@ function shardOf(text: string): readonly [shard: number, shards: number] {
 }
 
 /** A bar with its rate and what is left, on a terminal; nothing elsewhere. */
-function progressOf(wanted: number, terminal: Terminal, flags: SimFlags) {
+function createProgressBar(wanted: number, terminal: Terminal, flags: SimFlags) {
   const started = performance.now()
   let drawnAt = -Infinity
-  return (swept: readonly Swept[]): void => {
+  return (swept: readonly RunSummary[]): void => {
     const now = performance.now()
     const over = swept.length === wanted
     if (terminal.columns === 0 || flags.quiet || flags.json) return
-    if (now - drawnAt < DRAW_MS && !over) return
+    if (now - drawnAt < REDRAW_INTERVAL_MS && !over) return
     drawnAt = now
     const part = swept.length / wanted
     const rate = (1_000 * swept.length) / (now - started)
     const left = Math.ceil((wanted - swept.length) / rate)
-    const full = Math.round(BAR * part)
+    const full = Math.round(BAR_WIDTH * part)
     const failed = swept.filter(({ verdict }) => verdict !== 'pass').length
-    const bar = '█'.repeat(full) + '░'.repeat(BAR - full)
+    const bar = '█'.repeat(full) + '░'.repeat(BAR_WIDTH - full)
     const words = `${swept.length}/${wanted}  ${rate.toFixed(1)} runs/s  ${left} s left  ${failed} failed`
     terminal.redraw([`${bar} ${words}`.slice(0, terminal.columns)])
   }

@@ -1,14 +1,20 @@
 import { printable } from '../../lib/base/printable.js'
-import { spentLine, spentOf } from '../runs/budget.js'
-import { placeOf, ruleOf } from '../runs/failures.js'
-import { failedOf, type Failed, type Judged, type SweepReport, type Swept } from '../runs/sweep.js'
+import { formatBudgetResult, spentOf } from '../runs/budget.js'
+import { formatLocation, ruleOf } from '../runs/failures.js'
+import {
+  failedRunsByCheck,
+  type FailedRun,
+  type SweepEvaluation,
+  type SweepReport,
+  type RunSummary,
+} from '../runs/sweep.js'
 import { EXIT } from './exit-codes.js'
 
 /** Failed runs that the terminal has, each with its token. */
-const FAILED_MAX = 10
+const MAX_FAILED_RUNS_SHOWN = 10
 
 /** Judges a sweep. `wanted`: how many runs it was to have. */
-export function judge(report: SweepReport, wanted: number): Judged {
+export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluation {
   const { interrupted, sometimes, met, budget, runs, shard } = report
   const isWhole = shard.endsWith('/1')
   const unmet = isWhole ? sometimes.filter((situation) => !met.includes(situation)) : []
@@ -17,8 +23,12 @@ export function judge(report: SweepReport, wanted: number): Judged {
 }
 
 /** The exit code of a sweep. */
-export function exitOfSweep({ interrupted, runs }: SweepReport, { unmet, spent }: Judged): number {
-  const has = (verdict: Swept['verdict']): boolean => runs.some((one) => one.verdict === verdict)
+export function sweepExitCode(
+  { interrupted, runs }: SweepReport,
+  { unmet, spent }: SweepEvaluation,
+): number {
+  const has = (verdict: RunSummary['verdict']): boolean =>
+    runs.some((one) => one.verdict === verdict)
   if (interrupted) return EXIT.interrupted
   if (has('safety')) return EXIT.safety
   if (has('liveness')) return EXIT.liveness
@@ -27,13 +37,16 @@ export function exitOfSweep({ interrupted, runs }: SweepReport, { unmet, spent }
 }
 
 /** A sweep for people. */
-export function reportLines(report: SweepReport, { unmet, spent, wanted }: Judged): string[] {
+export function reportLines(
+  report: SweepReport,
+  { unmet, spent, wanted }: SweepEvaluation,
+): string[] {
   const { runs, cpuSeconds } = report
-  const checks = failedOf(report)
+  const checks = failedRunsByCheck(report)
   const failed = [...checks.values()].flat()
   const virtual = runs.reduce((total, { virtualMs }) => total + virtualMs, 0) / 1_000
   const rate = `${Math.round(virtual / cpuSeconds)} virtual seconds a CPU second`
-  const shown = new Set(failed.slice(0, FAILED_MAX))
+  const shown = new Set(failed.slice(0, MAX_FAILED_RUNS_SHOWN))
   const more = failed.length - shown.size
   return [
     `${runs.length} of ${wanted} runs, ${failed.length} failed, ${cpuSeconds.toFixed(1)} CPU s, ${rate}`,
@@ -43,15 +56,15 @@ export function reportLines(report: SweepReport, { unmet, spent, wanted }: Judge
       return [head].concat(alike.filter((run) => shown.has(run)).flatMap(runLines))
     }),
     ...(more > 0 ? [`  and ${more} more`] : []),
-    ...spent.map((one) => `  ${spentLine(one)}`),
+    ...spent.map((one) => `  ${formatBudgetResult(one)}`),
     ...unmet.map((situation) => `  never met: ${situation}`),
   ]
 }
 
-function runLines({ seed, first, token }: Failed): string[] {
+function runLines({ seed, first, token }: FailedRun): string[] {
   const [what] = first.what.split('\n', 1)
   return [
-    `    seed ${seed}, ${placeOf(first)}: ${printable(what)}`,
+    `    seed ${seed}, ${formatLocation(first)}: ${printable(what)}`,
     `      again: gyre sim replay ${token}`,
   ]
 }

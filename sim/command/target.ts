@@ -5,8 +5,8 @@ import { SimError } from '../plans/sim-error.js'
 import { modulePlan, simulationOf } from '../runs/module-run.js'
 import type { Budget } from '../scenarios/scenario.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
-import { changedPlan, find, isExperiment, type Overrides } from './find.js'
-import { changesOf, checkPlant } from './set-flag.js'
+import { planWithOverrides, find, isExperiment, type Overrides } from './find.js'
+import { parseSetFlags, checkPlant } from './set-flag.js'
 
 /** What can be run with any seed: a scenario, or a user's simulation. */
 export interface Target {
@@ -38,7 +38,7 @@ export async function targetOf(
     says,
     source,
     expected,
-    planFor: (seed) => changedPlan(scenario, seed, overrides),
+    planFor: (seed) => planWithOverrides(scenario, seed, overrides),
     expect,
     budget,
     sometimes: plan.sometimes,
@@ -52,7 +52,7 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
   if (overrides.prelude !== undefined) {
     throw new SimError('USAGE', `--prelude is for scenarios, and ${path} is a simulation`)
   }
-  const { sizes, loss, protocol } = changesOf(overrides.sets)
+  const { sizes, loss, protocol } = parseSetFlags(overrides.sets)
   const [option] = Object.keys(protocol)
   if (option !== undefined) {
     throw new SimError('USAGE', `--set protocol.${option}: the code of ${path} joins its clusters`)

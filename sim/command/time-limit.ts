@@ -16,14 +16,14 @@ export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
 }
 
 /** What the thread of a command tells this one; `ready`: the command begins. */
-export type Told =
+export type WorkerMessage =
   'ready' | { readonly out: string } | { readonly err: string } | { readonly code: number }
 
 /**
  * Performs a command in a thread of its own, which is ended if it takes too long: code that never returns
  * cannot be stopped otherwise.
  */
-export async function withinWall(
+export async function runWithTimeLimit(
   args: readonly string[],
   wallMs: number,
   terminal: Terminal,
@@ -37,11 +37,11 @@ export async function withinWall(
       terminal.err(`gyre sim: still running after ${wallMs / 1_000} s: ${args.join(' ')}`)
       resolve(EXIT.liveness)
     }
-    worker.on('message', (told: Told) => {
-      if (told === 'ready') timer = setTimeout(late, wallMs)
-      else if ('out' in told) terminal.out(told.out)
-      else if ('err' in told) terminal.err(told.err)
-      else resolve(told.code)
+    worker.on('message', (message: WorkerMessage) => {
+      if (message === 'ready') timer = setTimeout(late, wallMs)
+      else if ('out' in message) terminal.out(message.out)
+      else if ('err' in message) terminal.err(message.err)
+      else resolve(message.code)
     })
     worker.on('error', reject)
     worker.on('exit', () => {

@@ -4,29 +4,30 @@ import type { SimulatedNode } from '../simulate/simulated-node.js'
 import * as E from './experiment.js'
 
 const NODES = 6
-const LAST_MS = 50_000
+const SEND_UNTIL_MS = 50_000
 /** A member that gossip has missed can ask others for a broadcast for 30 s. */
-const LATE_MS = 35_000
+const REPAIR_WAIT_MS = 35_000
 
 /** Each way to send a numbered message, by its topic. */
-const WAYS: Readonly<Record<string, (from: Cluster, to: string, body: Buffer) => unknown>> = {
-  broadcast: (from, _to, body) => from.broadcast('broadcast', body),
-  request: (from, to, body) => from.request(to, 'request', body),
-  'reliable send': (from, to, body) => from.send(to, 'reliable send', body, { reliable: true }),
-  send: (from, to, body) => from.send(to, 'send', body),
-}
+const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Buffer) => unknown>> =
+  {
+    broadcast: (from, _to, body) => from.broadcast('broadcast', body),
+    request: (from, to, body) => from.request(to, 'request', body),
+    'reliable send': (from, to, body) => from.send(to, 'reliable send', body, { reliable: true }),
+    send: (from, to, body) => from.send(to, 'send', body),
+  }
 
 /** One life of a process: when it began, and how often it has handled each message of a topic. */
-interface Life {
+interface ProcessRecord {
   readonly node: SimulatedNode
   readonly sinceMs: number
   readonly handled: Map<string, Map<string, number>>
 }
 
 /** Members that send each other messages in every way while the network and the processes fail. */
-class Post {
+class MessagingWorkload {
   readonly broadcasts: { readonly body: string; readonly atMs: number }[] = []
-  private readonly lives: Life[] = []
+  private readonly processes: ProcessRecord[] = []
   private readonly now: () => number
 
   constructor(now: () => number) {
@@ -34,31 +35,33 @@ class Post {
   }
 
   /** The program of each process. */
-  async take(node: SimulatedNode): Promise<void> {
+  async runProcess(node: SimulatedNode): Promise<void> {
     const cluster = await node.join()
     const sinceMs = this.now()
-    const handled = new Map(Object.keys(WAYS).map((way) => [way, new Map<string, number>()]))
-    this.lives.push({ node, sinceMs, handled })
+    const handled = new Map(
+      Object.keys(SEND_METHODS).map((way) => [way, new Map<string, number>()]),
+    )
+    this.processes.push({ node, sinceMs, handled })
     for (const [way, counts] of handled) {
       cluster.handle(way, ({ body }) => {
         const message = Buffer.from(body).toString()
         counts.set(message, (counts.get(message) ?? 0) + 1)
       })
     }
-    for (let turn = 0; this.now() < LAST_MS; turn++) {
+    for (let turn = 0; this.now() < SEND_UNTIL_MS; turn++) {
       await node.sleep(500)
       const to = `node-${(node.index + 1 + (turn % (NODES - 1))) % NODES}`
       const body = Buffer.from(`${turn} of ${node.id} since ${sinceMs}`)
       this.broadcasts.push({ body: String(body), atMs: this.now() })
       // Many fail while faults last; what counts is how often they are handled.
-      for (const send of Object.values(WAYS))
+      for (const send of Object.values(SEND_METHODS))
         void (async () => send(cluster, to, body))().catch(() => {})
     }
   }
 
   /** How many messages one life of a process has handled, and how many of them more than once. */
   handled(way: string): { all: number; twice: number } {
-    const counts = this.lives.flatMap(({ handled }) => [
+    const counts = this.processes.flatMap(({ handled }) => [
       ...(handled.get(way) as Map<string, number>).values(),
     ])
     return { all: counts.length, twice: counts.filter((count) => count > 1).length }
@@ -72,7 +75,7 @@ class Post {
     let [due, missed] = [0, 0]
     // The last life of each process.
     for (const { sinceMs, handled } of new Map(
-      this.lives.map((life) => [life.node.index, life]),
+      this.processes.map((life) => [life.node.index, life]),
     ).values()) {
       const theirs = this.broadcasts.filter(({ atMs }) => atMs > sinceMs + 1_000)
       due += theirs.length
@@ -84,16 +87,17 @@ class Post {
   }
 }
 
-async function postUnder(seed: number): Promise<Post> {
-  let post: Post | undefined
-  const program = (node: SimulatedNode): Promise<void> => (post as Post).take(node)
-  const doubled = { kind: 'duplicate', atMs: 0, forMs: LAST_MS, with: { rate: 0.3 } } as const
+async function runWorkload(seed: number): Promise<MessagingWorkload> {
+  let post: MessagingWorkload | undefined
+  const program = (node: SimulatedNode): Promise<void> =>
+    (post as MessagingWorkload).runProcess(node)
+  const doubled = { kind: 'duplicate', atMs: 0, forMs: SEND_UNTIL_MS, with: { rate: 0.3 } } as const
   const options = { nodes: NODES, seed, program, faults: [doubled], swarm: { faults: 5 } }
-  await simulate({ ...options, durationMs: LAST_MS }, async (world) => {
-    post = new Post(() => world.now)
-    await world.sleep(LAST_MS + LATE_MS)
+  await simulate({ ...options, durationMs: SEND_UNTIL_MS }, async (world) => {
+    post = new MessagingWorkload(() => world.now)
+    await world.sleep(SEND_UNTIL_MS + REPAIR_WAIT_MS)
   })
-  return post as Post
+  return post as MessagingWorkload
 }
 
 export const deliveries: E.Experiment = {
@@ -104,19 +108,19 @@ export const deliveries: E.Experiment = {
   takes: { runs: 30 },
   tiny: { runs: 1 },
   async measure({ runs }) {
-    const posts: Post[] = []
-    for (let seed = 1; seed <= runs; seed++) posts.push(await postUnder(seed))
-    const rows = Object.keys(WAYS).flatMap((way) => {
+    const posts: MessagingWorkload[] = []
+    for (let seed = 1; seed <= runs; seed++) posts.push(await runWorkload(seed))
+    const rows = Object.keys(SEND_METHODS).flatMap((way) => {
       const handled = posts.map((post) => post.handled(way))
       const sum = (of: (one: { all: number; twice: number }) => number): number =>
         handled.reduce((total, one) => total + of(one), 0)
       const twice = sum((one) => one.twice)
       return [
         E.atLeast(`${way}: handled a run`, 100, sum((one) => one.all) / runs),
-        way === 'send' ? E.told(`${way}: twice`, twice) : E.atMost(`${way}: twice`, 0, twice),
+        way === 'send' ? E.ungated(`${way}: twice`, twice) : E.atMost(`${way}: twice`, 0, twice),
       ]
     })
     const missed = posts.reduce((sum, one) => sum + one.missed, 0) / runs
-    return [...rows, E.told('broadcasts that a running member missed, %', missed)]
+    return [...rows, E.ungated('broadcasts that a running member missed, %', missed)]
   },
 }

@@ -4,7 +4,7 @@ import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
 
 /** A world that records when each member was held suspect, and faulty. */
-export class Watched implements Observer {
+export class DetectionRecorder implements Observer {
   readonly world: World
   /** Of each subject: the times in ms at which observers came to hold it suspect, and faulty. */
   private readonly suspects = new Map<number, number[]>()
@@ -24,9 +24,9 @@ export class Watched implements Observer {
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
     if (observer === subject || from === to) return
-    if (to === core.SUSPECT) note(this.suspects, subject, this.world.time)
+    if (to === core.SUSPECT) recordTime(this.suspects, subject, this.world.time)
     if (to !== core.FAULTY) return
-    note(this.faulty, subject, this.world.time)
+    recordTime(this.faulty, subject, this.world.time)
     const gone = this.world.truth.up[subject] === 0 || this.anomalous.has(subject)
     if (gone) return
     this.falseDeaths++
@@ -61,7 +61,7 @@ export class Watched implements Observer {
   }
 }
 
-function note(map: Map<number, number[]>, key: number, timeUs: number): void {
+function recordTime(map: Map<number, number[]>, key: number, timeUs: number): void {
   const times = map.get(key)
   if (times === undefined) map.set(key, [timeUs / 1_000])
   else times.push(timeUs / 1_000)

@@ -1,5 +1,5 @@
 import * as E from './experiment.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // Evidence that a process has ended while its host runs: how soon all know it, and that nothing else
 // that ends streams is taken for a death.
@@ -8,8 +8,8 @@ const PERIOD_MS = 12_000
 const LOSS = [0, 0.1, 0.3]
 
 /** Kills one process after the other, and restarts each: the seconds until all held it faulty. */
-function killed(nodes: number, kills: number, loss: number, seed: number): number[] {
-  const watched = new Watched({ nodes, seed, network: { loss } })
+function killDetectionTimes(nodes: number, kills: number, loss: number, seed: number): number[] {
+  const watched = new DetectionRecorder({ nodes, seed, network: { loss } })
   const { world } = watched
   const times: number[] = []
   world.run(3_000)
@@ -27,14 +27,14 @@ function killed(nodes: number, kills: number, loss: number, seed: number): numbe
 }
 
 /** False deaths while firewalls end the streams to each member in turn, and refuse new ones. */
-function firewalled(
+function falseDeathsWithFirewalls(
   nodes: number,
   minutes: number,
   loss: number,
   seed: number,
   pauseMs = 0,
 ): number {
-  const watched = new Watched({ nodes, seed, network: { loss } })
+  const watched = new DetectionRecorder({ nodes, seed, network: { loss } })
   const { world } = watched
   for (let turn = 0; turn < minutes * 12; turn++) {
     world.refuse(turn % nodes)
@@ -47,8 +47,8 @@ function firewalled(
 }
 
 /** How often a killed process that was back before others noticed was declared dead in its new life. */
-function restarted(nodes: number, turns: number, seed: number): number {
-  const watched = new Watched({ nodes, seed })
+function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): number {
+  const watched = new DetectionRecorder({ nodes, seed })
   const { world } = watched
   let deaths = 0
   for (let turn = 0; turn < turns; turn++) {
@@ -75,23 +75,25 @@ export const evidence: E.Experiment = {
   measure({ kills, minutes }, seed) {
     const rows: E.Row[] = []
     for (const nodes of [3, 8, 32, 128]) {
-      const times = killed(nodes, kills, 0, seed)
+      const times = killDetectionTimes(nodes, kills, 0, seed)
       const most = nodes === 32 ? 1 : Infinity
       rows.push(E.atMost(`n ${nodes}: killed, known to all after s, p50`, most, E.median(times)))
-      rows.push(E.told(`n ${nodes}: the same, p99`, E.percentile(times, 0.99)))
+      rows.push(E.ungated(`n ${nodes}: the same, p99`, E.percentile(times, 0.99)))
     }
-    const lossy = killed(32, kills, 0.1, seed)
-    rows.push(E.told('n 32, 10 % loss: known to all after s, p50', E.median(lossy)))
+    const lossy = killDetectionTimes(32, kills, 0.1, seed)
+    rows.push(E.ungated('n 32, 10 % loss: known to all after s, p50', E.median(lossy)))
     for (const loss of LOSS) {
-      const deaths = firewalled(8, minutes, loss, seed)
+      const deaths = falseDeathsWithFirewalls(8, minutes, loss, seed)
       rows.push(E.atMost(`n 8, ${100 * loss} % loss, firewalls: false deaths`, 0, deaths))
     }
     // Both at once cannot be told from a death.
     for (const pauseMs of [250, 500, 1_000]) {
-      const deaths = firewalled(8, minutes, 0, seed, pauseMs)
-      rows.push(E.told(`n 8, firewalls and pauses of ${pauseMs} ms at once: deaths`, deaths))
+      const deaths = falseDeathsWithFirewalls(8, minutes, 0, seed, pauseMs)
+      rows.push(E.ungated(`n 8, firewalls and pauses of ${pauseMs} ms at once: deaths`, deaths))
     }
-    rows.push(E.atMost('n 8, restarts: deaths of the new life', 0, restarted(8, kills, seed)))
+    rows.push(
+      E.atMost('n 8, restarts: deaths of the new life', 0, falseDeathsAfterRestart(8, kills, seed)),
+    )
     return rows
   },
 }

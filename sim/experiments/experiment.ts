@@ -23,7 +23,7 @@ export interface Experiment {
   measure(parameters: Parameters, seed: number): Row[] | Promise<Row[]>
 }
 
-function show(value: number): string {
+function formatNumber(value: number): string {
   if (Math.abs(value) >= 100) return value.toFixed(1)
   return Math.abs(value) >= 0.01 || value === 0 ? value.toFixed(3) : value.toExponential(2)
 }
@@ -31,29 +31,35 @@ function show(value: number): string {
 /** The measured value lies within this part of the expected one. */
 export function within(what: string, expected: number, measured: number, part: number): Row {
   const ok = Math.abs(measured - expected) <= part * Math.abs(expected)
-  const gate = `± ${show(100 * part)} %`
-  return { what, expected: show(expected), measured: show(measured), gate, ok }
+  const gate = `± ${formatNumber(100 * part)} %`
+  return { what, expected: formatNumber(expected), measured: formatNumber(measured), gate, ok }
 }
 
 /** The measured value differs from the expected one by at most `by`. */
 export function near(what: string, expected: number, measured: number, by: number): Row {
   const ok = Math.abs(measured - expected) <= by
-  return { what, expected: show(expected), measured: show(measured), gate: `± ${show(by)}`, ok }
+  return {
+    what,
+    expected: formatNumber(expected),
+    measured: formatNumber(measured),
+    gate: `± ${formatNumber(by)}`,
+    ok,
+  }
 }
 
 export function atMost(what: string, most: number, measured: number, expected = ''): Row {
   const ok = measured <= most
-  return { what, expected, measured: show(measured), gate: `≤ ${show(most)}`, ok }
+  return { what, expected, measured: formatNumber(measured), gate: `≤ ${formatNumber(most)}`, ok }
 }
 
 export function atLeast(what: string, least: number, measured: number, expected = ''): Row {
   const ok = measured >= least
-  return { what, expected, measured: show(measured), gate: `≥ ${show(least)}`, ok }
+  return { what, expected, measured: formatNumber(measured), gate: `≥ ${formatNumber(least)}`, ok }
 }
 
 /** A figure without a gate: it is only reported. */
-export function told(what: string, measured: number, expected = ''): Row {
-  return { what, expected, measured: show(measured), gate: '', ok: true }
+export function ungated(what: string, measured: number, expected = ''): Row {
+  return { what, expected, measured: formatNumber(measured), gate: '', ok: true }
 }
 
 /** The value if the condition holds; otherwise NaN, which passes no gate. */

@@ -2,7 +2,7 @@ import type * as core from '../../lib/core/index.js'
 import * as Rules from '../network/rules.js'
 import type { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // The claims of Lifeguard (Dadgar, Phillips, Currey, arXiv 1707.00788), in `lifeguard-2018`.
 
@@ -17,7 +17,7 @@ const LHA_SUSPICION: Protocol = { healthMax: 0, buddy: false }
 const LIFEGUARD: Protocol = {}
 
 /** Crashes one after the other in each world: few enough that its size hardly changes. */
-const CRASHES_A_WORLD = 4
+const MAX_CRASHES_PER_WORLD = 4
 
 /** Seconds from a crash until the first member holds it faulty, and until the last one does. */
 export function crashLatency(
@@ -30,9 +30,14 @@ export function crashLatency(
 ): { first: number[]; full: number[] } {
   const [first, full]: [number[], number[]] = [[], []]
   for (let run = 0; first.length < crashes; run++) {
-    const watched = new Watched({ nodes, seed: seed + 104_729 * run, profile: name, protocol })
+    const watched = new DetectionRecorder({
+      nodes,
+      seed: seed + 104_729 * run,
+      profile: name,
+      protocol,
+    })
     const { world } = watched
-    const each = Math.min(CRASHES_A_WORLD, Math.max(1, nodes >> 5))
+    const each = Math.min(MAX_CRASHES_PER_WORLD, Math.max(1, nodes >> 5))
     world.run(2_000)
     for (let victim = 0; victim < each && first.length < crashes; victim++) {
       world.run(137 * ((run + victim) % 16))
@@ -63,9 +68,9 @@ export const latency: E.Experiment = {
       E.within('first faulty, median s', 12.4, E.median(first), 0.05),
       E.within('all know, median s', 12.84, E.median(full), 0.05),
       E.atMost('all know, p99 s', 19, E.percentile(full, 0.99)),
-      E.told('all know, p99.9 s', E.percentile(full, 0.999)),
+      E.ungated('all know, p99.9 s', E.percentile(full, 0.999)),
       E.atMost('Lifeguard : SWIM, median', 1.02, ratio),
-      E.told('crashes', full.length),
+      E.ungated('crashes', full.length),
     ]
   },
 }
@@ -90,7 +95,7 @@ export const alpha: E.Experiment = {
 }
 
 /** What happens while some members are blocked now and then. */
-interface Anomalies {
+interface AnomalyTotals {
   falseDeaths: number
   falseDeathsSeenByHealthy: number
   datagrams: number
@@ -101,14 +106,14 @@ interface Anomalies {
  * Blocks some members again and again: all their packets are held back for `blockedMs`, then pass for
  * `freeMs`.
  */
-function anomalies(
+function runWithAnomalies(
   nodes: number,
   blocked: number,
   spans: { readonly blockedMs: number; readonly freeMs: number; readonly seconds: number },
   protocol: Protocol,
   seed: number,
-): Anomalies {
-  const watched = new Watched({ nodes, seed, profile, protocol })
+): AnomalyTotals {
+  const watched = new DetectionRecorder({ nodes, seed, profile, protocol })
   const { world, anomalous } = watched
   const stride = Math.floor(nodes / blocked)
   for (let i = 0; i < blocked; i++) anomalous.add(i * stride)
@@ -134,19 +139,19 @@ const GRID = [
   [32_768, 4],
 ] as const
 
-function over(
+function sumOverGrid(
   protocol: Protocol,
   most: number,
   seconds: number,
   nodes: number,
   seed: number,
-): Anomalies {
+): AnomalyTotals {
   const sum = { falseDeaths: 0, falseDeathsSeenByHealthy: 0, datagrams: 0, bytes: 0 }
   for (const blocked of [1, 4, 8, 12, 16, 20, 24, 28, 32].filter((count) => count <= most)) {
     for (const [blockedMs, freeMs] of GRID) {
       const spans = { blockedMs, freeMs, seconds }
-      const one = anomalies(nodes, blocked, spans, protocol, seed + blocked)
-      for (const key of Object.keys(sum) as (keyof Anomalies)[]) sum[key] += one[key]
+      const one = runWithAnomalies(nodes, blocked, spans, protocol, seed + blocked)
+      for (const key of Object.keys(sum) as (keyof AnomalyTotals)[]) sum[key] += one[key]
     }
   }
   return sum
@@ -161,14 +166,15 @@ export const table4: E.Experiment = {
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
     const [swim, lha, lifeguard] = [SWIM, LHA_SUSPICION, LIFEGUARD].map((protocol) => {
-      return over(protocol, blocked, seconds, nodes, seed)
+      return sumOverGrid(protocol, blocked, seconds, nodes, seed)
     })
-    const part = (of: Anomalies): number => (100 * of.falseDeaths) / Math.max(1, swim.falseDeaths)
-    const minus = (of: Anomalies): number => {
+    const part = (of: AnomalyTotals): number =>
+      (100 * of.falseDeaths) / Math.max(1, swim.falseDeaths)
+    const minus = (of: AnomalyTotals): number => {
       return (100 * of.falseDeathsSeenByHealthy) / Math.max(1, swim.falseDeathsSeenByHealthy)
     }
     return [
-      E.told('SWIM: false positives', swim.falseDeaths),
+      E.ungated('SWIM: false positives', swim.falseDeaths),
       E.atMost('Lifeguard: FP, % of SWIM', 2, part(lifeguard), '1.53'),
       E.atMost('Lifeguard: FP−, % of SWIM', 5, minus(lifeguard), '1.89'),
       E.atMost('LHA-Suspicion: FP, % of SWIM', 5, part(lha), '3.00'),
@@ -185,7 +191,7 @@ export const table6: E.Experiment = {
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
     const [swim, lifeguard] = [SWIM, LIFEGUARD].map((protocol) => {
-      return over(protocol, blocked, seconds, nodes, seed)
+      return sumOverGrid(protocol, blocked, seconds, nodes, seed)
     })
     const messages = (100 * lifeguard.datagrams) / swim.datagrams
     const bytes = (100 * lifeguard.bytes) / swim.bytes
@@ -208,11 +214,11 @@ export const stalls: E.Experiment = {
     const counts = [1, 2, 4, 8, 16, 32].filter((count) => count <= most)
     const runs = counts.map((count) => ({
       count,
-      swim: anomalies(nodes, count, spans, SWIM, seed).falseDeaths,
-      lifeguard: anomalies(nodes, count, spans, LIFEGUARD, seed).falseDeaths,
+      swim: runWithAnomalies(nodes, count, spans, SWIM, seed).falseDeaths,
+      lifeguard: runWithAnomalies(nodes, count, spans, LIFEGUARD, seed).falseDeaths,
     }))
     return runs.flatMap(({ count, swim, lifeguard }) => [
-      E.told(`SWIM, ${count} stalled`, swim),
+      E.ungated(`SWIM, ${count} stalled`, swim),
       E.atMost(`Lifeguard, ${count} stalled`, count <= 8 ? 0 : 0.4 * Math.max(swim, 1), lifeguard),
     ])
   },

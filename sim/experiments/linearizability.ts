@@ -10,15 +10,15 @@ const NODES = 5
 const CLIENTS = 6
 const KEYS = 4
 const SLOTS = 16
-const ANSWER_MS = 3_000
+const RESPONSE_TIMEOUT_MS = 3_000
 /** Additions begin once the members know each other, and end after the last fault. */
 const START_MS = 4_000
 const AFTER_MS = 5_000
 /** Answers that a run has at least, for each second. */
-const ANSWERS = 2
+const MIN_RESPONSES_PER_SECOND = 2
 
 /** How a counter is kept: the mode of its ring, and whether the store refuses late writers. */
-interface Kind {
+interface CounterConfig {
   readonly mode: 'available' | 'majority' | 'lease'
   readonly fenced: boolean
   /** Clients ask any member by `forward`, or have one add with `run` if it owns the key. */
@@ -26,7 +26,7 @@ interface Kind {
 }
 
 /** Errors after which an addition has certainly not been made. */
-const REFUSALS = ['NOT_OWNER', 'NO_HANDLER', 'CLOSED']
+const REJECTION_CODES = ['NOT_OWNER', 'NO_HANDLER', 'CLOSED']
 
 /** Adds to the counter of a key, if this member owns it. Resolves with the sum. */
 type Add = (key: string, amount: number) => Promise<number>
@@ -38,7 +38,7 @@ type Add = (key: string, amount: number) => Promise<number>
 export function countersOf(
   { store }: Pick<SimulatedNode, 'store'>,
   ring: ClusterRing,
-  { fenced }: Pick<Kind, 'fenced'>,
+  { fenced }: Pick<CounterConfig, 'fenced'>,
 ): Add {
   const fence = (token: string): { token?: string } => (fenced ? { token } : {})
   const read = async (key: string, token: string): Promise<number> => {
@@ -74,7 +74,7 @@ export function countersOf(
   }
 }
 
-async function ringOf(node: SimulatedNode, { mode }: Kind): Promise<ClusterRing> {
+async function ringOf(node: SimulatedNode, { mode }: CounterConfig): Promise<ClusterRing> {
   const cluster = node.cluster ?? (await node.join())
   const voters = Array.from({ length: NODES }, (_, i) => `node-${i}`)
   const options: ClusterRingOptions = {
@@ -87,8 +87,8 @@ async function ringOf(node: SimulatedNode, { mode }: Kind): Promise<ClusterRing>
 }
 
 /** Has clients add to a few counters while faults come and go; returns what they saw. */
-async function countUnder(
-  kind: Kind,
+async function recordHistory(
+  kind: CounterConfig,
   seed: number,
   seconds: number,
 ): Promise<History<number, number>> {
@@ -116,16 +116,16 @@ async function countUnder(
 }
 
 /** What clients need. */
-interface Scene {
+interface ClientDeps {
   readonly world: SimulatedWorld
   readonly counters: ReadonlyMap<number, Add>
-  readonly kind: Kind
+  readonly kind: CounterConfig
   readonly history: History<number, number>
 }
 
 /** One client: adds to one counter after the other. */
-async function addUntil(endMs: number, scene: Scene, index: number): Promise<void> {
-  const { world, counters, kind, history } = scene
+async function addUntil(endMs: number, deps: ClientDeps, index: number): Promise<void> {
+  const { world, counters, kind, history } = deps
   for (let turn = 0; world.now < endMs; turn++) {
     const node = world.node((index + turn) % NODES)
     const key = `counter-${(index * 7 + turn) % KEYS}`
@@ -135,31 +135,33 @@ async function addUntil(endMs: number, scene: Scene, index: number): Promise<voi
         const ring = await ringOf(node, kind)
         const ask = async (): Promise<number> => {
           const body = Buffer.from(String(add))
-          return Number(Buffer.from(await ring.forward('add', key, body, { timeoutMs: ANSWER_MS })))
+          return Number(
+            Buffer.from(await ring.forward('add', key, body, { timeoutMs: RESPONSE_TIMEOUT_MS })),
+          )
         }
         const here = counters.get(node.index) as Add
-        return inTime(world, kind.by === 'run' ? here(key, add) : ask())
+        return withTimeout(world, kind.by === 'run' ? here(key, add) : ask())
       }
-      await history.call(index, key, add, work, isRefused)
+      await history.call(index, key, add, work, isRejected)
     }
     await world.sleep(250 + 37 * index)
   }
 }
 
 /** A node that dies never answers: its caller waits no longer than for one that lives. */
-function inTime<T>(world: SimulatedWorld, answer: Promise<T>): Promise<T> {
-  const late = world.sleep(ANSWER_MS + 1_000).then(() => {
+function withTimeout<T>(world: SimulatedWorld, answer: Promise<T>): Promise<T> {
+  const late = world.sleep(RESPONSE_TIMEOUT_MS + 1_000).then(() => {
     throw new Error('no answer')
   })
   late.catch(() => {})
   return Promise.race([answer, late])
 }
 
-function isRefused(error: unknown): boolean {
-  return error instanceof GyreError && REFUSALS.includes(error.code)
+function isRejected(error: unknown): boolean {
+  return error instanceof GyreError && REJECTION_CODES.includes(error.code)
 }
 
-const KINDS: readonly Kind[] = [
+const CONFIGS: readonly CounterConfig[] = [
   { mode: 'majority', fenced: true, by: 'forward' },
   { mode: 'majority', fenced: true, by: 'run' },
   { mode: 'lease', fenced: true, by: 'forward' },
@@ -177,18 +179,20 @@ export const linearizability: E.Experiment = {
   tiny: { runs: 1, seconds: 5 },
   async measure({ runs, seconds }) {
     const rows: E.Row[] = []
-    for (const kind of KINDS) {
+    for (const kind of CONFIGS) {
       let [odd, answered] = [0, 0]
       for (let seed = 1; seed <= runs; seed++) {
-        const { operations } = await countUnder(kind, seed, seconds)
+        const { operations } = await recordHistory(kind, seed, seconds)
         answered += operations.filter(({ end }) => end < Infinity).length
         odd += Number(unexplained(operations, COUNTER) !== undefined)
       }
       const name = `${kind.mode}, ${kind.fenced ? 'fenced' : 'no fence'}, by ${kind.by}`
       const what = `${name}: % of histories without an order`
       const percent = (100 * odd) / runs
-      rows.push(kind.fenced ? E.atMost(what, 0, percent) : E.told(what, percent))
-      rows.push(E.atLeast(`${name}: answers a run`, ANSWERS * seconds, answered / runs))
+      rows.push(kind.fenced ? E.atMost(what, 0, percent) : E.ungated(what, percent))
+      rows.push(
+        E.atLeast(`${name}: answers a run`, MIN_RESPONSES_PER_SECOND * seconds, answered / runs),
+      )
     }
     return rows
   },

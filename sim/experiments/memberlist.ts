@@ -3,7 +3,7 @@ import { draw } from '../network/draw.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // Comparisons with HashiCorp's memberlist and its LAN defaults (profile `memberlist-lan`), and with the
 // tables of Demers et al., which prove that the random numbers behind the other figures are sound.
@@ -56,14 +56,14 @@ export const lossMatrix: E.Experiment = {
       .flatMap((nodes) => {
         return [0.01, 0.05, 0.1, 0.2, 0.3, 0.4].flatMap((loss) => {
           const rate = (profile: core.ProfileName): number => {
-            const watched = new Watched({ nodes, seed, profile, network: { loss } })
+            const watched = new DetectionRecorder({ nodes, seed, profile, network: { loss } })
             watched.world.run(minutes * 60_000)
             return watched.falseDeaths / nodes / (minutes / 60)
           }
           const [stock, lan] = [rate(reference), rate('lan')]
           const what = `n ${nodes}, loss ${100 * loss} %`
           const most = loss <= 0.1 ? 0 : 0.25 * stock
-          return [E.told(`${what}: memberlist-lan`, stock), E.atMost(`${what}: lan`, most, lan)]
+          return [E.ungated(`${what}: memberlist-lan`, stock), E.atMost(`${what}: lan`, most, lan)]
         })
       })
   },

@@ -7,24 +7,24 @@ import { swarmFaults, USUAL_KINDS } from '../scenarios/swarm.js'
 import * as E from './experiment.js'
 
 /** The plan in which planted bugs are searched for: gyre itself must pass it. */
-export function huntPlan(seed: number): Plan {
+export function bugSearchPlan(seed: number): Plan {
   const nodes = 8
   const swarm = { faults: 6, kinds: USUAL_KINDS, fromMs: 2_000, untilMs: 40_000, forMs: 15_000 }
   return { ...EMPTY_PLAN, name: 'hunt', nodes, faults: swarmFaults(swarm, nodes, seed) }
 }
 
 /** A run in which a check fails. */
-interface Found {
+interface FailingRun {
   readonly plan: Plan
   readonly seed: number
   readonly check: string
 }
 
 /** The first seed at which one of the plant's checks fails, and which. */
-export function hunt(name: string, seeds: number): Found | undefined {
+export function findInjectedBug(name: string, seeds: number): FailingRun | undefined {
   const plant = PLANTS.find((known) => known.name === name) as Plant
   for (let seed = 1; seed <= seeds; seed++) {
-    const plan: Plan = { ...huntPlan(seed), ...plant.where, plant: name }
+    const plan: Plan = { ...bugSearchPlan(seed), ...plant.where, plant: name }
     const comparesRuns = plant.finds.includes('S21')
     const outcome = run(plan, seed, { until: comparesRuns ? [] : plant.finds })
     const twins = comparesRuns ? compareTwins(outcome).violations : []
@@ -35,8 +35,8 @@ export function hunt(name: string, seeds: number): Found | undefined {
 }
 
 /** Faults and nodes to which a found bug should shrink. */
-const FAULTS_MOST = 5
-const NODES_MOST = 8
+const MAX_SHRUNK_FAULTS = 5
+const MAX_SHRUNK_NODES = 8
 
 export const negativeControls: E.Experiment = {
   name: 'negative-controls',
@@ -46,9 +46,9 @@ export const negativeControls: E.Experiment = {
   takes: { seeds: 20, plants: PLANTS.length, shrinkEach: 1 },
   tiny: { seeds: 5, plants: 2 },
   async measure({ seeds, plants, shrinkEach }) {
-    const hunted: { name: string; found?: Found; small?: Shrunk }[] = []
+    const hunted: { name: string; found?: FailingRun; small?: Shrunk }[] = []
     for (const [i, { name }] of PLANTS.slice(0, plants).entries()) {
-      const found = hunt(name, seeds)
+      const found = findInjectedBug(name, seeds)
       // A run that differs from its own repetition cannot be shrunk.
       const shrinks = found !== undefined && found.check !== 'S21' && i % shrinkEach === 0
       const small = shrinks ? await shrink(found.plan, found.seed, found.check) : undefined
@@ -56,7 +56,7 @@ export const negativeControls: E.Experiment = {
     }
     const shrunk = hunted.flatMap(({ small }) => (small === undefined ? [] : [small]))
     const little = shrunk.filter(({ plan }) => {
-      return plan.faults.length <= FAULTS_MOST && plan.nodes <= NODES_MOST
+      return plan.faults.length <= MAX_SHRUNK_FAULTS && plan.nodes <= MAX_SHRUNK_NODES
     })
     return [
       ...hunted.map(({ name, found, small }): E.Row => ({

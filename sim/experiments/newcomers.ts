@@ -16,9 +16,9 @@ export const newcomers: E.Experiment = {
   tiny: { nodes: 8, crashes: 12 },
   measure({ nodes, crashes }, seed) {
     return (['lan', 'memberlist-lan'] as const).flatMap((profile) => {
-      const { young, old } = accusedAfter(profile, nodes, crashes, seed)
+      const { young, old } = suspicionDelays(profile, nodes, crashes, seed)
       return [
-        E.told(`${profile}: long there, mean s`, E.mean(old)),
+        E.ungated(`${profile}: long there, mean s`, E.mean(old)),
         E.atMost(`${profile}: just joined, mean s`, 1.1 * E.mean(old), E.mean(young)),
       ]
     })
@@ -28,7 +28,7 @@ export const newcomers: E.Experiment = {
 /**
  * Seconds from a crash to the first accusation: for members that had just joined, and for older ones.
  */
-function accusedAfter(profile: core.ProfileName, nodes: number, crashes: number, seed: number) {
+function suspicionDelays(profile: core.ProfileName, nodes: number, crashes: number, seed: number) {
   const world = new World({ nodes: nodes + 2 * crashes, seed, profile, start: 'empty' })
   let accused = -1
   world.observe({

@@ -12,7 +12,12 @@ import * as E from './experiment.js'
 const SETTLE_MS = 5_000
 
 /** A world with a ring in which each slot has its owner. */
-function settled(nodes: number, seed: number, ring: Partial<RingPlan>, ms: number): SimulatedRing {
+function settledRing(
+  nodes: number,
+  seed: number,
+  ring: Partial<RingPlan>,
+  ms: number,
+): SimulatedRing {
   const world = new World({ nodes, seed })
   const owners = new SimulatedRing(world, { ...DEFAULT_RING, ...ring })
   world.run(ms)
@@ -60,7 +65,7 @@ function failoverOf(
   seed: number,
   how: 'kill' | 'crash',
 ): { unowned: number[]; dual: number } {
-  const owners = settled(nodes, seed, { slots: 512 }, SETTLE_MS)
+  const owners = settledRing(nodes, seed, { slots: 512 }, SETTLE_MS)
   const { world } = owners
   const lost = new Set(owners.node(0)?.ownership.heldSlots.keys())
   const unowned: number[] = []
@@ -88,10 +93,10 @@ export const fencing: E.Experiment = {
   takes: { runs: 30 },
   tiny: { runs: 2 },
   measure({ runs }, seed) {
-    const all = (pauseMs: number): Written[] => {
-      return Array.from({ length: runs }, (_, i) => writesOf(seed + 17 * i, pauseMs))
+    const all = (pauseMs: number): WriteCounts[] => {
+      return Array.from({ length: runs }, (_, i) => countWrites(seed + 17 * i, pauseMs))
     }
-    const sum = (of: readonly Written[], what: keyof Written): number => {
+    const sum = (of: readonly WriteCounts[], what: keyof WriteCounts): number => {
       return of.reduce((total, one) => total + one[what], 0)
     }
     const { takeAfterMs, stopAfterMs } = DEFAULT_RING
@@ -101,12 +106,12 @@ export const fencing: E.Experiment = {
       E.near('pause within the budget: late writes', 0, sum(within, 'late'), 0),
       E.atLeast('pause beyond it: late writes without a guard', 1, sum(beyond, 'late')),
       E.near('pause beyond it: late writes that a guard lets through', 0, sum(beyond, 'passed'), 0),
-      E.told('writes in all', sum(within, 'all') + sum(beyond, 'all')),
+      E.ungated('writes in all', sum(within, 'all') + sum(beyond, 'all')),
     ]
   },
 }
 
-interface Written {
+interface WriteCounts {
   readonly all: number
   /** Writes under a lower term than one that was there before. */
   readonly late: number
@@ -118,8 +123,8 @@ const NODES = 5
 const WRITE_EVERY_US = 50_000
 
 /** Every owner writes to its slots all the time; node 0 stands still between a check and its write. */
-function writesOf(seed: number, pauseMs: number): Written {
-  const owners = settled(NODES, seed, { mode: 'majority', slots: 16 }, 2 * SETTLE_MS)
+function countWrites(seed: number, pauseMs: number): WriteCounts {
+  const owners = settledRing(NODES, seed, { mode: 'majority', slots: 16 }, 2 * SETTLE_MS)
   const { world } = owners
   const highest = new Map<number, Term>()
   const guarded = new Map<number, Term>()

@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 import * as Rules from '../network/rules.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // The experiments of Rapid (Suresh et al., USENIX ATC 2018), in `lan`.
 
@@ -36,7 +36,7 @@ export const bootstrap: E.Experiment = {
         const seconds = E.onlyIf(all(), world.now / 1_000 - 10)
         return [
           E.atMost(`N ${nodes}: all see all, s`, 10, seconds),
-          E.told(`N ${nodes}: sizes of view seen`, sizes.size),
+          E.ungated(`N ${nodes}: sizes of view seen`, sizes.size),
         ]
       })
   },
@@ -54,13 +54,13 @@ export const crash: E.Experiment = {
     return [
       E.atMost(`all see ${nodes - crashes}, s`, 15, seconds),
       E.atMost('healthy members declared dead', 0, falseDeaths),
-      E.told('views equal', Number(world.viewsEqual())),
+      E.ungated('views equal', Number(world.viewsEqual())),
     ]
   },
 }
 
 function crashAtOnce(nodes: number, crashes: number, seed: number) {
-  const watched = new Watched({ nodes, seed })
+  const watched = new DetectionRecorder({ nodes, seed })
   const { world } = watched
   world.run(5_000)
   for (let i = 0; i < crashes; i++) world.crash(i)
@@ -91,7 +91,7 @@ export const bandwidth: E.Experiment = {
     return [
       E.atMost('quiet, mean KB/s sent', 0.2, E.mean(quiet)),
       E.atMost('an event per node-hour, mean KB/s', 0.3, hourly),
-      E.told('crashes, p99 KB/s', E.percentile(busy, 0.99)),
+      E.ungated('crashes, p99 KB/s', E.percentile(busy, 0.99)),
       E.atMost('crashes, max KB/s', 8, Math.max(...busy)),
     ]
   },
@@ -122,7 +122,7 @@ export const flipFlop: E.Experiment = {
   takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
   tiny: { nodes: 40, faulty: 1, minutes: 8, settling: 5 },
   measure({ nodes, faulty, minutes, settling }, seed) {
-    const watched = new Watched({ nodes, seed })
+    const watched = new DetectionRecorder({ nodes, seed })
     const { world, anomalous } = watched
     for (let i = 0; i < faulty; i++) anomalous.add(i * 7)
     const swings: number[] = []

@@ -89,10 +89,10 @@ export const bound: E.Experiment = {
         E.atMost(`c ${loadBound}: greatest share`, cap, Math.max(...shares(ring))),
         loadBound === 1.25
           ? E.atMost(`c ${loadBound}: off first choice, %`, 0.165, 100 * off, '0.15')
-          : E.told(`c ${loadBound}: off first choice, %`, 100 * off),
+          : E.ungated(`c ${loadBound}: off first choice, %`, 100 * off),
         loadBound === 1.25
           ? E.atMost(`c ${loadBound}: extra moves, share`, 0.022, moved / owed - 1, '.02')
-          : E.told(`c ${loadBound}: extra moves, share`, moved / owed - 1),
+          : E.ungated(`c ${loadBound}: extra moves, share`, moved / owed - 1),
       ]
     })
   },

@@ -38,7 +38,7 @@ export const infection: E.Experiment = {
 }
 
 /** Rumours that are under way at one time: a packet has room for all. */
-const AT_ONCE = 20
+const MAX_CONCURRENT_RUMOURS = 20
 
 function spread(nodes: number, rumours: number, seed: number) {
   const world = new World({ nodes, seed, profile })
@@ -53,7 +53,7 @@ function spread(nodes: number, rumours: number, seed: number) {
   const { periodMs } = world.protocol
   const periods: number[] = []
   let missed = 0
-  const batch = Math.min(AT_ONCE, Math.max(1, nodes >> 3))
+  const batch = Math.min(MAX_CONCURRENT_RUMOURS, Math.max(1, nodes >> 3))
   world.run(periodMs)
   while (periods.length < rumours) {
     heard.clear()

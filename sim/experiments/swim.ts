@@ -2,7 +2,7 @@ import * as core from '../../lib/core/index.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // The claims of the SWIM paper (Das, Gupta, Motivala, DSN 2002), in the profile `swim-2002`.
 
@@ -65,7 +65,7 @@ function total(world: World, counter: keyof core.Counters): number {
 }
 
 /** Records which member each node probes in each of its periods. */
-class Targets implements Observer {
+class ProbeTargetRecorder implements Observer {
   readonly of: number[][]
   private probing = -1
   private readonly pings = new core.PacketReader()
@@ -112,16 +112,20 @@ export const firstDetection: E.Experiment = {
 }
 
 /** The rounds between two samples: so far apart they do not influence each other. */
-const APART = 12
+const ROUNDS_BETWEEN_SAMPLES = 12
 
 function roundsToFirstPing(nodes: number, crashes: number, seed: number): number {
-  const rounds = APART * Math.ceil(crashes / nodes + 1)
-  const targets = new Targets(nodes)
+  const rounds = ROUNDS_BETWEEN_SAMPLES * Math.ceil(crashes / nodes + 1)
+  const targets = new ProbeTargetRecorder(nodes)
   const world = new World({ nodes, seed, profile })
   world.observe(targets)
   world.run(world.protocol.periodMs * (rounds + 2))
   const waits: number[] = []
-  for (let from = 0; from + APART <= rounds && waits.length < crashes; from += APART) {
+  for (
+    let from = 0;
+    from + ROUNDS_BETWEEN_SAMPLES <= rounds && waits.length < crashes;
+    from += ROUNDS_BETWEEN_SAMPLES
+  ) {
     for (let subject = 0; subject < nodes; subject++) {
       let round = from
       while (!targets.of.some((list) => list[round] === subject)) round++
@@ -154,7 +158,7 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
   const [pings, suspects]: [number[], number[]] = [[], []]
   const nodes = 100
   for (let crash = 0; crash < crashes; crash++) {
-    const watched = new Watched({ nodes, seed: seed + 7_919 * crash, profile: name })
+    const watched = new DetectionRecorder({ nodes, seed: seed + 7_919 * crash, profile: name })
     const { world } = watched
     const { periodMs } = world.protocol
     const atMs = periodMs + Math.round((periodMs * crash) / crashes)
@@ -184,7 +188,7 @@ export const falsePositive: E.Experiment = {
     return [0.01, 0.05, 0.1].flatMap((loss) =>
       [0, 1, 3].map((relays) => {
         const nodes = 32
-        const watched = new Watched({
+        const watched = new DetectionRecorder({
           nodes,
           seed,
           profile,
@@ -240,8 +244,8 @@ export const lossyJoins: E.Experiment = {
     const suspecting = size(profile, { suspicionMult: 2 })
     return [
       // Unlike in 2002, a member that hears of its own death comes back: views do not shrink as far.
-      E.told('least view without suspicion', without, '2…4'),
-      E.told('least view with suspicion', suspecting, '12'),
+      E.ungated('least view without suspicion', without, '2…4'),
+      E.ungated('least view with suspicion', suspecting, '12'),
       { ...E.atMost('without, against with', suspecting, without), expected: 'fewer' },
       E.near('lan: least view', 17, size('lan', {}), 0),
     ]

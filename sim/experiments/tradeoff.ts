@@ -4,7 +4,7 @@ import { partition } from '../network/partitions.js'
 import { others } from '../plans/plan.js'
 import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
-import { Watched } from './detection-recorder.js'
+import { DetectionRecorder } from './detection-recorder.js'
 
 // What quick detection costs: how long a process may stand still, or be cut off, before it is called dead.
 
@@ -20,7 +20,7 @@ const EVERY_MS = 4_000
  * The pause and the cut that `lan` must bear, in ms: a process that computes, collects garbage, or is
  * swapped; a switch that fails over.
  */
-const BORNE_MS = 2_000
+const TOLERATED_MS = 2_000
 const LOSS = 0.3
 
 /** Longer than any verdict takes: the process hangs for good. */
@@ -35,8 +35,13 @@ interface Members {
 }
 
 /** False deaths where one member, then half of them, is cut off for `cutMs`, again and again. */
-function killedByCuts(world: Members, cutMs: number, minutes: number, seed: number): number {
-  const watched = new Watched({ ...world, seed })
+function falseDeathsByPartitions(
+  world: Members,
+  cutMs: number,
+  minutes: number,
+  seed: number,
+): number {
+  const watched = new DetectionRecorder({ ...world, seed })
   const { nodes } = world
   const turns = Math.max(2, (minutes * 60_000) / AFTER_CUT_MS)
   for (let turn = 0; turn < turns; turn++) {
@@ -52,8 +57,13 @@ function killedByCuts(world: Members, cutMs: number, minutes: number, seed: numb
 }
 
 /** False deaths while one process after the other stands still for `pauseMs`. */
-function killedByPauses(world: Members, pauseMs: number, minutes: number, seed: number): number {
-  const watched = new Watched({ ...world, seed })
+function falseDeathsByPauses(
+  world: Members,
+  pauseMs: number,
+  minutes: number,
+  seed: number,
+): number {
+  const watched = new DetectionRecorder({ ...world, seed })
   for (let turn = 0; turn < (minutes * 60_000) / EVERY_MS; turn++) {
     watched.world.stall((turn * 7) % world.nodes, pauseMs)
     watched.world.run(EVERY_MS)
@@ -62,7 +72,7 @@ function killedByPauses(world: Members, pauseMs: number, minutes: number, seed: 
 }
 
 /** The longest time up to which no member was declared dead; 0: the shortest one was too long already. */
-function longestBorne(killed: (ms: number) => number): number {
+function longestTolerated(killed: (ms: number) => number): number {
   const first = PAUSES.findIndex((ms) => killed(ms) > 0)
   return first < 0 ? (PAUSES.at(-1) as number) : (PAUSES[first - 1] ?? 0)
 }
@@ -77,40 +87,44 @@ export const tradeoff: E.Experiment = {
   measure({ crashes, minutes, largest }, seed) {
     const rows: E.Row[] = []
     for (const nodes of [8, 32].filter((n) => n <= largest)) {
-      const tell = (profile: core.ProfileName, protocol: Protocol): number[] => {
+      const measureProfile = (profile: core.ProfileName, protocol: Protocol): number[] => {
         const { full } = crashLatency(profile, nodes, crashes, seed, protocol, hang)
         const world = { nodes, profile, protocol }
-        const lossy = new Watched({ ...world, seed, network: { loss: LOSS } })
+        const lossy = new DetectionRecorder({ ...world, seed, network: { loss: LOSS } })
         lossy.world.run(minutes * 60_000)
-        const borneMs = longestBorne((ms) => killedByPauses(world, ms, minutes, seed))
-        const cutMs = longestBorne((ms) => killedByCuts(world, ms, minutes, seed))
+        const pauseMs = longestTolerated((ms) => falseDeathsByPauses(world, ms, minutes, seed))
+        const cutMs = longestTolerated((ms) => falseDeathsByPartitions(world, ms, minutes, seed))
         const { suspicionMult } = protocol
         const what = `n ${nodes}, ${suspicionMult ? `lan × ${suspicionMult}` : profile}`
         rows.push(
-          E.told(`${what}: a hang known to all, median s`, E.median(full)),
-          E.told(`${what}: the same, p99 s`, E.percentile(full, 0.99)),
-          E.told(`${what}: false deaths at 30 % loss`, lossy.falseDeaths),
-          E.told(`${what}: pause borne, s`, borneMs / 1_000),
-          E.told(`${what}: cut borne, s`, cutMs / 1_000),
+          E.ungated(`${what}: a hang known to all, median s`, E.median(full)),
+          E.ungated(`${what}: the same, p99 s`, E.percentile(full, 0.99)),
+          E.ungated(`${what}: false deaths at 30 % loss`, lossy.falseDeaths),
+          E.ungated(`${what}: pause borne, s`, pauseMs / 1_000),
+          E.ungated(`${what}: cut borne, s`, cutMs / 1_000),
         )
-        return [E.median(full), lossy.falseDeaths, borneMs, cutMs]
+        return [E.median(full), lossy.falseDeaths, pauseMs, cutMs]
       }
       const goneS = (profile: core.ProfileName): number => {
         const { full } = crashLatency(profile, nodes, crashes, seed)
         const [median, p99] = [E.median(full), E.percentile(full, 0.99)]
         const what = `n ${nodes}, ${profile}: a host gone`
-        rows.push(E.told(`${what}, median s`, median), E.told(`${what}, p99 s`, p99))
+        rows.push(E.ungated(`${what}, median s`, median), E.ungated(`${what}, p99 s`, p99))
         return median
       }
-      const [stockS] = tell('memberlist-lan', {})
-      for (const suspicionMult of [1, 2, 3, 5]) tell('lan', { suspicionMult })
-      const [lanS, lanFalse, lanBorneMs, lanCutMs] = tell('lan', {})
+      const [stockS] = measureProfile('memberlist-lan', {})
+      for (const suspicionMult of [1, 2, 3, 5]) measureProfile('lan', { suspicionMult })
+      const [lanS, lanFalse, lanPauseMs, lanCutMs] = measureProfile('lan', {})
       rows.push(
         E.atMost(`n ${nodes}: lan, of memberlist’s time, hang`, 0.5, lanS / stockS),
         E.atMost(`n ${nodes}: the same, host gone`, 0.5, goneS('lan') / goneS('memberlist-lan')),
         E.atMost(`n ${nodes}: lan, false deaths at 30 % loss`, 0, lanFalse),
-        E.atMost(`n ${nodes}: lan, s short of a pause of 2 s`, 0, (BORNE_MS - lanBorneMs) / 1e3),
-        E.atMost(`n ${nodes}: lan, s short of a cut of 2 s`, 0, (BORNE_MS - lanCutMs) / 1e3),
+        E.atMost(
+          `n ${nodes}: lan, s short of a pause of 2 s`,
+          0,
+          (TOLERATED_MS - lanPauseMs) / 1e3,
+        ),
+        E.atMost(`n ${nodes}: lan, s short of a cut of 2 s`, 0, (TOLERATED_MS - lanCutMs) / 1e3),
       )
     }
     return rows

@@ -1,12 +1,12 @@
 import type { Violation } from '../checks/index.js'
 import type { Outcome } from '../runs/outcome.js'
-import { xml } from './exports.js'
-import type { Message, Recorder } from './message-recorder.js'
+import { escapeXml } from './exports.js'
+import type { Message, MessageRecorder } from './message-recorder.js'
 import { tableOf } from './table.js'
 
 /** Messages in the picture, and how many may have their kind beside them. */
-const MESSAGES_MAX = 60
-const LABELS_MAX = 30
+const MAX_MESSAGES = 60
+const MAX_LABELS = 30
 /** How far back causes are followed, in microseconds. */
 const PAST_US = 2_000_000
 const WIDTH = 720
@@ -14,11 +14,11 @@ const LEFT = 70
 const ROW = 30
 
 /** The messages that can have caused the first violation, as a space-time diagram. */
-export function causes({ violations }: Outcome, { messages }: Recorder): string {
+export function causalDiagram({ violations }: Outcome, { messages }: MessageRecorder): string {
   const violation = violations.find(({ observer }) => observer >= 0)
   if (violation === undefined) return '<p>No check failed at a node.</p>'
   const end = violation.atMs * 1_000 + 1_000
-  const past = slice(messages, violation.observer, end)
+  const past = causalPast(messages, violation.observer, end)
   if (past.length === 0) return '<p>No message had reached it yet.</p>'
   const rows = past.map(({ sentAt, source, target, kind, length }) => {
     return [`${sentAt / 1_000} ms`, source, target, kind, `${length} bytes`]
@@ -49,9 +49,9 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
     )
     const says = `${kind} from ${source} to ${target}, ${sentAt / 1_000} to ${arrivedAt / 1_000} ms`
     const middle = `x="${(x(sentAt) + x(arrivedAt)) / 2 + 4}" y="${(y(source) + y(target)) / 2}"`
-    const label = past.length > LABELS_MAX ? '' : `<text class="kind" ${middle}>${kind}</text>`
+    const label = past.length > MAX_LABELS ? '' : `<text class="kind" ${middle}>${kind}</text>`
     return `<line class="message" x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}"
-      marker-end="url(#arrow)"><title>${xml(says)}</title></line>${label}`
+      marker-end="url(#arrow)"><title>${escapeXml(says)}</title></line>${label}`
   })
   const height = ROW * nodes.length + 34
   const marks = [0, 0.25, 0.5, 0.75, 1].map((part) => {
@@ -60,9 +60,9 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
     return `<text x="${x(at)}" y="${height - 6}" text-anchor="${anchor}">${Math.round(at / 1_000)} ms</text>`
   })
   const says = `What led to ${check} at node ${observer}${subject < 0 ? '' : ` about node ${subject}`}`
-  const box = `viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${xml(says)}"`
+  const box = `viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${escapeXml(says)}"`
   const arrow = 'viewBox="0 0 8 8" refX="8" refY="4" markerWidth="7" markerHeight="7" orient="auto"'
-  const tip = `<title>${xml(`${check}: ${what}`)}</title>`
+  const tip = `<title>${escapeXml(`${check}: ${what}`)}</title>`
   return `<svg class="causes" ${box}>
     <defs><marker id="arrow" ${arrow}><path d="M0 0 L8 4 L0 8z"/></marker></defs>
     ${lines.join('')}${arrows.join('')}
@@ -74,12 +74,12 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
  * The messages that can have influenced a node, found backwards: those that reached it, and those that
  * had reached their senders before.
  */
-function slice(messages: readonly Message[], node: number, end: number): Message[] {
+function causalPast(messages: readonly Message[], node: number, end: number): Message[] {
   const reachedBy = new Map<number, number>([[node, end]])
   const past: Message[] = []
   for (const message of messages.toSorted((a, b) => b.arrivedAt - a.arrivedAt)) {
     const { source, target, sentAt, arrivedAt } = message
-    if (arrivedAt < end - PAST_US || past.length >= MESSAGES_MAX) break
+    if (arrivedAt < end - PAST_US || past.length >= MAX_MESSAGES) break
     if (arrivedAt > (reachedBy.get(target) ?? -1)) continue
     past.push(message)
     reachedBy.set(source, Math.max(sentAt, reachedBy.get(source) ?? -1))

@@ -1,4 +1,4 @@
-import type { Curve } from '../runs/time-series.js'
+import type { TimeSeries } from '../runs/time-series.js'
 import type { Outcome } from '../runs/outcome.js'
 
 /** One line of a chart; null: it has no value there. */
@@ -43,7 +43,7 @@ export function chartsOf(outcome: Outcome): Readonly<Record<string, readonly Cha
 function overTime(
   title: string,
   unit: string,
-  curves: Readonly<Record<string, Curve>>,
+  curves: Readonly<Record<string, TimeSeries>>,
   { ofNode = 1 } = {},
 ): Chart {
   const [first] = Object.values(curves)

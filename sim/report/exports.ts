@@ -1,7 +1,7 @@
 import { STATE_NAMES } from '../../lib/core/index.js'
-import { failuresOf, foundSaid } from '../runs/failures.js'
+import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
-import type { Message, Recorder } from './message-recorder.js'
+import type { Message, MessageRecorder } from './message-recorder.js'
 
 /** Test case of JUnit. */
 export interface TestCase {
@@ -16,7 +16,7 @@ export function junit(outcome: Outcome): string {
   const name = `${plan.name} seed ${seed}`
   const again = `again: gyre sim replay ${tokenOf(outcome)}`
   const failures = failuresOf(violations).map(({ check, rule, found }): TestCase => {
-    const details = [...found.map(foundSaid), again].join('\n')
+    const details = [...found.map(formatFinding), again].join('\n')
     return { name: `${name} ${check}`, failure: { rule: `${check}: ${rule}`, details } }
   })
   return suite('gyre sim', failures.length > 0 ? failures : [{ name }], virtualMs)
@@ -25,14 +25,14 @@ export function junit(outcome: Outcome): string {
 /** The file of a test suite. */
 export function suite(name: string, cases: readonly TestCase[], virtualMs: number): string {
   const lines = cases.map(({ name: one, failure }) => {
-    const open = `  <testcase classname="gyre.sim" name="${xml(one)}"`
+    const open = `  <testcase classname="gyre.sim" name="${escapeXml(one)}"`
     if (failure === undefined) return `${open}/>`
     const { rule, details } = failure
-    return `${open}><failure message="${xml(rule)}">${xml(details)}</failure></testcase>`
+    return `${open}><failure message="${escapeXml(rule)}">${escapeXml(details)}</failure></testcase>`
   })
   const failed = cases.filter(({ failure }) => failure !== undefined).length
   const counts = `tests="${cases.length}" failures="${failed}" time="${virtualMs / 1_000}"`
-  const head = `<testsuite name="${xml(name)}" ${counts}>`
+  const head = `<testsuite name="${escapeXml(name)}" ${counts}>`
   return `${['<?xml version="1.0" encoding="UTF-8"?>', head, ...lines, '</testsuite>'].join('\n')}\n`
 }
 
@@ -47,7 +47,7 @@ export function csv({ measures }: Outcome): string {
 }
 
 /** A log for ShiViz: two lines an event, the first with the vector clock of its node. */
-export function shiviz({ messages, world }: Recorder): string {
+export function shiviz({ messages, world }: MessageRecorder): string {
   const clocks = Array.from({ length: world.nodes }, () => new Map<number, number>())
   const events = messages.flatMap((message) => {
     const sent = { at: message.sentAt, node: message.source, message, arrives: false }
@@ -71,7 +71,10 @@ export function shiviz({ messages, world }: Recorder): string {
 }
 
 /** A trace for Perfetto and chrome://tracing: a process for each node, what it holds of others. */
-export function perfetto({ shifts, bands, lives, world }: Recorder, endMs: number): string {
+export function perfetto(
+  { stateChanges: shifts, faultSpans: bands, processEvents: lives, world }: MessageRecorder,
+  endMs: number,
+): string {
   const events: object[] = []
   const open = new Map<string, { name: string; fromMs: number; pid: number; tid: number }>()
   for (let pid = 0; pid < world.nodes; pid++) {
@@ -109,7 +112,7 @@ export function perfetto({ shifts, bands, lives, world }: Recorder, endMs: numbe
 }
 
 /** The datagrams as a capture of raw IP packets (LINKTYPE_RAW), which Wireshark opens. */
-export function pcap({ messages, world }: Recorder): Uint8Array {
+export function pcap({ messages, world }: MessageRecorder): Uint8Array {
   const HEADERS = 28
   const kept = messages.filter(({ bytes }) => bytes !== undefined)
   const size = kept.reduce((sum, { length }) => sum + 16 + HEADERS + length, 24)
@@ -122,7 +125,7 @@ export function pcap({ messages, world }: Recorder): Uint8Array {
     const record = [Math.floor(sentAt / 1e6), sentAt % 1e6, total, total]
     record.forEach((word, i) => file.setUint32(at + 4 * i, word))
     at += 16
-    ip(file, at, total, world.endpointOf(source), world.endpointOf(target))
+    writeIpHeaders(file, at, total, world.endpointOf(source), world.endpointOf(target))
     new Uint8Array(file.buffer).set(bytes as Uint8Array, at + HEADERS)
     at += total
   }
@@ -130,7 +133,7 @@ export function pcap({ messages, world }: Recorder): Uint8Array {
 }
 
 /** The headers of IPv4 and UDP; a checksum of 0 says that there is none. */
-function ip(file: DataView, at: number, total: number, from: string, to: string): void {
+function writeIpHeaders(file: DataView, at: number, total: number, from: string, to: string): void {
   file.setUint16(at, 0x4500)
   file.setUint16(at + 2, total)
   file.setUint16(at + 8, 0x4011)
@@ -156,7 +159,7 @@ function address(endpoint: string): number {
 const CONTROLS = /[^\P{Cc}\t\n]|[\p{Cs}\u202a-\u202e\u2066-\u2069\ufffe\uffff]/gu
 
 /** Text that may stand in XML or HTML: what would not be text there is shown by its code. */
-export function xml(text: string): string {
+export function escapeXml(text: string): string {
   const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
   const plain = text.replaceAll(CONTROLS, (one) => {
     return `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`

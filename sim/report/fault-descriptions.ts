@@ -2,14 +2,14 @@ import type { Outcome } from '../runs/outcome.js'
 import { others, type Fault, type FaultKind, type Plan } from '../plans/plan.js'
 import { FAULTS } from '../scenarios/faults.js'
 import { withDefaults } from '../scenarios/fault-spec.js'
-import type { Band } from './message-recorder.js'
+import type { FaultSpan } from './message-recorder.js'
 
 /** Kinds of faults that are told one by one; of more, only their number and kinds are. */
-const TOLD_MAX = 4
+const MAX_FAULT_SENTENCES = 4
 
 /** A fault of the plan, and when it was there. */
-export interface Played {
-  readonly band: Band
+export interface AppliedFault {
+  readonly band: FaultSpan
   readonly fault: Fault
 }
 
@@ -17,7 +17,7 @@ export interface Played {
  * Each kind of fault in words. `{nodes}`, `{sides}` and `{links}` say whom it concerns, other names are its
  * arguments; of `[one|many]` the first is for one node.
  */
-const WORDS: Readonly<Record<FaultKind, string>> = {
+const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   crash: '{nodes} [crashes with its host|crash with their hosts]',
   kill: '{nodes} [is|are] killed',
   refuse: 'a firewall refuses streams to {nodes}',
@@ -65,17 +65,17 @@ const WORDS: Readonly<Record<FaultKind, string>> = {
 }
 
 /** How a node is cut off. */
-const WAYS: Readonly<Record<string, string>> = {
+const DIRECTIONS: Readonly<Record<string, string>> = {
   both: 'from all others',
   in: 'from all that others send',
   out: 'with all that [it sends|they send]',
 }
 
 /** Puts each fault of the plan beside the time in which it was there. Both lists have them by their begin. */
-export function playedOf(
-  bands: readonly Band[],
+export function appliedFaults(
+  bands: readonly FaultSpan[],
   { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,
-): Played[] {
+): AppliedFault[] {
   const left = [...plan.faults]
   return bands.map((band) => {
     const at = left.findIndex(({ kind, atMs }) => {
@@ -93,24 +93,24 @@ export function sidesOf(fault: Fault, total: number): readonly (readonly number[
 }
 
 /** Tells in a few sentences which faults there were, to whom, and when. */
-export function faultsSaid(all: readonly Played[], plan: Plan, endMs: number): string[] {
+export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: number): string[] {
   const { loss = 0, lossUntilMs } = plan.network
-  const until = lossUntilMs === undefined ? '' : ` until ${secondsSaid(lossUntilMs)}`
+  const until = lossUntilMs === undefined ? '' : ` until ${formatDuration(lossUntilMs)}`
   const lossy = loss > 0 ? [`${percent(loss)} of all datagrams are lost${until}.`] : []
   const played = all.filter((one) => {
-    return concerned(one).length > 0 || !WORDS[one.fault.kind].includes('{nodes}')
+    return affectedNodes(one).length > 0 || !TEMPLATES[one.fault.kind].includes('{nodes}')
   })
   // What happens to single nodes is told of all of them together; each list of voters replaces the last one.
-  const groups = new Map<string, Played[]>()
+  const groups = new Map<string, AppliedFault[]>()
   for (const one of played) {
     const apart = one.fault.kind === 'voters' ? one.band.nodes : []
     const key = phrase(one.fault, apart, plan)
     groups.set(key, [...(groups.get(key) ?? []), one])
   }
-  if (groups.size <= TOLD_MAX) {
+  if (groups.size <= MAX_FAULT_SENTENCES) {
     const told = [...groups.values()].map((group) => {
-      const nodes = [...new Set(group.flatMap(concerned))]
-      return sentence(`${phrase(group[0].fault, nodes, plan)} ${when(group, endMs)}`)
+      const nodes = [...new Set(group.flatMap(affectedNodes))]
+      return sentence(`${phrase(group[0].fault, nodes, plan)} ${describeTiming(group, endMs)}`)
     })
     return [...told, ...lossy]
   }
@@ -118,12 +118,12 @@ export function faultsSaid(all: readonly Played[], plan: Plan, endMs: number): s
   for (const { fault } of played) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1)
   const kinds = [...counts].map(([kind, count]) => (count === 1 ? kind : `${count} × ${kind}`))
   const [from, to] = span(played, endMs)
-  const head = `${played.length} faults between ${secondsSaid(from)} and ${secondsSaid(to)}`
+  const head = `${played.length} faults between ${formatDuration(from)} and ${formatDuration(to)}`
   return [`${head}: ${kinds.join(', ')}.`, ...lossy]
 }
 
 /** The nodes that a fault really concerned: who was down could not be killed. */
-function concerned({ band, fault: { kind } }: Played): readonly number[] {
+function affectedNodes({ band, fault: { kind } }: AppliedFault): readonly number[] {
   if (kind === 'crash' || kind === 'kill' || kind === 'power') return band.ended
   if (kind === 'join') return band.nodes.filter((node) => !band.up.includes(node))
   const starts = kind === 'restart' || kind === 'port' || kind === 'takeover'
@@ -135,21 +135,21 @@ function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
   const { nodes: total, start } = plan
   const { kind, groups = [] } = fault
   const { number, word } = withDefaults(FAULTS[kind].takes, fault)
-  return WORDS[kind]
-    .replace('{nodes}', nodesSaid(nodes, total))
-    .replace('{sides}', () => sidesSaid(groups, total))
-    .replace(' {links}', () => linksSaid(fault, total))
+  return TEMPLATES[kind]
+    .replace('{nodes}', describeNodes(nodes, total))
+    .replace('{sides}', () => describeSides(groups, total))
+    .replace(' {links}', () => describeLinks(fault, total))
     .replace('{rate}', () => percent(number('rate')))
     .replace('{of}', () => String(number('of')))
     .replace('{how}', () => word('how'))
     .replace('{join}', start === 'empty' ? '[joins|join]' : '[comes|come] back')
-    .replace('{way}', () => WAYS[word('way')])
+    .replace('{way}', () => DIRECTIONS[word('way')])
     .replaceAll(/\[(.*?)\|(.*?)\]/g, nodes.length === 1 ? '$1' : '$2')
 }
 
 /** ` from node 1 to nodes 2–4`; nothing for all links. */
-function linksSaid({ from, to, with: args }: Fault, total: number): string {
-  const [one, other] = [from, to].map((nodes) => nodes && nodesSaid(nodes, total))
+function describeLinks({ from, to, with: args }: Fault, total: number): string {
+  const [one, other] = [from, to].map((nodes) => nodes && describeNodes(nodes, total))
   const ends = [one, other].filter((end) => end !== undefined)
   if (args?.ways === 'both' && ends.length > 0) {
     return ` between ${[...ends, 'all others'].slice(0, 2).join(' and ')}`
@@ -157,29 +157,29 @@ function linksSaid({ from, to, with: args }: Fault, total: number): string {
   return `${one ? ` from ${one}` : ''}${other ? ` to ${other}` : ''}`
 }
 
-function sidesSaid(all: readonly (readonly number[])[], total: number): string {
+function describeSides(all: readonly (readonly number[])[], total: number): string {
   const sides = all.filter((side) => side.length > 0).toSorted((a, b) => a.length - b.length)
   const isWhole = sides.flat().length === total
   const [one, other] = sides
   if (!isWhole || sides.length < 2) {
-    return `${sides.map((side) => nodesSaid(side, total)).join(' and ')} do not reach each other`
+    return `${sides.map((side) => describeNodes(side, total)).join(' and ')} do not reach each other`
   }
   if (sides.length > 2) return `the nodes are cut into ${sides.length} sides`
   if (one.length === other.length && total > 2)
     return 'half of the nodes is cut off from the other half'
-  return `${nodesSaid(one, total)} ${one.length === 1 ? 'is' : 'are'} cut off from all others`
+  return `${describeNodes(one, total)} ${one.length === 1 ? 'is' : 'are'} cut off from all others`
 }
 
 /** `node 5`, `nodes 0–3, 7`, `12 of 32 nodes`, `all nodes`. */
-export function nodesSaid(nodes: readonly number[], total: number): string {
+export function describeNodes(nodes: readonly number[], total: number): string {
   if (nodes.length === total) return 'all nodes'
-  const list = listOf(nodes)
+  const list = formatNodeList(nodes)
   if (list.split(', ').length > 4) return `${nodes.length} of ${total} nodes`
   return `${nodes.length === 1 ? 'node' : 'nodes'} ${list}`
 }
 
 /** `0–3, 5`: a list of nodes, ranges shortened. */
-export function listOf(nodes: readonly number[]): string {
+export function formatNodeList(nodes: readonly number[]): string {
   const sorted = nodes.toSorted((a, b) => a - b)
   const parts: string[] = []
   for (let at = 0; at < sorted.length;) {
@@ -192,26 +192,26 @@ export function listOf(nodes: readonly number[]): string {
 }
 
 /** From when to when some faults were there. Those that happen at once end as they begin. */
-function span(played: readonly Played[], endMs: number): readonly [from: number, to: number] {
+function span(played: readonly AppliedFault[], endMs: number): readonly [from: number, to: number] {
   const ends = played.map(({ band, fault }) => {
     return FAULTS[fault.kind].lasts ? Math.min(band.untilMs, endMs) : band.fromMs
   })
   return [Math.min(...played.map(({ band }) => band.fromMs)), Math.max(...ends)]
 }
 
-function when(group: readonly Played[], endMs: number): string {
-  const [from, to] = span(group, endMs).map(secondsSaid)
+function describeTiming(group: readonly AppliedFault[], endMs: number): string {
+  const [from, to] = span(group, endMs).map(formatDuration)
   const begins = new Set(group.map(({ band }) => band.fromMs))
   const { lasts } = FAULTS[group[0].fault.kind]
   if (begins.size === 1) return lasts ? `from ${from} to ${to}` : `at ${from}`
-  const all = group.flatMap(concerned)
+  const all = group.flatMap(affectedNodes)
   const isOnceEach = all.length > 0 && new Set(all).size === all.length
   const order = begins.size === all.length ? 'one after another ' : ''
   return `${isOnceEach ? order : `${begins.size} times `}between ${from} and ${to}`
 }
 
 /** A time in a sentence: `2 ms`, `0.34 s`, `3.4 s`, `200 s`. */
-export function secondsSaid(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms > 0 && ms < 50) return `${Math.ceil(ms)} ms`
   const seconds = ms / 1_000
   const rounded = seconds < 1 ? seconds.toPrecision(2) : seconds.toFixed(1)

@@ -3,7 +3,7 @@ import type { Datagram, Observer } from '../world/observer.js'
 import { isGone, type MeasuredWorld } from '../runs/measures.js'
 
 /** At least this many datagrams are kept: the last ones of a run. */
-const MESSAGES_MAX = 50_000
+const MIN_RETAINED_MESSAGES = 50_000
 const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as const
 
 /** One datagram, as it went. Times are virtual microseconds. */
@@ -20,7 +20,7 @@ export interface Message {
 }
 
 /** A fault, from when to when. */
-export interface Band {
+export interface FaultSpan {
   readonly name: string
   readonly nodes: readonly number[]
   readonly fromMs: number
@@ -31,7 +31,7 @@ export interface Band {
 }
 
 /** One change of a view: `observer` held `subject` in the state `from`, and now holds it in `to`. */
-export interface Shift {
+export interface StateChange {
   readonly atMs: number
   readonly observer: number
   readonly subject: number
@@ -40,7 +40,7 @@ export interface Shift {
 }
 
 /** A verdict that a member is dead, though it runs. */
-export interface Wrong {
+export interface FalseDeath {
   readonly atMs: number
   readonly observer: number
   readonly subject: number
@@ -49,43 +49,47 @@ export interface Wrong {
 }
 
 /** Records the course of a run: its faults, and what members held of each other. */
-export class Course implements Observer {
+export class RunEventRecorder implements Observer {
   readonly world: MeasuredWorld
-  readonly bands: Band[] = []
-  readonly shifts: Shift[] = []
+  readonly faultSpans: FaultSpan[] = []
+  readonly stateChanges: StateChange[] = []
   /** When each process started or ended. */
-  readonly lives: { readonly atMs: number; readonly node: number; readonly up: boolean }[] = []
-  readonly wrongs: Wrong[] = []
+  readonly processEvents: { readonly atMs: number; readonly node: number; readonly up: boolean }[] =
+    []
+  readonly falseDeaths: FalseDeath[] = []
   /**
    * The running members that are held dead now, as `observer × nodes + subject`, each with the wrong verdict;
    * without one if the member was dead, and has come back.
    */
-  readonly wronged: Map<number, Wrong | undefined> = new Map<number, Wrong | undefined>()
+  readonly heldFaulty: Map<number, FalseDeath | undefined> = new Map<
+    number,
+    FalseDeath | undefined
+  >()
   /** When the last one of them was held alive again, or ended. */
-  rightedMs = 0
+  lastCorrectedMs = 0
 
   constructor(world: MeasuredWorld) {
     this.world = world
   }
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
-    const { world, wronged } = this
+    const { world, heldFaulty: wronged } = this
     if (from === to) return
     const atMs = world.now
-    this.shifts.push({ atMs, observer, subject, from, to })
+    this.stateChanges.push({ atMs, observer, subject, from, to })
     if (observer === subject || subject >= world.nodes) return
     const pair = observer * world.nodes + subject
-    if (to !== core.FAULTY) this.righted([pair])
+    if (to !== core.FAULTY) this.markCorrected([pair])
     else if (!isGone(world, observer, subject)) {
-      const wrong = { atMs, observer, subject, untilMs: Infinity }
-      this.wrongs.push(wrong)
-      wronged.set(pair, wrong)
+      const falseDeath = { atMs, observer, subject, untilMs: Infinity }
+      this.falseDeaths.push(falseDeath)
+      wronged.set(pair, falseDeath)
     }
   }
 
   booted(node: number): void {
-    const { world, wronged } = this
-    this.lives.push({ atMs: world.now, node, up: true })
+    const { world, heldFaulty: wronged } = this
+    this.processEvents.push({ atMs: world.now, node, up: true })
     for (const other of world.running()) {
       if (world.standing(other, node) === core.FAULTY)
         wronged.set(other * world.nodes + node, undefined)
@@ -94,50 +98,50 @@ export class Course implements Observer {
 
   ended(node: number): void {
     const { nodes, now } = this.world
-    this.lives.push({ atMs: now, node, up: false })
-    const fault = this.bands.at(-1)
+    this.processEvents.push({ atMs: now, node, up: false })
+    const fault = this.faultSpans.at(-1)
     if (fault?.fromMs === now) fault.ended.push(node)
     const isAbout = (pair: number): boolean => {
       return Math.floor(pair / nodes) === node || pair % nodes === node
     }
-    this.righted([...this.wronged.keys()].filter(isAbout))
+    this.markCorrected([...this.heldFaulty.keys()].filter(isAbout))
   }
 
   fault(name: string, nodes: readonly number[], begins: boolean): void {
     const atMs = this.world.now
     if (begins) {
       const up = nodes.filter((node) => this.world.up(node))
-      this.bands.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
+      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
     } else {
-      const open = (band: Band): boolean => {
+      const open = (band: FaultSpan): boolean => {
         return band.name === name && band.untilMs === Infinity && band.nodes === nodes
       }
-      const band = this.bands.find(open) as Band
+      const band = this.faultSpans.find(open) as FaultSpan
       band.untilMs = atMs
     }
   }
 
-  private righted(pairs: readonly number[]): void {
-    const { wronged, world } = this
+  private markCorrected(pairs: readonly number[]): void {
+    const { heldFaulty: wronged, world } = this
     for (const pair of pairs.filter((one) => wronged.has(one))) {
-      const wrong = wronged.get(pair)
-      if (wrong !== undefined) wrong.untilMs = world.now
+      const falseDeath = wronged.get(pair)
+      if (falseDeath !== undefined) falseDeath.untilMs = world.now
       wronged.delete(pair)
-      this.rightedMs = world.now
+      this.lastCorrectedMs = world.now
     }
   }
 }
 
 /** Records all that reports and exports show: the course of a run, and its messages. */
-export class Recorder extends Course {
+export class MessageRecorder extends RunEventRecorder {
   readonly messages: Message[] = []
   private readonly withBytes: boolean
   private readonly kept: number
   private readonly reader = new core.PacketReader()
   /** The datagrams on their way: by their place in the mail, or by their ends where they have none. */
-  private readonly under = new Map<number | string, Message>()
+  private readonly inFlight = new Map<number | string, Message>()
 
-  constructor(world: MeasuredWorld, withBytes: boolean, kept: number = MESSAGES_MAX) {
+  constructor(world: MeasuredWorld, withBytes: boolean, kept: number = MIN_RETAINED_MESSAGES) {
     super(world)
     this.kept = kept
     this.withBytes = withBytes
@@ -149,20 +153,20 @@ export class Recorder extends Course {
     const kept = this.withBytes ? { bytes: bytes.slice(0, length) } : {}
     const sentAt = this.world.time
     const message: Message = { source, target, kind, length, sentAt, arrivedAt: -1, ...kept }
-    this.under.set(keyOf(datagram), message)
+    this.inFlight.set(keyOf(datagram), message)
     this.messages.push(message)
     if (this.messages.length > 2 * this.kept) this.messages.splice(0, this.kept)
   }
 
   arriving(datagram: Datagram): void {
     // A duplicate has a place of its own, under which none was sent.
-    const message = this.under.get(keyOf(datagram))
+    const message = this.inFlight.get(keyOf(datagram))
     if (message !== undefined) message.arrivedAt = this.world.time
-    this.under.delete(keyOf(datagram))
+    this.inFlight.delete(keyOf(datagram))
   }
 
   lost(datagram: Datagram): void {
-    this.under.delete(keyOf(datagram))
+    this.inFlight.delete(keyOf(datagram))
   }
 }
 

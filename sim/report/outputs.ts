@@ -3,10 +3,10 @@ import { outcomeJson, type Outcome } from '../runs/outcome.js'
 import { SimError } from '../plans/sim-error.js'
 import type { Observer } from '../world/observer.js'
 import type { MeasuredWorld } from '../runs/measures.js'
-import type { Judged, SweepReport } from '../runs/sweep.js'
+import type { SweepEvaluation, SweepReport } from '../runs/sweep.js'
 import { csv, junit, pcap, perfetto, shiviz } from './exports.js'
-import { html, type About, type Other } from './run-page.js'
-import { Course, Recorder } from './message-recorder.js'
+import { runPage, type ScenarioInfo, type ComparedRun } from './run-page.js'
+import { RunEventRecorder, MessageRecorder } from './message-recorder.js'
 import { sweepCsv, sweepJunit, sweepPage } from './sweep-page.js'
 
 /** The files to write at the end of a run, by the flag that names each. */
@@ -25,23 +25,23 @@ export interface OutputFiles {
 /** The files that are written at the end of a run, and the recorder that some of them need. */
 export interface Outputs {
   readonly files: OutputFiles
-  readonly about: About
+  readonly about: ScenarioInfo
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
   /** Events of the run; left out in large worlds, unless a file needs them. */
-  course?: Course
-  recorder?: Recorder
+  events?: RunEventRecorder
+  recorder?: MessageRecorder
 }
 
 /** With more nodes than this, the changes of all views would take too much memory. */
-const COURSE_MAX = 1_000
+const MAX_RECORDED_NODES = 1_000
 
-type Writer = (outcome: Outcome, recorder: Recorder, outputs: Outputs) => string | Uint8Array
+type Writer = (outcome: Outcome, recorder: MessageRecorder, outputs: Outputs) => string | Uint8Array
 
 const WRITERS: readonly (readonly [flag: keyof OutputFiles, write: Writer])[] = [
   [
     'report',
     (outcome, recorder, { about, files }) => {
-      return html(outcome, recorder, { about, other: otherRun(files.diff) })
+      return runPage(outcome, recorder, { about, other: readComparedRun(files.diff) })
     },
   ],
   ['result', (outcome) => `${JSON.stringify(outcomeJson(outcome), undefined, 2)}\n`],
@@ -53,16 +53,16 @@ const WRITERS: readonly (readonly [flag: keyof OutputFiles, write: Writer])[] = 
 ]
 
 /** Prepares the files that the flags ask for. `about`: what the run is for, as the report says it. */
-export function exporters(files: OutputFiles, about: About = {}): Outputs {
+export function prepareOutputs(files: OutputFiles, about: ScenarioInfo = {}): Outputs {
   const outputs: Outputs = {
     files,
     about,
     observers(world) {
       const records = files.report ?? files.shiviz ?? files.perfetto ?? files.pcap
       if (records !== undefined) {
-        outputs.course = outputs.recorder = new Recorder(world, files.pcap !== undefined)
-      } else if (world.nodes <= COURSE_MAX) outputs.course = new Course(world)
-      return outputs.course === undefined ? [] : [outputs.course]
+        outputs.events = outputs.recorder = new MessageRecorder(world, files.pcap !== undefined)
+      } else if (world.nodes <= MAX_RECORDED_NODES) outputs.events = new RunEventRecorder(world)
+      return outputs.events === undefined ? [] : [outputs.events]
     },
   }
   return outputs
@@ -73,7 +73,8 @@ export function writeAll(outputs: Outputs, outcome: Outcome): void {
   const { files, recorder } = outputs
   for (const [flag, write] of WRITERS) {
     const path = files[flag]
-    if (path !== undefined) writeWhole(path, write(outcome, recorder as Recorder, outputs))
+    if (path !== undefined)
+      writeAtomically(path, write(outcome, recorder as MessageRecorder, outputs))
   }
 }
 
@@ -82,16 +83,16 @@ export function writeSweep(
   files: Pick<OutputFiles, 'report' | 'result' | 'junit' | 'csv'>,
   json: string,
   report: SweepReport,
-  judged: Judged,
+  judged: SweepEvaluation,
 ): void {
-  if (files.result !== undefined) writeWhole(files.result, `${json}\n`)
-  if (files.report !== undefined) writeWhole(files.report, sweepPage(report, judged))
-  if (files.junit !== undefined) writeWhole(files.junit, sweepJunit(report, judged))
-  if (files.csv !== undefined) writeWhole(files.csv, sweepCsv(report))
+  if (files.result !== undefined) writeAtomically(files.result, `${json}\n`)
+  if (files.report !== undefined) writeAtomically(files.report, sweepPage(report, judged))
+  if (files.junit !== undefined) writeAtomically(files.junit, sweepJunit(report, judged))
+  if (files.csv !== undefined) writeAtomically(files.csv, sweepCsv(report))
 }
 
 /** Writes a file completely or not at all. @throws SimError `OUTPUT` */
-function writeWhole(path: string, content: string | Uint8Array): void {
+function writeAtomically(path: string, content: string | Uint8Array): void {
   const part = `${path}.part`
   try {
     writeFileSync(part, content)
@@ -106,10 +107,10 @@ function writeWhole(path: string, content: string | Uint8Array): void {
 }
 
 /** Another run's result.json, to compare with. @throws SimError `USAGE` */
-function otherRun(path: string | undefined): Other | undefined {
+function readComparedRun(path: string | undefined): ComparedRun | undefined {
   if (path === undefined) return undefined
   try {
-    return JSON.parse(readFileSync(path, 'utf8')) as Other
+    return JSON.parse(readFileSync(path, 'utf8')) as ComparedRun
   } catch (error) {
     throw new SimError('USAGE', `--diff: expected a result.json: ${(error as Error).message}`)
   }

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
-import { failuresOf, foundSaid } from '../runs/failures.js'
+import { failuresOf, formatFinding } from '../runs/failures.js'
 import type { Outcome } from '../runs/outcome.js'
-import { xml } from './exports.js'
+import { escapeXml } from './exports.js'
 import { STYLE } from './style.js'
 
 /** Findings of one check that a page tells. */
-const FOUND_MAX = 10
+const MAX_FINDINGS_SHOWN = 10
 
 /** Parts of a page; all are HTML, but for the title. */
-export interface PageParts {
+export interface PageContent {
   readonly title: string
   /** The class of its heading: `pass`, or why not. */
   readonly look: string
@@ -18,12 +18,12 @@ export interface PageParts {
 }
 
 /** A page in one file, which needs no network. */
-export function pageOf({ title, look, body, styles = '', scripts = [] }: PageParts): string {
+export function pageOf({ title, look, body, styles = '', scripts = [] }: PageContent): string {
   return [
     '<!doctype html><html lang="en"><head><meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
-    `<title>${xml(title)}</title><style>${styles}${STYLE}</style></head><body>`,
-    `<header><h1 class="${look}">${xml(title)}</h1></header>`,
+    `<title>${escapeXml(title)}</title><style>${styles}${STYLE}</style></head><body>`,
+    `<header><h1 class="${look}">${escapeXml(title)}</h1></header>`,
     `<main>${body}</main>`,
     ...scripts,
     `<script type="module">${scriptOf('copy.js')}</script></body></html>\n`,
@@ -37,20 +37,20 @@ export function scriptOf(file: string): string {
 
 /** A command to copy. */
 export function commandOf(command: string): string {
-  return `<pre tabindex="0">${xml(command)}</pre><button data-copy type="button">copy</button>`
+  return `<pre tabindex="0">${escapeXml(command)}</pre><button data-copy type="button">copy</button>`
 }
 
 /** What failed in a run: each rule in words, when it was broken, and by whom. */
 export function failedChecks(violations: Outcome['violations']): string {
   return failuresOf(violations)
     .map(({ check, rule, found }) => {
-      const items = found.slice(0, FOUND_MAX).map((one) => {
+      const items = found.slice(0, MAX_FINDINGS_SHOWN).map((one) => {
         const look = `<a href="#faults" data-at="${one.first.atMs / 1_000}">look</a>`
-        return `<li>${xml(foundSaid(one))} ${look}</li>`
+        return `<li>${escapeXml(formatFinding(one))} ${look}</li>`
       })
-      const more = found.length - FOUND_MAX
+      const more = found.length - MAX_FINDINGS_SHOWN
       const rest = more > 0 ? `<li>and ${more} more</li>` : ''
-      return `<p><b>${xml(check)}</b>: ${xml(rule)}</p><ul>${items.join('')}${rest}</ul>`
+      return `<p><b>${escapeXml(check)}</b>: ${escapeXml(rule)}</p><ul>${items.join('')}${rest}</ul>`
     })
     .join('')
 }

@@ -1,18 +1,18 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { formatFigure, FIGURES } from '../plans/figures.js'
-import { measuredSaid, tokenOf, type Outcome } from '../runs/outcome.js'
-import { causes } from './causal-diagram.js'
+import { formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
+import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
-import { xml } from './exports.js'
+import { escapeXml } from './exports.js'
 import { commandOf, failedChecks, pageOf, scriptOf } from './page.js'
-import type { Recorder } from './message-recorder.js'
+import type { MessageRecorder } from './message-recorder.js'
 import { summaryOf } from './summary.js'
 import { tableOf } from './table.js'
-import { faultTracks, seconds, stateTracks } from './timelines.js'
+import { faultTimeline, seconds, stateTimeline } from './timelines.js'
 
 /** Another run to compare with: its result.json. */
-export interface Other {
+export interface ComparedRun {
   readonly hash?: string
   readonly seed?: number
   readonly figures?: Readonly<Record<string, number>>
@@ -20,7 +20,7 @@ export interface Other {
 }
 
 /** What a run was for, in the words of its scenario. */
-export interface About {
+export interface ScenarioInfo {
   readonly says?: string
   readonly source?: string
   readonly expected?: string
@@ -32,25 +32,29 @@ type Section = readonly [id: string, name: string, body: string]
  * The report: what failed, if a check did; what happened, in sentences and two pictures; then all figures.
  * The page is a single file, which needs no network.
  */
-export function html(
+export function runPage(
   outcome: Outcome,
-  recorder: Recorder,
-  { about = {}, other }: { readonly about?: About; readonly other?: Other },
+  recorder: MessageRecorder,
+  { about = {}, other }: { readonly about?: ScenarioInfo; readonly other?: ComparedRun },
 ): string {
   const { plan, seed, violations, verdict, virtualMs } = outcome
   const isWell = violations.length === 0
   const charts = chartsOf(outcome)
   const first: readonly Section[] = [
-    ['faults', 'What went wrong', faultTracks(outcome, recorder)],
-    ['states', 'Who was suspected, and who was called dead', stateTracks(outcome, recorder) + ZOOM],
+    ['faults', 'What went wrong', faultTimeline(outcome, recorder)],
+    [
+      'states',
+      'Who was suspected, and who was called dead',
+      stateTimeline(outcome, recorder) + ZOOM,
+    ],
   ]
   const others: readonly Section[] = [
-    ['measured', 'Measured', measured(outcome)],
-    ['tried', 'The run', tried(outcome, about)],
+    ['measured', 'Measured', figureTable(outcome)],
+    ['tried', 'The run', runDetails(outcome, about)],
     ['health', 'Changes and false alarms', CHARTS],
     ['traffic', 'Traffic', CHARTS],
     ['detection', 'Deaths', charts.detection ? CHARTS : deaths(outcome)],
-    ...(isWell ? [] : [['causes', 'What led to it', causes(outcome, recorder)] as const]),
+    ...(isWell ? [] : [['causes', 'What led to it', causalDiagram(outcome, recorder)] as const]),
     ...(other === undefined
       ? []
       : [['diff', 'Against another run', diff(outcome, other)] as const]),
@@ -61,16 +65,16 @@ export function html(
     title: `${plan.name}, seed ${seed}: ${isWell ? 'pass' : 'failed'}`,
     look: verdict,
     body: [
-      isWell ? '' : failed(outcome),
-      `<p class="lead">${xml(summaryOf(outcome, recorder).join(' '))}</p>`,
+      isWell ? '' : failureSection(outcome),
+      `<p class="lead">${escapeXml(summaryOf(outcome, recorder).join(' '))}</p>`,
       ...first.map(sectionOf),
       `<nav aria-label="Sections">${links}</nav>`,
       ...others.map(sectionOf),
     ].join('\n'),
-    styles: library('uPlot.min.css'),
+    styles: readUplotFile('uPlot.min.css'),
     scripts: [
       `<script type="application/json" id="data">${data}</script>`,
-      `<script>${library('uPlot.iife.min.js')}</script>`,
+      `<script>${readUplotFile('uPlot.iife.min.js')}</script>`,
       `<script type="module">${scriptOf('charts.js')}</script>`,
     ],
   })
@@ -85,18 +89,18 @@ function sectionOf([id, name, body]: Section): string {
 }
 
 /** A file of uPlot (MIT), which draws the curves. */
-function library(file: string): string {
+function readUplotFile(file: string): string {
   const path = createRequire(import.meta.url).resolve(`uplot/dist/${file}`)
   return readFileSync(path, 'utf8').replaceAll('</script', '<\\/script')
 }
 
-function failed(outcome: Outcome): string {
+function failureSection(outcome: Outcome): string {
   const again = commandOf(`gyre sim replay ${tokenOf(outcome)}`)
   const body = `${failedChecks(outcome.violations)}<p>The same run again:</p>${again}`
   return `<section id="failed" class="alarm"><h2>What failed</h2>${body}</section>`
 }
 
-function tried(outcome: Outcome, { says, source, expected }: About): string {
+function runDetails(outcome: Outcome, { says, source, expected }: ScenarioInfo): string {
   const { plan, violations, met } = outcome
   const size = `${plan.nodes} nodes, profile ${plan.profile}, ${plan.faults.length} faults`
   const facts: [string, string][] = [
@@ -112,14 +116,14 @@ function tried(outcome: Outcome, { says, source, expected }: About): string {
   return `${tableOf(['', ''], known)}${violations.length > 0 ? '' : again}`
 }
 
-function measured(outcome: Outcome): string {
+function figureTable(outcome: Outcome): string {
   const { figures, expect } = outcome
   const rows = Object.entries(figures).map(([name, value]) => {
     const most = expect[name]
     const verdict = value > most ? 'above' : 'kept'
     const { label, says } = FIGURES[name]
     const gate = most === undefined ? '' : ` (at most ${formatFigure(name, most)}: ${verdict})`
-    return [label, `${measuredSaid(outcome, name)}${gate}`, `${name}: ${says}`]
+    return [label, `${formatMeasured(outcome, name)}${gate}`, `${name}: ${says}`]
   })
   return tableOf(['figure', 'measured', 'what it measures'], rows)
 }
@@ -135,7 +139,7 @@ function deaths({ measures }: Outcome): string {
   return `<p>${real}${wrong}.</p>`
 }
 
-function diff({ figures, hash, seed, virtualMs }: Outcome, other: Other): string {
+function diff({ figures, hash, seed, virtualMs }: Outcome, other: ComparedRun): string {
   const names = [...new Set([...Object.keys(figures), ...Object.keys(other.figures ?? {})])]
   const plain = (value: string | number | undefined): string => String(value ?? '')
   const row = <T>(name: string, ours: T, theirs: T, said: (value: T) => string): string[] => {

@@ -1,14 +1,14 @@
 import type { Outcome } from '../runs/outcome.js'
 import {
-  faultsSaid,
-  nodesSaid,
-  playedOf,
-  secondsSaid,
+  describeFaults,
+  describeNodes,
+  appliedFaults,
+  formatDuration,
   sentence,
   sidesOf,
-  type Played,
+  type AppliedFault,
 } from './fault-descriptions.js'
-import type { Course, Wrong } from './message-recorder.js'
+import type { RunEventRecorder, FalseDeath } from './message-recorder.js'
 
 /** Faults in which a process stands still, and goes on afterwards. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
@@ -19,22 +19,22 @@ const LATE_MS = 1_000
  * Tells in a few sentences what happened in a run: which faults there were, whom members called dead, when
  * that was over, and whether each slot had one owner.
  */
-export function summaryOf(outcome: Outcome, course: Course): string[] {
+export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] {
   const { plan, virtualMs } = outcome
-  const played = playedOf(course.bands, outcome)
-  const faults = faultsSaid(played, plan, virtualMs)
+  const played = appliedFaults(events.faultSpans, outcome)
+  const faults = describeFaults(played, plan, virtualMs)
   // A user's simulation may have ended processes and links by itself.
-  const calm = plan.module === undefined ? [`Nothing fails for ${secondsSaid(virtualMs)}.`] : []
+  const calm = plan.module === undefined ? [`Nothing fails for ${formatDuration(virtualMs)}.`] : []
   return [
     ...(faults.length > 0 ? faults : calm),
-    ...deathsSaid(outcome),
-    ...wrongsSaid(outcome, course, played),
-    ...slotsSaid(outcome, course),
+    ...describeDeaths(outcome),
+    ...describeFalseDeaths(outcome, events, played),
+    ...describeOwnership(outcome, events),
   ]
 }
 
 /** How soon others noticed that processes had ended. */
-function deathsSaid({ measures: { deaths } }: Outcome): string[] {
+function describeDeaths({ measures: { deaths } }: Outcome): string[] {
   if (deaths.length === 0) return []
   const [{ node }] = deaths
   const whose = deaths.length === 1 ? `the death of node ${node}` : `the ${deaths.length} deaths`
@@ -45,12 +45,17 @@ function deathsSaid({ measures: { deaths } }: Outcome): string[] {
 }
 
 /** Whether running members were called dead, by whom, and until when. */
-function wrongsSaid(
+function describeFalseDeaths(
   { measures, plan }: Outcome,
-  course: Course,
-  played: readonly Played[],
+  events: RunEventRecorder,
+  played: readonly AppliedFault[],
 ): string[] {
-  const { wrongs, wronged, lives, rightedMs } = course
+  const {
+    falseDeaths: wrongs,
+    heldFaulty: wronged,
+    processEvents: lives,
+    lastCorrectedMs: rightedMs,
+  } = events
   if (wrongs.length === 0) {
     const isQuiet = measures.falseSuspects === 0
     return [
@@ -59,55 +64,60 @@ function wrongsSaid(
         : 'Some running members are suspected, and none is called dead.',
     ]
   }
-  const cuts = causesOf(wrongs, played, (one, wrong) => isApart(one, wrong, plan.nodes))
+  const cuts = causesOf(wrongs, played, (one, falseDeath) =>
+    isPartitioned(one, falseDeath, plan.nodes),
+  )
   const causes = cuts ?? causesOf(wrongs, played, isPaused)
   const after = causes && range(wrongs.map(({ atMs }, i) => atMs - causes[i].band.fromMs))
-  const [are, run, its] = wronglyDead(wrongs, plan.nodes)
+  const [are, run, its] = subjectPhrases(wrongs, plan.nodes)
   const first =
     cuts !== undefined
-      ? `${cutsSaid(wrongs, cuts, played, plan.nodes)} after ${after}.`
+      ? `${describePartitions(wrongs, cuts, played, plan.nodes)} after ${after}.`
       : causes !== undefined
         ? sentence(`${are} called dead ${after} after ${its} pause begins`)
-        : sentence(`${are} called dead though ${run}, first at ${secondsSaid(wrongs[0].atMs)}`)
+        : sentence(`${are} called dead though ${run}, first at ${formatDuration(wrongs[0].atMs)}`)
   if (wronged.size > 0) {
     const left = [...wronged.keys()].map((pair) => ({ subject: pair % plan.nodes }))
-    return [first, `At the end ${wronglyDead(left, plan.nodes)[0]} still called dead.`]
+    return [first, `At the end ${subjectPhrases(left, plan.nodes)[0]} still called dead.`]
   }
   if (causes === undefined) {
-    return [first, `From ${secondsSaid(rightedMs)} on no running member is called dead.`]
+    return [first, `From ${formatDuration(rightedMs)} on no running member is called dead.`]
   }
   const then = lives.length === 0 ? 'all see each other again' : 'nobody does so any more'
-  return [first, `${backSaid(wrongs, causes)} ${then}.`]
+  return [first, `${describeRecovery(wrongs, causes)} ${then}.`]
 }
 
 /** `node 5 is`, `it runs`, `its`: members that were called dead. */
-function wronglyDead(
-  wrongs: readonly Pick<Wrong, 'subject'>[],
+function subjectPhrases(
+  falseDeaths: readonly Pick<FalseDeath, 'subject'>[],
   total: number,
 ): readonly [are: string, run: string, its: string] {
-  const nodes = [...new Set(wrongs.map(({ subject }) => subject))]
+  const nodes = [...new Set(falseDeaths.map(({ subject }) => subject))]
   const isOne = nodes.length === 1
-  const are = `${nodesSaid(nodes, total)} ${isOne ? 'is' : 'are'}`
+  const are = `${describeNodes(nodes, total)} ${isOne ? 'is' : 'are'}`
   return isOne ? [are, 'it runs', 'its'] : [are, 'they run', 'their']
 }
 
 /** How long after the faults that caused them the last of the wrong verdicts was taken back. */
-function backSaid(wrongs: readonly Wrong[], causes: readonly Played[]): string {
-  const late = wrongs.map(({ untilMs }, i) => Math.max(0, untilMs - causes[i].band.untilMs))
+function describeRecovery(
+  falseDeaths: readonly FalseDeath[],
+  causes: readonly AppliedFault[],
+): string {
+  const late = falseDeaths.map(({ untilMs }, i) => Math.max(0, untilMs - causes[i].band.untilMs))
   const isPause = PAUSES.has(causes[0].fault.kind)
   const goesOn =
-    new Set(wrongs.map(({ subject }) => subject)).size > 1 ? 'they go on' : 'it goes on'
+    new Set(falseDeaths.map(({ subject }) => subject)).size > 1 ? 'they go on' : 'it goes on'
   const one = isPause ? goesOn : 'the links are back'
   const what = new Set(causes).size === 1 ? one : `such a ${isPause ? 'pause' : 'cut'} is over`
   const ms = largest(late)
-  return ms < 50 ? `As soon as ${what}` : `${secondsSaid(ms)} after ${what}`
+  return ms < 50 ? `As soon as ${what}` : `${formatDuration(ms)} after ${what}`
 }
 
 /** Who called whom dead when the network was cut into sides. */
-function cutsSaid(
-  wrongs: readonly Wrong[],
-  causes: readonly Played[],
-  played: readonly Played[],
+function describePartitions(
+  falseDeaths: readonly FalseDeath[],
+  causes: readonly AppliedFault[],
+  played: readonly AppliedFault[],
   total: number,
 ): string {
   const cuts = played.filter(({ fault }) => sidesOf(fault, total).length > 1)
@@ -116,7 +126,7 @@ function cutsSaid(
     return `In ${hit.length} of ${cuts.length} cuts members call others beyond it dead`
   }
   const isMutual = hit.every((cut) => {
-    const pairs = wrongs.filter((_, i) => causes[i] === cut)
+    const pairs = falseDeaths.filter((_, i) => causes[i] === cut)
     const groups = sidesOf(cut.fault, total)
     const all = groups.flat().length ** 2 - groups.reduce((sum, { length }) => sum + length ** 2, 0)
     return new Set(pairs.map(({ observer, subject }) => `${observer} ${subject}`)).size === all
@@ -129,20 +139,26 @@ function cutsSaid(
 
 /** The fault behind each wrong verdict, the latest that fits; undefined if one has none. */
 function causesOf(
-  wrongs: readonly Wrong[],
-  played: readonly Played[],
-  fits: (fault: Played, wrong: Wrong) => boolean,
-): readonly Played[] | undefined {
-  const causes = wrongs.map((wrong) => {
+  falseDeaths: readonly FalseDeath[],
+  played: readonly AppliedFault[],
+  fits: (fault: AppliedFault, falseDeath: FalseDeath) => boolean,
+): readonly AppliedFault[] | undefined {
+  const causes = falseDeaths.map((falseDeath) => {
     return played.findLast((one) => {
       const { fromMs, untilMs } = one.band
-      return fromMs <= wrong.atMs && wrong.atMs <= untilMs + LATE_MS && fits(one, wrong)
+      return (
+        fromMs <= falseDeath.atMs && falseDeath.atMs <= untilMs + LATE_MS && fits(one, falseDeath)
+      )
     })
   })
   return causes.every((cause) => cause !== undefined) ? causes : undefined
 }
 
-function isApart({ fault }: Played, { observer, subject }: Wrong, total: number): boolean {
+function isPartitioned(
+  { fault }: AppliedFault,
+  { observer, subject }: FalseDeath,
+  total: number,
+): boolean {
   const sides = sidesOf(fault, total)
   const [one, other] = [observer, subject].map((node) => {
     return sides.findIndex((side) => side.includes(node))
@@ -150,28 +166,34 @@ function isApart({ fault }: Played, { observer, subject }: Wrong, total: number)
   return one >= 0 && other >= 0 && one !== other
 }
 
-function isPaused({ fault: { kind, nodes = [] } }: Played, { subject }: Wrong): boolean {
+function isPaused({ fault: { kind, nodes = [] } }: AppliedFault, { subject }: FalseDeath): boolean {
   return PAUSES.has(kind) && nodes.includes(subject)
 }
 
 /** How long slots had no owner, or two. */
-function slotsSaid({ plan, figures, violations }: Outcome, { bands }: Course): string[] {
+function describeOwnership(
+  { plan, figures, violations }: Outcome,
+  { faultSpans: bands }: RunEventRecorder,
+): string[] {
   const { unownedMaxMs: none, dualMaxMs, inFlightMaxMs: moved } = figures
   if (none === undefined) return []
   // In the other modes an owner that stands still has lost its right, unless all its clocks stand still, too.
   const isSure = plan.ring?.mode !== 'available' && bands.every(({ name }) => name !== 'freeze')
   const two = isSure && violations.every(({ check }) => check !== 'R8') ? 0 : dualMaxMs
   if (none + two === 0) {
-    const moves = moved > 0 ? `, but for hand-offs of up to ${secondsSaid(moved)}` : ''
+    const moves = moved > 0 ? `, but for hand-offs of up to ${formatDuration(moved)}` : ''
     return [`Each slot always has one owner${moves}.`]
   }
-  const without = none > 0 ? `have no owner for up to ${secondsSaid(none)}` : 'always have an owner'
-  return [`Slots ${without}, and ${two > 0 ? `two for up to ${secondsSaid(two)}` : 'never two'}.`]
+  const without =
+    none > 0 ? `have no owner for up to ${formatDuration(none)}` : 'always have an owner'
+  return [
+    `Slots ${without}, and ${two > 0 ? `two for up to ${formatDuration(two)}` : 'never two'}.`,
+  ]
 }
 
 /** `3 to 8 s` */
 function range(all: readonly number[]): string {
-  const [from, to] = [-largest(all.map((ms) => -ms)), largest(all)].map(secondsSaid)
+  const [from, to] = [-largest(all.map((ms) => -ms)), largest(all)].map(formatDuration)
   return from === to ? to : `${from.replace(' s', '')} to ${to}`
 }
 

@@ -1,28 +1,33 @@
 import { formatFigure, FIGURES } from '../plans/figures.js'
-import { spentLine, type Spent } from '../runs/budget.js'
-import { placeOf, ruleOf } from '../runs/failures.js'
-import { failedOf, type Failed, type Judged, type SweepReport } from '../runs/sweep.js'
-import { suite, xml, type TestCase } from './exports.js'
+import { formatBudgetResult, type BudgetResult } from '../runs/budget.js'
+import { formatLocation, ruleOf } from '../runs/failures.js'
+import {
+  failedRunsByCheck,
+  type FailedRun,
+  type SweepEvaluation,
+  type SweepReport,
+} from '../runs/sweep.js'
+import { suite, escapeXml, type TestCase } from './exports.js'
 import { commandOf, pageOf } from './page.js'
 
 /** Failed runs of one check that a page has, and how many are seen at once. */
-const FAILED_MAX = 50
-const SEEN_MAX = 3
+const MAX_FAILED_RUNS = 50
+const MAX_EXPANDED_RUNS = 3
 /** Bars of a histogram, and its size. */
 const BARS = 60
 const [WIDTH, HEIGHT] = [600, 48]
 
 /** The report of a sweep: which runs failed and why, what was never met, and how the figures are spread. */
-export function sweepPage(report: SweepReport, judged: Judged): string {
+export function sweepPage(report: SweepReport, judged: SweepEvaluation): string {
   const { scenario, seeds, runs } = report
   const { wanted, spent, unmet } = judged
-  const checks = failedOf(report)
+  const checks = failedRunsByCheck(report)
   const above = spent.filter(({ ok }) => !ok)
   const isWell = checks.size + above.length + unmet.length === 0 && runs.length === wanted
   const alarms = [
     ...[...checks].map(([check, failed]) => failedRuns(check, failed)),
-    ...above.map((one) => `<p>${xml(spentLine(one))}</p>`),
-    ...unmet.map((situation) => `<p>Never met: ${xml(situation)}.</p>`),
+    ...above.map((one) => `<p>${escapeXml(formatBudgetResult(one))}</p>`),
+    ...unmet.map((situation) => `<p>Never met: ${escapeXml(situation)}.</p>`),
   ]
   const alarm = `<section id="failed" class="alarm"><h2>What failed</h2>${alarms.join('\n')}</section>`
   // Those with an upper bound come first.
@@ -31,12 +36,12 @@ export function sweepPage(report: SweepReport, judged: Judged): string {
   }
   const names = Object.keys(FIGURES)
   const sorted = [...names.filter(isBound), ...names.filter((name) => !isBound(name))]
-  const figures = sorted.flatMap((name) => spread(name, report, spent))
+  const figures = sorted.flatMap((name) => figureDistribution(name, report, spent))
   return pageOf({
     title: `${scenario}, seeds ${seeds}: ${isWell ? 'pass' : 'failed'}`,
     look: isWell ? 'pass' : 'failed',
     body: [
-      `<p class="lead">${xml(sweepSaid(report, judged))}</p>`,
+      `<p class="lead">${escapeXml(describeSweep(report, judged))}</p>`,
       alarms.length > 0 ? alarm : '',
       `<section id="figures"><h2>How the figures are spread</h2>${figures.join('\n')}</section>`,
       situations(report),
@@ -45,9 +50,9 @@ export function sweepPage(report: SweepReport, judged: Judged): string {
 }
 
 /** What came of a sweep, in one or two sentences. */
-function sweepSaid(report: SweepReport, { wanted }: Judged): string {
+function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string {
   const { runs, shard, interrupted } = report
-  const failed = [...failedOf(report).values()].flat().length
+  const failed = [...failedRunsByCheck(report).values()].flat().length
   const came = failed === 0 ? 'none failed' : `${failed} failed`
   const part = shard.endsWith('/1')
     ? ''
@@ -57,25 +62,25 @@ function sweepSaid(report: SweepReport, { wanted }: Judged): string {
 }
 
 /** All runs that failed one check first, each with the command that repeats it. */
-function failedRuns(check: string, runs: readonly Failed[]): string {
-  const items = runs.slice(0, FAILED_MAX).map(({ seed, first, token }) => {
-    const says = `seed ${seed}, ${placeOf(first)}: ${first.what}`
-    return `<details><summary>${xml(says)}</summary>${commandOf(`gyre sim replay ${token}`)}</details>`
+function failedRuns(check: string, runs: readonly FailedRun[]): string {
+  const items = runs.slice(0, MAX_FAILED_RUNS).map(({ seed, first, token }) => {
+    const says = `seed ${seed}, ${formatLocation(first)}: ${first.what}`
+    return `<details><summary>${escapeXml(says)}</summary>${commandOf(`gyre sim replay ${token}`)}</details>`
   })
-  const more = runs.length - FAILED_MAX
+  const more = runs.length - MAX_FAILED_RUNS
   const rest = more > 0 ? `<p>and ${more} more: --csv has all seeds.</p>` : ''
-  const hidden = items.slice(SEEN_MAX).join('') + rest
-  const others = `<details><summary>${runs.length - SEEN_MAX} more</summary>${hidden}</details>`
+  const hidden = items.slice(MAX_EXPANDED_RUNS).join('') + rest
+  const others = `<details><summary>${runs.length - MAX_EXPANDED_RUNS} more</summary>${hidden}</details>`
   const count = runs.length === 1 ? '1 run' : `${runs.length} runs`
-  const head = `<p><b>${xml(check)}</b> in ${count}: ${xml(ruleOf(check))}</p>`
-  return `${head}${items.slice(0, SEEN_MAX).join('')}${runs.length > SEEN_MAX ? others : ''}`
+  const head = `<p><b>${escapeXml(check)}</b> in ${count}: ${escapeXml(ruleOf(check))}</p>`
+  return `${head}${items.slice(0, MAX_EXPANDED_RUNS).join('')}${runs.length > MAX_EXPANDED_RUNS ? others : ''}`
 }
 
 /** A histogram of one figure, with its upper bounds. None, if no run has it. */
-function spread(
+function figureDistribution(
   name: string,
   { runs, expect = {} }: SweepReport,
-  spent: readonly Spent[],
+  spent: readonly BudgetResult[],
 ): string[] {
   const having = runs.filter(({ figures }) => figures[name] >= 0)
   const never = runs.filter(({ figures }) => figures[name] < 0).length
@@ -106,10 +111,10 @@ function spread(
     return `<span class="${look}">${whose} at most ${said(at)}: ${verdict}</span>`
   })
   const { label, says } = FIGURES[name]
-  const head = `<b>${xml(label)}</b> <span class="hint">${xml(`${name}: ${says}`)}</span>`
+  const head = `<b>${escapeXml(label)}</b> <span class="hint">${escapeXml(`${name}: ${says}`)}</span>`
   const isPlain = least === most && bounds.length === 0
   const picture = isPlain ? '' : histogram(label, values, bounds)
-  const text = [xml(facts.join(', ')), ...gates].join('; ')
+  const text = [escapeXml(facts.join(', ')), ...gates].join('; ')
   return [`<div class="figure"><div>${head}</div><div>${picture}<p>${text}</p></div></div>`]
 }
 
@@ -141,26 +146,26 @@ function histogram(label: string, values: readonly number[], bounds: readonly Bo
   })
   const box = `viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none"`
   const drawn = [...bars, ...lines].join('')
-  return `<svg class="spread" ${box} role="img" aria-label="${xml(label)}">${drawn}</svg>`
+  return `<svg class="spread" ${box} role="img" aria-label="${escapeXml(label)}">${drawn}</svg>`
 }
 
 function situations({ met }: SweepReport): string {
   if (met.length === 0) return ''
-  return `<section id="met"><h2>Situations that were met</h2><p>${xml(met.join(', '))}.</p></section>`
+  return `<section id="met"><h2>Situations that were met</h2><p>${escapeXml(met.join(', '))}.</p></section>`
 }
 
 /** JUnit: a test case for each seed, and for each condition on all of them together. */
-export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: Judged): string {
+export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepEvaluation): string {
   const { scenario, runs } = report
   const seeds = runs.map(({ seed, first, token }): TestCase => {
     const name = `${scenario} seed ${seed}`
     if (first === undefined) return { name }
-    const details = `${placeOf(first)}: ${first.what}\nagain: gyre sim replay ${token}`
+    const details = `${formatLocation(first)}: ${first.what}\nagain: gyre sim replay ${token}`
     return { name, failure: { rule: `${first.check}: ${ruleOf(first.check)}`, details } }
   })
   const budget = spent.map((one): TestCase => {
     const name = `${scenario} budget of ${one.figure} ${one.part}`
-    return one.ok ? { name } : { name, failure: { rule: spentLine(one), details: '' } }
+    return one.ok ? { name } : { name, failure: { rule: formatBudgetResult(one), details: '' } }
   })
   const missing = unmet.map((situation): TestCase => {
     const details = 'a sweep that never meets it is too weak'

@@ -1,11 +1,11 @@
 import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/core/index.js'
 import type { Outcome } from '../runs/outcome.js'
-import { xml } from './exports.js'
-import { listOf, playedOf, type Played } from './fault-descriptions.js'
-import type { Recorder } from './message-recorder.js'
+import { escapeXml } from './exports.js'
+import { formatNodeList, appliedFaults, type AppliedFault } from './fault-descriptions.js'
+import type { MessageRecorder } from './message-recorder.js'
 
 /** Rows of a picture, at the most. */
-const ROWS_MAX = 64
+const MAX_ROWS = 64
 
 /** Part of a row: from when to when, in milliseconds, and what it says when pointed at. */
 interface Bar {
@@ -18,41 +18,49 @@ interface Bar {
 }
 
 /** A row over time for each fault: when it was there. */
-export function faultTracks({ plan, preludeMs, virtualMs }: Outcome, { bands }: Recorder): string {
+export function faultTimeline(
+  { plan, preludeMs, virtualMs }: Outcome,
+  { faultSpans: bands }: MessageRecorder,
+): string {
   if (bands.length === 0) return '<p>No faults.</p>'
   // What happens again and again has one row.
   const bars = new Map<string, Bar[]>()
-  for (const one of playedOf(bands, { plan, preludeMs })) {
+  for (const one of appliedFaults(bands, { plan, preludeMs })) {
     const { name: kind, fromMs, untilMs } = one.band
     const end = Math.min(untilMs, virtualMs)
-    const name = `${kind} ${whomOf(one)}`
+    const name = `${kind} ${targetLabel(one)}`
     const says = `${name}: ${seconds(fromMs)} to ${seconds(end)}`
     bars.set(name, [...(bars.get(name) ?? []), { fromMs, untilMs: end, look: 'fault', says }])
   }
-  const rows = [...bars].slice(0, ROWS_MAX).map(([name, all]) => row(name, all, virtualMs))
-  const more = bars.size > ROWS_MAX ? `<p>The first ${ROWS_MAX} of ${bars.size}.</p>` : ''
+  const rows = [...bars].slice(0, MAX_ROWS).map(([name, all]) => row(name, all, virtualMs))
+  const more = bars.size > MAX_ROWS ? `<p>The first ${MAX_ROWS} of ${bars.size}.</p>` : ''
   return rows.join('') + scale(virtualMs) + more
 }
 
 /** Whom a fault concerns, in a few signs: `0–3`, `0 | 1–7`, `1 → all`. */
-function whomOf({ fault: { nodes = [], groups, from, to } }: Played): string {
-  if (nodes.length > 0) return listOf(nodes)
-  if (groups !== undefined) return groups.map(listOf).join(' | ')
-  return [from, to].map((set) => (set === undefined ? 'all' : listOf(set))).join(' → ')
+function targetLabel({ fault: { nodes = [], groups, from, to } }: AppliedFault): string {
+  if (nodes.length > 0) return formatNodeList(nodes)
+  if (groups !== undefined) return groups.map(formatNodeList).join(' | ')
+  return [from, to].map((set) => (set === undefined ? 'all' : formatNodeList(set))).join(' → ')
 }
 
 /** For each node, over time: how many of the others doubted it, or held it faulty. */
-export function stateTracks({ plan, virtualMs }: Outcome, { shifts }: Recorder): string {
-  const count = Math.min(plan.nodes, ROWS_MAX)
+export function stateTimeline(
+  { plan, virtualMs }: Outcome,
+  { stateChanges: shifts }: MessageRecorder,
+): string {
+  const count = Math.min(plan.nodes, MAX_ROWS)
   const others = Math.max(1, plan.nodes - 1)
   const rows = Array.from({ length: count }, (_, subject) => {
     const bars = [SUSPECT, FAULTY].flatMap((state) => {
-      return heldIn(state, subject, shifts, virtualMs).map(({ fromMs, untilMs, holders }): Bar => {
-        const when = `${seconds(fromMs)} to ${seconds(untilMs)}`
-        const held = state === FAULTY ? 'called dead' : 'suspected'
-        const says = `node ${subject}: ${held} by ${holders} of ${others}, ${when}`
-        return { fromMs, untilMs, look: STATE_NAMES[state], says, shade: holders / others }
-      })
+      return spansInState(state, subject, shifts, virtualMs).map(
+        ({ fromMs, untilMs, holders }): Bar => {
+          const when = `${seconds(fromMs)} to ${seconds(untilMs)}`
+          const held = state === FAULTY ? 'called dead' : 'suspected'
+          const says = `node ${subject}: ${held} by ${holders} of ${others}, ${when}`
+          return { fromMs, untilMs, look: STATE_NAMES[state], says, shade: holders / others }
+        },
+      )
     })
     return row(String(subject), bars, virtualMs, 'thin')
   })
@@ -62,16 +70,21 @@ export function stateTracks({ plan, virtualMs }: Outcome, { shifts }: Recorder):
   return legend + rows.join('') + scale(virtualMs) + more
 }
 
-interface Held {
+interface StateSpan {
   readonly fromMs: number
   readonly untilMs: number
   readonly holders: number
 }
 
 /** The spans in which some observers held a member in a state, each with their number. */
-function heldIn(state: number, subject: number, shifts: Recorder['shifts'], endMs: number): Held[] {
+function spansInState(
+  state: number,
+  subject: number,
+  shifts: MessageRecorder['stateChanges'],
+  endMs: number,
+): StateSpan[] {
   const holders = new Set<number>()
-  const spans: Held[] = []
+  const spans: StateSpan[] = []
   let fromMs = 0
   const close = (untilMs: number): void => {
     if (holders.size > 0 && untilMs > fromMs) spans.push({ fromMs, untilMs, holders: holders.size })
@@ -93,10 +106,10 @@ function row(name: string, bars: readonly Bar[], endMs: number, look = ''): stri
     const [left, width] = [fromMs, untilMs - fromMs].map((ms) => ((100 * ms) / endMs).toFixed(2))
     const place = `left:${left}%;width:${width}%;opacity:${(0.25 + 0.75 * shade).toFixed(2)}`
     const times = `data-from="${fromMs / 1_000}" data-until="${untilMs / 1_000}"`
-    return `<i class="${kind}" ${times} style="${place}" title="${xml(says)}"></i>`
+    return `<i class="${kind}" ${times} style="${place}" title="${escapeXml(says)}"></i>`
   })
   const lane = `<div class="lane">${inside.join('')}</div>`
-  return `<div class="track ${look}"><span>${xml(name)}</span>${lane}</div>`
+  return `<div class="track ${look}"><span>${escapeXml(name)}</span>${lane}</div>`
 }
 
 function scale(endMs: number): string {

@@ -1,19 +1,19 @@
 import { formatFigure } from '../plans/figures.js'
 import type { Budget } from '../scenarios/scenario.js'
 
-type Part = 'mean' | 'p50' | 'p99'
+type Statistic = 'mean' | 'p50' | 'p99'
 
 /** Each part of a distribution, from all its values in rising order. */
-const PARTS: Readonly<Record<Part, (sorted: readonly number[]) => number>> = {
+const STATISTICS: Readonly<Record<Statistic, (sorted: readonly number[]) => number>> = {
   mean: (sorted) => sorted.reduce((sum, one) => sum + one, 0) / sorted.length,
   p50: (sorted) => quantile(sorted, 0.5),
   p99: (sorted) => quantile(sorted, 0.99),
 }
 
 /** One bound of a budget, and what was measured. */
-export interface Spent {
+export interface BudgetResult {
   readonly figure: string
-  readonly part: Part
+  readonly part: Statistic
   readonly most: number
   /** Undefined: no run had this figure. */
   readonly got: number | undefined
@@ -24,12 +24,12 @@ export interface Spent {
 export function spentOf(
   budget: Budget,
   runs: readonly Readonly<Record<string, number>>[],
-): Spent[] {
+): BudgetResult[] {
   return Object.entries(budget).flatMap(([figure, bounds]) => {
     const sorted = runs.flatMap((run) => run[figure] ?? []).toSorted((a, b) => a - b)
-    return (Object.keys(bounds) as Part[]).map((part) => {
+    return (Object.keys(bounds) as Statistic[]).map((part) => {
       const most = bounds[part] as number
-      const got = sorted.length === 0 ? undefined : PARTS[part](sorted)
+      const got = sorted.length === 0 ? undefined : STATISTICS[part](sorted)
       return { figure, part, most, got, ok: got !== undefined && got <= most }
     })
   })
@@ -41,7 +41,7 @@ function quantile(sorted: readonly number[], part: number): number {
 }
 
 /** One line for people. */
-export function spentLine({ figure, part, most, got, ok }: Spent): string {
+export function formatBudgetResult({ figure, part, most, got, ok }: BudgetResult): string {
   const measured = got === undefined ? 'was never measured' : formatFigure(figure, got)
   const said = `${figure} ${part}: ${measured}, at most ${formatFigure(figure, most)}`
   return ok ? said : `${said}  ABOVE ITS BUDGET`

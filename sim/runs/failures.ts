@@ -1,7 +1,7 @@
 import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
 
 /** What is no check of the simulator's own, and can fail all the same. */
-const OTHERS: Readonly<Record<string, string>> = {
+const OTHER_RULES: Readonly<Record<string, string>> = {
   gate: 'a figure stays within what the scenario expects',
   test: 'the code of the simulation throws nothing',
   wall: 'a run ends in time',
@@ -13,20 +13,20 @@ export interface Failure {
   /** What must hold, in words. */
   readonly rule: string
   /** What it found, each once, and how often. */
-  readonly found: readonly Found[]
+  readonly found: readonly Finding[]
 }
 
 /** The first of several violations that say the same, and their number. */
-export interface Found {
+export interface Finding {
   readonly first: Violation
   readonly count: number
 }
 
 /** The violations of a run by the check that failed; what was found again and again is there once. */
 export function failuresOf(violations: readonly Violation[]): Failure[] {
-  const checks = new Map<string, Map<string, Found>>()
+  const checks = new Map<string, Map<string, Finding>>()
   for (const one of violations) {
-    const found = checks.get(one.check) ?? new Map<string, Found>()
+    const found = checks.get(one.check) ?? new Map<string, Finding>()
     const { first, count } = found.get(one.what) ?? { first: one, count: 0 }
     checks.set(one.check, found.set(one.what, { first, count: count + 1 }))
   }
@@ -37,17 +37,17 @@ export function failuresOf(violations: readonly Violation[]): Failure[] {
 
 /** What a check demands, in words. */
 export function ruleOf(check: string): string {
-  return CHECK_DESCRIPTIONS.get(check) ?? OTHERS[check] ?? check
+  return CHECK_DESCRIPTIONS.get(check) ?? OTHER_RULES[check] ?? check
 }
 
 /** When and at whom a violation was found: `at 3.4 s, node 3 about node 5`. */
-export function placeOf({ atMs, observer, subject }: Violation): string {
+export function formatLocation({ atMs, observer, subject }: Violation): string {
   const who = [...new Set([observer, subject])].filter((node) => node >= 0)
   const names = who.map((node) => `node ${node}`).join(' about ')
   return `at ${atMs / 1_000} s${names && `, ${names}`}`
 }
 
 /** What was found, when, at whom, and how often. */
-export function foundSaid({ first, count }: Found): string {
-  return `${placeOf(first)}: ${first.what}${count > 1 ? ` (${count} times)` : ''}`
+export function formatFinding({ first, count }: Finding): string {
+  return `${formatLocation(first)}: ${first.what}${count > 1 ? ` (${count} times)` : ''}`
 }

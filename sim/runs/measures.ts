@@ -2,12 +2,12 @@ import * as core from '../../lib/core/index.js'
 import type { RunningCheck } from '../checks/check.js'
 import type { CheckedWorld } from '../checks/index.js'
 import type { World } from '../world/world.js'
-import { Curve } from './time-series.js'
-import { Healing } from './recovery-timer.js'
+import { TimeSeries } from './time-series.js'
+import { RecoveryTimer } from './recovery-timer.js'
 
 const BURST_US = 100_000
 /** Crashes that are kept, each with the times at which survivors noticed it. */
-const DEATHS_MAX = 10_000
+const MAX_DEATHS = 10_000
 
 /** A world whose runs can be measured and recorded: of engines, or of a user's simulation. */
 export type MeasuredWorld = CheckedWorld & Pick<World, 'after' | 'at' | 'endpointOf'>
@@ -33,24 +33,24 @@ export class Measures implements RunningCheck {
   readonly deaths: { readonly node: number; readonly atMs: number; readonly seenMs: number[] }[] =
     []
   /** For each second: changes of views, false deaths, bytes sent, datagrams sent. */
-  readonly changes: Curve = new Curve()
-  readonly falsePositives: Curve = new Curve()
-  readonly bytes: Curve = new Curve()
-  readonly datagrams: Curve = new Curve()
+  readonly changes: TimeSeries = new TimeSeries()
+  readonly falsePositives: TimeSeries = new TimeSeries()
+  readonly bytes: TimeSeries = new TimeSeries()
+  readonly datagrams: TimeSeries = new TimeSeries()
   /** The number of nodes with local health above 0, at the end of each second. */
-  readonly health: Curve = new Curve()
+  readonly health: TimeSeries = new TimeSeries()
   private readonly world: MeasuredWorld
-  private readonly healing: Healing
-  private readonly open = new Map<number, (typeof this.deaths)[number]>()
+  private readonly recovery: RecoveryTimer
+  private readonly openDeaths = new Map<number, (typeof this.deaths)[number]>()
   /**
    * For each node that stands still, or did last: since when, and after how long each other one held it
    * faulty.
    */
   private readonly hangs = new Map<number, { readonly atMs: number; readonly seenMs: number[] }>()
   /** Members that ran, and were declared faulty by another one. */
-  private readonly wronged = new Set<number>()
-  private changed_ = 0
-  private false_ = 0
+  private readonly falselyDead = new Set<number>()
+  private changesThisSecond = 0
+  private falseDeathsThisSecond = 0
   private last: Totals = { bytes: 0, datagrams: 0, syncs: 0 }
   private readonly all: Totals = { bytes: 0, datagrams: 0, syncs: 0 }
   /** The time that all nodes together have run, in seconds. */
@@ -58,22 +58,22 @@ export class Measures implements RunningCheck {
 
   constructor(world: MeasuredWorld) {
     this.world = world
-    this.healing = new Healing(world)
+    this.recovery = new RecoveryTimer(world)
   }
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
     const { world } = this
     const { nodes, network, now } = world
-    this.changed_++
+    this.changesThisSecond++
     this.changedAtMs = now
     if (observer === subject || subject >= nodes) return
     if (isGone(world, observer, subject)) {
-      if (to === core.FAULTY) this.noteDeath(subject)
+      if (to === core.FAULTY) this.recordDetection(subject)
     } else if (from !== to && to === core.SUSPECT) this.falseSuspects++
     else if (from !== to && to === core.FAULTY) {
       this.falseDeaths++
-      this.false_++
-      this.wronged.add(subject)
+      this.falseDeathsThisSecond++
+      this.falselyDead.add(subject)
       const hang = this.hangs.get(subject)
       hang?.seenMs.push(now - hang.atMs)
       if (!network.parts(observer, subject) && !network.parts(subject, observer)) {
@@ -83,7 +83,7 @@ export class Measures implements RunningCheck {
   }
 
   fault(name: string, nodes: readonly number[], begins: boolean): void {
-    this.healing.fault(name, begins)
+    this.recovery.fault(name, begins)
     if (name !== 'stall') return
     const { now } = this.world
     if (begins) return nodes.forEach((node) => this.hangs.set(node, { atMs: now, seenMs: [] }))
@@ -98,14 +98,14 @@ export class Measures implements RunningCheck {
   }
 
   booted(index: number): void {
-    this.open.delete(index)
+    this.openDeaths.delete(index)
   }
 
   ended(node: number): void {
-    if (this.world.truth.leaving[node] === 1 || this.deaths.length >= DEATHS_MAX) return
+    if (this.world.truth.leaving[node] === 1 || this.deaths.length >= MAX_DEATHS) return
     const death = { node, atMs: this.world.now, seenMs: [] }
     this.deaths.push(death)
-    this.open.set(node, death)
+    this.openDeaths.set(node, death)
   }
 
   /** Leaves the traffic so far, that of a prelude, out of the figures. */
@@ -119,7 +119,7 @@ export class Measures implements RunningCheck {
   }
 
   second(): void {
-    this.healing.second()
+    this.recovery.second()
     const { world, last, all } = this
     const now: Totals = { bytes: 0, datagrams: 0, syncs: 0 }
     const running = world.running()
@@ -134,25 +134,32 @@ export class Measures implements RunningCheck {
     // The counters of a node that has ended are gone: the sums can fall.
     const grown = (of: keyof Totals): number => Math.max(0, now[of] - last[of])
     const second = Math.round(world.time / 1e6)
-    this.changes.add(second, this.changed_)
-    this.falsePositives.add(second, this.false_)
+    this.changes.add(second, this.changesThisSecond)
+    this.falsePositives.add(second, this.falseDeathsThisSecond)
     this.bytes.add(second, grown('bytes'))
     this.datagrams.add(second, grown('datagrams'))
     this.health.add(second, unwell)
     for (const of of ['bytes', 'datagrams', 'syncs'] as const) all[of] += grown(of)
     this.nodeSeconds += running.length
     this.last = now
-    this.changed_ = this.false_ = 0
+    this.changesThisSecond = this.falseDeathsThisSecond = 0
   }
 
   /** Whether the members had not healed at the end: then `healMs` is the time that it took so far. */
   get isOpen(): boolean {
-    return this.healing.isOpen
+    return this.recovery.isOpen
   }
 
   /** The figures of the run so far, by name: see `FIGURES`. */
   get figures(): Record<string, number> {
-    const { falseSuspects, falseDeaths, healthyDeaths, wronged, all, healing } = this
+    const {
+      falseSuspects,
+      falseDeaths,
+      healthyDeaths,
+      falselyDead: wronged,
+      all,
+      recovery: healing,
+    } = this
     const seconds = Math.max(1, this.nodeSeconds)
     const detection = this.detectionMs().filter((ms) => ms >= 0)
     const others = this.world.running().length - 1
@@ -183,12 +190,12 @@ export class Measures implements RunningCheck {
     const alive = this.world.running().length
     if (alive === 0) return []
     return this.deaths
-      .filter((death) => this.open.get(death.node) === death)
+      .filter((death) => this.openDeaths.get(death.node) === death)
       .map(({ seenMs }) => (seenMs.length < alive ? -1 : Math.max(...seenMs)))
   }
 
-  private noteDeath(subject: number): void {
-    const death = this.open.get(subject)
+  private recordDetection(subject: number): void {
+    const death = this.openDeaths.get(subject)
     death?.seenMs.push(this.world.now - death.atMs)
   }
 }

@@ -7,7 +7,7 @@ import { SimError } from '../plans/sim-error.js'
 import { SimulatedWorld } from '../simulate/simulate.js'
 import type { Simulation } from '../simulate/simulation.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
-import { usersFaults } from '../simulate/simulation-faults.js'
+import { simulationFaults } from '../simulate/simulation-faults.js'
 import { virtualGlobals } from '../simulate/virtual-globals.js'
 import { Measures } from './measures.js'
 import type { Outcome } from './outcome.js'
@@ -39,7 +39,7 @@ export async function simulationOf(path: string): Promise<Simulation> {
 /** The plan of a user's simulation for one seed. */
 export function modulePlan(path: string, { options, faultsFor }: Simulation, seed: number): Plan {
   const { nodes, profile = EMPTY_PLAN.profile, network = {}, durationMs = 60_000 } = options
-  const faults = faultsFor?.(seed) ?? usersFaults(options, seed)
+  const faults = faultsFor?.(seed) ?? simulationFaults(options, seed)
   const name = basename(path)
   return { ...EMPTY_PLAN, name, nodes, profile, network, durationMs, faults, module: path }
 }
@@ -54,7 +54,7 @@ export async function runModule(
   const { nodes, profile, network, durationMs, faults, plant } = plan
   const changed = { nodes, profile, network, durationMs, faults, swarm: undefined, seed }
   const unplant = plant === undefined ? undefined : injectBug(plant)
-  const putBack = virtualGlobals()
+  const restoreGlobals = virtualGlobals()
   const thrown: Violation[] = []
   const world = new SimulatedWorld({ ...options, ...changed })
   const measures = new Measures(world)
@@ -62,16 +62,16 @@ export async function runModule(
   world.eachSecond(() => measures.second())
   for (const observer of observers?.(world) ?? []) world.observe(observer)
   // A rejection that is not awaited fails this run alone.
-  const stray = (error: unknown): void => world.fail(error)
-  process.on('unhandledRejection', stray)
+  const onUnhandledRejection = (error: unknown): void => world.fail(error)
+  process.on('unhandledRejection', onUnhandledRejection)
   try {
     await world.play(main)
   } catch (error) {
     const isChecks = error instanceof SimError && error.code === 'UNSAFE'
     if (!isChecks) thrown.push(violationOf(error, world.now))
   } finally {
-    process.off('unhandledRejection', stray)
-    putBack()
+    process.off('unhandledRejection', onUnhandledRejection)
+    restoreGlobals()
     unplant?.()
   }
   const { figures } = measures

@@ -32,13 +32,13 @@ export interface Outcome {
 }
 
 /** A figure of a run for people: `3.4 s`. */
-export function measuredSaid({ figures, measures }: Outcome, name: string): string {
+export function formatMeasured({ figures, measures }: Outcome, name: string): string {
   const said = formatFigure(name, figures[name])
   return name === 'healMs' && measures.isOpen ? `never, in ${said}` : said
 }
 
 /** A violation for each figure above its upper bound. */
-export function gatesBroken(
+export function gateViolations(
   figures: Outcome['figures'],
   expect: Readonly<Record<string, number>>,
   atMs: number,

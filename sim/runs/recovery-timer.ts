@@ -3,10 +3,10 @@ import type { CheckedWorld } from '../checks/index.js'
 import { PARTITIONING_FAULTS } from '../plans/plan.js'
 
 /** Measures how long members need to see each other alive once the last fault that parted them has ended. */
-export class Healing {
+export class RecoveryTimer {
   private readonly world: CheckedWorld
   /** How many such faults there are now. */
-  private open = 0
+  private activeFaults = 0
   /** When the last one ended, and when all saw each other after it; in virtual milliseconds. */
   private endedMs: number | undefined
   private healedMs: number | undefined
@@ -17,8 +17,8 @@ export class Healing {
 
   fault(name: string, begins: boolean): void {
     if (!PARTITIONING_FAULTS.has(name)) return
-    this.open += begins ? 1 : -1
-    this.endedMs = this.open === 0 ? this.world.now : undefined
+    this.activeFaults += begins ? 1 : -1
+    this.endedMs = this.activeFaults === 0 ? this.world.now : undefined
     this.healedMs = undefined
   }
 

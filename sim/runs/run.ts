@@ -18,11 +18,11 @@ import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
 import { Measures, type MeasuredWorld } from './measures.js'
-import { gatesBroken, type Outcome } from './outcome.js'
+import { gateViolations, type Outcome } from './outcome.js'
 import { extrasOf, playPrelude } from './play-prelude.js'
 import type { Prelude } from '../plans/prelude.js'
 import { separationCheck } from '../checks/separation-check.js'
-import { preludeUnrest, restOf } from './steady-state.js'
+import { problemsAfterPrelude, steadyStateConditions } from './steady-state.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 export interface RunOptions {
@@ -38,20 +38,20 @@ export interface RunOptions {
 }
 
 /** How many probe periods the traffic at rest is measured for. */
-const PERIODS_AT_REST = 10
+const IDLE_PERIODS = 10
 /** How often their traffic is measured, until it has fallen back. */
-const TRIES_AT_REST = 3
+const MAX_IDLE_MEASUREMENTS = 3
 
 /** How often it is checked who may act for the slots of a ring, in milliseconds. */
-const LOOK_MS = 100
+const RING_CHECK_INTERVAL_MS = 100
 
 /** Whether the network delivers damaged datagrams: then only the checks that hold even so are made. */
-function lies(plan: Plan): boolean {
+function corruptsDatagrams(plan: Plan): boolean {
   return plan.faults.some(({ kind, with: w }) => kind === 'truncate' || w?.checksum === 'none')
 }
 
 /** Whether the plan has only planned changes: then no slot may ever be without an owner. */
-function isCalm({ faults, start, network }: Plan): boolean {
+function hasOnlyPlannedChanges({ faults, start, network }: Plan): boolean {
   const planned = faults.every(({ kind }) => kind === 'withdraw' || kind === 'join')
   return planned && start === 'together' && (network.loss ?? 0) === 0
 }
@@ -64,13 +64,13 @@ export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome
   for (const { kind } of plan.faults) checkEngineFault(kind)
   const unplant = plan.plant === undefined ? undefined : injectBug(plan.plant)
   try {
-    return new Run(plan, seed, options).perform()
+    return new ScenarioRunner(plan, seed, options).perform()
   } finally {
     unplant?.()
   }
 }
 
-class Run {
+class ScenarioRunner {
   private readonly plan: Plan
   private readonly seed: number
   private readonly world: World
@@ -81,12 +81,12 @@ class Run {
   private readonly sometimes: SituationTracker
   private readonly faults: FaultScheduler
   /** Whether the phase of faults is over. */
-  private over = false
+  private faultsEnded = false
   private readonly liveness: Violation[] = []
   private readonly expect: Readonly<Record<string, number>>
   private readonly until: readonly string[]
   private readonly observers: RunOptions['observers']
-  private isAgeing = false
+  private isInPrelude = false
   /** When the prelude ended, in virtual milliseconds. */
   private startMs = 0
 
@@ -114,13 +114,13 @@ class Run {
       idOf,
     })
     this.faults = new FaultScheduler(this.world, (finish) => this.awaitSettled(finish))
-    this.checks = new SafetyCheckRunner(this.world, lies(plan))
+    this.checks = new SafetyCheckRunner(this.world, corruptsDatagrams(plan))
     if (plan.ring) {
       this.owners = new SimulatedRing(this.world, plan.ring)
       this.ringCheck = new RingInvariantCheck(
         this.owners,
         this.checks.report,
-        isCalm(plan),
+        hasOnlyPlannedChanges(plan),
         !!plan.prelude,
       )
       this.owners.observe(this.ringCheck)
@@ -132,17 +132,17 @@ class Run {
 
   perform(): Outcome {
     const { plan, world } = this
-    if (plan.prelude === undefined) this.measure()
+    if (plan.prelude === undefined) this.startMeasuring()
     if (plan.start === 'empty') for (let i = 0; i < plan.clusters; i++) world.boot(i)
     try {
-      if (plan.prelude !== undefined) this.age(plan.prelude)
+      if (plan.prelude !== undefined) this.runPrelude(plan.prelude)
       plan.faults.forEach((fault, salt) => {
         this.faults.schedule({ ...fault, atMs: this.startMs + fault.atMs }, salt)
       })
-      this.pass(plan.durationMs)
+      this.advance(plan.durationMs)
       if (this.hasFound()) return this.outcome()
       this.heal()
-      this.judge()
+      this.checkLiveness()
     } catch (error) {
       const what = String(error)
       this.checks.report('S17', -1, -1, `threw ${what}`)
@@ -150,7 +150,7 @@ class Run {
     return this.outcome()
   }
 
-  private measure(): void {
+  private startMeasuring(): void {
     const { world } = this
     world.observe(this.measures)
     if (world.nodes <= 256) world.observe(this.sometimes)
@@ -158,24 +158,24 @@ class Run {
   }
 
   /** Plays the prelude with the safety checks on. Figures and reports cover only what follows it. */
-  private age(prelude: Prelude): void {
+  private runPrelude(prelude: Prelude): void {
     const { plan, world, owners, checks } = this
     world.observeAll(separationCheck(world, checks.report))
-    this.isAgeing = true
+    this.isInPrelude = true
     try {
-      playPrelude(world, prelude, (ms) => this.pass(ms))
-      const unmet = (): string[] => preludeUnrest(world, owners)
-      this.pass(settleBoundMs(world), () => unmet().length === 0)
+      playPrelude(world, prelude, (ms) => this.advance(ms))
+      const unmet = (): string[] => problemsAfterPrelude(world, owners)
+      this.advance(settleBoundMs(world), () => unmet().length === 0)
       for (const what of unmet()) {
         this.liveness.push({ check: 'L15', atMs: world.now, observer: -1, subject: -1, what })
       }
     } finally {
-      this.isAgeing = false
+      this.isInPrelude = false
       this.startMs = world.now
-      this.measure()
+      this.startMeasuring()
     }
     this.measures.skipTraffic()
-    this.ringCheck?.endPrelude(isCalm(plan))
+    this.ringCheck?.endPrelude(hasOnlyPlannedChanges(plan))
     const { loss = 0, lossUntilMs } = plan.network
     world.network.loss = loss
     if (lossUntilMs !== undefined) world.at(this.startMs + lossUntilMs, () => world.network.calm())
@@ -188,7 +188,7 @@ class Run {
     const longest =
       suspicionMult * suspicionMaxMult * Math.max(1, Math.log10(world.nodes)) * periodMs
     const look = (): void => {
-      if (this.over) return
+      if (this.faultsEnded) return
       if (world.now - measures.changedAtMs < 3 * longest) world.after(1_000_000, look)
       else finish()
     }
@@ -201,38 +201,38 @@ class Run {
   }
 
   /** Lets time pass, second by second. */
-  private pass(ms: number, until: () => boolean = () => false): void {
+  private advance(ms: number, until: () => boolean = () => false): void {
     const { world } = this
     const end = world.time + ms * 1_000
     while (world.time < end && !until() && !this.hasFound()) {
-      this.passSecond(Math.min(1_000, (end - world.time) / 1_000))
+      this.advanceSecond(Math.min(1_000, (end - world.time) / 1_000))
       this.checks.second()
       this.owners?.second()
       this.ringCheck?.second()
-      if (this.isAgeing) continue
+      if (this.isInPrelude) continue
       this.measures.second()
       if (world.nodes <= 256) this.sometimes.second()
     }
   }
 
   /** Lets up to a second pass; with a ring, in steps after which it is looked at. */
-  private passSecond(ms: number): void {
+  private advanceSecond(ms: number): void {
     const { world, ringCheck } = this
     if (ringCheck === undefined) return world.run(ms)
-    for (let left = ms; left > 0; left -= LOOK_MS) {
-      world.run(Math.min(left, LOOK_MS))
+    for (let left = ms; left > 0; left -= RING_CHECK_INTERVAL_MS) {
+      world.run(Math.min(left, RING_CHECK_INTERVAL_MS))
       ringCheck.sample()
     }
   }
 
   private heal(): void {
-    this.over = true
+    this.faultsEnded = true
     this.faults.heal()
     this.world.network.heal()
     this.sometimes.healed()
   }
 
-  private judge(): void {
+  private checkLiveness(): void {
     const { plan, world } = this
     const healedMs = world.now
     const boundMs = plan.settleMs > 0 ? plan.settleMs : settleBoundMs(world)
@@ -244,19 +244,19 @@ class Run {
       owned: -1,
     }
     const look = (): boolean => {
-      const now = restOf(world, this.owners)
+      const now = steadyStateConditions(world, this.owners)
       for (const rest of Object.keys(now) as SettleCondition[]) {
         if (!now[rest]) restedMs[rest] = -1
         else if (restedMs[rest] < 0) restedMs[rest] = world.now - healedMs
       }
       return Object.values(now).every(Boolean)
     }
-    this.pass(boundMs, look)
+    this.advance(boundMs, look)
     look()
     const crashMs = this.measures.detectionMs()
     let quiet = this.quiet()
     // Members of a ring may still compare their claims after a fault that has just ended.
-    for (let i = 1; i < TRIES_AT_REST && isLoaded(quiet); i++) quiet = this.quiet()
+    for (let i = 1; i < MAX_IDLE_MEASUREMENTS && isLoaded(quiet); i++) quiet = this.quiet()
     const { falseSuspects, falseDeaths } = this.measures
     const aftermath: RunSummary = {
       plan,
@@ -275,7 +275,7 @@ class Run {
     const report = (check: string, observer: number, subject: number, what: string): void => {
       this.liveness.push({ check, atMs: world.now, observer, subject, what })
     }
-    if (!lies(plan))
+    if (!corruptsDatagrams(plan))
       for (const check of LIVENESS)
         check.evaluate(aftermath, { world, report, decoder: this.checks.decoder })
     Object.assign(this.figures, {
@@ -293,11 +293,11 @@ class Run {
   private quiet(): Pick<RunSummary, 'restBytes' | 'quietBytes' | 'asleep'> {
     const { world } = this
     const up = world.running()
-    const seconds = (PERIODS_AT_REST * world.protocol.periodMs) / 1_000
+    const seconds = (IDLE_PERIODS * world.protocol.periodMs) / 1_000
     const count = (of: 'bytesSent' | 'probes'): number[] =>
       up.map((i) => (world.up(i) ? world.engine(i).counters[of] : 0))
     const [bytes, probes] = [count('bytesSent'), count('probes')]
-    this.pass(seconds * 1_000)
+    this.advance(seconds * 1_000)
     // A node that is leaving may end meanwhile: it is not counted any more.
     const stays = up.map((index) => world.up(index))
     const sent = count('bytesSent').reduce((sum, now, i) => sum + Math.max(0, now - bytes[i]), 0)
@@ -321,7 +321,7 @@ class Run {
       ...measures.figures,
       ...this.ringCheck?.figures,
     }
-    const gates = gatesBroken(figures, this.expect, world.now)
+    const gates = gateViolations(figures, this.expect, world.now)
     return {
       plan,
       seed,

@@ -2,11 +2,11 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import { TEST } from './module-run.js'
 import { perform } from './perform.js'
-import { workOff } from './worker-pool.js'
+import { runJobs } from './worker-pool.js'
 
 /** The most runs that are tried to shrink one plan. */
-const RUNS_MAX = 400
-const NODES_LEAST = 2
+const MAX_RUNS = 400
+const MIN_NODES = 2
 
 /** A smaller plan that still fails the same check. */
 export interface Shrunk {
@@ -26,14 +26,14 @@ export async function shrink(
   /** For a `gate`: the upper bounds of the figures. */
   expect?: Readonly<Record<string, number>>,
 ): Promise<Shrunk> {
-  const search = new Search(plan, seed, check, expect)
+  const search = new PlanShrinker(plan, seed, check, expect)
   await search.begin()
   let before: Plan | undefined
   while (before !== search.best) {
     before = search.best
     await dropFaults(search)
     // The code of a user's simulation knows how many processes there are.
-    for (const nodes of plan.module === undefined ? fewer(search.best.nodes) : []) {
+    for (const nodes of plan.module === undefined ? smallerNodeCounts(search.best.nodes) : []) {
       if (await search.attempt(withNodes(search.best, nodes))) break
     }
     while (await search.attempt(shorter(search.best)));
@@ -43,7 +43,7 @@ export async function shrink(
 }
 
 /** The smallest plan that failed so far. */
-class Search {
+class PlanShrinker {
   best: Plan
   runs = 0
   private what: string | undefined
@@ -70,7 +70,7 @@ class Search {
 
   /** Runs a candidate. True if it fails the same check: it is then the best plan. */
   async attempt(candidate: Plan | undefined): Promise<boolean> {
-    if (candidate === undefined || this.runs >= RUNS_MAX) return false
+    if (candidate === undefined || this.runs >= MAX_RUNS) return false
     this.runs++
     const failure = await this.failureOf(candidate)
     if (failure === undefined || (this.what !== undefined && failure !== this.what)) return false
@@ -80,7 +80,10 @@ class Search {
 
   /** What the check says of a run, without its numbers; undefined: it does not fail. */
   private async failureOf(plan: Plan): Promise<string | undefined> {
-    const found = plan.module === undefined ? await this.violations(plan) : await this.apart(plan)
+    const found =
+      plan.module === undefined
+        ? await this.violations(plan)
+        : await this.violationsInFreshWorker(plan)
     const failure = found.find(({ check }) => check === this.check)
     return failure?.what.split('\n', 1)[0].replaceAll(/\d+/g, '#')
   }
@@ -91,11 +94,11 @@ class Search {
   }
 
   /** The first violation of a user's simulation, whose modules are loaded anew. */
-  private async apart(plan: Plan): Promise<readonly Violation[]> {
+  private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
     const found: Violation[] = []
     const { seed, expect = {} } = this
     const options = { jobs: 1, wallMs: Infinity, stop: new AbortController().signal, apart: true }
-    await workOff([{ plan, seed, expect }], options, ({ first }) => {
+    await runJobs([{ plan, seed, expect }], options, ({ first }) => {
       if (first !== undefined) found.push(first)
     })
     return found
@@ -106,7 +109,7 @@ class Search {
  * Leaves out groups of faults where the plan still fails without them: first all, then halves, quarters,
  * and so on down to single ones.
  */
-async function dropFaults(search: Search): Promise<void> {
+async function dropFaults(search: PlanShrinker): Promise<void> {
   for (let size = search.best.faults.length; size >= 1; size >>= 1) {
     let at = 0
     while (at < search.best.faults.length) {
@@ -117,9 +120,9 @@ async function dropFaults(search: Search): Promise<void> {
 }
 
 /** Numbers of nodes to try, the fewest first. */
-function fewer(nodes: number): number[] {
-  const tries = [NODES_LEAST, 3, 4, 5, 6, 8, nodes >> 1, nodes - 1]
-  return [...new Set(tries)].filter((count) => count >= NODES_LEAST && count < nodes)
+function smallerNodeCounts(nodes: number): number[] {
+  const tries = [MIN_NODES, 3, 4, 5, 6, 8, nodes >> 1, nodes - 1]
+  return [...new Set(tries)].filter((count) => count >= MIN_NODES && count < nodes)
 }
 
 /** The same plan with fewer nodes. Faults that concern only nodes which are left out are dropped. */
@@ -137,10 +140,10 @@ function withNodes(plan: Plan, nodes: number): Plan {
       groups,
     }
   })
-  const somebody = (fault: Fault): boolean => {
+  const hasTargets = (fault: Fault): boolean => {
     return [fault.nodes, fault.from, fault.to].every((list) => list?.length !== 0)
   }
-  return { ...plan, nodes, faults: faults.filter(somebody) }
+  return { ...plan, nodes, faults: faults.filter(hasTargets) }
 }
 
 /**

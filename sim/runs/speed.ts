@@ -44,7 +44,7 @@ export interface Speed {
 
 const CYCLE_US = 1_000_000
 /** The machine's speed is measured this many times in a workload, each time over some cycles. */
-const PARTS = 10
+const CALIBRATIONS = 10
 const CYCLES = 10
 
 function cpuSeconds(): number {
@@ -58,7 +58,7 @@ function cpuSeconds(): number {
  */
 export function speedOf(workload: Workload): Speed {
   const { name, nodes, crashes, seconds } = workload
-  const machine = new Averaging()
+  const machine = new AveragingBenchmark()
   const world = new World({ nodes, protocol: { periodMs: WORKLOAD_PERIOD_MS } })
   const checks = new SafetyCheckRunner(world, false)
   const before = cpuSeconds()
@@ -66,7 +66,7 @@ export function speedOf(workload: Workload): Speed {
     if (second === 2) for (let i = 0; i < crashes; i++) world.crash(i)
     world.run(1_000)
     checks.second()
-    if (second % Math.ceil(seconds / PARTS) === 0) machine.run(CYCLES)
+    if (second % Math.ceil(seconds / CALIBRATIONS) === 0) machine.run(CYCLES)
   }
   checks.end()
   const cpu = cpuSeconds() - before - machine.cpu
@@ -82,7 +82,7 @@ export function speedOf(workload: Workload): Speed {
  * The event engine alone, with the averaging protocol that PeerSim is measured with: each of some nodes
  * exchanges its value with a random other one each cycle.
  */
-export class Averaging {
+export class AveragingBenchmark {
   private readonly wheel = new TimingWheel()
   private readonly values: Float64Array
   private state = 1

@@ -4,7 +4,7 @@ import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 import type { World } from '../world/world.js'
 
 /** Which conditions of rest are met now, among the nodes that are up and are not leaving. */
-export function restOf(
+export function steadyStateConditions(
   world: World,
   owners: SimulatedRing | undefined,
 ): Record<SettleCondition, boolean> {
@@ -28,8 +28,8 @@ export function restOf(
 }
 
 /** L15: what distinguishes the cluster from a new one at rest, after a prelude. */
-export function preludeUnrest(world: World, owners: SimulatedRing | undefined): string[] {
-  const unmet = Object.entries(restOf(world, owners)).filter(([, isMet]) => !isMet)
+export function problemsAfterPrelude(world: World, owners: SimulatedRing | undefined): string[] {
+  const unmet = Object.entries(steadyStateConditions(world, owners)).filter(([, isMet]) => !isMet)
   const ring = owners?.all() ?? []
   // A single member cannot tell the death of its only peer from a partition.
   const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)

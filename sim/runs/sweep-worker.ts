@@ -1,13 +1,13 @@
 import { parentPort } from 'node:worker_threads'
-import { sweepAfterLoading, type Swept, type Work } from './sweep.js'
+import { sweepAfterLoading, type RunSummary, type SweepJob } from './sweep.js'
 
 /** What a thread of a sweep tells: that it waits for work, that a run begins, and what came of it. */
-export type WorkerTold = 'ready' | 'begins' | Swept
+export type SweepWorkerMessage = 'ready' | 'begins' | RunSummary
 
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window
-const tell = (told: WorkerTold): void => parentPort?.postMessage(told)
+const post = (told: SweepWorkerMessage): void => parentPort?.postMessage(told)
 
-parentPort?.on('message', (work: Work) => {
-  void sweepAfterLoading(work, () => tell('begins')).then(tell)
+parentPort?.on('message', (work: SweepJob) => {
+  void sweepAfterLoading(work, () => post('begins')).then(post)
 })
-tell('ready')
+post('ready')

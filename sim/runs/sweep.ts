@@ -1,13 +1,13 @@
 import type { Violation } from '../checks/index.js'
 import type { Plan } from '../plans/plan.js'
 import type { Budget } from '../scenarios/scenario.js'
-import type { Spent } from './budget.js'
+import type { BudgetResult } from './budget.js'
 import { simulationOf } from './module-run.js'
 import { perform } from './perform.js'
 import { tokenOf, type Verdict } from './outcome.js'
 
 /** What a sweep keeps of one run. */
-export interface Swept {
+export interface RunSummary {
   readonly seed: number
   readonly verdict: Verdict
   readonly hash: string
@@ -34,27 +34,27 @@ export interface SweepReport {
   /** Upper bounds of figures, of each run and over all runs. Files of the first build have no `expect`. */
   readonly expect?: Readonly<Record<string, number>>
   readonly budget: Budget
-  readonly runs: readonly Swept[]
+  readonly runs: readonly RunSummary[]
 }
 
 /** What came of a sweep beside its runs. A single shard has too few of them for its budget and situations. */
-export interface Judged {
+export interface SweepEvaluation {
   /** Situations that it should have met. */
   readonly unmet: readonly string[]
-  readonly spent: readonly Spent[]
+  readonly spent: readonly BudgetResult[]
   /** How many runs were asked for. */
   readonly wanted: number
 }
 
 /** A run of a sweep that has failed. */
-export type Failed = Swept & Required<Pick<Swept, 'first' | 'token'>>
+export type FailedRun = RunSummary & Required<Pick<RunSummary, 'first' | 'token'>>
 
 /** The failed runs of a sweep, by the check that failed first. */
-export function failedOf({
+export function failedRunsByCheck({
   runs,
-}: Pick<SweepReport, 'runs'>): ReadonlyMap<string, readonly Failed[]> {
-  const checks = new Map<string, Failed[]>()
-  for (const run of runs.filter((one): one is Failed => one.first !== undefined)) {
+}: Pick<SweepReport, 'runs'>): ReadonlyMap<string, readonly FailedRun[]> {
+  const checks = new Map<string, FailedRun[]>()
+  for (const run of runs.filter((one): one is FailedRun => one.first !== undefined)) {
     const { check } = run.first
     checks.set(check, [...(checks.get(check) ?? []), run])
   }
@@ -66,7 +66,7 @@ export async function sweepOne(
   plan: Plan,
   seed: number,
   expect: Readonly<Record<string, number>>,
-): Promise<Swept> {
+): Promise<RunSummary> {
   const outcome = await perform(plan, seed, { expect })
   const { verdict, hash, virtualMs, events, met, figures, violations } = outcome
   const [first] = violations
@@ -83,7 +83,7 @@ export async function sweepOne(
 }
 
 /** One run, as it is given to a worker thread. */
-export interface Work {
+export interface SweepJob {
   readonly plan: Plan
   readonly seed: number
   readonly expect: Readonly<Record<string, number>>
@@ -94,9 +94,9 @@ export interface Work {
  * longer than one.
  */
 export async function sweepAfterLoading(
-  { plan, seed, expect }: Work,
+  { plan, seed, expect }: SweepJob,
   begins: () => void,
-): Promise<Swept> {
+): Promise<RunSummary> {
   if (plan.module !== undefined) await simulationOf(plan.module)
   begins()
   return sweepOne(plan, seed, expect)

@@ -37,7 +37,7 @@ export function compareTwins(outcome: Outcome): Twins {
     protocol: { ...plan.protocol, watches: 0, probeOrder: 'round-robin' },
   }
   const { story } = run(apart, seed)
-  if (plan.faults.some(({ kind }) => kind === 'step') && !remembersClocks(plan)) {
+  if (plan.faults.some(({ kind }) => kind === 'step') && !startsProcesses(plan)) {
     const still = run({ ...apart, faults: plan.faults.map(withoutStep) }, seed)
     compare('S23', still.story === story, 'setting a wall clock has changed who holds what')
   }
@@ -63,7 +63,7 @@ export function withTwins(outcome: Outcome): Outcome {
 /**
  * Whether a process starts during the run: its incarnation comes from its wall clock, so steps matter.
  */
-function remembersClocks(plan: Plan): boolean {
+function startsProcesses(plan: Plan): boolean {
   return plan.faults.some(({ kind }) => ['restart', 'takeover', 'join'].includes(kind))
 }
 

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import { encodeToken } from './token.js'
-import type { WorkerTold } from './sweep-worker.js'
-import { sweepOne, type Swept, type Work } from './sweep.js'
+import type { SweepWorkerMessage } from './sweep-worker.js'
+import { sweepOne, type RunSummary, type SweepJob } from './sweep.js'
 
 /** How runs are performed. */
 export interface PoolOptions {
@@ -15,17 +15,17 @@ export interface PoolOptions {
 }
 
 /** A user's simulation that is not loaded after this time counts as one that never ends. */
-const LOADED_MS = 30_000
+const LOAD_TIMEOUT_MS = 30_000
 
 /** Performs runs, in any order; stops early when aborted. */
-export async function workOff(
-  works: Iterable<Work>,
+export async function runJobs(
+  sweepJobs: Iterable<SweepJob>,
   options: PoolOptions,
-  done: (swept: Swept) => void,
+  done: (swept: RunSummary) => void,
 ): Promise<void> {
   const { jobs, wallMs, stop, apart } = options
   if (jobs === 1 && wallMs === Infinity && !apart) {
-    for (const { plan, seed, expect } of works) {
+    for (const { plan, seed, expect } of sweepJobs) {
       if (stop.aborted) return
       done(await sweepOne(plan, seed, expect))
       // An interrupt is noticed only when the event loop turns.
@@ -33,21 +33,21 @@ export async function workOff(
     }
     return
   }
-  const queue = works[Symbol.iterator]()
-  await Promise.all(Array.from({ length: jobs }, () => thread(queue, options, done)))
+  const queue = sweepJobs[Symbol.iterator]()
+  await Promise.all(Array.from({ length: jobs }, () => runWorker(queue, options, done)))
 }
 
 /** Works in a thread, and in a fresh one after a run that did not end in time, or with `apart`. */
-async function thread(
-  queue: Iterator<Work>,
+async function runWorker(
+  queue: Iterator<SweepJob>,
   { wallMs, stop, apart }: PoolOptions,
-  done: (swept: Swept) => void,
+  done: (swept: RunSummary) => void,
 ): Promise<void> {
-  for (let goesOn = true; goesOn;) {
+  for (let hasMoreWork = true; hasMoreWork;) {
     const worker = new Worker(new URL('./sweep-worker.js', import.meta.url))
-    goesOn = await new Promise<boolean>((resolve, reject) => {
+    hasMoreWork = await new Promise<boolean>((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined
-      let running: Work | undefined
+      let running: SweepJob | undefined
       const end = (isAgain: boolean): void => {
         clearTimeout(timer)
         void worker.terminate().then(() => resolve(isAgain), reject)
@@ -58,9 +58,9 @@ async function thread(
         if (work === undefined) return end(false)
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window
         worker.postMessage(work)
-        endAfter(work, Math.max(wallMs, LOADED_MS))
+        endAfter(work, Math.max(wallMs, LOAD_TIMEOUT_MS))
       }
-      const endAfter = (work: Work, ms: number): void => {
+      const endAfter = (work: SweepJob, ms: number): void => {
         const late = (): void => {
           running = undefined
           done(unfinished(work, `still running after ${ms / 1_000} s`))
@@ -68,12 +68,12 @@ async function thread(
         }
         if (wallMs < Infinity) timer = setTimeout(late, ms)
       }
-      worker.on('message', (told: WorkerTold) => {
+      worker.on('message', (message: SweepWorkerMessage) => {
         clearTimeout(timer)
-        if (told === 'begins') return endAfter(running as Work, wallMs)
+        if (message === 'begins') return endAfter(running as SweepJob, wallMs)
         running = undefined
-        if (told !== 'ready') done(told)
-        if (told !== 'ready' && apart) end(true)
+        if (message !== 'ready') done(message)
+        if (message !== 'ready' && apart) end(true)
         else next()
       })
       worker.on('error', reject)
@@ -89,7 +89,7 @@ async function thread(
 }
 
 /** What is known of a run that did not come to its end. */
-function unfinished({ plan, seed, expect }: Work, what: string): Swept {
+function unfinished({ plan, seed, expect }: SweepJob, what: string): RunSummary {
   const first = { check: 'wall', atMs: 0, observer: -1, subject: -1, what }
   const token = encodeToken({ plan, seed, check: 'wall', hash: '', expect })
   const nothing = { hash: '', virtualMs: 0, events: 0, met: [], figures: {} }

@@ -1,5 +1,5 @@
 import type { ResolvedFault } from '../scenarios/fault-spec.js'
-import type { Guest } from './user-process.js'
+import type { UserProcess } from './user-process.js'
 
 /** Calls a user's callback with arguments that are already bound. */
 export type Call = () => unknown
@@ -16,15 +16,15 @@ interface Registration {
   replace(): void
 }
 
-const CALL_WAYS = ['slow', 'throw', 'reject', 'thenable', 'hang']
+const CALL_FAULT_MODES = ['slow', 'throw', 'reject', 'thenable', 'hang']
 
 /** Applies the `misbehave` faults of one node to the callbacks of its current process. */
-export class Misbehaviour {
-  private readonly current: () => Guest
+export class CallbackFaultInjector {
+  private readonly current: () => UserProcess
   private readonly active = new Set<ActiveFault>()
-  private readonly registrations = new WeakMap<Guest, Set<Registration>>()
+  private readonly registrations = new WeakMap<UserProcess, Set<Registration>>()
 
-  constructor(current: () => Guest) {
+  constructor(current: () => UserProcess) {
     this.current = current
   }
 
@@ -46,7 +46,7 @@ export class Misbehaviour {
 
   /** Calls a callback, and misbehaves in its place if an active fault selects the call. */
   call(group: string, call: Call): unknown {
-    const picked = this.pick([group], CALL_WAYS)
+    const picked = this.pick([group], CALL_FAULT_MODES)
     if (picked === undefined) return call()
     const { how, active } = picked
     if (how === 'thenable') return lazyThenable(call)
@@ -96,17 +96,17 @@ export class Misbehaviour {
 
   private pick(
     groups: readonly string[],
-    ways: readonly string[],
+    modes: readonly string[],
     faults: Iterable<ActiveFault> = this.active,
   ): { readonly how: string; readonly active: ActiveFault } | undefined {
     for (const active of faults) {
       const { fault } = active
       const wanted = fault.word('how')
       if (!['all', ...groups].includes(fault.word('callbacks'))) continue
-      if (![...ways, 'mixed'].includes(wanted) || this.draw() >= fault.number('rate')) continue
+      if (![...modes, 'mixed'].includes(wanted) || this.draw() >= fault.number('rate')) continue
       return {
         active,
-        how: wanted === 'mixed' ? ways[Math.floor(this.draw() * ways.length)] : wanted,
+        how: wanted === 'mixed' ? modes[Math.floor(this.draw() * modes.length)] : wanted,
       }
     }
     return undefined

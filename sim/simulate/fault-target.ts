@@ -4,16 +4,16 @@ import type { ResolvedFault } from '../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../scenarios/program-faults.js'
 import type { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
-import type { GuestWorld } from './user-process-world.js'
+import type { UserProcessWorld } from './user-process-world.js'
 
 /** How long after its end a process is started again, as by a supervisor, in virtual milliseconds. */
 const RESTART_MS = 5_000
 
 /** What the faults of a plan do to the processes of a user's simulation. */
-export class Chaos implements FaultyWorld, FaultablePrograms {
-  private readonly world: GuestWorld
+export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
+  private readonly world: UserProcessWorld
 
-  constructor(world: GuestWorld) {
+  constructor(world: UserProcessWorld) {
     this.world = world
   }
 
@@ -55,7 +55,7 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
 
   crash(index: number): void {
     this.world.crash(index)
-    this.supervise(index)
+    this.scheduleRestart(index)
   }
 
   /** Nothing is lost: what a user's process writes to its disk is synced at once. */
@@ -65,7 +65,7 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
 
   kill(index: number): void {
     this.world.kill(index)
-    this.supervise(index)
+    this.scheduleRestart(index)
   }
 
   refuse(index: number): void {
@@ -91,7 +91,7 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
   /** Its cluster hands over its slots, and leaves. */
   withdraw(index: number): void {
     void this.world.guest(index).cluster?.leave()
-    this.supervise(index)
+    this.scheduleRestart(index)
   }
 
   leave(index: number): void {
@@ -131,7 +131,7 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
   }
 
   misbehave(index: number, fault: ResolvedFault): () => void {
-    return this.world.misbehaviours[index].begin(fault)
+    return this.world.callbackFaults[index].begin(fault)
   }
 
   weight(index: number, fault: ResolvedFault): () => void {
@@ -149,11 +149,11 @@ export class Chaos implements FaultyWorld, FaultablePrograms {
   }
 
   /** A process that was ended, or has left, is started again after a while. */
-  private supervise(index: number): void {
+  private scheduleRestart(index: number): void {
     const { world } = this
-    const life = world.guest(index)
+    const instance = world.guest(index)
     world.at(world.now + RESTART_MS, () => {
-      if (world.guest(index) === life) world.start(index, 'kept')
+      if (world.guest(index) === instance) world.start(index, 'kept')
     })
   }
 }

@@ -1,20 +1,20 @@
 import type { EventEmitter } from 'node:events'
 import type { Cluster, ClusterRing } from '../../lib/cluster/index.js'
 import type { AnyFunction } from './global-replacements.js'
-import type { Misbehaviour } from './callback-fault-injector.js'
+import type { CallbackFaultInjector } from './callback-fault-injector.js'
 import { CARRIER_HOOKS, intercept, wrapCarrier } from './interception.js'
 
 /** Listeners of the checks, which never misbehave. */
 export const TRUSTED_LISTENERS: WeakSet<object> = new WeakSet()
 
 /** Passes the callbacks that a program registers with a cluster through `misbehaviour`. */
-export function injectIntoCluster(cluster: Cluster, misbehaviour: Misbehaviour): void {
+export function injectIntoCluster(cluster: Cluster, misbehaviour: CallbackFaultInjector): void {
   injectIntoListeners(cluster, misbehaviour)
   injectIntoHandlers(cluster, 'handle', misbehaviour)
 }
 
 /** Passes the callbacks that a program registers with a ring through `misbehaviour`. */
-export function injectIntoRing(ring: ClusterRing, misbehaviour: Misbehaviour): void {
+export function injectIntoRing(ring: ClusterRing, misbehaviour: CallbackFaultInjector): void {
   injectIntoListeners(ring, misbehaviour)
   injectIntoHandlers(ring, 'handle', misbehaviour)
   intercept(ring, 'carry', (carry, carrier) => {
@@ -40,7 +40,11 @@ export function injectIntoRing(ring: ClusterRing, misbehaviour: Misbehaviour): v
   }
 }
 
-function injectIntoHandlers(target: object, method: string, misbehaviour: Misbehaviour): void {
+function injectIntoHandlers(
+  target: object,
+  method: string,
+  misbehaviour: CallbackFaultInjector,
+): void {
   intercept(target, method, (add, name, handler, ...rest) => {
     const faulty = faultyCallback('handlers', handler, misbehaviour)
     return misbehaviour.register(['handlers'], () => add(name, faulty, ...rest))
@@ -48,7 +52,7 @@ function injectIntoHandlers(target: object, method: string, misbehaviour: Misbeh
 }
 
 /** gyre reads the listeners for each event, so wrapping them there leaves `off` and `once` intact. */
-function injectIntoListeners(emitter: object, misbehaviour: Misbehaviour): void {
+function injectIntoListeners(emitter: object, misbehaviour: CallbackFaultInjector): void {
   intercept(emitter, 'rawListeners', (rawListeners: EventEmitter['rawListeners'], event) => {
     return (rawListeners(event) as AnyFunction[]).map((listener) => {
       if (TRUSTED_LISTENERS.has(listener)) return listener
@@ -57,6 +61,10 @@ function injectIntoListeners(emitter: object, misbehaviour: Misbehaviour): void 
   })
 }
 
-function faultyCallback(group: string, real: AnyFunction, misbehaviour: Misbehaviour): AnyFunction {
+function faultyCallback(
+  group: string,
+  real: AnyFunction,
+  misbehaviour: CallbackFaultInjector,
+): AnyFunction {
   return (...args) => misbehaviour.call(group, () => real(...args))
 }

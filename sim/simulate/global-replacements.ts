@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import { SimError } from '../plans/sim-error.js'
-import { surrounding, type Surrounding } from './process-context.js'
+import { currentContext, type ProcessContext } from './process-context.js'
 
 // What stands in for the globals of Node in the code of simulated processes. Each of these is given the real
 // function, for all other code.
@@ -49,16 +49,20 @@ export type Callback = (...args: unknown[]) => void
 export type AnyFunction = (...args: any[]) => any
 
 /** `leastMs`: with Node, a time-out of 0 takes 1 ms. */
-export function timeout(real: AnyFunction, isRepeated: boolean, leastMs: number = 1): AnyFunction {
+export function virtualTimeout(
+  real: AnyFunction,
+  isRepeated: boolean,
+  minMs: number = 1,
+): AnyFunction {
   return function (callback: Callback, ms: number = 0, ...args: unknown[]) {
-    const own = surrounding()
-    if (own === undefined) return real(callback, ms, ...args)
-    const waitMs = Math.max(leastMs, ms)
+    const context = currentContext()
+    if (context === undefined) return real(callback, ms, ...args)
+    const waitMs = Math.max(minMs, ms)
     // As with Node, it runs in the context in which it was set: that of an `AsyncLocalStorage`, and ours.
     const call = AsyncResource.bind(callback)
     return new VirtualTimer(() => {
       const next = (): (() => void) => {
-        return own.after(waitMs, () => {
+        return context.after(waitMs, () => {
           if (isRepeated) cancel = next()
           call(...args)
         })
@@ -69,15 +73,15 @@ export function timeout(real: AnyFunction, isRepeated: boolean, leastMs: number 
   }
 }
 
-export function clearing(real: AnyFunction): AnyFunction {
+export function virtualClear(real: AnyFunction): AnyFunction {
   return (timer: unknown) => (timer instanceof VirtualTimer ? void timer.close() : real(timer))
 }
 
 /** `setTimeout` of `node:timers/promises`. */
-export function pausing(real: AnyFunction, leastMs: number = 1): AnyFunction {
+export function virtualSleep(real: AnyFunction, minMs: number = 1): AnyFunction {
   return (ms: number = 0, value?: unknown, options: { signal?: AbortSignal } = {}) => {
-    const own = surrounding()
-    if (own === undefined) return real(ms, value, options)
+    const context = currentContext()
+    if (context === undefined) return real(ms, value, options)
     return new Promise((resolve, reject) => {
       const { signal } = options
       const abort = (): void => {
@@ -86,7 +90,7 @@ export function pausing(real: AnyFunction, leastMs: number = 1): AnyFunction {
       }
       if (signal?.aborted) return reject(abortError(signal))
       signal?.addEventListener('abort', abort)
-      const cancel = own.after(Math.max(leastMs, ms), () => {
+      const cancel = context.after(Math.max(minMs, ms), () => {
         signal?.removeEventListener('abort', abort)
         resolve(value)
       })
@@ -101,37 +105,40 @@ function abortError(signal: AbortSignal | undefined): Error {
 }
 
 /** `setInterval` of `node:timers/promises`. */
-export function beating(real: AnyFunction, wait: AnyFunction): AnyFunction {
+export function virtualIntervalIterator(real: AnyFunction, wait: AnyFunction): AnyFunction {
   const beats = async function* (ms?: number, value?: unknown, options?: object): AsyncGenerator {
     for (;;) yield await wait(ms, value, options)
   }
-  return (...args) => (surrounding() === undefined ? real(...args) : beats(...args))
+  return (...args) => (currentContext() === undefined ? real(...args) : beats(...args))
 }
 
 /** Random bytes: the same for each run with the same seed. */
-export function fill<T extends ArrayBufferView>(view: T, own: Surrounding): T {
+export function fillRandom<T extends ArrayBufferView>(view: T, context: ProcessContext): T {
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
-  for (let at = 0; at < bytes.length; at++) bytes[at] = own.random() >>> 24
+  for (let at = 0; at < bytes.length; at++) bytes[at] = context.random() >>> 24
   return view
 }
 
 /** Ending the real process would end the simulation, and all others of a sweep. */
-export function exiting(real: AnyFunction): AnyFunction {
+export function forbiddenExit(real: AnyFunction): AnyFunction {
   return (code) => {
-    const own = surrounding()
-    if (own === undefined) return real.call(process, code)
-    throw new SimError('USAGE', `${own.name} calls process.exit: in a simulation use world.kill`)
+    const context = currentContext()
+    if (context === undefined) return real.call(process, code)
+    throw new SimError(
+      'USAGE',
+      `${context.name} calls process.exit: in a simulation use world.kill`,
+    )
   }
 }
 
 /** `process.hrtime`, with `bigint`. */
-export function ticking(real: typeof process.hrtime): typeof process.hrtime {
+export function virtualHrtime(real: typeof process.hrtime): typeof process.hrtime {
   const bigint = (): bigint => {
-    const own = surrounding()
-    return own === undefined ? real.bigint() : BigInt(Math.round(own.now() * 1e6))
+    const context = currentContext()
+    return context === undefined ? real.bigint() : BigInt(Math.round(context.now() * 1e6))
   }
   const pair = (since?: [number, number]): [number, number] => {
-    if (surrounding() === undefined) return real(since)
+    if (currentContext() === undefined) return real(since)
     const [seconds, nanos] = since ?? [0, 0]
     const passed = bigint() - BigInt(seconds) * 1_000_000_000n - BigInt(nanos)
     return [Number(passed / 1_000_000_000n), Number(passed % 1_000_000_000n)]
@@ -140,20 +147,20 @@ export function ticking(real: typeof process.hrtime): typeof process.hrtime {
 }
 
 /** A real socket would take real time, while the simulation runs on. */
-export function forbidden(what: string, real: AnyFunction): AnyFunction {
+export function forbiddenSocketCall(what: string, real: AnyFunction): AnyFunction {
   return function (this: unknown, ...args: unknown[]) {
-    const own = surrounding()
-    if (own === undefined) return real.apply(this, args)
+    const context = currentContext()
+    if (context === undefined) return real.apply(this, args)
     throw new SimError(
       'USAGE',
-      `${own.name} uses a real socket (${what}): in a simulation use fetch, or the cluster's messages`,
+      `${context.name} uses a real socket (${what}): in a simulation use fetch, or the cluster's messages`,
     )
   }
 }
 
 /** `Date`, but without arguments it is now, in the process whose code runs. */
-export function dating(RealDate: DateConstructor): DateConstructor {
-  const nowMs = (): number => surrounding()?.wallMs() ?? RealDate.now()
+export function virtualDate(RealDate: DateConstructor): DateConstructor {
+  const nowMs = (): number => currentContext()?.wallMs() ?? RealDate.now()
   return new Proxy(RealDate, {
     get: (target, key) => (key === 'now' ? nowMs : Reflect.get(target, key)),
     apply: () => new RealDate(nowMs()).toString(),
@@ -163,13 +170,13 @@ export function dating(RealDate: DateConstructor): DateConstructor {
   })
 }
 
-export function abortAfter(real: typeof AbortSignal.timeout): typeof AbortSignal.timeout {
+export function virtualAbortTimeout(real: typeof AbortSignal.timeout): typeof AbortSignal.timeout {
   return (ms) => {
-    const own = surrounding()
-    if (own === undefined) return real.call(AbortSignal, ms)
+    const context = currentContext()
+    if (context === undefined) return real.call(AbortSignal, ms)
     const control = new AbortController()
     const why = new DOMException('The operation was aborted due to timeout', 'TimeoutError')
-    own.after(
+    context.after(
       ms,
       AsyncResource.bind(() => control.abort(why)),
     )
@@ -177,11 +184,11 @@ export function abortAfter(real: typeof AbortSignal.timeout): typeof AbortSignal
   }
 }
 
-export function uuid(real: AnyFunction): AnyFunction {
+export function virtualUuid(real: AnyFunction): AnyFunction {
   return (...args: unknown[]) => {
-    const own = surrounding()
-    if (own === undefined) return real(...args)
-    const bytes = fill(Buffer.alloc(16), own)
+    const context = currentContext()
+    if (context === undefined) return real(...args)
+    const bytes = fillRandom(Buffer.alloc(16), context)
     // Version 4, variant 1 (RFC 9562 §5.4).
     bytes[6] = (bytes[6] & 0x0f) | 0x40
     bytes[8] = (bytes[8] & 0x3f) | 0x80
@@ -190,7 +197,7 @@ export function uuid(real: AnyFunction): AnyFunction {
 }
 
 /** How the process whose code is running joins. */
-export function joining(): ((options: ClusterOptions) => Promise<Cluster>) | undefined {
-  const own = surrounding()
-  return own === undefined ? undefined : (options) => own.join(options)
+export function currentJoinFunction(): ((options: ClusterOptions) => Promise<Cluster>) | undefined {
+  const context = currentContext()
+  return context === undefined ? undefined : (options) => context.join(options)
 }

@@ -7,22 +7,22 @@ import {
   type MemberIndex,
 } from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
-import type { EngineWorld } from './observed-world.js'
+import type { ObservedWorld } from './observed-world.js'
 
 /**
  * The engine of a cluster in a user's test. It reports to the observers of the world just as the engines
  * of `World` do, so that the same checks can run.
  */
-export class WatchedEngine extends SwimNode {
-  private readonly world: EngineWorld
+export class ObservedEngine extends SwimNode {
+  private readonly world: ObservedWorld
   private readonly index: number
 
-  constructor(options: SwimNodeOptions, world: EngineWorld, index: number) {
-    const outbox = new WatchedOutbox(options.outbox, world, index)
+  constructor(options: SwimNodeOptions, world: ObservedWorld, index: number) {
+    const outbox = new ObservedOutbox(options.outbox, world, index)
     super({ ...options, directory: world.directory, outbox })
     this.world = world
     this.index = index
-    world.began(index, this, options)
+    world.engineStarted(index, this, options)
   }
 
   override receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): number {
@@ -56,12 +56,12 @@ export class WatchedEngine extends SwimNode {
 }
 
 /** Passes the output of an engine on to its driver, and reports it to the observers. */
-class WatchedOutbox implements Outbox {
+class ObservedOutbox implements Outbox {
   private readonly outbox: Outbox
-  private readonly world: EngineWorld
+  private readonly world: ObservedWorld
   private readonly index: number
 
-  constructor(outbox: Outbox, world: EngineWorld, index: number) {
+  constructor(outbox: Outbox, world: ObservedWorld, index: number) {
     this.outbox = outbox
     this.world = world
     this.index = index
@@ -76,17 +76,17 @@ class WatchedOutbox implements Outbox {
     this.outbox.send(to, bytes, length)
   }
 
-  streamPing(slot: MemberIndex, sequence: number): void {
-    this.outbox.streamPing(slot, sequence)
+  streamPing(member: MemberIndex, sequence: number): void {
+    this.outbox.streamPing(member, sequence)
   }
 
-  sync(slot: MemberIndex): void {
-    this.outbox.sync(slot)
+  sync(member: MemberIndex): void {
+    this.outbox.sync(member)
   }
 
-  changed(slot: MemberIndex, from: Standing, to: Standing): void {
-    this.world.changed(this.index, slot, from, to)
-    this.outbox.changed(slot, from, to)
+  changed(member: MemberIndex, from: Standing, to: Standing): void {
+    this.world.changed(this.index, member, from, to)
+    this.outbox.changed(member, from, to)
   }
 
   message(from: MemberIndex, bytes: Uint8Array): void {

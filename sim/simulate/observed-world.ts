@@ -16,7 +16,7 @@ import { AddressTable, endpointAt } from '../world/address-table.js'
 import { SimulationKernel } from '../world/simulation-kernel.js'
 
 /** The engine that runs in a process, and what it was made with. */
-interface Running {
+interface RunningEngine {
   readonly engine: SwimNode
   readonly protocol: ProtocolOptions
 }
@@ -25,7 +25,7 @@ interface Running {
  * Shows the engines of the clusters in a user's test to the checks, by the index of their process, which
  * is also their slot in all tables.
  */
-export abstract class EngineWorld extends SimulationKernel implements CheckedWorld {
+export abstract class ObservedWorld extends SimulationKernel implements CheckedWorld {
   readonly startedTogether = false
   /** @internal */
   readonly directory: Directory = new Directory(true)
@@ -34,7 +34,7 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
   private readonly ids: (string | undefined)[] = []
   /** The name of the cluster that each process has joined. */
   private readonly clusters: (string | undefined)[] = []
-  private readonly engines: (Running | undefined)[] = []
+  private readonly engines: (RunningEngine | undefined)[] = []
 
   protected constructor(options: ConstructorParameters<typeof SimulationKernel>[0]) {
     super(options)
@@ -46,19 +46,19 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
    * tell it apart: another process has this id, or it has joined before under another id or in another
    * cluster.
    */
-  protected introduce(index: number, id: string, cluster: string): boolean {
+  protected registerIdentity(index: number, id: string, cluster: string): boolean {
     const known = this.ids[index]
     if (known !== undefined) return known === id && this.clusters[index] === cluster
-    const slot = this.directory.findId(id)
-    if (slot === NO_MEMBER) this.directory.rename(index as MemberIndex, id)
-    else if (slot !== index) return false
+    const member = this.directory.findId(id)
+    if (member === NO_MEMBER) this.directory.rename(index as MemberIndex, id)
+    else if (member !== index) return false
     this.ids[index] = id
     this.clusters[index] = cluster
     return true
   }
 
   /** @internal An engine has been made. */
-  began(index: number, engine: SwimNode, { protocol, incarnation }: SwimNodeOptions): void {
+  engineStarted(index: number, engine: SwimNode, { protocol, incarnation }: SwimNodeOptions): void {
     this.engines[index] = { engine, protocol }
     this.truth.booted(index, incarnation)
     for (const one of this.observers.booted) one.booted(index)
@@ -73,9 +73,9 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
   }
 
   /** @internal What an engine holds of a member has changed. */
-  changed(index: number, slot: MemberIndex, from: Standing, to: Standing): void {
+  changed(index: number, member: MemberIndex, from: Standing, to: Standing): void {
     const running = this.engines[index]
-    if (running !== undefined) this.noteChange(running.engine, index, slot, from, to)
+    if (running !== undefined) this.noteChange(running.engine, index, member, from, to)
   }
 
   up(index: number): boolean {
@@ -88,7 +88,7 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
   }
 
   engine(index: number): SwimNode {
-    return (this.engines[index] as Running).engine
+    return (this.engines[index] as RunningEngine).engine
   }
 
   protocolOf(index: number): ProtocolOptions {
@@ -97,8 +97,8 @@ export abstract class EngineWorld extends SimulationKernel implements CheckedWor
 
   standing(observer: number, subject: number): Standing {
     const { table } = this.engine(observer)
-    const slot = subject as MemberIndex
-    return table.has(slot) ? stateOf(table.word(slot)) : ABSENT
+    const member = subject as MemberIndex
+    return table.has(member) ? stateOf(table.word(member)) : ABSENT
   }
 
   id(index: number): string {

@@ -6,41 +6,42 @@ import {
   type CheckedMember,
   type Report,
 } from '../checks/rings/slot-ownership-check.js'
-import type { EngineWorld } from './observed-world.js'
-import { WatchedRequests } from './request-monitor.js'
+import type { ObservedWorld } from './observed-world.js'
+import { RequestMonitor } from './request-monitor.js'
 
 /** Of how many rings an error tells. */
-const RINGS_SHOWN = 4
+const MAX_RINGS_SHOWN = 4
 
 /** The rings that clusters have opened in a user's simulation, and the checks on who acts in them. */
-export class WatchedRings {
-  private readonly world: EngineWorld
+export class OwnershipMonitor {
+  private readonly world: ObservedWorld
   private readonly report: Report
-  private readonly rings = new Map<string, Ring>()
-  private readonly requests: WatchedRequests
+  private readonly rings = new Map<string, MonitoredRing>()
+  private readonly requests: RequestMonitor
 
-  constructor(world: EngineWorld, report: Report) {
+  constructor(world: ObservedWorld, report: Report) {
     this.world = world
     this.report = report
-    this.requests = new WatchedRequests(world)
-    world.observe({ ended: (index) => this.gone(index) })
+    this.requests = new RequestMonitor(world)
+    world.observe({ ended: (index) => this.removeMember(index) })
   }
 
   /** Makes the parts of a node in rings, and shows them to the checks. */
-  partOf(index: number): OwnershipDriverOf {
-    return (surroundings, of) => this.enter(index, surroundings, of)
+  driverFactoryOf(index: number): OwnershipDriverOf {
+    return (surroundings, of) => this.createDriver(index, surroundings, of)
   }
 
   /** What a node owns in each ring, for people. */
-  ownedBy(index: number): string {
+  describeOwnedSlots(index: number): string {
     const owned = [...this.rings.values()].flatMap(({ actors }) => {
       const part = actors.get(index)
       return part === undefined
         ? []
         : [`${part.ownership.heldSlots.size} of ${part.ring.slots} slots`]
     })
-    const shown = owned.slice(0, RINGS_SHOWN)
-    if (owned.length > RINGS_SHOWN) shown.push(`those of ${owned.length - RINGS_SHOWN} more rings`)
+    const shown = owned.slice(0, MAX_RINGS_SHOWN)
+    if (owned.length > MAX_RINGS_SHOWN)
+      shown.push(`those of ${owned.length - MAX_RINGS_SHOWN} more rings`)
     return owned.length === 0 ? '' : `; owns ${shown.join(', ')}`
   }
 
@@ -62,15 +63,15 @@ export class WatchedRings {
     })
   }
 
-  private enter(
+  private createDriver(
     index: number,
     ...[surroundings, of]: ConstructorParameters<typeof OwnershipDriver>
   ): OwnershipDriver {
     const { settings } = of
     // Clusters share no rings, whatever those are called.
     const wireName = `${this.world.clusterOf(index)} ${of.wireName}`
-    const actors = new Map<number, WatchedParticipation>()
-    const ring: Ring = this.rings.get(wireName) ?? {
+    const actors = new Map<number, MonitoredOwnershipDriver>()
+    const ring: MonitoredRing = this.rings.get(wireName) ?? {
       name: of.name,
       actors,
       disputed: { slots: new Set(), atMs: 0 },
@@ -88,13 +89,17 @@ export class WatchedRings {
     }
     this.rings.set(wireName, ring)
     const work = this.watched(surroundings.work, ring, () => part)
-    const part = new WatchedParticipation({ ...surroundings, work }, of, index)
+    const part = new MonitoredOwnershipDriver({ ...surroundings, work }, of, index)
     ring.actors.set(index, part)
     return part
   }
 
   /** Has the checks hear of what a member owns, before its own work does. */
-  private watched(work: SlotWork, { check, disputed }: Ring, actor: () => CheckedMember): SlotWork {
+  private watched(
+    work: SlotWork,
+    { check, disputed }: MonitoredRing,
+    actor: () => CheckedMember,
+  ): SlotWork {
     const watching: Partial<SlotWork> = {
       acquired: (slots, term, from, reason, ownedBefore) => {
         check.acquired(actor(), slots, term, from, reason)
@@ -123,7 +128,7 @@ export class WatchedRings {
     for (const { check } of this.rings.values()) check.second()
   }
 
-  private gone(index: number): void {
+  private removeMember(index: number): void {
     for (const { actors, check } of this.rings.values()) {
       const actor = actors.get(index)
       if (actor === undefined) continue
@@ -133,16 +138,16 @@ export class WatchedRings {
   }
 }
 
-interface Ring {
+interface MonitoredRing {
   readonly name: string
-  readonly actors: Map<number, WatchedParticipation>
+  readonly actors: Map<number, MonitoredOwnershipDriver>
   readonly check: SlotOwnershipCheck
   /** Slots that two members have owned at once, and when two such owners have last heard of each other. */
   readonly disputed: { readonly slots: Set<number>; atMs: number }
 }
 
 /** A member's part in a ring, as the checks see it. */
-class WatchedParticipation extends OwnershipDriver implements CheckedMember {
+class MonitoredOwnershipDriver extends OwnershipDriver implements CheckedMember {
   readonly index: number
   readonly id: string
   /** Whether the member has left the ring, or another ring with new options has followed. */

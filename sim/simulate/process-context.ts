@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 
 /** The clock and timers of the process whose code runs. */
-export interface Surrounding {
+export interface ProcessContext {
   /** As errors call it: `node-2`, or `the test`. */
   readonly name: string
   /** Milliseconds since 1970 by its wall clock. */
@@ -17,14 +17,14 @@ export interface Surrounding {
   join(options: ClusterOptions): Promise<Cluster>
 }
 
-const surroundings = new AsyncLocalStorage<Surrounding>()
+const storage = new AsyncLocalStorage<ProcessContext>()
 
 /** Runs code as that of a simulated process, with all that it awaits and starts. */
-export function runIn<T>(own: Surrounding, code: () => T): T {
-  return surroundings.run(own, code)
+export function runIn<T>(context: ProcessContext, code: () => T): T {
+  return storage.run(context, code)
 }
 
 /** The process whose code is running; undefined outside of simulations. */
-export function surrounding(): Surrounding | undefined {
-  return surroundings.getStore()
+export function currentContext(): ProcessContext | undefined {
+  return storage.getStore()
 }

@@ -1,13 +1,13 @@
 // Real timers, taken before a simulation replaces the global ones.
-const immediately = setImmediate
-const later = setTimeout
+const realSetImmediate = setImmediate
+const realSetTimeout = setTimeout
 
 /** One turn of the real event loop: code that does not wait for virtual time goes on. */
-export function turn(): Promise<void> {
-  return new Promise((resolve) => void immediately(resolve))
+export function nextEventLoopTurn(): Promise<void> {
+  return new Promise((resolve) => void realSetImmediate(resolve))
 }
 
 /** One real millisecond. */
-export function millisecond(): Promise<void> {
-  return new Promise((resolve) => void later(resolve, 1))
+export function realMillisecond(): Promise<void> {
+  return new Promise((resolve) => void realSetTimeout(resolve, 1))
 }

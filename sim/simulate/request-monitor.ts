@@ -2,13 +2,18 @@ import type { GyreError } from '../../lib/base/error.js'
 import type { Cluster, ClusterRing, RouteHandler } from '../../lib/cluster/index.js'
 
 /** Errors of requests that may not have reached their owner. */
-const LOST: ReadonlySet<string> = new Set(['UNOWNED', 'UNREACHABLE', 'DEADLINE', 'CALL_LOST'])
+const UNDELIVERED_CODES: ReadonlySet<string> = new Set([
+  'UNOWNED',
+  'UNREACHABLE',
+  'DEADLINE',
+  'CALL_LOST',
+])
 
 /** Told of a request that no handler has got, `waitedMs` after it was sent. */
-export type Unfound = (ring: string, slot: number, waitedMs: number) => void
+export type UndeliveredListener = (ring: string, slot: number, waitedMs: number) => void
 
 /** Follows the requests in a user's simulation, and tells of those that reach no handler. */
-export class WatchedRequests {
+export class RequestMonitor {
   private readonly world: { readonly now: number }
   /** When a handler was last called, by ring, route and slot. */
   private readonly handledMs = new Map<string, number>()
@@ -19,16 +24,16 @@ export class WatchedRequests {
   }
 
   /** Follows those in all rings that a member opens from now on. */
-  watch(cluster: Cluster, unfound: Unfound): void {
+  watch(cluster: Cluster, onUndelivered: UndeliveredListener): void {
     const opens = cluster.ring.bind(cluster)
     cluster.ring = (...options) => {
       const ring = opens(...options)
-      if (!this.watched.has(ring)) this.follow(ring, unfound)
+      if (!this.watched.has(ring)) this.follow(ring, onUndelivered)
       return ring
     }
   }
 
-  private follow(ring: ClusterRing, unfound: Unfound): void {
+  private follow(ring: ClusterRing, onUndelivered: UndeliveredListener): void {
     this.watched.add(ring)
     const { world, handledMs } = this
     const keyOf = (route: string, slot: number): string => `${ring.name} ${route} ${slot}`
@@ -47,9 +52,9 @@ export class WatchedRequests {
       try {
         return await forward(route, key, ...rest)
       } catch (error) {
-        const slot = LOST.has((error as GyreError).code) ? ring.slotOf(key) : -1
+        const slot = UNDELIVERED_CODES.has((error as GyreError).code) ? ring.slotOf(key) : -1
         const isFound = (handledMs.get(keyOf(route, slot)) ?? -1) >= since
-        if (slot >= 0 && !isFound) unfound(ring.name, slot, world.now - since)
+        if (slot >= 0 && !isFound) onUndelivered(ring.name, slot, world.now - since)
         throw error
       }
     }

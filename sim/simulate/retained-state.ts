@@ -1,6 +1,6 @@
 import { VirtualSocket } from '../world/virtual-socket.js'
 import { SimulationKernel } from '../world/simulation-kernel.js'
-import { Guest } from './user-process.js'
+import { UserProcess } from './user-process.js'
 import { digestOf } from './slot-state-ledger.js'
 
 /** Shorter states, such as `{}`, could equal unrelated bytes by chance. */
@@ -42,6 +42,8 @@ function fieldsOf(object: object): [string, unknown][] {
 
 function isSimulator(object: object): boolean {
   return (
-    object instanceof Guest || object instanceof SimulationKernel || object instanceof VirtualSocket
+    object instanceof UserProcess ||
+    object instanceof SimulationKernel ||
+    object instanceof VirtualSocket
   )
 }

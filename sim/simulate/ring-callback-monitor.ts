@@ -1,17 +1,17 @@
 import type { ClusterRing, SlotContext } from '../../lib/cluster/index.js'
 import type { Reason } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
-import type { Guest } from './user-process.js'
+import type { UserProcess } from './user-process.js'
 import type { AnyFunction } from './global-replacements.js'
 import { intercept, observeCall, wrapCarrier } from './interception.js'
 import type { Call } from './callback-fault-injector.js'
-import { digestOf, SlotLedger, type Tenure } from './slot-state-ledger.js'
+import { digestOf, SlotStateLedger, type Tenure } from './slot-state-ledger.js'
 
 /** What the members of one ring have in common. */
-export class RingLedger {
+export class RingStateLedger {
   readonly name: string
   readonly drainMs: number
-  readonly slots: Map<number, SlotLedger> = new Map()
+  readonly slots: Map<number, SlotStateLedger> = new Map()
   /** The digests of all states that were ever packed, by their length in bytes. */
   readonly packed: Map<number, Set<string>> = new Map()
   /** When a state transfer hook last started or finished. */
@@ -22,9 +22,9 @@ export class RingLedger {
     this.drainMs = drainMs
   }
 
-  slot(slot: number): SlotLedger {
-    if (!this.slots.has(slot)) this.slots.set(slot, new SlotLedger())
-    return this.slots.get(slot) as SlotLedger
+  slot(slot: number): SlotStateLedger {
+    if (!this.slots.has(slot)) this.slots.set(slot, new SlotStateLedger())
+    return this.slots.get(slot) as SlotStateLedger
   }
 }
 
@@ -35,9 +35,9 @@ interface WatchedWorker {
 }
 
 /** Observes what one process does in one ring, through the ring's public methods. */
-export class WatchedRing {
-  readonly guest: Guest
-  readonly ledger: RingLedger
+export class RingCallbackMonitor {
+  readonly guest: UserProcess
+  readonly ledger: RingStateLedger
   /** Whether the member has started to leave the ring gracefully. */
   isLeaving = false
   /** The calls of `run`, `runSlot` and `forward` that have not settled. */
@@ -50,12 +50,12 @@ export class WatchedRing {
   private readonly tenures = new Map<number, Tenure>()
   private readonly workers = new Set<WatchedWorker>()
   /** When a fault last named each slot. */
-  private readonly namedMs = new Map<number, number>()
+  private readonly lastFaultMs = new Map<number, number>()
   /** When the first of the current series of `acquire` attempts started, by slot. */
   private readonly firstAttemptMs = new Map<number, number>()
   private readonly runningHooks = new Set<string>()
 
-  constructor(guest: Guest, ledger: RingLedger, report: Report) {
+  constructor(guest: UserProcess, ledger: RingStateLedger, report: Report) {
     this.guest = guest
     this.ledger = ledger
     this.report = report
@@ -89,9 +89,9 @@ export class WatchedRing {
   }
 
   /** Records a fault that names slots of this ring. */
-  named(code: string, slots: readonly number[]): void {
+  recordFault(code: string, slots: readonly number[]): void {
     for (const slot of slots) {
-      this.namedMs.set(slot, this.nowMs)
+      this.lastFaultMs.set(slot, this.nowMs)
       if (code === 'STATE_LOST') this.ledger.slot(slot).reportedMs = this.nowMs
     }
   }
@@ -101,7 +101,7 @@ export class WatchedRing {
     for (const { calls, idleSinceMs } of this.workers) {
       for (const [slot, { fromMs }] of this.tenures) {
         const call = calls.get(slot)
-        const isNamed = (this.namedMs.get(slot) ?? -1) >= Math.min(fromMs, call?.atMs ?? fromMs)
+        const isNamed = (this.lastFaultMs.get(slot) ?? -1) >= Math.min(fromMs, call?.atMs ?? fromMs)
         if (!isOpen(slot) || call?.own.signal.aborted === false || isNamed) {
           idleSinceMs.delete(slot)
           continue

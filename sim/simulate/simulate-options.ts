@@ -74,7 +74,7 @@ export const SIMULATE_NAMES: NamesOf<SimulateOptions> = {
 }
 
 /** Random faults of a simulation unless its options say otherwise. */
-export const USERS_SWARM: Omit<Swarm, 'kinds'> = {
+export const DEFAULT_SWARM: Omit<Swarm, 'kinds'> = {
   faults: 4,
   fromMs: 5_000,
   untilMs: 40_000,
@@ -82,17 +82,17 @@ export const USERS_SWARM: Omit<Swarm, 'kinds'> = {
 }
 
 /** Faults of the network and of clocks, which a test need not know about. */
-const QUIET_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KINDS, 'store']
+const NON_FATAL_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KINDS, 'store']
 
 /** With a `program`, processes can also end, and start again. */
-const LIVELY_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
+const LIFECYCLE_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
 
 /** The kinds of faults that a swarm draws from by default. */
-export function usersKinds({ program }: SimulateOptions): readonly FaultKind[] {
-  return program === undefined ? QUIET_KINDS : [...QUIET_KINDS, ...LIVELY_KINDS]
+export function defaultFaultKinds({ program }: SimulateOptions): readonly FaultKind[] {
+  return program === undefined ? NON_FATAL_KINDS : [...NON_FATAL_KINDS, ...LIFECYCLE_KINDS]
 }
 
 /** Faults of an engine alone: a cluster has no call for them. */
-export const ENGINES_ALONE: readonly FaultKind[] = ['takeover', 'port', 'meta', 'voters']
+export const ENGINE_ONLY_KINDS: readonly FaultKind[] = ['takeover', 'port', 'meta', 'voters']
 /** Faults that start processes: they need a `program`. */
-export const STARTING: readonly FaultKind[] = ['restart', 'join']
+export const STARTING_KINDS: readonly FaultKind[] = ['restart', 'join']

@@ -5,7 +5,7 @@ import type { SimulationKernel } from '../world/simulation-kernel.js'
 export type WebHandler = (request: Request) => Response | Promise<Response>
 
 /** The process that sends and answers requests. */
-export interface WebProcess {
+export interface HttpHost {
   readonly index: number
   readonly alive: boolean
   readonly hostIsGone: boolean
@@ -16,7 +16,7 @@ export interface WebProcess {
 const CONNECT_MS = 10_000
 
 /** As many redirects are followed. */
-const REDIRECTS_MAX = 20
+const MAX_REDIRECTS = 20
 
 /** The head of a request or a response; in a message it stands before the body, as one line of JSON. */
 interface Head {
@@ -27,39 +27,39 @@ interface Head {
 }
 
 /** HTTP between the processes of a simulation: `fetch`, and a handler that answers it. */
-export class Web implements SocketHost {
+export class SimulatedHttp implements SocketHost {
   readonly ends: Set<VirtualSocket> = new Set()
   handler: WebHandler | undefined
-  private readonly guest: WebProcess
+  private readonly host: HttpHost
   private readonly fabric: SimulationKernel
-  private readonly find: (host: string) => Web | undefined
+  private readonly find: (host: string) => SimulatedHttp | undefined
 
   /** `find`: the process that has a host name, such as `node-2` or `10.0.0.2`. */
   constructor(
-    guest: WebProcess,
+    host: HttpHost,
     fabric: SimulationKernel,
-    find: (host: string) => Web | undefined,
+    find: (host: string) => SimulatedHttp | undefined,
   ) {
-    this.guest = guest
+    this.host = host
     this.fabric = fabric
     this.find = find
   }
 
   get index(): number {
-    return this.guest.index
+    return this.host.index
   }
 
   get answers(): 'takes' | 'refuses' | 'nothing' {
-    if (this.guest.hostIsGone) return 'nothing'
-    return this.guest.alive && this.handler !== undefined ? 'takes' : 'refuses'
+    if (this.host.hostIsGone) return 'nothing'
+    return this.host.alive && this.handler !== undefined ? 'takes' : 'refuses'
   }
 
   when(run: () => void): void {
-    this.guest.when(run)
+    this.host.when(run)
   }
 
   accept(end: VirtualSocket): void {
-    end.listener = { heard: (bytes) => void this.answer(end, bytes), ended: () => {} }
+    end.listener = { heard: (bytes) => void this.respond(end, bytes), ended: () => {} }
   }
 
   /**
@@ -68,23 +68,23 @@ export class Web implements SocketHost {
    */
   async fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
     let request = new Request(input, init)
-    for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
+    for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
       const body = request.body === null ? null : await request.arrayBuffer()
-      const response = await this.ask(request, body)
+      const response = await this.sendRequest(request, body)
       const follows = request.redirect === 'follow' && isRedirect(response.status)
       const to = follows ? response.headers.get('location') : null
       if (to === null) return response
       request = redirected(request, response.status, to, body)
     }
-    throw failed('redirect count exceeded')
+    throw fetchError('redirect count exceeded')
   }
 
-  private async ask(request: Request, body: ArrayBuffer | null): Promise<Response> {
+  private async sendRequest(request: Request, body: ArrayBuffer | null): Promise<Response> {
     const { hostname } = new URL(request.url)
     const { signal } = request
     const other = this.find(hostname)
-    if (other === undefined) throw failed(`ENOTFOUND ${hostname}`)
-    const message = await written(body, {
+    if (other === undefined) throw fetchError(`ENOTFOUND ${hostname}`)
+    const message = await encodeMessage(body, {
       url: request.url,
       method: request.method,
       headers: [...request.headers],
@@ -94,16 +94,16 @@ export class Web implements SocketHost {
       if (signal.aborted) return abort()
       signal.addEventListener('abort', abort)
       VirtualSocket.open(this.fabric, this, other, CONNECT_MS, {
-        refused: () => reject(failed(`ECONNREFUSED ${hostname}`)),
-        unanswered: () => reject(failed(`ETIMEDOUT ${hostname}`)),
+        refused: () => reject(fetchError(`ECONNREFUSED ${hostname}`)),
+        unanswered: () => reject(fetchError(`ETIMEDOUT ${hostname}`)),
         opened: (end) => {
           end.listener = {
             heard: (bytes) => {
-              const { head, body: said } = read(bytes)
+              const { head, body: said } = decodeMessage(bytes)
               resolve(new Response(said, { status: head.status, headers: head.headers }))
               end.close()
             },
-            ended: () => reject(failed(`ECONNRESET ${hostname}`)),
+            ended: () => reject(fetchError(`ECONNRESET ${hostname}`)),
           }
           end.send(message)
         },
@@ -111,28 +111,28 @@ export class Web implements SocketHost {
     })
   }
 
-  private async answer(end: VirtualSocket, bytes: Uint8Array): Promise<void> {
-    const { head, body } = read(bytes)
+  private async respond(end: VirtualSocket, bytes: Uint8Array): Promise<void> {
+    const { head, body } = decodeMessage(bytes)
     const { url = '', method, headers } = head
     const request = new Request(url, { method, headers, body })
-    end.send(await answerOf(this.handler as WebHandler, request))
+    end.send(await responseOf(this.handler as WebHandler, request))
   }
 }
 
 /** As frameworks do, it answers with 500 if the handler throws, or gives no response. */
-async function answerOf(handler: WebHandler, request: Request): Promise<Uint8Array> {
+async function responseOf(handler: WebHandler, request: Request): Promise<Uint8Array> {
   try {
     const response: unknown = await handler(request)
-    if (response instanceof Response) return await packed(response)
+    if (response instanceof Response) return await encodeResponse(response)
     throw new Error(`the handler returned no Response for ${request.url}, but ${String(response)}`)
   } catch (error) {
-    return packed(new Response(String(error), { status: 500 }))
+    return encodeResponse(new Response(String(error), { status: 500 }))
   }
 }
 
-async function packed(response: Response): Promise<Uint8Array> {
+async function encodeResponse(response: Response): Promise<Uint8Array> {
   const { status, headers } = response
-  return written(await response.arrayBuffer(), { status, headers: [...headers] })
+  return encodeMessage(await response.arrayBuffer(), { status, headers: [...headers] })
 }
 
 function isRedirect(status: number): boolean {
@@ -152,15 +152,15 @@ function redirected(
   return new Request(new URL(to, url), { ...next, headers, signal })
 }
 
-function failed(why: string): TypeError {
+function fetchError(why: string): TypeError {
   return new TypeError('fetch failed', { cause: new Error(why) })
 }
 
-async function written(body: ArrayBuffer | never[] | null, head: Head): Promise<Uint8Array> {
+async function encodeMessage(body: ArrayBuffer | never[] | null, head: Head): Promise<Uint8Array> {
   return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), new Uint8Array(body ?? [])])
 }
 
-function read(message: Uint8Array): { head: Head; body: Uint8Array<ArrayBuffer> | null } {
+function decodeMessage(message: Uint8Array): { head: Head; body: Uint8Array<ArrayBuffer> | null } {
   const at = message.indexOf(10)
   const head = JSON.parse(Buffer.from(message.subarray(0, at)).toString()) as Head
   const body = Uint8Array.from(message.subarray(at + 1))

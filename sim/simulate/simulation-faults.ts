@@ -8,19 +8,19 @@ import * as Options from './simulate-options.js'
  * All faults of a user's simulation, sorted by time: those of its options, and the random ones.
  * @throws SimError `USAGE`
  */
-export function usersFaults(options: Options.SimulateOptions, seed: number): readonly Fault[] {
+export function simulationFaults(options: Options.SimulateOptions, seed: number): readonly Fault[] {
   const { program, nodes, durationMs = Options.DURATION_MS } = options
   const swarm = options.swarm && checkedSwarm(options.swarm)
-  const kinds = swarm?.kinds ?? Options.usersKinds(options)
+  const kinds = swarm?.kinds ?? Options.defaultFaultKinds(options)
   const all = [
     ...(options.faults ?? []).map(({ kind }) => kind),
     ...(swarm === undefined ? [] : kinds),
   ]
-  const alone = all.find((kind) => Options.ENGINES_ALONE.includes(kind))
+  const alone = all.find((kind) => Options.ENGINE_ONLY_KINDS.includes(kind))
   if (alone !== undefined) {
     throw new SimError('USAGE', `${alone} is a fault of gyre sim: a cluster has no call for it`)
   }
-  const starting = all.find((kind) => Options.STARTING.includes(kind))
+  const starting = all.find((kind) => Options.STARTING_KINDS.includes(kind))
   if (program === undefined && starting !== undefined) {
     throw new SimError('USAGE', `${starting} starts processes: say by 'program' what they do`)
   }
@@ -31,6 +31,6 @@ export function usersFaults(options: Options.SimulateOptions, seed: number): rea
     return lasts === forMs ? fault : Object.assign({}, fault, { forMs: lasts })
   })
   if (swarm === undefined) return faults
-  const random = swarmFaults({ ...Options.USERS_SWARM, kinds, ...swarm }, nodes, seed)
+  const random = swarmFaults({ ...Options.DEFAULT_SWARM, kinds, ...swarm }, nodes, seed)
   return [...faults, ...random].toSorted((a, b) => a.atMs - b.atMs)
 }

@@ -7,35 +7,35 @@ import type {
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
-import type { EngineWorld } from './observed-world.js'
-import type { Guest } from './user-process.js'
+import type { ObservedWorld } from './observed-world.js'
+import type { UserProcess } from './user-process.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
 import { findRetainedState } from './retained-state.js'
-import { RingLedger, WatchedRing } from './ring-callback-monitor.js'
+import { RingStateLedger, RingCallbackMonitor } from './ring-callback-monitor.js'
 
 /** The time for messages and retries that the checks allow on top of `drainMs`. */
 const SLACK_MS = 1_000
 
 interface RingMember {
-  readonly watched: WatchedRing
+  readonly watched: RingCallbackMonitor
   readonly driver: OwnershipDriver
   ring?: ClusterRing
 }
 
 /** Checks that slots keep their state and run their workers, and that nothing leaks: R20 to R24. */
 export class SlotChecks {
-  private readonly world: EngineWorld
+  private readonly world: ObservedWorld
   private readonly report: Report
-  private readonly ledgers = new Map<string, RingLedger>()
+  private readonly ledgers = new Map<string, RingStateLedger>()
   /** The open rings of running processes. */
   private readonly members = new Set<RingMember>()
   /** The voters of each ring that have left it at some time. */
-  private readonly votersGone = new Map<RingLedger, Set<string>>()
+  private readonly votersGone = new Map<RingStateLedger, Set<string>>()
   /** Whether all changes so far were planned, and met the conditions of a lossless handoff. */
   private isPlanned = true
 
-  constructor(world: EngineWorld, report: Report) {
+  constructor(world: ObservedWorld, report: Report) {
     this.world = world
     this.report = report
   }
@@ -46,13 +46,13 @@ export class SlotChecks {
   }
 
   /** Wraps the factory of a process's ownership drivers, in order to see which slots it owns. */
-  driverOf(guest: Guest, create: OwnershipDriverOf): OwnershipDriverOf {
+  driverOf(guest: UserProcess, create: OwnershipDriverOf): OwnershipDriverOf {
     return (surroundings, options) => {
       const { name, settings } = options
       const key = `${this.world.clusterOf(guest.index)} ${options.wireName}`
-      const ledger = this.ledgers.get(key) ?? new RingLedger(name, settings.drainMs)
+      const ledger = this.ledgers.get(key) ?? new RingStateLedger(name, settings.drainMs)
       this.ledgers.set(key, ledger)
-      const watched = new WatchedRing(guest, ledger, this.report)
+      const watched = new RingCallbackMonitor(guest, ledger, this.report)
       const { work } = surroundings
       const watching: Partial<SlotWork> = {
         acquired: (slots, term, from, reason, ownedBefore) => {
@@ -77,12 +77,12 @@ export class SlotChecks {
   }
 
   /** Observes the faults of a cluster, and its graceful shutdown. */
-  watchCluster(guest: Guest, cluster: Cluster, leaveMs: number): void {
-    const rings = new Map<string, WatchedRing>()
+  watchCluster(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
+    const rings = new Map<string, RingCallbackMonitor>()
     const onFault = (fault: GyreError): void => {
       const { ring = '', slots = [] } = fault as { ring?: string; slots?: readonly number[] }
       for (const { watched } of this.membersOf(guest)) rings.set(watched.ledger.name, watched)
-      rings.get(ring)?.named(fault.code, slots)
+      rings.get(ring)?.recordFault(fault.code, slots)
     }
     TRUSTED_LISTENERS.add(onFault)
     cluster.on('fault', onFault)
@@ -99,7 +99,7 @@ export class SlotChecks {
   }
 
   /** Observes the callbacks of a ring that a process has just opened. */
-  watchRing(guest: Guest, ring: ClusterRing): void {
+  watchRing(guest: UserProcess, ring: ClusterRing): void {
     for (const member of this.membersOf(guest)) {
       if (member.watched.ledger.name !== ring.name) continue
       member.ring = ring
@@ -108,7 +108,7 @@ export class SlotChecks {
   }
 
   /** Records that a process has exited. */
-  exited(guest: Guest): void {
+  exited(guest: UserProcess): void {
     for (const member of this.membersOf(guest)) this.remove(member)
   }
 
@@ -117,7 +117,7 @@ export class SlotChecks {
     const stalledMs = Math.max(...this.world.truth.stalledUntil) / 1_000
     for (const ledger of this.ledgers.values()) {
       const members = this.membersIn(ledger)
-      if (!this.canTakeState(ledger)) this.disturb()
+      if (!this.canTransferState(ledger)) this.disturb()
       const quietSinceMs = this.world.now - graceMs(ledger)
       const isQuiet = Math.max(ledger.hookMs, stalledMs) <= quietSinceMs
       for (const { watched, driver } of members) {
@@ -146,7 +146,7 @@ export class SlotChecks {
   }
 
   /** Describes the first thing that a settled cluster should have released, if there is one. */
-  findLeak(guests: readonly Guest[]): { index: number; what: string } | undefined {
+  findLeak(guests: readonly UserProcess[]): { index: number; what: string } | undefined {
     const members = [...this.members]
     const isWorking = members.some(({ watched }) => watched.runningWork > 0)
     for (const { watched, ring } of members) {
@@ -170,7 +170,7 @@ export class SlotChecks {
     return undefined
   }
 
-  private checkConservation(ledger: RingLedger, quietSinceMs: number): void {
+  private checkConservation(ledger: RingStateLedger, quietSinceMs: number): void {
     for (const [slot, record] of ledger.slots) {
       for (const { index, isReported, isAvoidable, what } of record.losses(quietSinceMs)) {
         const message = `slot ${slot} of ring '${ledger.name}': ${what}`
@@ -181,7 +181,7 @@ export class SlotChecks {
   }
 
   /** Whether a successor exists, every member has a carrier, and a quorum of voters has always run. */
-  private canTakeState(ledger: RingLedger): boolean {
+  private canTransferState(ledger: RingStateLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
     const gone = this.votersGone.get(ledger) ?? new Set()
     this.votersGone.set(ledger, gone)
@@ -200,21 +200,21 @@ export class SlotChecks {
   private remove(member: RingMember): void {
     const { isLeaving, guest, ledger } = member.watched
     // A leave can start and finish between two calls of `look`.
-    if (!isLeaving || !guest.alive || !this.canTakeState(ledger)) this.disturb()
+    if (!isLeaving || !guest.alive || !this.canTransferState(ledger)) this.disturb()
     member.watched.closed()
     this.members.delete(member)
   }
 
-  private membersIn(ledger: RingLedger): RingMember[] {
+  private membersIn(ledger: RingStateLedger): RingMember[] {
     return [...this.members].filter(({ watched }) => watched.ledger === ledger)
   }
 
-  private membersOf(guest: Guest): RingMember[] {
+  private membersOf(guest: UserProcess): RingMember[] {
     return [...this.members].filter(({ watched }) => watched.guest === guest)
   }
 }
 
 /** The time in which a slot must open: a wait for the previous hook, a transfer, and an `acquire`. */
-function graceMs({ drainMs }: RingLedger): number {
+function graceMs({ drainMs }: RingStateLedger): number {
   return 3 * drainMs + SLACK_MS
 }

@@ -36,7 +36,7 @@ export function digestOf(bytes: Uint8Array): string {
 }
 
 /** Follows the state of one slot from owner to owner. Times are virtual milliseconds. */
-export class SlotLedger {
+export class SlotStateLedger {
   /** When a `STATE_LOST` fault last named the slot. */
   reportedMs: number = -Infinity
   /** When a hook last failed in a way that gyre is not required to survive. */

@@ -6,14 +6,14 @@ import type { StoreTrouble } from '../world/store-trouble.js'
 /** How long a message to or from the store takes, in milliseconds. */
 const LINK_MS = 1
 /** After this time without an answer a call fails, in milliseconds. */
-const PATIENCE_MS = 5_000
+const TIMEOUT_MS = 5_000
 /** What a process waits for that has ended. */
 export const NEVER: Promise<never> = new Promise(() => {})
 /** Slots that a ring can have. */
-const SLOTS_MAX = 65_536
+const MAX_SLOTS = 65_536
 
 /** The process that uses a store. */
-export interface StoreUser {
+export interface StoreClient {
   readonly index: number
   readonly alive: boolean
   readonly virtualMs: number
@@ -23,7 +23,7 @@ export interface StoreUser {
 }
 
 /** What a store keeps for all processes of a simulation. */
-export class Shelf {
+export class SharedStoreData {
   readonly entries: Map<string, { readonly value: unknown; readonly token: bigint }> = new Map()
   readonly leases: Map<string, LeaseGrantTable> = new Map()
 }
@@ -42,13 +42,13 @@ export interface WriteOptions {
 export class Store {
   /** For rings in mode `lease`: the option `leases`. */
   readonly leases: LeaseStore = { acquire: (request) => this.call(() => this.lease(request)) }
-  private readonly guest: StoreUser
-  private readonly shelf: Shelf
+  private readonly client: StoreClient
+  private readonly data: SharedStoreData
   private readonly trouble: StoreTrouble
 
-  constructor(guest: StoreUser, shelf: Shelf, trouble: StoreTrouble) {
-    this.guest = guest
-    this.shelf = shelf
+  constructor(client: StoreClient, data: SharedStoreData, trouble: StoreTrouble) {
+    this.client = client
+    this.data = data
     this.trouble = trouble
   }
 
@@ -58,7 +58,7 @@ export class Store {
    */
   get(key: string, options: WriteOptions = {}): Promise<unknown> {
     if (options.token !== undefined) return this.update(key, (value) => value, options)
-    return this.call(() => structuredClone(this.shelf.entries.get(key)?.value))
+    return this.call(() => structuredClone(this.data.entries.get(key)?.value))
   }
 
   /** @throws GyreError `STALE_TOKEN` if the key has seen a higher token; `seen` is that. */
@@ -76,36 +76,36 @@ export class Store {
     { token = '0' }: WriteOptions = {},
   ): Promise<T> {
     return this.call(() => {
-      const held = this.shelf.entries.get(key)
+      const held = this.data.entries.get(key)
       const seen = held?.token ?? 0n
       if (BigInt(token) < seen) {
         const sentence = `${key} has seen token ${seen}: ${token} writes nothing`
         throw Object.assign(new GyreError('STALE_TOKEN', sentence), { seen: `${seen}` })
       }
       const value = change(structuredClone(held?.value))
-      this.shelf.entries.set(key, { value: structuredClone(value), token: BigInt(token) })
+      this.data.entries.set(key, { value: structuredClone(value), token: BigInt(token) })
       return value
     })
   }
 
   private lease({ ring, holder, giver, slots, token, ttlMs }: LeaseRequest): LeaseGrant {
-    const options = { slots: SLOTS_MAX, takeAfterMs: ttlMs, opensAt: 0 }
-    const ballot = this.shelf.leases.get(ring) ?? new LeaseGrantTable(options)
-    this.shelf.leases.set(ring, ballot)
+    const options = { slots: MAX_SLOTS, takeAfterMs: ttlMs, opensAt: 0 }
+    const ballot = this.data.leases.get(ring) ?? new LeaseGrantTable(options)
+    this.data.leases.set(ring, ballot)
     const wants = [{ term: token, slots }]
-    return ballot.answer(this.guest.virtualMs, { wants, asker: holder, giver })
+    return ballot.answer(this.client.virtualMs, { wants, asker: holder, giver })
   }
 
   /** Has the store do something, and brings the answer back. */
   private call<T>(act: () => T): Promise<T> {
-    const { guest } = this
+    const { client: guest } = this
     if (!guest.alive) return NEVER
     return new Promise((resolve, reject) => {
-      const late = (): void => reject(new Error(`the store has not answered in ${PATIENCE_MS} ms`))
-      const cancel = guest.after(PATIENCE_MS, late)
-      this.carry(() => {
+      const late = (): void => reject(new Error(`the store has not answered in ${TIMEOUT_MS} ms`))
+      const cancel = guest.after(TIMEOUT_MS, late)
+      this.transmit(() => {
         const answer = outcomeOf(act)
-        this.carry(() => {
+        this.transmit(() => {
           guest.when(() => {
             cancel()
             if ('error' in answer) reject(answer.error as Error)
@@ -116,9 +116,9 @@ export class Store {
     })
   }
 
-  private carry(arrive: () => void): void {
-    const delayMs = LINK_MS + this.trouble.delayMs(this.guest.index)
-    if (delayMs < Infinity) this.guest.afterVirtual(delayMs, arrive)
+  private transmit(arrive: () => void): void {
+    const delayMs = LINK_MS + this.trouble.delayMs(this.client.index)
+    if (delayMs < Infinity) this.client.afterVirtual(delayMs, arrive)
   }
 }
 

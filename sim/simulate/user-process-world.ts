@@ -11,46 +11,51 @@ import { SimError } from '../plans/sim-error.js'
 import { SimulatedMachine } from '../world/simulated-machine.js'
 import { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
-import { EngineWorld } from './observed-world.js'
-import { Guest } from './user-process.js'
-import { Shelf, Store } from './store.js'
+import { ObservedWorld } from './observed-world.js'
+import { UserProcess } from './user-process.js'
+import { SharedStoreData, Store } from './store.js'
 import { runIn } from './process-context.js'
 import { injectIntoCluster, injectIntoRing } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
-import { Misbehaviour } from './callback-fault-injector.js'
+import { CallbackFaultInjector } from './callback-fault-injector.js'
 import type { SlotChecks } from './slot-checks.js'
-import { WatchedEngine } from './observed-engine.js'
-import { WatchedRings } from './ownership-monitor.js'
+import { ObservedEngine } from './observed-engine.js'
+import { OwnershipMonitor } from './ownership-monitor.js'
 
 const nothing = (): void => {}
-const QUIET = { info: nothing, warn: nothing, error: nothing }
+const SILENT_LOGGER = { info: nothing, warn: nothing, error: nothing }
 /** The longest datagram, in bytes. */
-const DATAGRAM_BYTES = 65_507
+const MAX_DATAGRAM_BYTES = 65_507
 
 /** The default of the cluster option `leaveMs`. */
 const LEAVE_MS = 25_000
 
 /** Options that are about the real network. */
-const REAL: ReadonlySet<string> = new Set(['advertise', 'networks', 'transport', 'thread'])
+const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
+  'advertise',
+  'networks',
+  'transport',
+  'thread',
+])
 
 /** What a process has on its disk. */
 export type Disk = Map<string, unknown>
 
 /** The processes of a user's simulation: how they start, join clusters, stand still and end. */
-export abstract class GuestWorld extends EngineWorld {
+export abstract class UserProcessWorld extends ObservedWorld {
   /** @internal */
   readonly storeTrouble: StoreTrouble = new StoreTrouble()
   /** @internal One for each node if the plan contains the fault `misbehave`, and otherwise empty. */
-  readonly misbehaviours: Misbehaviour[] = []
+  readonly callbackFaults: CallbackFaultInjector[] = []
   protected slotChecks: SlotChecks | undefined
-  protected readonly rings: WatchedRings
+  protected readonly rings: OwnershipMonitor
   protected checks: SafetyCheckRunner | undefined
-  protected readonly guests: Guest[] = []
+  protected readonly guests: UserProcess[] = []
   private readonly profile: ProfileName | undefined
-  private readonly shelf = new Shelf()
+  private readonly storeData = new SharedStoreData()
   private readonly disks: Disk[] = []
   /** What processes had on their disks when they last started. */
-  private readonly stale: ReadonlyMap<string, unknown>[] = []
+  private readonly disksAtLastStart: ReadonlyMap<string, unknown>[] = []
 
   protected constructor(options: {
     readonly nodes: number
@@ -58,16 +63,16 @@ export abstract class GuestWorld extends EngineWorld {
     readonly profile?: ProfileName
     readonly network?: NetworkOptions
   }) {
-    super({ ...options, datagramBytes: DATAGRAM_BYTES })
+    super({ ...options, datagramBytes: MAX_DATAGRAM_BYTES })
     this.profile = options.profile
-    this.rings = new WatchedRings(this, (...found) => this.checks?.report(...found))
+    this.rings = new OwnershipMonitor(this, (...found) => this.checks?.report(...found))
     for (let i = 0; i < this.nodes; i++) {
       const machine = new SimulatedMachine()
       const joins = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
       const before = { machine, drawn: 0, joins, whereabouts: this.addresses }
-      this.guests.push(new Guest(i, this, this.guests, before))
+      this.guests.push(new UserProcess(i, this, this.guests, before))
       this.disks.push(new Map())
-      this.stale.push(new Map())
+      this.disksAtLastStart.push(new Map())
     }
   }
 
@@ -77,18 +82,18 @@ export abstract class GuestWorld extends EngineWorld {
    */
   async join(index: number, options: ClusterOptions = {}): Promise<Cluster> {
     this.check(index)
-    if (!this.guests[index].alive) this.guests[index] = this.guests[index].reborn()
+    if (!this.guests[index].alive) this.guests[index] = this.guests[index].nextInstance()
     const guest = this.guests[index]
     const seeds = this.guests.filter((other) => other !== guest).map(({ endpoint }) => endpoint)
-    const own = { id: guest.name, cluster: 'gyre', seeds: seeds.slice(0, 3), logger: QUIET }
+    const own = { id: guest.name, cluster: 'gyre', seeds: seeds.slice(0, 3), logger: SILENT_LOGGER }
     const given = { profile: this.profile, ...own, ...options, bind: guest.endpoint }
-    const isKnown = this.introduce(index, given.id, given.cluster)
+    const isKnown = this.registerIdentity(index, given.id, given.cluster)
     // The checks cannot tell this process apart, so they end here.
     if (!isKnown) this.checks = undefined
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
-      return isKnown ? new WatchedEngine(engine, this, index) : new SwimNode(engine)
+      return isKnown ? new ObservedEngine(engine, this, index) : new SwimNode(engine)
     }
-    const driverOf = this.rings.partOf(index)
+    const driverOf = this.rings.driverFactoryOf(index)
     const surroundings = {
       runtime: guest,
       bind: async () => guest,
@@ -121,12 +126,12 @@ export abstract class GuestWorld extends EngineWorld {
   start(index: number, memory: Memory = 'kept'): void {
     this.check(index)
     if (this.guests[index].alive) this.kill(index)
-    this.guests[index] = this.guests[index].reborn()
+    this.guests[index] = this.guests[index].nextInstance()
     const disk = this.disks[index]
-    const found = memory === 'stale' ? [...this.stale[index]] : []
+    const found = memory === 'stale' ? [...this.disksAtLastStart[index]] : []
     if (memory === 'stale' || memory === 'lost') disk.clear()
     for (const [key, value] of found) disk.set(key, value)
-    this.stale[index] = new Map(disk)
+    this.disksAtLastStart[index] = new Map(disk)
     this.begin(index)
   }
 
@@ -176,13 +181,13 @@ export abstract class GuestWorld extends EngineWorld {
   }
 
   /** @internal The present life of a process. */
-  guest(index: number): Guest {
+  guest(index: number): UserProcess {
     return this.guests[index]
   }
 
   /** @internal The store as a process reaches it in its present life. */
-  storeOf(guest: Guest): Store {
-    return (guest.store ??= new Store(guest, this.shelf, this.storeTrouble))
+  storeOf(guest: UserProcess): Store {
+    return (guest.store ??= new Store(guest, this.storeData, this.storeTrouble))
   }
 
   /** A node's own clock, in milliseconds. */
@@ -196,9 +201,9 @@ export abstract class GuestWorld extends EngineWorld {
   }
 
   /** Makes the callbacks of all clusters subject to the fault `misbehave`. */
-  protected allowMisbehaviour(): void {
+  protected enableCallbackFaults(): void {
     for (const { index } of this.guests) {
-      this.misbehaviours.push(new Misbehaviour(() => this.guests[index]))
+      this.callbackFaults.push(new CallbackFaultInjector(() => this.guests[index]))
     }
   }
 
@@ -230,14 +235,14 @@ export abstract class GuestWorld extends EngineWorld {
     const known = seeds.filter((seed) => this.guests.some(({ endpoint }) => endpoint === seed))
     const all = { ...given, ...(known.length > 0 && { seeds: known }) }
     const own = Object.entries(all).filter(([name, value]) => {
-      return value !== undefined && !REAL.has(name)
+      return value !== undefined && !REAL_NETWORK_OPTIONS.has(name)
     })
     return this.join(index, Object.fromEntries(own))
   }
 
   /** The checks wrap the faults, so that the checks see each callback as gyre does. */
-  private wrapCallbacks(guest: Guest, cluster: Cluster, leaveMs: number): void {
-    const misbehaviour: Misbehaviour | undefined = this.misbehaviours[guest.index]
+  private wrapCallbacks(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
+    const misbehaviour: CallbackFaultInjector | undefined = this.callbackFaults[guest.index]
     this.slotChecks?.watchCluster(guest, cluster, leaveMs)
     if (misbehaviour !== undefined) injectIntoCluster(cluster, misbehaviour)
     const wrapped = new WeakSet<ClusterRing>()

@@ -14,9 +14,9 @@ import { endpointAt, type AddressTable } from '../world/address-table.js'
 import type { SimulationKernel } from '../world/simulation-kernel.js'
 import { unreachableHost, type VirtualSocket, type SocketHost } from '../world/virtual-socket.js'
 import { NEVER, type Store } from './store.js'
-import { runIn, type Surrounding } from './process-context.js'
+import { runIn, type ProcessContext } from './process-context.js'
 import { VirtualStream } from './virtual-stream.js'
-import { Web } from './simulated-http.js'
+import { SimulatedHttp } from './simulated-http.js'
 
 const PURPOSE = 0x67756573
 
@@ -25,13 +25,13 @@ const PURPOSE = 0x67756573
  * cluster, and the user's own code, get there instead of the machine's. Once it has ended, nothing of it
  * runs any more.
  */
-export class Guest implements Transport, Runtime, SocketHost, Surrounding {
+export class UserProcess implements Transport, Runtime, SocketHost, ProcessContext {
   readonly endpoint: Endpoint
   readonly failures: TransportFailures = noFailures()
   readonly index: number
   readonly machine: SimulatedMachine
   readonly ends: Set<VirtualSocket> = new Set()
-  readonly web: Web
+  readonly http: SimulatedHttp
   /** Whether it runs. */
   alive = true
   /** Whether its host is gone, too: it neither answers nor refuses. */
@@ -44,7 +44,7 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
   store: Store | undefined
   private readonly fabric: SimulationKernel
   /** The present life of each process of the world, by index. */
-  private readonly guests: readonly Guest[]
+  private readonly guests: readonly UserProcess[]
   private receiver: Receiver | undefined
   /** How its code joins a cluster in the simulation. */
   readonly joins: (options: ClusterOptions) => Promise<Cluster>
@@ -56,8 +56,8 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
   constructor(
     index: number,
     fabric: SimulationKernel,
-    guests: readonly Guest[],
-    before: Pick<Guest, 'machine' | 'drawn' | 'joins' | 'whereabouts'>,
+    guests: readonly UserProcess[],
+    before: Pick<UserProcess, 'machine' | 'drawn' | 'joins' | 'whereabouts'>,
   ) {
     this.index = index
     this.endpoint = endpointAt(index)
@@ -67,7 +67,7 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
     this.drawn = before.drawn
     this.joins = before.joins
     this.whereabouts = before.whereabouts
-    this.web = new Web(this, fabric, (host) => this.guestAt(host)?.web)
+    this.http = new SimulatedHttp(this, fabric, (host) => this.processWithHost(host)?.http)
   }
 
   get name(): string {
@@ -125,7 +125,7 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
   }
 
   fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
-    return this.alive ? this.web.fetch(input, init) : NEVER
+    return this.alive ? this.http.fetch(input, init) : NEVER
   }
 
   // The methods of `Transport`.
@@ -164,7 +164,7 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
     this.alive = false
     this.hostIsGone = hostIsGone
     this.machine.clear()
-    for (const end of [...this.ends, ...this.web.ends]) {
+    for (const end of [...this.ends, ...this.http.ends]) {
       if (hostIsGone) end.abandon()
       else end.kill()
     }
@@ -204,16 +204,16 @@ export class Guest implements Transport, Runtime, SocketHost, Surrounding {
   }
 
   /** The next life of this process. */
-  reborn(): Guest {
-    return new Guest(this.index, this.fabric, this.guests, this)
+  nextInstance(): UserProcess {
+    return new UserProcess(this.index, this.fabric, this.guests, this)
   }
 
-  private peerAt(endpoint: Endpoint): Guest | undefined {
+  private peerAt(endpoint: Endpoint): UserProcess | undefined {
     return this.guests[this.whereabouts.indexOf(endpoint)]
   }
 
   /** The process with a host name: `node-2`, or its address. */
-  private guestAt(host: string): Guest | undefined {
+  private processWithHost(host: string): UserProcess | undefined {
     return this.guests.find(({ name, endpoint }) => [name, hostOf(endpoint)].includes(host))
   }
 }

@@ -2,29 +2,29 @@ import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { promisify } from 'node:util'
 import { simulateJoins } from '../../lib/cluster/index.js'
 import {
-  abortAfter,
-  beating,
-  clearing,
-  dating,
-  exiting,
-  fill,
-  forbidden,
-  joining,
-  pausing,
-  ticking,
-  timeout,
-  uuid,
+  virtualAbortTimeout,
+  virtualIntervalIterator,
+  virtualClear,
+  virtualDate,
+  forbiddenExit,
+  fillRandom,
+  forbiddenSocketCall,
+  currentJoinFunction,
+  virtualSleep,
+  virtualHrtime,
+  virtualTimeout,
+  virtualUuid,
   type AnyFunction,
   type Callback,
 } from './global-replacements.js'
-import { surrounding } from './process-context.js'
+import { currentContext } from './process-context.js'
 
 // Code that runs in a simulation may call `setTimeout`, `Date.now` or `fetch` as it does in production.
 // While a simulation is under way these are replaced: code of a simulated process gets the time of that
 // process, and all other code of this program the real one.
 
 /** What `setImmediate` takes, so that code which polls with it comes to an end. */
-const SOON_MS = 0.01
+const IMMEDIATE_MS = 0.01
 
 const require = createRequire(import.meta.url)
 /** The same objects as `import … from 'node:timers'` has, but their properties can be replaced. */
@@ -41,8 +41,8 @@ const modules = {
 }
 
 /** How many simulations are under way. */
-let users = 0
-let putBack: (() => void)[] = []
+let activeSimulations = 0
+let restorers: (() => void)[] = []
 
 function replace<T extends object, K extends keyof T>(
   of: T,
@@ -53,7 +53,7 @@ function replace<T extends object, K extends keyof T>(
   const enumerable = had?.enumerable ?? true
   const value = make(of[key] as NonNullable<T[K]>)
   Object.defineProperty(of, key, { value, configurable: true, writable: true, enumerable })
-  putBack.push(() => {
+  restorers.push(() => {
     if (had === undefined) delete of[key]
     else Object.defineProperty(of, key, had)
   })
@@ -61,75 +61,81 @@ function replace<T extends object, K extends keyof T>(
 
 /** Replaces the globals until the function that it returns is called. */
 export function virtualGlobals(): () => void {
-  if (users++ === 0) {
-    begin()
+  if (activeSimulations++ === 0) {
+    installReplacements()
     // For good: code of a simulated process may go on after its simulation, and must not join a real cluster.
-    simulateJoins(joining)
+    simulateJoins(currentJoinFunction)
   }
   let over = false
   return () => {
     if (over) return
     over = true
-    if (--users > 0) return
-    for (const put of putBack.toReversed()) put()
-    putBack = []
+    if (--activeSimulations > 0) return
+    for (const put of restorers.toReversed()) put()
+    restorers = []
     syncBuiltinESMExports()
   }
 }
 
-function begin(): void {
+function installReplacements(): void {
   const { timers, promises, crypto, dgram, net } = modules
-  const wait = pausing(promises.setTimeout)
+  const wait = virtualSleep(promises.setTimeout)
   const asPromise = (make: AnyFunction): AnyFunction => {
     return Object.defineProperty(make, promisify.custom, { value: wait })
   }
   for (const of of [globalThis, timers] as Record<string, AnyFunction>[]) {
-    replace(of, 'setTimeout', (real) => asPromise(timeout(real, false)))
-    replace(of, 'setInterval', (real) => timeout(real, true))
+    replace(of, 'setTimeout', (real) => asPromise(virtualTimeout(real, false)))
+    replace(of, 'setInterval', (real) => virtualTimeout(real, true))
     replace(of, 'setImmediate', (real) => {
-      const later = timeout((callback, _ms, ...args) => real(callback, ...args), false, SOON_MS)
+      const later = virtualTimeout(
+        (callback, _ms, ...args) => real(callback, ...args),
+        false,
+        IMMEDIATE_MS,
+      )
       return (callback: Callback, ...args: unknown[]) => later(callback, 0, ...args)
     })
     for (const name of ['clearTimeout', 'clearInterval', 'clearImmediate']) {
-      replace(of, name, clearing)
+      replace(of, name, virtualClear)
     }
   }
   replace(promises, 'setTimeout', () => wait)
-  replace(promises, 'setInterval', (real) => beating(real, wait))
+  replace(promises, 'setInterval', (real) => virtualIntervalIterator(real, wait))
   replace(promises, 'setImmediate', (real) => {
-    const soon = pausing((_ms, ...args) => real(...args), SOON_MS)
+    const soon = virtualSleep((_ms, ...args) => real(...args), IMMEDIATE_MS)
     return (...args: unknown[]) => soon(0, ...args)
   })
   replace(modules.scheduler, 'wait', (real) => {
-    const later = pausing((ms, _value, options) => real.call(modules.scheduler, ms, options))
+    const later = virtualSleep((ms, _value, options) => real.call(modules.scheduler, ms, options))
     return (ms: number, options?: object) => later(ms, undefined, options)
   })
-  replace(globalThis, 'Date', dating)
+  replace(globalThis, 'Date', virtualDate)
   replace(Date.prototype as { constructor: unknown }, 'constructor', () => Date)
-  replace(process, 'hrtime', ticking)
-  replace(process, 'exit', exiting)
+  replace(process, 'hrtime', virtualHrtime)
+  replace(process, 'exit', forbiddenExit)
   replace(globalThis.performance, 'now', (real) => {
-    return () => surrounding()?.now() ?? real.call(globalThis.performance)
+    return () => currentContext()?.now() ?? real.call(globalThis.performance)
   })
   replace(Math, 'random', (real) => () => {
-    const bits = surrounding()?.random()
+    const bits = currentContext()?.random()
     return bits === undefined ? real() : (bits >>> 0) / 2 ** 32
   })
-  replace(crypto, 'randomUUID', uuid)
+  replace(crypto, 'randomUUID', virtualUuid)
   replace(globalThis.crypto, 'getRandomValues', (real) => (view: ArrayBufferView) => {
-    const own = surrounding()
-    return own === undefined ? real.call(globalThis.crypto, view as Uint8Array) : fill(view, own)
+    const own = currentContext()
+    return own === undefined
+      ? real.call(globalThis.crypto, view as Uint8Array)
+      : fillRandom(view, own)
   })
-  replace(globalThis.crypto, 'randomUUID', (real) => uuid(real.bind(globalThis.crypto)))
-  replace(AbortSignal, 'timeout', abortAfter)
+  replace(globalThis.crypto, 'randomUUID', (real) => virtualUuid(real.bind(globalThis.crypto)))
+  replace(AbortSignal, 'timeout', virtualAbortTimeout)
   replace(globalThis, 'fetch', (real) => {
     return (input: string | URL | Request, init?: RequestInit) => {
-      return surrounding()?.fetch(input, init) ?? real(input, init)
+      return currentContext()?.fetch(input, init) ?? real(input, init)
     }
   })
-  replace(net.Socket.prototype, 'connect', (real) => forbidden('net.connect', real))
-  replace(net.Server.prototype, 'listen', (real) => forbidden('net.Server.listen', real))
-  replace(dgram.Socket.prototype, 'bind', (real) => forbidden('dgram.bind', real))
-  replace(dgram.Socket.prototype, 'send', (real) => forbidden('dgram.send', real))
+  replace(net.Socket.prototype, 'connect', (real) => forbiddenSocketCall('net.connect', real))
+  replace(net.Server.prototype, 'listen', (real) => forbiddenSocketCall('net.Server.listen', real))
+  replace(dgram.Socket.prototype, 'bind', (real) => forbiddenSocketCall('dgram.bind', real))
+  replace(dgram.Socket.prototype, 'send', (real) => forbiddenSocketCall('dgram.send', real))
   syncBuiltinESMExports()
 }

@@ -8,7 +8,7 @@ export class VirtualStream implements Stream, SocketListener {
   private readonly fabric: SimulationKernel
   private readonly inbox: Uint8Array[] = []
   private waiting: ((message: Uint8Array | undefined) => void) | undefined
-  private over = false
+  private isClosed = false
 
   constructor(end: VirtualSocket, fabric: SimulationKernel) {
     this.end = end
@@ -49,9 +49,9 @@ export class VirtualStream implements Stream, SocketListener {
 
   receive(timeoutMs: number): Promise<Uint8Array | undefined> {
     const ready = this.inbox.shift()
-    if (ready !== undefined || this.over) return Promise.resolve(ready)
+    if (ready !== undefined || this.isClosed) return Promise.resolve(ready)
     return new Promise((resolve) => {
-      const late = (): void => this.end.when(() => this.give(undefined))
+      const late = (): void => this.end.when(() => this.resolveReceive(undefined))
       const forever = timeoutMs === Infinity
       const cancel = forever ? () => {} : this.fabric.after(timeoutMs * 1_000, late)
       this.waiting = (message) => {
@@ -62,22 +62,22 @@ export class VirtualStream implements Stream, SocketListener {
   }
 
   close(): void {
-    this.over = true
+    this.isClosed = true
     this.end.close()
-    this.give(undefined)
+    this.resolveReceive(undefined)
   }
 
   heard(bytes: Uint8Array): void {
     if (this.waiting === undefined) this.inbox.push(bytes)
-    else this.give(bytes)
+    else this.resolveReceive(bytes)
   }
 
   ended(): void {
-    this.over = true
-    this.give(undefined)
+    this.isClosed = true
+    this.resolveReceive(undefined)
   }
 
-  private give(message: Uint8Array | undefined): void {
+  private resolveReceive(message: Uint8Array | undefined): void {
     const { waiting } = this
     this.waiting = undefined
     waiting?.(message)

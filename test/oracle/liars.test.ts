@@ -6,7 +6,7 @@ import { claim, packet } from '../core/rig.js'
 import type { Stream } from '../../lib/transport/index.js'
 import { draw } from '../../sim/network/draw.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
-import type { Guest } from '../../sim/simulate/user-process.js'
+import type { UserProcess } from '../../sim/simulate/user-process.js'
 import { rounds } from '../base/rounds.js'
 import { LyingTransport, Twister } from './liar.js'
 
@@ -20,8 +20,8 @@ const ROUNDS = rounds(40, 15)
 const LEDGER = { mode: 'majority', slots: 16, voters: HEALTHY.map((i) => `node-${i}`) } as const
 const label = labelOf('gyre') >>> 0
 
-const guestOf = (world: SimulatedWorld, index: number): Guest => {
-  return (world as unknown as { guest(index: number): Guest }).guest(index)
+const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
+  return (world as unknown as { guest(index: number): UserProcess }).guest(index)
 }
 
 /** The members that work together, and the harm that was done to them. */
@@ -200,7 +200,7 @@ class Outsider {
     }
   }
 
-  private listen(guest: Guest): void {
+  private listen(guest: UserProcess): void {
     const [send, connect] = [guest.send.bind(guest), guest.connect.bind(guest)]
     guest.send = (to, bytes, length) => {
       this.datagrams.push({ from: guest.endpoint, bytes: bytes.slice(0, length) })

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { EMPTY_PLAN, run, WORKLOADS } from '../../sim/index.js'
-import { bench, exitIf, lines } from '../../sim/command/bench-command.js'
+import { bench, benchExitCode, formatWorkload } from '../../sim/command/bench-command.js'
 import { ownershipLines } from '../../sim/command/explore-command.js'
-import { Averaging } from '../../sim/runs/speed.js'
+import { AveragingBenchmark } from '../../sim/runs/speed.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 
@@ -211,16 +211,18 @@ t.test('bench tells each workload against its gate', async (t) => {
   const short = { ...WORKLOADS[0], name: 'short', seconds: 20 }
   bench([short], { only: 'short', json: false }, terminal)
   t.match(out, [/virtual s a CPU s/, /averaging/])
-  t.ok(new Averaging(100).run(2).speed > 0)
+  t.ok(new AveragingBenchmark(100).run(2).speed > 0)
   // Two workloads, each in a process of its own.
   const two = [WORKLOADS[1], { ...WORKLOADS[1] }]
   bench(two, { only: '1000', json: true }, terminal)
   const { results } = JSON.parse(out[2])
   t.match(results, [{ name: '1000', violations: 0 }, { violations: 0 }])
   const slow = { name: '', rate: 1, relative: 1, eventsPerSecond: 1, megabytes: 1, violations: 0 }
-  t.match(lines(WORKLOADS[0], slow), [/BELOW ITS GATE/])
-  t.match(lines(WORKLOADS[1], { ...slow, relative: 1_000 }), [/at most 200\), 0.00 M events\/s$/])
-  t.same([exitIf(true), exitIf(false)], [0, 5])
+  t.match(formatWorkload(WORKLOADS[0], slow), [/BELOW ITS GATE/])
+  t.match(formatWorkload(WORKLOADS[1], { ...slow, relative: 1_000 }), [
+    /at most 200\), 0.00 M events\/s$/,
+  ])
+  t.same([benchExitCode(true), benchExitCode(false)], [0, 5])
 })
 
 t.test('what is called wrongly is one line with the remedy', async (t) => {

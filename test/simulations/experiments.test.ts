@@ -1,5 +1,12 @@
 import t from 'tap'
-import { atMost, deviation, near, onlyIf, told, within } from '../../sim/experiments/experiment.js'
+import {
+  atMost,
+  deviation,
+  near,
+  onlyIf,
+  ungated,
+  within,
+} from '../../sim/experiments/experiment.js'
 import { EXPERIMENTS, PLANTS } from '../../sim/index.js'
 
 // All of them are shrunk in test/long/controls.test.ts.
@@ -32,7 +39,7 @@ t.test('gates are what they say', async (t) => {
   t.notOk(within('a', 2, 2.07, 0.03).ok)
   t.notOk(near('a', 0, 0.01, 0.005).ok)
   t.match(atMost('a', 1e-6, 2e-6, 'x'), { ok: false, gate: '≤ 1.00e-6', expected: 'x' })
-  t.match(told('a', 1_234.5), { ok: true, measured: '1234.5' })
+  t.match(ungated('a', 1_234.5), { ok: true, measured: '1234.5' })
   t.notOk(atMost('a', 1, NaN).ok)
   t.equal(deviation([1, 3]), 1)
   t.same([onlyIf(true, 3), onlyIf(false, 3)], [3, NaN])

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ABSENT, FAULTY, LEFT } from '../../lib/core/index.js'
 import { planOf, PRELUDES, readScenario, run, scenario, shippedScenarios } from '../../sim/index.js'
-import { hunt } from '../../sim/experiments/negative-controls.js'
+import { findInjectedBug } from '../../sim/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../sim/runs/measures.js'
 import { World } from '../../sim/world/world.js'
@@ -95,8 +95,8 @@ t.test('random faults break no check after a prelude', async (t) => {
 })
 
 t.test('the checks of the prelude find planted bugs', async (t) => {
-  t.equal(hunt('trusts-addresses', 1)?.check, 'S27')
-  t.equal(hunt('counts-the-dead', 1)?.check, 'L15')
+  t.equal(findInjectedBug('trusts-addresses', 1)?.check, 'S27')
+  t.equal(findInjectedBug('counts-the-dead', 1)?.check, 'L15')
   const plan = planOf(readScenario('nodes: 3\nfor: 1s\nprelude: { leaves: 1 }', 'x.yaml'), 1)
   const { violations } = run({ ...plan, plant: 'rumours-for-ever' }, 1)
   t.match(

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { EMPTY_PLAN, run, type Plan } from '../../sim/index.js'
-import { html } from '../../sim/report/run-page.js'
-import { Recorder } from '../../sim/report/message-recorder.js'
-import { listOf } from '../../sim/report/fault-descriptions.js'
-import { Curve } from '../../sim/runs/time-series.js'
+import { runPage } from '../../sim/report/run-page.js'
+import { MessageRecorder } from '../../sim/report/message-recorder.js'
+import { formatNodeList } from '../../sim/report/fault-descriptions.js'
+import { TimeSeries } from '../../sim/runs/time-series.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 
@@ -16,46 +16,46 @@ t.teardown(() => rmSync(dir, { recursive: true }))
 const file = (name: string): string => join(dir, name)
 
 function recorded(plan: Partial<Plan>, kept?: number) {
-  let recorder: Recorder | undefined
+  let recorder: MessageRecorder | undefined
   const outcome = run({ ...EMPTY_PLAN, nodes: 3, durationMs: 5_000, ...plan }, 1, {
-    observers: (world) => [(recorder = new Recorder(world, false, kept))],
+    observers: (world) => [(recorder = new MessageRecorder(world, false, kept))],
   })
-  return { outcome, recorder: recorder as Recorder }
+  return { outcome, recorder: recorder as MessageRecorder }
 }
 
 t.test('a report of a run without faults, and of a check that names no member', async (t) => {
   const { outcome, recorder } = recorded({}, 10)
   t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
-  const calm = html(outcome, recorder, { about: { says: 'nothing at all' } })
+  const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
   t.match(calm, /unnamed, seed 1: pass[^]*Nothing fails for[^]*No faults\.[^]*nothing at all/)
   t.notMatch(calm, /What failed|What led to it/)
   const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
   const nobody = { ...early, observer: -1 }
   const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
   const other = { figures: { more: 1 } }
-  const report = html(failed, recorder, { other })
+  const report = runPage(failed, recorder, { other })
   t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
   t.match(report, /sim replay[^]*Nothing fails for[^]*No message had reached it yet/)
   const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
-  const all = html({ ...failed, violations: many }, recorder, {})
+  const all = runPage({ ...failed, violations: many }, recorder, {})
   t.match(all, /so 9 [^]*and 2 more<[^]*No check failed at a node/)
-  t.match(html(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
+  t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
 })
 
 t.test('deaths that no member declared, and false deaths', async (t) => {
   const alone = recorded({ nodes: 2, faults: [{ kind: 'crash', atMs: 4_900, nodes: [0, 1] }] })
   t.match(
-    html(alone.outcome, alone.recorder, {}),
+    runPage(alone.outcome, alone.recorder, {}),
     /Processes that died: 2; no member declared any of them faulty/,
   )
   const groups = [[0], [1, 2]]
   const cut = recorded({ durationMs: 20_000, faults: [{ kind: 'partition', atMs: 500, groups }] })
-  const report = html(cut.outcome, cut.recorder, {})
+  const report = runPage(cut.outcome, cut.recorder, {})
   t.match(report, /No process died; members that ran were declared faulty \d+ times/)
   t.match(report, /partition 0 \| 1–2: 0.5 s to 20 s/)
   const links = recorded({ faults: [{ kind: 'loss', atMs: 500, from: [1] }] })
-  t.match(html(links.outcome, links.recorder, {}), /loss 1 → all/)
-  t.equal(listOf([5, 0, 2, 1]), '0–2, 5')
+  t.match(runPage(links.outcome, links.recorder, {}), /loss 1 → all/)
+  t.equal(formatNodeList([5, 0, 2, 1]), '0–2, 5')
 })
 
 t.test('what led to a violation is drawn, with kinds where there is room', async (t) => {
@@ -65,7 +65,7 @@ t.test('what led to a violation is drawn, with kinds where there is room', async
     const violations = [{ check: 'R8', atMs, observer: 1, subject, what: 'so' }]
     const { figures } = outcome
     const expect = { bytes: 0, falseDeaths: 0 }
-    return html(
+    return runPage(
       { ...outcome, violations, expect, figures: { ...figures, healMs: -1 } },
       recorder,
       {},
@@ -86,13 +86,13 @@ t.test('what led to a violation is drawn, with kinds where there is room', async
   })
   const busy = recorded({ nodes: 12, faults: links as never })
   const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
-  const late = html({ ...busy.outcome, violations }, busy.recorder, {})
+  const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
   t.match(late, /The first 64 of 70[^]*What led to S1 at node 1"/)
   t.notMatch(late, /class="kind"/)
 })
 
 t.test('a curve has no more points for a longer run', async (t) => {
-  const curve = new Curve()
+  const curve = new TimeSeries()
   for (let second = 1; second <= 100_000; second++) curve.add(second, second % 2)
   t.ok(curve.points.length < 2_048 && curve.points.length > 1_000)
   t.ok(curve.points.every(([, value]) => Math.abs(value - 0.5) < 0.01))

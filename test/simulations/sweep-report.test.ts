@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { decodeToken, encodeToken } from '../../sim/index.js'
 import { sweepCsv, sweepJunit, sweepPage } from '../../sim/report/sweep-page.js'
-import type { SweepReport, Swept } from '../../sim/runs/sweep.js'
+import type { SweepReport, RunSummary } from '../../sim/runs/sweep.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 
@@ -84,7 +84,7 @@ t.test('a sweep that is well says so; one that was interrupted does not', async 
 
 t.test('a page has fifty of many failed runs, and figures that are spread', async (t) => {
   const first = { check: 'S8', atMs: 3_400, observer: 1, subject: 2, what: 'so' }
-  const swept = (seed: number, more: Partial<Swept>): Swept => {
+  const swept = (seed: number, more: Partial<RunSummary>): RunSummary => {
     const nothing = { verdict: 'pass', hash: '', virtualMs: 1_000, events: 1, met: [] } as const
     return { seed, ...nothing, figures: { bytes: seed, moves: 3, healMs: 0 }, ...more }
   }

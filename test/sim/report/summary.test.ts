@@ -2,18 +2,18 @@ import t from 'tap'
 import { outcomeLines } from '../../../sim/command/outcome-lines.js'
 import { EMPTY_PLAN, run, World, type Fault, type Outcome, type Plan } from '../../../sim/index.js'
 import { formatFigure } from '../../../sim/plans/figures.js'
-import { exporters, type OutputFiles } from '../../../sim/report/outputs.js'
-import { Course, type Wrong } from '../../../sim/report/message-recorder.js'
+import { prepareOutputs, type OutputFiles } from '../../../sim/report/outputs.js'
+import { RunEventRecorder, type FalseDeath } from '../../../sim/report/message-recorder.js'
 import { summaryOf } from '../../../sim/report/summary.js'
 import { ruleOf } from '../../../sim/runs/failures.js'
 import type { MeasuredWorld } from '../../../sim/runs/measures.js'
 
 /** What is said of a real run. */
 function told(plan: Partial<Plan>): string {
-  let course: Course | undefined
+  let course: RunEventRecorder | undefined
   const whole = { ...EMPTY_PLAN, nodes: 4, durationMs: 20_000, ...plan }
-  const outcome = run(whole, 1, { observers: (world) => [(course = new Course(world))] })
-  return summaryOf(outcome, course as Course).join(' ')
+  const outcome = run(whole, 1, { observers: (world) => [(course = new RunEventRecorder(world))] })
+  return summaryOf(outcome, course as RunEventRecorder).join(' ')
 }
 
 interface Happened {
@@ -45,13 +45,13 @@ function said(happened: Happened): string[] {
   })
   const course = {
     bands,
-    wrongs: wrongs.map(([atMs, observer, subject, untilMs]): Wrong => {
+    wrongs: wrongs.map(([atMs, observer, subject, untilMs]): FalseDeath => {
       return { atMs, observer, subject, untilMs }
     }),
     wronged: new Map(held.map((pair) => [pair, undefined])),
     rightedMs: 50_000,
     lives: Array(lives),
-  } as unknown as Course
+  } as unknown as RunEventRecorder
   return summaryOf(outcome, course)
 }
 
@@ -249,7 +249,7 @@ t.test('slots without an owner, or with two', async (t) => {
 t.test('in a large world the course of a run is kept only for files', async (t) => {
   const world = (nodes: number) => new World({ nodes }) as MeasuredWorld
   const kept = (nodes: number, files: OutputFiles) =>
-    exporters(files).observers?.(world(nodes)).length
+    prepareOutputs(files).observers?.(world(nodes)).length
   t.same([kept(9, {}), kept(1_001, {}), kept(1_001, { report: 'x' })], [1, 0, 1])
 })
 

@@ -1,5 +1,5 @@
 import { shrink } from '../../../sim/runs/shrink.js'
-import { huntPlan } from '../../../sim/experiments/negative-controls.js'
+import { bugSearchPlan } from '../../../sim/experiments/negative-controls.js'
 import {
   compareTwins,
   decodeToken,
@@ -19,7 +19,7 @@ import { rounds } from '../../base/rounds.js'
 t.test('gyre comes through a quick sweep of any faults at any time', async (t) => {
   const met = new Set<string>()
   for (let seed = 1; seed <= rounds(40, 5); seed++) {
-    const outcome = run(huntPlan(seed), seed)
+    const outcome = run(bugSearchPlan(seed), seed)
     t.same(outcome.violations, [], `seed ${seed}`)
     for (const situation of outcome.met) met.add(situation)
   }
@@ -28,7 +28,7 @@ t.test('gyre comes through a quick sweep of any faults at any time', async (t) =
 
 t.test('the same run in other ways is the same run', async (t) => {
   for (let seed = 1; seed <= rounds(8, 1); seed++) {
-    t.same(compareTwins(run(huntPlan(seed), seed)).violations, [], `seed ${seed}`)
+    t.same(compareTwins(run(bugSearchPlan(seed), seed)).violations, [], `seed ${seed}`)
   }
   const steps = scenario({ name: 'steps' }).at(1_000, 'step', { nodes: 'all' }).build()
   const twins = compareTwins(run(planOf(steps, 1), 1))
@@ -148,7 +148,7 @@ function runOf(yaml: string): Outcome {
 }
 
 t.test('a token is the run in one word', async (t) => {
-  const token = { plan: huntPlan(3), seed: 3, check: 'S5', hash: 'abc' }
+  const token = { plan: bugSearchPlan(3), seed: 3, check: 'S5', hash: 'abc' }
   t.same(decodeToken(encodeToken(token)), JSON.parse(JSON.stringify(token)))
   t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a token/ })
   t.throws(() => decodeToken('gyre99.AAAA'), {

@@ -6,7 +6,7 @@ import type {
   ClusterRingOptions,
 } from '../../../lib/cluster/index.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../../sim/index.js'
-import { digestOf, SlotLedger, type Tenure } from '../../../sim/simulate/slot-state-ledger.js'
+import { digestOf, SlotStateLedger, type Tenure } from '../../../sim/simulate/slot-state-ledger.js'
 
 // The slot checks accept the losses that gyre cannot avoid, as long as gyre reports them.
 
@@ -63,7 +63,7 @@ t.test('a network rule excuses a loss, and a short delay causes none', async (t)
 })
 
 t.test('a state that is packed without a successful acquire must still arrive', async (t) => {
-  const ledger = new SlotLedger()
+  const ledger = new SlotStateLedger()
   const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
   ledger.begin(tenure, 0)
   ledger.pack(tenure, 10)(Buffer.from('cart'))
@@ -116,7 +116,7 @@ t.test('half of the voters leaving may lose state', async (t) => {
 
 t.test('a slot that stays is opened again with its packed state', async (t) => {
   const lossesAfter = (digest: string | undefined): string[] => {
-    const ledger = new SlotLedger()
+    const ledger = new SlotStateLedger()
     const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
     ledger.begin(tenure, 0)
     ledger.open(tenure, undefined)
@@ -131,7 +131,7 @@ t.test('a slot that stays is opened again with its packed state', async (t) => {
 })
 
 t.test('a second acquire overwrites the state that its owner holds', async (t) => {
-  const ledger = new SlotLedger()
+  const ledger = new SlotStateLedger()
   const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
   ledger.begin(tenure, 0)
   ledger.open(tenure, undefined)
@@ -140,7 +140,7 @@ t.test('a second acquire overwrites the state that its owner holds', async (t) =
 })
 
 t.test('a cold start beside an unknown owner needs no report', async (t) => {
-  const ledger = new SlotLedger()
+  const ledger = new SlotStateLedger()
   const first: Tenure = { index: 0, reason: 'join', fromMs: 0 }
   ledger.begin(first, 0)
   ledger.open(first, undefined)
