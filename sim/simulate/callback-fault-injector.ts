@@ -44,7 +44,10 @@ export class CallbackFaultInjector {
     }
   }
 
-  /** Calls a callback, and misbehaves in its place if an active fault selects the call. */
+  /**
+   * Calls a user's callback. If an active fault selects this call, the call is delayed, fails, or
+   * returns a lazy thenable.
+   */
   call(group: string, call: Call): unknown {
     const picked = this.pick([group], CALL_FAULT_MODES)
     if (picked === undefined) return call()
@@ -55,12 +58,15 @@ export class CallbackFaultInjector {
       if (how === 'throw') throw error
       return Promise.reject(error)
     }
-    // Real code can stall before or after it has its effect.
+    // Real code can stall either before or after it takes effect, so choose one of the two at
+    // random.
     if (this.draw() < 0.5) return this.wait(how, active).then(call)
     return Promise.resolve(call()).finally(() => this.wait(how, active))
   }
 
-  /** Delays the end of a worker, which may have started long before the fault. */
+  /**
+   * Delays a worker's exit if a fault is active. The worker may have started long before the fault.
+   */
   stop(): Promise<void> | undefined {
     const picked = this.pick(['workers'], ['slow', 'hang'])
     return picked && this.wait(picked.how, picked.active)
@@ -82,7 +88,8 @@ export class CallbackFaultInjector {
       const removeOld = remove
       removeOld()
       remove = add()
-      // A remover that is called twice must not remove its successor.
+      // Call the old remover a second time, to verify that doing so does not remove the new
+      // registration.
       removeOld()
     }
     const registration = { groups, replace }

@@ -1,18 +1,19 @@
 import { SimError } from '../plans/sim-error.js'
 
-/** Errors that have their context already. */
+/** Errors that have already been annotated, so that the same text is not appended twice. */
 const annotated = new WeakSet<Error>()
 
 /**
- * Adds to an error of a user's test what the members saw: to its stack, and to the message of a failed
- * assertion, which some test runners show alone. Returns the same error.
+ * Appends each member's view of the cluster to the stack of an error from a user's test, and
+ * returns the same error. For a failed assertion, the text is also appended to the message, because
+ * some test runners print only the message.
  */
 export function withContext(error: unknown, describe: () => string): unknown {
   if (!(error instanceof Error) || error instanceof SimError || annotated.has(error)) return error
   annotated.add(error)
   const { stack, message } = error
   const longer = `${message}\n${describe()}`
-  // Either may be read-only: then it stays as it is.
+  // `Reflect.set` is used because the error may be frozen, in which case it is left unchanged.
   if (typeof stack === 'string')
     Reflect.set(
       error,

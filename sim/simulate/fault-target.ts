@@ -6,10 +6,12 @@ import type { StoreTrouble } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
 import type { UserProcessWorld } from './user-process-world.js'
 
-/** How long after its end a process is started again, as by a supervisor, in virtual milliseconds. */
+/**
+ * Delay before an exited process is restarted, as a supervisor would do, in virtual milliseconds.
+ */
 const RESTART_MS = 5_000
 
-/** What the faults of a plan do to the processes of a user's simulation. */
+/** Applies the faults of a plan to the processes of a user's simulation. */
 export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
   private readonly world: UserProcessWorld
 
@@ -58,7 +60,10 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
     this.scheduleRestart(index)
   }
 
-  /** Nothing is lost: what a user's process writes to its disk is synced at once. */
+  /**
+   * A power cut is the same as a crash here, because writes to a simulated disk are durable
+   * immediately.
+   */
   cutPower(index: number): void {
     this.crash(index)
   }
@@ -88,7 +93,9 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
     this.world.start(index, memory)
   }
 
-  /** Its cluster hands over its slots, and leaves. */
+  /**
+   * Makes the node hand off its slots and leave the cluster gracefully, and schedules its restart.
+   */
   withdraw(index: number): void {
     void this.world.guest(index).cluster?.leave()
     this.scheduleRestart(index)
@@ -148,7 +155,9 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
     return () => setWeight(usual)
   }
 
-  /** A process that was ended, or has left, is started again after a while. */
+  /**
+   * Restarts a process after `RESTART_MS`, unless something else has restarted it in the meantime.
+   */
   private scheduleRestart(index: number): void {
     const { world } = this
     const instance = world.guest(index)

@@ -4,16 +4,19 @@ import type { AnyFunction } from './global-replacements.js'
 import type { CallbackFaultInjector } from './callback-fault-injector.js'
 import { CARRIER_HOOKS, intercept, wrapCarrier } from './interception.js'
 
-/** Listeners of the checks, which never misbehave. */
+/** Listeners that belong to the simulator's own checks. Faults are never injected into them. */
 export const TRUSTED_LISTENERS: WeakSet<object> = new WeakSet()
 
-/** Passes the callbacks that a program registers with a cluster through `misbehaviour`. */
+/**
+ * Makes the listeners and handlers that a program registers on a cluster subject to injected
+ * faults.
+ */
 export function injectIntoCluster(cluster: Cluster, misbehaviour: CallbackFaultInjector): void {
   injectIntoListeners(cluster, misbehaviour)
   injectIntoHandlers(cluster, 'handle', misbehaviour)
 }
 
-/** Passes the callbacks that a program registers with a ring through `misbehaviour`. */
+/** Makes the listeners, handlers, hooks and workers of a ring subject to injected faults. */
 export function injectIntoRing(ring: ClusterRing, misbehaviour: CallbackFaultInjector): void {
   injectIntoListeners(ring, misbehaviour)
   injectIntoHandlers(ring, 'handle', misbehaviour)
@@ -51,7 +54,10 @@ function injectIntoHandlers(
   })
 }
 
-/** gyre reads the listeners for each event, so wrapping them there leaves `off` and `once` intact. */
+/**
+ * Wraps listeners when gyre looks them up to emit an event. Wrapping them at registration would
+ * break `off` and `once`, which rely on the listener's identity.
+ */
 function injectIntoListeners(emitter: object, misbehaviour: CallbackFaultInjector): void {
   intercept(emitter, 'rawListeners', (rawListeners: EventEmitter['rawListeners'], event) => {
     return (rawListeners(event) as AnyFunction[]).map((listener) => {

@@ -3,10 +3,12 @@ import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { currentContext, type ProcessContext } from './process-context.js'
 
-// What stands in for the globals of Node in the code of simulated processes. Each of these is given the real
-// function, for all other code.
+// Replacements for Node.js globals, for code that runs in a simulated process. Each factory takes
+// the real function, and the replacement calls it for code outside a simulation.
 
-/** What a virtual `setTimeout` returns: it can do what a `Timeout` of Node can. */
+/**
+ * The handle returned by the virtual `setTimeout`. It has the same methods as a Node.js `Timeout`.
+ */
 class VirtualTimer {
   private readonly start: () => () => void
   private stop: () => void
@@ -48,7 +50,10 @@ export type Callback = (...args: unknown[]) => void
 // oxlint-disable-next-line typescript/no-explicit-any -- replaces functions of any signature
 export type AnyFunction = (...args: any[]) => any
 
-/** `leastMs`: with Node, a time-out of 0 takes 1 ms. */
+/**
+ * Returns a replacement for `setTimeout` or `setInterval`. `minMs` defaults to 1, because Node.js
+ * treats a delay of 0 as 1 ms.
+ */
 export function virtualTimeout(
   real: AnyFunction,
   isRepeated: boolean,
@@ -58,7 +63,8 @@ export function virtualTimeout(
     const context = currentContext()
     if (context === undefined) return real(callback, ms, ...args)
     const waitMs = Math.max(minMs, ms)
-    // As with Node, it runs in the context in which it was set: that of an `AsyncLocalStorage`, and ours.
+    // As in Node.js, the callback runs in the async context in which the timer was set. This
+    // preserves the user's `AsyncLocalStorage` values and the simulated process.
     const call = AsyncResource.bind(callback)
     return new VirtualTimer(() => {
       const next = (): (() => void) => {
@@ -77,7 +83,7 @@ export function virtualClear(real: AnyFunction): AnyFunction {
   return (timer: unknown) => (timer instanceof VirtualTimer ? void timer.close() : real(timer))
 }
 
-/** `setTimeout` of `node:timers/promises`. */
+/** Returns a replacement for `setTimeout` from `node:timers/promises`. */
 export function virtualSleep(real: AnyFunction, minMs: number = 1): AnyFunction {
   return (ms: number = 0, value?: unknown, options: { signal?: AbortSignal } = {}) => {
     const context = currentContext()
@@ -98,13 +104,13 @@ export function virtualSleep(real: AnyFunction, minMs: number = 1): AnyFunction 
   }
 }
 
-/** What Node's own functions reject with. */
+/** Creates the same `AbortError` that Node.js uses for an aborted timer. */
 function abortError(signal: AbortSignal | undefined): Error {
   const error = new Error('The operation was aborted', { cause: signal?.reason })
   return Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' })
 }
 
-/** `setInterval` of `node:timers/promises`. */
+/** Returns a replacement for `setInterval` from `node:timers/promises`. */
 export function virtualIntervalIterator(real: AnyFunction, wait: AnyFunction): AnyFunction {
   const beats = async function* (ms?: number, value?: unknown, options?: object): AsyncGenerator {
     for (;;) yield await wait(ms, value, options)
@@ -112,14 +118,17 @@ export function virtualIntervalIterator(real: AnyFunction, wait: AnyFunction): A
   return (...args) => (currentContext() === undefined ? real(...args) : beats(...args))
 }
 
-/** Random bytes: the same for each run with the same seed. */
+/** Fills a buffer with pseudorandom bytes that are derived from the simulation's seed. */
 export function fillRandom<T extends ArrayBufferView>(view: T, context: ProcessContext): T {
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
   for (let at = 0; at < bytes.length; at++) bytes[at] = context.random() >>> 24
   return view
 }
 
-/** Ending the real process would end the simulation, and all others of a sweep. */
+/**
+ * Returns a replacement for `process.exit` that throws, because exiting the real process would
+ * abort the simulation and the rest of a sweep.
+ */
 export function forbiddenExit(real: AnyFunction): AnyFunction {
   return (code) => {
     const context = currentContext()
@@ -131,7 +140,7 @@ export function forbiddenExit(real: AnyFunction): AnyFunction {
   }
 }
 
-/** `process.hrtime`, with `bigint`. */
+/** Returns a replacement for `process.hrtime`, including `hrtime.bigint`. */
 export function virtualHrtime(real: typeof process.hrtime): typeof process.hrtime {
   const bigint = (): bigint => {
     const context = currentContext()
@@ -146,7 +155,10 @@ export function virtualHrtime(real: typeof process.hrtime): typeof process.hrtim
   return Object.assign(pair, { bigint })
 }
 
-/** A real socket would take real time, while the simulation runs on. */
+/**
+ * Returns a replacement for a socket method that throws inside a simulation. Real sockets work in
+ * real time, so they would make the run nondeterministic.
+ */
 export function forbiddenSocketCall(what: string, real: AnyFunction): AnyFunction {
   return function (this: unknown, ...args: unknown[]) {
     const context = currentContext()
@@ -158,7 +170,10 @@ export function forbiddenSocketCall(what: string, real: AnyFunction): AnyFunctio
   }
 }
 
-/** `Date`, but without arguments it is now, in the process whose code runs. */
+/**
+ * Returns a replacement for `Date` that reads the current time from the simulated process's wall
+ * clock.
+ */
 export function virtualDate(RealDate: DateConstructor): DateConstructor {
   const nowMs = (): number => currentContext()?.wallMs() ?? RealDate.now()
   return new Proxy(RealDate, {
@@ -189,14 +204,17 @@ export function virtualUuid(real: AnyFunction): AnyFunction {
     const context = currentContext()
     if (context === undefined) return real(...args)
     const bytes = fillRandom(Buffer.alloc(16), context)
-    // Version 4, variant 1 (RFC 9562 §5.4).
+    // Set the version (4) and variant bits of the UUID, as specified in RFC 9562 §5.4.
     bytes[6] = (bytes[6] & 0x0f) | 0x40
     bytes[8] = (bytes[8] & 0x3f) | 0x80
     return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   }
 }
 
-/** How the process whose code is running joins. */
+/**
+ * Returns the `joinCluster` implementation of the current simulated process, or undefined outside a
+ * simulation.
+ */
 export function currentJoinFunction(): ((options: ClusterOptions) => Promise<Cluster>) | undefined {
   const context = currentContext()
   return context === undefined ? undefined : (options) => context.join(options)

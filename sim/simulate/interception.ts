@@ -11,7 +11,9 @@ export function intercept(target: object, method: string, replacement: AnyFuncti
   methods[method] = (...args) => replacement(original.bind(target), ...args)
 }
 
-/** Returns a carrier with the options of `carrier`, whose hooks are called through `around`. */
+/**
+ * Returns a copy of a ring's state transfer hooks in which every hook is called through `around`.
+ */
 export function wrapCarrier(
   carrier: StateTransferHooks,
   around: (hook: string, call: Call, own: SlotContext, state?: Uint8Array) => unknown,

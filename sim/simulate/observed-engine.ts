@@ -10,8 +10,8 @@ import type { Datagram } from '../world/observer.js'
 import type { ObservedWorld } from './observed-world.js'
 
 /**
- * The engine of a cluster in a user's test. It reports to the observers of the world just as the engines
- * of `World` do, so that the same checks can run.
+ * The SWIM engine used in a user's simulation. It reports its activity to the world's observers, so
+ * that the same safety checks can run as in scenarios.
  */
 export class ObservedEngine extends SwimNode {
   private readonly world: ObservedWorld
@@ -55,7 +55,7 @@ export class ObservedEngine extends SwimNode {
   }
 }
 
-/** Passes the output of an engine on to its driver, and reports it to the observers. */
+/** Forwards an engine's output to the real outbox, and reports it to the world's observers. */
 class ObservedOutbox implements Outbox {
   private readonly outbox: Outbox
   private readonly world: ObservedWorld

@@ -15,24 +15,24 @@ import type { CheckedWorld } from '../checks/index.js'
 import { AddressTable, endpointAt } from '../world/address-table.js'
 import { SimulationKernel } from '../world/simulation-kernel.js'
 
-/** The engine that runs in a process, and what it was made with. */
+/** The SWIM engine of a running process, and its protocol options. */
 interface RunningEngine {
   readonly engine: SwimNode
   readonly protocol: ProtocolOptions
 }
 
 /**
- * Shows the engines of the clusters in a user's test to the checks, by the index of their process, which
- * is also their slot in all tables.
+ * Exposes the SWIM engines in a user's simulation to the safety checks. An engine is identified by
+ * its node index, which is also its member index in every member table.
  */
 export abstract class ObservedWorld extends SimulationKernel implements CheckedWorld {
   readonly startedTogether = false
   /** @internal */
   readonly directory: Directory = new Directory(true)
   protected readonly addresses: AddressTable = new AddressTable(this.nodes)
-  /** The member id of each process that has ever joined. */
+  /** The member id of each node that has ever joined, by node index. */
   private readonly ids: (string | undefined)[] = []
-  /** The name of the cluster that each process has joined. */
+  /** The name of the cluster that each node has joined, by node index. */
   private readonly clusters: (string | undefined)[] = []
   private readonly engines: (RunningEngine | undefined)[] = []
 
@@ -42,9 +42,9 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
   }
 
   /**
-   * Registers the id and cluster under which a process is about to join. False if the checks could not
-   * tell it apart: another process has this id, or it has joined before under another id or in another
-   * cluster.
+   * Registers the member id and cluster name with which a node is about to join. Returns false if
+   * the checks could not identify the node, either because another node uses the same id, or
+   * because this node has joined before with a different id or cluster name.
    */
   protected registerIdentity(index: number, id: string, cluster: string): boolean {
     const known = this.ids[index]
@@ -57,14 +57,14 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
     return true
   }
 
-  /** @internal An engine has been made. */
+  /** @internal Records that a node has created its SWIM engine, and notifies the observers. */
   engineStarted(index: number, engine: SwimNode, { protocol, incarnation }: SwimNodeOptions): void {
     this.engines[index] = { engine, protocol }
     this.truth.booted(index, incarnation)
     for (const one of this.observers.booted) one.booted(index)
   }
 
-  /** @internal An engine has stopped, or its process has ended. */
+  /** @internal Records that a node's engine has stopped or its process has exited. */
   ended(index: number, engine: SwimNode | undefined = this.engines[index]?.engine): void {
     if (engine === undefined || this.engines[index]?.engine !== engine) return
     this.engines[index] = undefined
@@ -72,7 +72,7 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
     for (const one of this.observers.ended) one.ended(index)
   }
 
-  /** @internal What an engine holds of a member has changed. */
+  /** @internal Records that a node's view of a member has changed. */
   changed(index: number, member: MemberIndex, from: Standing, to: Standing): void {
     const running = this.engines[index]
     if (running !== undefined) this.noteChange(running.engine, index, member, from, to)
@@ -111,7 +111,10 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
 
   abstract clockOf(index: number): number
 
-  /** Always 0: a user's code may have any number of timers, so the bound of S19 does not apply. */
+  /**
+   * Always 0. A user's code may set any number of timers, so the limit on pending events (check
+   * S19) does not apply.
+   */
   override get waiting(): number {
     return 0
   }
@@ -120,7 +123,7 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
     return endpointAt(index)
   }
 
-  /** The node that has an endpoint; −1: none. */
+  /** Returns the index of the node with this endpoint, or -1 if there is none. */
   indexOf(endpoint: Endpoint): number {
     return this.addresses.indexOf(endpoint)
   }

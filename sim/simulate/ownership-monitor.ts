@@ -9,10 +9,13 @@ import {
 import type { ObservedWorld } from './observed-world.js'
 import { RequestMonitor } from './request-monitor.js'
 
-/** Of how many rings an error tells. */
+/** Maximum number of rings listed for each member in an error message. */
 const MAX_RINGS_SHOWN = 4
 
-/** The rings that clusters have opened in a user's simulation, and the checks on who acts in them. */
+/**
+ * Tracks the rings that members open in a user's simulation, and checks which member acts as the
+ * owner of each slot.
+ */
 export class OwnershipMonitor {
   private readonly world: ObservedWorld
   private readonly report: Report
@@ -26,12 +29,14 @@ export class OwnershipMonitor {
     world.observe({ ended: (index) => this.removeMember(index) })
   }
 
-  /** Makes the parts of a node in rings, and shows them to the checks. */
+  /**
+   * Returns a factory for a node's ownership drivers, which registers each driver with the checks.
+   */
   driverFactoryOf(index: number): OwnershipDriverOf {
     return (surroundings, of) => this.createDriver(index, surroundings, of)
   }
 
-  /** What a node owns in each ring, for people. */
+  /** Describes how many slots a node owns in each ring, for error messages. */
   describeOwnedSlots(index: number): string {
     const owned = [...this.rings.values()].flatMap(({ actors }) => {
       const part = actors.get(index)
@@ -45,7 +50,7 @@ export class OwnershipMonitor {
     return owned.length === 0 ? '' : `; owns ${shown.join(', ')}`
   }
 
-  /** The rings in which two members have owned the same slots, for people. */
+  /** One line of text for each ring in which a slot has had two owners, for error messages. */
   get disputes(): string[] {
     return [...this.rings.values()].flatMap(({ name, disputed }) => {
       if (disputed.slots.size === 0) return []
@@ -54,7 +59,10 @@ export class OwnershipMonitor {
     })
   }
 
-  /** Has the checks told of requests of a member that find no owner. */
+  /**
+   * Reports a member's routed requests to the ownership check when they fail without reaching a
+   * handler.
+   */
   watch(index: number, cluster: Cluster): void {
     this.requests.watch(cluster, (name, slot, waitedMs) => {
       const own = [...this.rings.values()].filter((ring) => ring.name === name)
@@ -68,7 +76,7 @@ export class OwnershipMonitor {
     ...[surroundings, of]: ConstructorParameters<typeof OwnershipDriver>
   ): OwnershipDriver {
     const { settings } = of
-    // Clusters share no rings, whatever those are called.
+    // The key includes the cluster name, because different clusters may use the same ring name.
     const wireName = `${this.world.clusterOf(index)} ${of.wireName}`
     const actors = new Map<number, MonitoredOwnershipDriver>()
     const ring: MonitoredRing = this.rings.get(wireName) ?? {
@@ -94,7 +102,9 @@ export class OwnershipMonitor {
     return part
   }
 
-  /** Has the checks hear of what a member owns, before its own work does. */
+  /**
+   * Wraps a ring's ownership callbacks, so that the check sees each change before the ring does.
+   */
   private watched(
     work: SlotWork,
     { check, disputed }: MonitoredRing,
@@ -116,7 +126,7 @@ export class OwnershipMonitor {
         work.conflict(conflict)
       },
     }
-    // All other methods are those of `work`.
+    // All other methods are inherited from `work` through the prototype chain.
     return Object.assign(Object.create(work) as SlotWork, watching)
   }
 
@@ -142,15 +152,23 @@ interface MonitoredRing {
   readonly name: string
   readonly actors: Map<number, MonitoredOwnershipDriver>
   readonly check: SlotOwnershipCheck
-  /** Slots that two members have owned at once, and when two such owners have last heard of each other. */
+  /**
+   * The slots that have had two owners at the same time, and when such a conflict was last
+   * detected.
+   */
   readonly disputed: { readonly slots: Set<number>; atMs: number }
 }
 
-/** A member's part in a ring, as the checks see it. */
+/**
+ * An ownership driver that also lets the checks ask whether its member may currently act as a
+ * slot's owner.
+ */
 class MonitoredOwnershipDriver extends OwnershipDriver implements CheckedMember {
   readonly index: number
   readonly id: string
-  /** Whether the member has left the ring, or another ring with new options has followed. */
+  /**
+   * Whether the member has left the ring, or the ring has been replaced by one with new options.
+   */
   hasClosed = false
   private readonly clock: { now(): number }
 

@@ -1,30 +1,39 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 
-/** The clock and timers of the process whose code runs. */
+/**
+ * The virtual clock, timers, random numbers and network that replace the real ones for simulated
+ * code.
+ */
 export interface ProcessContext {
-  /** As errors call it: `node-2`, or `the test`. */
+  /** The name used in error messages, such as `node-2` or `the test`. */
   readonly name: string
-  /** Milliseconds since 1970 by its wall clock. */
+  /** Returns the wall-clock time, in milliseconds since the Unix epoch. */
   wallMs(): number
-  /** Milliseconds of a clock that never goes back. */
+  /** Returns the time on a monotonic clock, in milliseconds. */
   now(): number
   after(ms: number, callback: () => void): () => void
-  /** 32 random bits: the same for each run with the same seed. */
+  /** Returns 32 pseudorandom bits that are derived from the simulation's seed. */
   random(): number
   fetch(input: string | URL | Request, init?: RequestInit): Promise<Response>
-  /** As `joinCluster`, on the network of the simulation. */
+  /** Joins a cluster on the simulated network, like `joinCluster`. */
   join(options: ClusterOptions): Promise<Cluster>
 }
 
 const storage = new AsyncLocalStorage<ProcessContext>()
 
-/** Runs code as that of a simulated process, with all that it awaits and starts. */
+/**
+ * Runs a function in the context of a simulated process. The context propagates to all async work
+ * that it starts.
+ */
 export function runIn<T>(context: ProcessContext, code: () => T): T {
   return storage.run(context, code)
 }
 
-/** The process whose code is running; undefined outside of simulations. */
+/**
+ * Returns the context of the simulated process that is executing, or undefined outside a
+ * simulation.
+ */
 export function currentContext(): ProcessContext | undefined {
   return storage.getStore()
 }

@@ -1,13 +1,13 @@
-// Real timers, taken before a simulation replaces the global ones.
+// The real timer functions are captured here, before a simulation replaces the global ones.
 const realSetImmediate = setImmediate
 const realSetTimeout = setTimeout
 
-/** One turn of the real event loop: code that does not wait for virtual time goes on. */
+/** Waits for one turn of the real event loop, so that pending promise callbacks can run. */
 export function nextEventLoopTurn(): Promise<void> {
   return new Promise((resolve) => void realSetImmediate(resolve))
 }
 
-/** One real millisecond. */
+/** Waits for one millisecond of real time. */
 export function realMillisecond(): Promise<void> {
   return new Promise((resolve) => void realSetTimeout(resolve, 1))
 }

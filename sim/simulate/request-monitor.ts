@@ -1,7 +1,7 @@
 import type { GyreError } from '../../lib/base/error.js'
 import type { Cluster, ClusterRing, RouteHandler } from '../../lib/cluster/index.js'
 
-/** Errors of requests that may not have reached their owner. */
+/** Error codes which mean that a request may not have reached the slot's owner. */
 const UNDELIVERED_CODES: ReadonlySet<string> = new Set([
   'UNOWNED',
   'UNREACHABLE',
@@ -9,13 +9,16 @@ const UNDELIVERED_CODES: ReadonlySet<string> = new Set([
   'CALL_LOST',
 ])
 
-/** Told of a request that no handler has got, `waitedMs` after it was sent. */
+/** Called when a request fails without reaching any handler, `waitedMs` after it was sent. */
 export type UndeliveredListener = (ring: string, slot: number, waitedMs: number) => void
 
-/** Follows the requests in a user's simulation, and tells of those that reach no handler. */
+/**
+ * Tracks routed requests in a user's simulation, and reports those that fail without reaching a
+ * handler.
+ */
 export class RequestMonitor {
   private readonly world: { readonly now: number }
-  /** When a handler was last called, by ring, route and slot. */
+  /** The time of the most recent handler call, keyed by ring, route and slot. */
   private readonly handledMs = new Map<string, number>()
   private readonly watched = new WeakSet<ClusterRing>()
 
@@ -23,7 +26,7 @@ export class RequestMonitor {
     this.world = world
   }
 
-  /** Follows those in all rings that a member opens from now on. */
+  /** Tracks the requests on every ring that this cluster opens from now on. */
   watch(cluster: Cluster, onUndelivered: UndeliveredListener): void {
     const opens = cluster.ring.bind(cluster)
     cluster.ring = (...options) => {

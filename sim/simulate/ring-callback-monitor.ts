@@ -7,12 +7,14 @@ import { intercept, observeCall, wrapCarrier } from './interception.js'
 import type { Call } from './callback-fault-injector.js'
 import { digestOf, SlotStateLedger, type Tenure } from './slot-state-ledger.js'
 
-/** What the members of one ring have in common. */
+/** The record of one ring's state transfers, which the monitors of all its members share. */
 export class RingStateLedger {
   readonly name: string
   readonly drainMs: number
   readonly slots: Map<number, SlotStateLedger> = new Map()
-  /** The digests of all states that were ever packed, by their length in bytes. */
+  /**
+   * The digests of all states that `release` hooks have returned, grouped by their length in bytes.
+   */
   readonly packed: Map<number, Set<string>> = new Map()
   /** When a state transfer hook last started or finished. */
   hookMs = 0
@@ -28,28 +30,36 @@ export class RingStateLedger {
   }
 }
 
-/** The last call of one worker for each slot, and since when a slot has been waiting for a call. */
+/**
+ * Tracks one `each` worker: its latest call for each slot, and since when each slot has been
+ * without a running call.
+ */
 interface WatchedWorker {
   readonly calls: Map<number, { readonly own: SlotContext; readonly atMs: number }>
   readonly idleSinceMs: Map<number, number>
 }
 
-/** Observes what one process does in one ring, through the ring's public methods. */
+/**
+ * Monitors the hooks, workers and handlers that one process registers on one ring, by wrapping the
+ * ring's public methods.
+ */
 export class RingCallbackMonitor {
   readonly guest: UserProcess
   readonly ledger: RingStateLedger
   /** Whether the member has started to leave the ring gracefully. */
   isLeaving = false
-  /** The calls of `run`, `runSlot` and `forward` that have not settled. */
+  /** Number of `run`, `runSlot` and `forward` calls that have not settled. */
   pendingCalls = 0
-  /** The runs and handlers that have started and not finished. */
+  /** Number of run callbacks and request handlers that are still executing. */
   runningWork = 0
-  /** Since when the member has had no carrier; Infinity while it has one. */
+  /**
+   * The time since which the member has had no state transfer hooks, or Infinity while it has them.
+   */
   withoutCarrierMs: number
   private readonly report: Report
   private readonly tenures = new Map<number, Tenure>()
   private readonly workers = new Set<WatchedWorker>()
-  /** When a fault last named each slot. */
+  /** When gyre last emitted a `fault` event for each slot. */
   private readonly lastFaultMs = new Map<number, number>()
   /** When the first of the current series of `acquire` attempts started, by slot. */
   private readonly firstAttemptMs = new Map<number, number>()
@@ -80,7 +90,10 @@ export class RingCallbackMonitor {
     for (const slot of slots) this.ledger.slot(slot).end(this.tenure(slot), this.nowMs)
   }
 
-  /** Ends all tenures, because the ring was closed or the process has exited. */
+  /**
+   * Ends the process's ownership of all its slots, because the ring was closed or the process has
+   * exited.
+   */
   closed(): void {
     for (const tenure of this.tenures.values()) {
       tenure.isShutDown ??= tenure.endedMs === undefined && this.isLeaving && this.guest.alive
@@ -88,7 +101,7 @@ export class RingCallbackMonitor {
     this.released([...this.tenures.keys()])
   }
 
-  /** Records a fault that names slots of this ring. */
+  /** Records a `fault` event that affects the given slots of this ring. */
   recordFault(code: string, slots: readonly number[]): void {
     for (const slot of slots) {
       this.lastFaultMs.set(slot, this.nowMs)
@@ -96,7 +109,10 @@ export class RingCallbackMonitor {
     }
   }
 
-  /** Reports slots that have been open without their worker since `quietSinceMs`. */
+  /**
+   * Reports a violation for each open slot whose worker has not been running since `quietSinceMs`
+   * or earlier.
+   */
   checkProgress(isOpen: (slot: number) => boolean, quietSinceMs: number): void {
     for (const { calls, idleSinceMs } of this.workers) {
       for (const [slot, { fromMs }] of this.tenures) {
@@ -183,7 +199,8 @@ export class RingCallbackMonitor {
     const packed = hook === 'release' ? record.pack(tenure, startMs) : undefined
     const firstMs = (hook === 'acquire' && this.firstAttemptMs.get(slot)) || startMs
     let isOverdue = false
-    // A hook that exceeds drainMs excuses every loss until it finishes.
+    // While a hook is close to or over its `drainMs` limit, losing this slot's state does not count
+    // as avoidable.
     const cancel = guest.after(firstMs + 0.9 * ledger.drainMs - startMs, () => {
       isOverdue = true
       record.hookFailedMs = Infinity

@@ -7,56 +7,84 @@ import type { SimulatedNode } from './simulated-node.js'
 
 export interface SimulateOptions {
   /**
-   * The same seed gives the same run.
+   * Seed for all randomness in the simulation. The same seed always produces the same run.
    *
    * @default 1
    */
   readonly seed?: number | undefined
-  /** Processes that may join: 1…1,000. */
+  /** Number of simulated nodes, from 1 to 1,000. Each node runs one process at a time. */
   readonly nodes: number
-  /** @default 'lan' */
+  /**
+   * The protocol timing profile that members use, unless they pass their own when they join.
+   *
+   * @default 'lan'
+   */
   readonly profile?: ProfileName | undefined
-  /** Latency and loss of the network; by default 0.5…1 ms one way, without loss. */
+  /**
+   * Latency and packet loss of the simulated network. By default, the one-way latency is 0.5 to 1
+   * ms and no packets are lost.
+   */
   readonly network?: NetworkOptions | undefined
   /**
-   * What each process does when it starts, and again after each restart. Without it, the test itself calls
-   * `world.join`. An error that it throws fails the simulation.
+   * The code that each process runs when it starts, including after every restart. If it throws or
+   * rejects, the simulation fails. Without a program, the test joins the nodes itself with
+   * `world.join` or `world.joinAll`.
+   *
+   * @example
+   * const program = async (node) => {
+   *   const cluster = await node.join()
+   *   cluster.ring('jobs')
+   * }
    */
   readonly program?: ((node: SimulatedNode) => unknown) | undefined
-  /** Faults at certain times; docs/reference/simulator-faults.md has all kinds. */
+  /**
+   * Faults to inject at fixed virtual times. By default there are none.
+   * docs/reference/simulator-faults.md lists every kind.
+   *
+   * @example
+   * const faults = [{ kind: 'partition', atMs: 5_000, forMs: 10_000, groups: [[0], [1, 2]] }]
+   */
   readonly faults?: readonly Fault[] | undefined
-  /** Random faults, which the seed chooses. By default none. */
+  /**
+   * Injects random faults that are derived from the seed. Pass `{}` for four faults that start
+   * between 5 and 40 virtual seconds. By default, no random faults are injected.
+   */
   readonly swarm?: Partial<Swarm> | undefined
   /**
-   * When all faults of `faults` and `swarm` end, in virtual milliseconds; see `world.healed`.
+   * The virtual time, in milliseconds, at which all faults from `faults` and `swarm` end.
+   * `world.healed()` waits until then.
    *
    * @default 60,000
    */
   readonly durationMs?: number | undefined
   /**
-   * Virtual milliseconds after which the simulation is given up.
-   * @default 3,600,000 (an hour)
+   * Maximum virtual duration of the simulation, in milliseconds. A test that is still waiting at
+   * this time fails.
+   *
+   * @default 3,600,000 (one hour)
    */
   readonly limitMs?: number | undefined
   /**
-   * Whether the safety checks of docs/guides/simulator.md run, as in `gyre sim`. The first violation fails the
-   * simulation, with the check's name, the time and the members. The checks identify members by id: they
-   * end as soon as two processes share one, or a process comes back under another id or in another
-   * cluster.
+   * Whether to run gyre's safety checks, which `gyre sim list` describes. The first violation fails
+   * the simulation with an error that names the check, the time and the members involved.
+   *
+   * The checks identify members by id. They are therefore disabled as soon as two nodes use the
+   * same id, or a node rejoins with a different id or cluster name.
    *
    * @default true
    */
   readonly checks?: boolean | undefined
   /**
-   * Whether the checks R20 to R24 follow the state and the workers of every slot, and whether
-   * `world.checkLeaks` is available. These checks add a `fault` listener to each cluster.
+   * Whether to also check that slots keep their state during handoffs and that their workers run
+   * (checks R20 to R24). `world.checkLeaks` requires this option. These checks add a `fault`
+   * listener to each cluster.
    *
    * @default false
    */
   readonly slotChecks?: boolean | undefined
 }
 
-/** The default of `durationMs`. */
+/** Default value of the `durationMs` option. */
 export const DURATION_MS = 60_000
 
 export const SIMULATE_NAMES: NamesOf<SimulateOptions> = {
@@ -73,7 +101,7 @@ export const SIMULATE_NAMES: NamesOf<SimulateOptions> = {
   slotChecks: true,
 }
 
-/** Random faults of a simulation unless its options say otherwise. */
+/** Default values for the fields of the `swarm` option. */
 export const DEFAULT_SWARM: Omit<Swarm, 'kinds'> = {
   faults: 4,
   fromMs: 5_000,
@@ -81,18 +109,23 @@ export const DEFAULT_SWARM: Omit<Swarm, 'kinds'> = {
   forMs: 15_000,
 }
 
-/** Faults of the network and of clocks, which a test need not know about. */
+/** Faults that never terminate a process, and therefore work without the `program` option. */
 const NON_FATAL_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KINDS, 'store']
 
-/** With a `program`, processes can also end, and start again. */
+/**
+ * Faults that stop or restart processes. They are chosen by default only if there is a `program`.
+ */
 const LIFECYCLE_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
 
-/** The kinds of faults that a swarm draws from by default. */
+/** Returns the kinds of random faults to choose from when `swarm.kinds` is not set. */
 export function defaultFaultKinds({ program }: SimulateOptions): readonly FaultKind[] {
   return program === undefined ? NON_FATAL_KINDS : [...NON_FATAL_KINDS, ...LIFECYCLE_KINDS]
 }
 
-/** Faults of an engine alone: a cluster has no call for them. */
+/**
+ * Faults that work only in scenarios, because the public `Cluster` API offers no way to trigger
+ * them.
+ */
 export const ENGINE_ONLY_KINDS: readonly FaultKind[] = ['takeover', 'port', 'meta', 'voters']
-/** Faults that start processes: they need a `program`. */
+/** Faults that start a process, and therefore require the `program` option. */
 export const STARTING_KINDS: readonly FaultKind[] = ['restart', 'join']

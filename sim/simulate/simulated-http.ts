@@ -1,10 +1,10 @@
 import { VirtualSocket, type SocketHost } from '../world/virtual-socket.js'
 import type { SimulationKernel } from '../world/simulation-kernel.js'
 
-/** Answers the HTTP requests to a simulated process. */
+/** Handles the HTTP requests that are sent to a simulated node. */
 export type WebHandler = (request: Request) => Response | Promise<Response>
 
-/** The process that sends and answers requests. */
+/** The parts of a simulated process that its HTTP client and server need. */
 export interface HttpHost {
   readonly index: number
   readonly alive: boolean
@@ -12,13 +12,15 @@ export interface HttpHost {
   when(run: () => void): void
 }
 
-/** How long a request waits for a host that does not answer, as `fetch` of Node does, in milliseconds. */
+/** Connect timeout in milliseconds. It matches that of `fetch` in Node.js. */
 const CONNECT_MS = 10_000
 
-/** As many redirects are followed. */
+/** Maximum number of redirects to follow, as in the Fetch standard. */
 const MAX_REDIRECTS = 20
 
-/** The head of a request or a response; in a message it stands before the body, as one line of JSON. */
+/**
+ * The request or status line and the headers. They are sent as one line of JSON before the body.
+ */
 interface Head {
   readonly url?: string
   readonly method?: string
@@ -26,7 +28,7 @@ interface Head {
   readonly headers: [string, string][]
 }
 
-/** HTTP between the processes of a simulation: `fetch`, and a handler that answers it. */
+/** The HTTP client and server of one simulated process. */
 export class SimulatedHttp implements SocketHost {
   readonly ends: Set<VirtualSocket> = new Set()
   handler: WebHandler | undefined
@@ -34,7 +36,10 @@ export class SimulatedHttp implements SocketHost {
   private readonly fabric: SimulationKernel
   private readonly find: (host: string) => SimulatedHttp | undefined
 
-  /** `find`: the process that has a host name, such as `node-2` or `10.0.0.2`. */
+  /**
+   * `find` resolves a host name or IP address, such as `node-2` or `10.0.0.2`, to that node's HTTP
+   * server.
+   */
   constructor(
     host: HttpHost,
     fabric: SimulationKernel,
@@ -63,8 +68,8 @@ export class SimulatedHttp implements SocketHost {
   }
 
   /**
-   * As the global `fetch`. Rejects with `TypeError: fetch failed` if the process is not there, or ends
-   * before it has answered.
+   * Sends a request, like the global `fetch`. Rejects with `TypeError: fetch failed` if the target
+   * is unreachable or exits before it responds.
    */
   async fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
     let request = new Request(input, init)
@@ -119,7 +124,10 @@ export class SimulatedHttp implements SocketHost {
   }
 }
 
-/** As frameworks do, it answers with 500 if the handler throws, or gives no response. */
+/**
+ * Calls the handler and encodes its response. Like a web framework, responds with status 500 if the
+ * handler throws or does not return a `Response`.
+ */
 async function responseOf(handler: WebHandler, request: Request): Promise<Uint8Array> {
   try {
     const response: unknown = await handler(request)
@@ -139,7 +147,10 @@ function isRedirect(status: number): boolean {
   return [301, 302, 303, 307, 308].includes(status)
 }
 
-/** The next request, as the Fetch standard has it (HTTP-redirect fetch): often a GET. */
+/**
+ * Builds the request that follows a redirect. As in the Fetch standard, a 303, or a 301 or 302
+ * after a POST, changes the method to GET.
+ */
 function redirected(
   request: Request,
   status: number,

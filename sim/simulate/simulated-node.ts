@@ -7,21 +7,24 @@ import { runIn, currentContext } from './process-context.js'
 import type { WebHandler } from './simulated-http.js'
 
 /**
- * One process of a simulation, over all of its lives. Its clock, timers and `fetch` stay in the world: they
- * stand still while the process does, and end with it. Code that runs in the process (its `program`, the
- * handlers of its cluster, `run`) gets the same from the globals `setTimeout`, `Date.now` and so on.
+ * One node of a simulation. The same object represents the node across restarts of its process.
+ *
+ * The node's timers and requests are simulated: they wait while its process is paused, and are
+ * cancelled when the process exits. Code that runs inside the process (the `program` option,
+ * cluster handlers, and callbacks passed to `run`) gets the same behaviour from globals such as
+ * `setTimeout`, `Date.now` and `fetch`.
  */
 export class SimulatedNode {
   readonly index: number
   private readonly world: UserProcessWorld
 
-  /** @internal Use `world.node`. */
+  /** @internal Users obtain a node from `world.node`. */
   constructor(index: number, world: UserProcessWorld) {
     this.index = index
     this.world = world
   }
 
-  /** `node-0`, `node-1`, …: the id with which it joins, and its host name for `fetch`. */
+  /** The node's default member id and its host name for `fetch`: `node-0`, `node-1`, and so on. */
   get id(): string {
     return this.instance.name
   }
@@ -30,68 +33,121 @@ export class SimulatedNode {
     return this.instance.endpoint
   }
 
-  /** Whether the process runs. */
+  /** Whether the node's process is running. */
   get up(): boolean {
     return this.instance.alive
   }
 
-  /** The cluster that it has joined in this life; undefined: none yet. */
+  /** The cluster that the current process has joined, or undefined if it has not joined one yet. */
   get cluster(): Cluster | undefined {
     return this.instance.cluster
   }
 
-  /** What the process has on its disk. It survives restarts, as the fault `restart` says. */
+  /**
+   * The node's simulated disk. Its contents survive restarts, unless a restart asks for a stale or
+   * lost disk.
+   *
+   * @example
+   * node.disk.set('cursor', 42)
+   */
   get disk(): Disk {
     return this.world.diskOf(this.index)
   }
 
-  /** A database beside the cluster. All processes share what it keeps. */
+  /**
+   * A client for the simulated database that all nodes share. It supports fencing tokens and
+   * leases.
+   *
+   * @example
+   * await node.store.set('cart:ann', ['tea'])
+   */
   get store(): Store {
     return this.world.storeOf(this.instance)
   }
 
-  /** As `joinCluster`, with some of the other nodes as seeds unless `options` has its own. */
+  /**
+   * Calls `joinCluster` on this node. Up to three other nodes are used as seeds, unless `options`
+   * specifies seeds.
+   *
+   * @example
+   * const cluster = await node.join()
+   */
   join(options: ClusterOptions = {}): Promise<Cluster> {
     if (this.instance !== this.world.guest(this.index) || this.isCallerExited) return NEVER
     return this.world.join(this.index, options)
   }
 
-  /** Runs code in this process, with all that it awaits and starts. */
+  /**
+   * Runs a function inside this node's process and returns its result. Everything that the function
+   * awaits or starts also runs in the process.
+   *
+   * @example
+   * await world.node(1).run(() => startService())
+   */
   run<T>(code: () => T): T {
     return runIn(this.instance, code)
   }
 
-  /** Resolves after `ms` milliseconds of its own clock; never, if the process ends before. */
+  /**
+   * Resolves after `ms` milliseconds on this node's clock. The promise never settles if the process
+   * exits first.
+   *
+   * @example
+   * await node.sleep(1_000)
+   */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => void this.instance.after(ms, resolve))
   }
 
-  /** Milliseconds since 1970 by its wall clock, as `Date.now()`. */
+  /**
+   * Returns this node's wall-clock time in milliseconds since the Unix epoch, like `Date.now()`.
+   */
   now(): number {
     return this.instance.wallMs()
   }
 
-  /** As the global `setTimeout`; returns a function that cancels it. */
+  /**
+   * Calls `callback` after `ms` milliseconds on this node's clock, like `setTimeout`. Returns a
+   * function that cancels the timer.
+   *
+   * @example
+   * const cancel = node.after(500, () => flush())
+   */
   after(ms: number, callback: () => void): () => void {
     return this.instance.after(ms, callback)
   }
 
-  /** Answers the HTTP requests that other processes send to `http://node-0/…`; ends with the process. */
+  /**
+   * Sets the handler for HTTP requests that are sent to this node's host name. The handler is
+   * removed when the process exits.
+   *
+   * @example
+   * world.node(0).serve(() => new Response('hello'))
+   */
   serve(handler: WebHandler): void {
     this.instance.http.handler = handler
   }
 
-  /** As the global `fetch`, but it reaches only processes of this simulation. */
+  /**
+   * Sends an HTTP request from this node, like the global `fetch`. Only simulated nodes can be
+   * reached.
+   *
+   * @example
+   * const response = await world.node(1).fetch('http://node-0/health')
+   */
   fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
     return this.instance.fetch(input, init)
   }
 
-  /** Whether the code that is running is that of a process which has ended. */
+  /** Whether the calling code belongs to a process of this node that has already exited. */
   private get isCallerExited(): boolean {
     return currentContext() === this.instance && !this.instance.alive
   }
 
-  /** The life whose code is running, which may have ended already; otherwise the present one. */
+  /**
+   * The process instance to act on. Code inside one of this node's processes gets its own instance,
+   * even if that instance has exited. Any other caller gets the node's current instance.
+   */
   private get instance(): UserProcess {
     const present = this.world.guest(this.index)
     const own = currentContext()

@@ -5,8 +5,10 @@ import { checkedSwarm, checkFault } from './validate-options.js'
 import * as Options from './simulate-options.js'
 
 /**
- * All faults of a user's simulation, sorted by time: those of its options, and the random ones.
- * @throws SimError `USAGE`
+ * Returns the faults of a user's simulation: those in the `faults` option, merged by start time
+ * with the random ones from `swarm`.
+ *
+ * @throws SimError `USAGE` if a fault is invalid or cannot be used in this simulation
  */
 export function simulationFaults(options: Options.SimulateOptions, seed: number): readonly Fault[] {
   const { program, nodes, durationMs = Options.DURATION_MS } = options
@@ -24,7 +26,7 @@ export function simulationFaults(options: Options.SimulateOptions, seed: number)
   if (program === undefined && starting !== undefined) {
     throw new SimError('USAGE', `${starting} starts processes: say by 'program' what they do`)
   }
-  // Those that would last longer end with the others.
+  // Shorten any fault that would last beyond `durationMs`.
   const faults = (options.faults ?? []).map((fault) => {
     const { atMs, forMs } = checkFault(fault, nodes)
     const lasts = forMs === undefined ? undefined : Math.min(forMs, Math.max(0, durationMs - atMs))

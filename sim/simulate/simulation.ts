@@ -2,21 +2,28 @@ import type { Fault } from '../plans/plan.js'
 import type { SimulateOptions } from './simulate-options.js'
 import type { SimulatedWorld } from './simulate.js'
 
-/** A simulation that can be repeated with any seed and any faults: the default export of a module. */
+/** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {
   readonly options: SimulateOptions
   readonly main: (world: SimulatedWorld) => Promise<unknown>
-  /** Returns the faults of a seed, which replace `faults` and `swarm` of the options. */
+  /**
+   * Returns the faults for a seed. If this function is given, it replaces the `faults` and `swarm`
+   * options.
+   */
   readonly faultsFor?: ((seed: number) => readonly Fault[]) | undefined
 }
 
 /**
- * Makes a simulation that `gyre sim` can sweep, replay and shrink: export it from a module by default.
- * The arguments are those of `simulate`.
+ * Defines a simulation that `gyre sim` can run with many seeds, replay and shrink. Make the result
+ * the default export of a module. The arguments are the same as for `simulate`.
  *
  * @example
- * // gyre sim sweep counter.sim.js --seeds 1..1000
- * export default simulation({ nodes: 5, swarm: {} }, async (world) => { … })
+ * // Run with: gyre sim sweep recovery.sim.js --seeds 1..1000
+ * export default simulation({ nodes: 5, swarm: {} }, async (world) => {
+ *   const [first] = await world.joinAll()
+ *   await world.healed()
+ *   await world.until(() => first.members.length === 5, 60_000)
+ * })
  */
 export function simulation(options: SimulateOptions, main: Simulation['main']): Simulation {
   return { options, main }

@@ -14,7 +14,7 @@ import { intercept } from './interception.js'
 import { findRetainedState } from './retained-state.js'
 import { RingStateLedger, RingCallbackMonitor } from './ring-callback-monitor.js'
 
-/** The time for messages and retries that the checks allow on top of `drainMs`. */
+/** Extra time that the checks allow for messages and retries, in addition to `drainMs`. */
 const SLACK_MS = 1_000
 
 interface RingMember {
@@ -23,16 +23,19 @@ interface RingMember {
   ring?: ClusterRing
 }
 
-/** Checks that slots keep their state and run their workers, and that nothing leaks: R20 to R24. */
+/**
+ * Checks that slots keep their state, that their workers run, and that nothing leaks (checks R20 to
+ * R24).
+ */
 export class SlotChecks {
   private readonly world: ObservedWorld
   private readonly report: Report
   private readonly ledgers = new Map<string, RingStateLedger>()
   /** The open rings of running processes. */
   private readonly members = new Set<RingMember>()
-  /** The voters of each ring that have left it at some time. */
+  /** For each ring, the ids of the voters that have left it at any point in the run. */
   private readonly votersGone = new Map<RingStateLedger, Set<string>>()
-  /** Whether all changes so far were planned, and met the conditions of a lossless handoff. */
+  /** Whether every change so far was planned and allowed a lossless handoff. */
   private isPlanned = true
 
   constructor(world: ObservedWorld, report: Report) {
@@ -40,7 +43,10 @@ export class SlotChecks {
     this.report = report
   }
 
-  /** Records an event after which a state may be lost, as long as the loss is reported. */
+  /**
+   * Records an unplanned event. From then on, gyre may lose slot state as long as it reports the
+   * loss.
+   */
   disturb(): void {
     this.isPlanned = false
   }
@@ -76,7 +82,7 @@ export class SlotChecks {
     }
   }
 
-  /** Observes the faults of a cluster, and its graceful shutdown. */
+  /** Listens to a cluster's `fault` events, and tracks its graceful shutdown. */
   watchCluster(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
     const rings = new Map<string, RingCallbackMonitor>()
     const onFault = (fault: GyreError): void => {
@@ -112,7 +118,7 @@ export class SlotChecks {
     for (const member of this.membersOf(guest)) this.remove(member)
   }
 
-  /** Runs the conservation check and the progress check. */
+  /** Checks that no slot state has been lost and that every open slot runs its workers. */
   look(): void {
     const stalledMs = Math.max(...this.world.truth.stalledUntil) / 1_000
     for (const ledger of this.ledgers.values()) {
@@ -133,19 +139,27 @@ export class SlotChecks {
     }
   }
 
-  /** How long the cluster must be idle before every check has reached its verdict. */
+  /**
+   * How long the cluster must be idle before the checks can give a final result, in milliseconds.
+   */
   get verdictMs(): number {
     return Math.max(0, ...[...this.ledgers.values()].map(graceMs)) + SLACK_MS
   }
 
-  /** Whether no hook has run for long enough that every check has reached its verdict. */
+  /**
+   * Whether the state transfer hooks have been idle long enough for the checks to give a final
+   * result.
+   */
   get isQuiet(): boolean {
     return [...this.ledgers.values()].every(
       ({ hookMs }) => this.world.now - hookMs >= this.verdictMs,
     )
   }
 
-  /** Describes the first thing that a settled cluster should have released, if there is one. */
+  /**
+   * Returns the first resource that an idle cluster should have released, or undefined if nothing
+   * has leaked.
+   */
   findLeak(guests: readonly UserProcess[]): { index: number; what: string } | undefined {
     const members = [...this.members]
     const isWorking = members.some(({ watched }) => watched.runningWork > 0)
@@ -161,7 +175,8 @@ export class SlotChecks {
       if (what) return { index: guest.index, what: `ring '${ledger.name}': ${what}` }
     }
     for (const { index, alive, cluster, ends } of guests) {
-      // A pair of members needs a channel and a watch in each direction, and briefly a sync.
+      // Each peer needs up to four connections: one for requests and one for crash detection, in
+      // each direction. Two more are allowed for syncs in progress.
       const allowed = cluster?.closed === false ? 4 * (cluster.members.length - 1) + 2 : 0
       if (alive && ends.size > allowed) {
         return { index, what: `${ends.size} connections are open, expected at most ${allowed}` }
@@ -180,7 +195,10 @@ export class SlotChecks {
     }
   }
 
-  /** Whether a successor exists, every member has a carrier, and a quorum of voters has always run. */
+  /**
+   * Whether a lossless handoff is possible. That requires a successor, state transfer hooks on
+   * every member, and a quorum of voters that has never left.
+   */
   private canTransferState(ledger: RingStateLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
     const gone = this.votersGone.get(ledger) ?? new Set()
@@ -199,7 +217,8 @@ export class SlotChecks {
 
   private remove(member: RingMember): void {
     const { isLeaving, guest, ledger } = member.watched
-    // A leave can start and finish between two calls of `look`.
+    // Check here as well, because a member can start and finish leaving between two periodic
+    // checks.
     if (!isLeaving || !guest.alive || !this.canTransferState(ledger)) this.disturb()
     member.watched.closed()
     this.members.delete(member)
@@ -214,7 +233,10 @@ export class SlotChecks {
   }
 }
 
-/** The time in which a slot must open: a wait for the previous hook, a transfer, and an `acquire`. */
+/**
+ * Returns the time allowed for a slot to open on its new owner. Waiting for the previous hook, the
+ * transfer and `acquire` may each take `drainMs`.
+ */
 function graceMs({ drainMs }: RingStateLedger): number {
   return 3 * drainMs + SLACK_MS
 }

@@ -13,7 +13,10 @@ export interface Tenure {
   isFinalized?: boolean
 }
 
-/** The state of a slot from the `acquire` that opened it until the `acquire` that receives it. */
+/**
+ * One copy of a slot's state, tracked from the `acquire` call that created it until the next owner
+ * receives it.
+ */
 interface StateCopy {
   readonly tenure: Tenure
   /** When `release` was called. */
@@ -22,7 +25,7 @@ interface StateCopy {
   digest?: string
 }
 
-/** A state that has not arrived. */
+/** A slot state that never reached the next owner. */
 export interface Loss {
   readonly index: number
   readonly isReported: boolean
@@ -35,20 +38,23 @@ export function digestOf(bytes: Uint8Array): string {
   return createHash('sha1').update(bytes).digest('hex')
 }
 
-/** Follows the state of one slot from owner to owner. Times are virtual milliseconds. */
+/**
+ * Tracks the state of one slot from owner to owner, to detect losses. Times are in virtual
+ * milliseconds.
+ */
 export class SlotStateLedger {
-  /** When a `STATE_LOST` fault last named the slot. */
+  /** When gyre last reported a `STATE_LOST` fault for this slot. */
   reportedMs: number = -Infinity
   /** When a hook last failed in a way that gyre is not required to survive. */
   hookFailedMs: number = -Infinity
-  /** When a tenure last began or ended. */
+  /** When a process last gained or lost ownership of the slot. */
   private changedMs = 0
   private readonly owners = new Set<Tenure>()
   private readonly copies = new Set<StateCopy>()
   /** The digests of packed states that no `acquire` has received yet. */
   private readonly undelivered: string[] = []
 
-  /** Whether `release` was called for a state that has neither arrived nor been written off. */
+  /** Whether a state returned by `release` has neither arrived nor been recorded as lost. */
   get isInTransit(): boolean {
     return [...this.copies].some(({ packedMs }) => packedMs !== undefined)
   }
@@ -75,10 +81,13 @@ export class SlotStateLedger {
     }
   }
 
-  /** Records a successful `acquire`. Returns false if the state is a duplicate, or was never packed. */
+  /**
+   * Records a successful `acquire`. Returns false if the received state is a duplicate, or did not
+   * come from `release`.
+   */
   open(tenure: Tenure, digest: string | undefined): boolean {
     const held = this.heldBy(tenure)
-    // A release that failed has left the state in place, and this call overwrites it.
+    // A failed `release` left the old state in place, and this `acquire` overwrites it.
     if (held !== undefined) held.digest = ''
     if (held !== undefined) held.packedMs ??= this.changedMs
     this.copies.add({ tenure })
@@ -90,7 +99,10 @@ export class SlotStateLedger {
     return at >= 0
   }
 
-  /** Writes off the states that should have arrived, if no owner has changed after `quietSinceMs`. */
+  /**
+   * Returns the states that should have arrived by now, and stops tracking them. Returns an empty
+   * list if ownership changed after `quietSinceMs`.
+   */
   losses(quietSinceMs: number): Loss[] {
     if (this.changedMs > quietSinceMs) return []
     return [...this.copies].flatMap((copy) => {
@@ -99,7 +111,8 @@ export class SlotStateLedger {
       const next = [...this.owners].find((other) => {
         return other !== tenure && (endedMs < Infinity || other.fromMs > fromMs)
       })
-      // The slot has stayed with its owner, which has either reported the loss or opened it again.
+      // The slot stayed with its owner, but the owner has reported this copy as lost or reopened
+      // the slot without it.
       const isDropped =
         endedMs === Infinity &&
         (this.reportedMs >= packedMs || (digest !== undefined && this.hasNewer(copy)))

@@ -3,16 +3,19 @@ import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../lib/cluster/ind
 import { LeaseGrantTable } from '../../lib/ownership/index.js'
 import type { StoreTrouble } from '../world/store-trouble.js'
 
-/** How long a message to or from the store takes, in milliseconds. */
+/** One-way latency between a process and the store, in milliseconds. */
 const LINK_MS = 1
-/** After this time without an answer a call fails, in milliseconds. */
+/** A call fails if the store has not responded within this many milliseconds. */
 const TIMEOUT_MS = 5_000
-/** What a process waits for that has ended. */
+/**
+ * A promise that never settles. It is returned to code whose process has exited, so that the code
+ * stops there.
+ */
 export const NEVER: Promise<never> = new Promise(() => {})
-/** Slots that a ring can have. */
+/** Maximum number of slots in a ring. */
 const MAX_SLOTS = 65_536
 
-/** The process that uses a store. */
+/** The parts of a simulated process that its store client needs. */
 export interface StoreClient {
   readonly index: number
   readonly alive: boolean
@@ -22,25 +25,30 @@ export interface StoreClient {
   when(run: () => void): void
 }
 
-/** What a store keeps for all processes of a simulation. */
+/** The contents of the simulated database, which all processes share. */
 export class SharedStoreData {
   readonly entries: Map<string, { readonly value: unknown; readonly token: bigint }> = new Map()
   readonly leases: Map<string, LeaseGrantTable> = new Map()
 }
 
-/** Options of reads and writes. */
+/** Options for reading from and writing to the simulated store. */
 export interface WriteOptions {
-  /** The `token` of the slot that the caller owns: a lower one than the key has seen is refused. */
+  /**
+   * The fencing token of the slot that the caller owns. The store rejects the call if it has
+   * already seen a higher token for the key.
+   */
   readonly token?: string | undefined
 }
 
 /**
- * A database beside the cluster, as one process reaches it. The fault `store` makes it slow or
- * unreachable; then a call fails after 5 s, and the write may have happened, or not. It keeps what it has
- * through all faults.
+ * One process's client for a simulated key-value database that supports fencing tokens. No fault
+ * ever loses stored data.
+ *
+ * The `store` fault makes the database slow or unreachable. A call that gets no response fails
+ * after 5 seconds, in which case a write may or may not have been applied.
  */
 export class Store {
-  /** For rings in mode `lease`: the option `leases`. */
+  /** A lease store to pass as the `leases` option of a ring in `lease` mode. */
   readonly leases: LeaseStore = { acquire: (request) => this.call(() => this.lease(request)) }
   private readonly client: StoreClient
   private readonly data: SharedStoreData
@@ -53,22 +61,42 @@ export class Store {
   }
 
   /**
-   * The value of a key; undefined: it has none. With a token, lower ones are refused from then on.
-   * @throws GyreError `STALE_TOKEN`, if there is a token, and the key has seen a higher one
+   * Resolves with the value of a key, or with undefined if the key is not set. If a fencing token
+   * is given, the store rejects lower tokens for this key from then on.
+   *
+   * @example
+   * const cart = await node.store.get('cart:ann', { token: own.token })
+   *
+   * @throws GyreError `STALE_TOKEN` if a token is given and the store has seen a higher one for the
+   * key
    */
   get(key: string, options: WriteOptions = {}): Promise<unknown> {
     if (options.token !== undefined) return this.update(key, (value) => value, options)
     return this.call(() => structuredClone(this.data.entries.get(key)?.value))
   }
 
-  /** @throws GyreError `STALE_TOKEN` if the key has seen a higher token; `seen` is that. */
+  /**
+   * Stores a copy of a value under a key.
+   *
+   * @example
+   * await node.store.set('cart:ann', ['tea'], { token: own.token })
+   *
+   * @throws GyreError `STALE_TOKEN` if the store has seen a higher token for the key. The error's
+   * `seen` property contains that token.
+   */
   set(key: string, value: unknown, options: WriteOptions = {}): Promise<void> {
     return this.update(key, () => value, options).then(() => undefined)
   }
 
   /**
-   * Changes a value in one step: `change` gets the present one, and returns the next. Resolves with that.
-   * @throws GyreError `STALE_TOKEN` if the key has seen a higher token; `seen` is that
+   * Updates a value atomically. `change` receives the current value and returns the new one.
+   * Resolves with the new value.
+   *
+   * @example
+   * const visits = await node.store.update('visits', (count) => Number(count ?? 0) + 1)
+   *
+   * @throws GyreError `STALE_TOKEN` if the store has seen a higher token for the key. The error's
+   * `seen` property contains that token.
    */
   update<T>(
     key: string,
@@ -96,7 +124,10 @@ export class Store {
     return ballot.answer(this.client.virtualMs, { wants, asker: holder, giver })
   }
 
-  /** Has the store do something, and brings the answer back. */
+  /**
+   * Runs an operation on the store, simulating the latency of the request and the response, and the
+   * timeout.
+   */
   private call<T>(act: () => T): Promise<T> {
     const { client: guest } = this
     if (!guest.alive) return NEVER

@@ -7,15 +7,21 @@ export type Mode = 'available' | 'majority' | 'lease'
 export const NODES = 4
 export const DRAIN_MS = 500
 export const DURATION_MS = 15_000
-/** The first change comes after the voters of a new ring have started to grant leases. */
+/**
+ * Earliest time of a membership change. By then, the voters of a new ring have started to grant
+ * leases.
+ */
 const FIRST_CHANGE_MS = 4_500
 const PURPOSE = 0x636f6465
-/** The state transfer hooks are listed twice, because most faults that lose state involve them. */
+/**
+ * Callback groups to inject faults into. `acquire` and `release` appear twice to make them more
+ * likely, because most state losses involve them.
+ */
 const TARGETS = 'all all acquire acquire release release finalize listeners handlers workers runs'
 
 /**
- * Draws the faults of one seed. The changes come in a burst, so that handoffs overlap. Two thirds of the
- * seeds contain only planned changes, and therefore must not lose any state.
+ * Generates the faults for one seed. The changes come in a burst, so that handoffs overlap. Two
+ * thirds of the seeds contain only planned changes, and therefore must not lose any state.
  */
 export function sweepFaults(mode: Mode, seed: number): Fault[] {
   let drawn = 0
@@ -35,7 +41,7 @@ export function sweepFaults(mode: Mode, seed: number): Fault[] {
   }
   for (const node of all) {
     if (below(2) === 0) continue
-    // A short period at weight 0 is a cancelled drain.
+    // A brief period at weight 0 simulates a drain that is cancelled.
     const weight = node === 0 ? 3 : oneOf([0, 0, 3])
     const forMs = 1 + below(oneOf([300, 1_000, 4_000]))
     faults.push({ kind: 'weight', atMs: soon(), forMs, nodes: [node], with: { weight } })
@@ -46,7 +52,7 @@ export function sweepFaults(mode: Mode, seed: number): Fault[] {
   for (let left = below(4); left > 0; left--) {
     faults.push({
       kind: 'misbehave',
-      // The second window covers the members that restart.
+      // The offset of 4,800 ms makes the fault hit members just as they restart.
       atMs: soon() + oneOf([-200, -200, 4_800]),
       forMs: 1 + below(oneOf([200, 2_000, 9_000])),
       nodes: oneOf([all, [oneOf(all)]]),

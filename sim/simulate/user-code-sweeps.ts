@@ -6,7 +6,10 @@ import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-cod
 
 const SLOTS = 16
 const KEYS = 24
-/** Shorter than the time after which the simulator's supervisor restarts a member that leaves. */
+/**
+ * Timeout for a graceful leave. It must be shorter than the 5 s after which the simulator restarts
+ * the process.
+ */
 const LEAVE_MS = 4_500
 const LEASES = { stopAfterMs: 2_000, takeAfterMs: 3_000 }
 
@@ -15,7 +18,10 @@ export interface ShippedSimulation extends Simulation {
   readonly says: string
 }
 
-/** The sweeps with misbehaving user code, by name. */
+/**
+ * The built-in simulations that inject faults into user callbacks, by name. There is one for each
+ * ring mode.
+ */
 export const USER_CODE_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map(
   (['available', 'majority', 'lease'] as const).map((mode) => [
     `user-code-${mode}`,

@@ -24,13 +24,13 @@ import { OwnershipMonitor } from './ownership-monitor.js'
 
 const nothing = (): void => {}
 const SILENT_LOGGER = { info: nothing, warn: nothing, error: nothing }
-/** The longest datagram, in bytes. */
+/** Maximum size of a UDP payload, in bytes. */
 const MAX_DATAGRAM_BYTES = 65_507
 
 /** The default of the cluster option `leaveMs`. */
 const LEAVE_MS = 25_000
 
-/** Options that are about the real network. */
+/** Cluster options that only make sense on a real network. A simulation ignores them. */
 const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
   'advertise',
   'networks',
@@ -38,14 +38,19 @@ const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
   'thread',
 ])
 
-/** What a process has on its disk. */
+/** The simulated disk of a node: a key-value map that survives restarts. */
 export type Disk = Map<string, unknown>
 
-/** The processes of a user's simulation: how they start, join clusters, stand still and end. */
+/**
+ * Manages the processes of a user's simulation: starting them, joining, pausing and stopping them.
+ */
 export abstract class UserProcessWorld extends ObservedWorld {
   /** @internal */
   readonly storeTrouble: StoreTrouble = new StoreTrouble()
-  /** @internal One for each node if the plan contains the fault `misbehave`, and otherwise empty. */
+  /**
+   * @internal One injector per node if the plan contains a `misbehave` fault. Otherwise the list is
+   * empty.
+   */
   readonly callbackFaults: CallbackFaultInjector[] = []
   protected slotChecks: SlotChecks | undefined
   protected readonly rings: OwnershipMonitor
@@ -54,7 +59,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
   private readonly profile: ProfileName | undefined
   private readonly storeData = new SharedStoreData()
   private readonly disks: Disk[] = []
-  /** What processes had on their disks when they last started. */
+  /** A copy of each node's disk from its most recent start, for restarts with a `stale` disk. */
   private readonly disksAtLastStart: ReadonlyMap<string, unknown>[] = []
 
   protected constructor(options: {
@@ -77,8 +82,13 @@ export abstract class UserProcessWorld extends ObservedWorld {
   }
 
   /**
-   * Calls `joinCluster` on a node of this world, with some of the others as seeds unless `options` has
-   * its own. Returns the real cluster: use it as in production. A node that has ended starts again.
+   * Calls `joinCluster` on one node, and resolves with a real `Cluster` that you use as in
+   * production. Unless `options` overrides them, the member id is `node-<index>` and the seeds are
+   * up to three other nodes. If the node's process has exited, a new process is started first.
+   *
+   * @example
+   * const first = await world.join(0)
+   * const second = await world.join(1, { id: 'api-2' })
    */
   async join(index: number, options: ClusterOptions = {}): Promise<Cluster> {
     this.check(index)
@@ -88,7 +98,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
     const own = { id: guest.name, cluster: 'gyre', seeds: seeds.slice(0, 3), logger: SILENT_LOGGER }
     const given = { profile: this.profile, ...own, ...options, bind: guest.endpoint }
     const isKnown = this.registerIdentity(index, given.id, given.cluster)
-    // The checks cannot tell this process apart, so they end here.
+    // The safety checks identify members by id, so they are disabled once an id becomes ambiguous.
     if (!isKnown) this.checks = undefined
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
       return isKnown ? new ObservedEngine(engine, this, index) : new SwimNode(engine)
@@ -107,22 +117,41 @@ export abstract class UserProcessWorld extends ObservedWorld {
   }
 
   /**
-   * The host of a process is gone, and the process with it: no line of its code runs any more, and the others
-   * hear nothing.
+   * Simulates the failure of a node's host. The process stops immediately and the host does not
+   * respond to anything, so the other members detect the failure only through timeouts.
+   *
+   * @example
+   * world.crash(2)
+   * await world.until(() => cluster.members.length === 2, 30_000)
    */
   crash(index: number): void {
     this.end(index, true)
   }
 
   /**
-   * Ends a process without a leave: no line of its code runs any more. Its host keeps running and refuses its
-   * streams, so the others know soon.
+   * Kills a node's process, like `kill -9`. The process stops immediately without leaving the
+   * cluster. Its host stays up and refuses connections, so the other members detect the failure
+   * quickly.
+   *
+   * @example
+   * world.kill(2)
+   * await world.until(() => cluster.members.length === 2, 10_000)
    */
   kill(index: number): void {
     this.end(index, false)
   }
 
-  /** Starts a process that has ended, or ends it first: its `program` begins anew. */
+  /**
+   * Starts a new process on a node and runs the `program` option in it. If a process is still
+   * running on the node, it is killed first.
+   *
+   * @param memory What the new process finds on its disk: everything (`kept`, the default, or
+   * `synced`), the contents at the previous start (`stale`), or nothing (`lost`).
+   * @example
+   * world.kill(1)
+   * await world.sleep(5_000)
+   * world.start(1)
+   */
   start(index: number, memory: Memory = 'kept'): void {
     this.check(index)
     if (this.guests[index].alive) this.kill(index)
@@ -135,7 +164,13 @@ export abstract class UserProcessWorld extends ObservedWorld {
     this.begin(index)
   }
 
-  /** Stops a process for `ms` virtual milliseconds: it gets no processor time. */
+  /**
+   * Pauses a node's process for `ms` virtual milliseconds, like a long garbage collection. Its
+   * clocks keep running, and its timers and incoming messages are handled when it resumes.
+   *
+   * @example
+   * world.stall(0, 5_000)
+   */
   stall(index: number, ms: number): void {
     this.check(index)
     this.slotChecks?.disturb()
@@ -145,15 +180,24 @@ export abstract class UserProcessWorld extends ObservedWorld {
     this.thawAt(machine.frozenUntil, index)
   }
 
-  /** Sets the wall clock of a process: by seconds forward, or back. */
+  /**
+   * Moves a node's wall clock forward by `seconds`, or backward if `seconds` is negative. The
+   * monotonic clock is not affected.
+   *
+   * @example
+   * world.stepClock(0, -3_600)
+   */
   stepClock(index: number, seconds: number): void {
     this.check(index)
     this.guests[index].machine.clock.wallOffsetSeconds += seconds
   }
 
   /**
-   * Suspends the machine of a process for `ms` virtual milliseconds, as the lid of a laptop does: it gets no
-   * processor time, and its monotonic clock stands still.
+   * Suspends a node's machine for `ms` virtual milliseconds, like closing the lid of a laptop. The
+   * process is paused and its monotonic clock stops, but its wall clock keeps running.
+   *
+   * @example
+   * world.suspend(0, 60_000)
    */
   suspend(index: number, ms: number): void {
     this.stall(index, ms)
@@ -161,8 +205,11 @@ export abstract class UserProcessWorld extends ObservedWorld {
   }
 
   /**
-   * Pauses the virtual machine of a process for `ms` virtual milliseconds: it gets no processor time, and all
-   * of its clocks stand still, so it cannot notice that.
+   * Freezes a node for `ms` virtual milliseconds, like pausing a virtual machine. The process and
+   * all of its clocks stop, so the process cannot detect the pause.
+   *
+   * @example
+   * world.freeze(0, 10_000)
    */
   freeze(index: number, ms: number): void {
     this.stall(index, ms)
@@ -170,27 +217,32 @@ export abstract class UserProcessWorld extends ObservedWorld {
     this.truth.frozen(index)
   }
 
-  /** @internal No packet reaches a node any more at the address that it advertises; it reaches all. */
+  /**
+   * @internal Makes a node unreachable at its advertised address. The node can still reach other
+   * nodes.
+   */
   hide(index: number): void {
     this.addresses.hide(index, this.endpointOf(index))
   }
 
-  /** @internal Ends what `hide` began. */
+  /** @internal Makes a node reachable at its advertised address again. */
   show(index: number): void {
     this.addresses.show(index, this.endpointOf(index))
   }
 
-  /** @internal The present life of a process. */
+  /** @internal Returns the most recent process instance of a node. */
   guest(index: number): UserProcess {
     return this.guests[index]
   }
 
-  /** @internal The store as a process reaches it in its present life. */
+  /**
+   * @internal Returns a process instance's client for the shared store, creating it on first use.
+   */
   storeOf(guest: UserProcess): Store {
     return (guest.store ??= new Store(guest, this.storeData, this.storeTrouble))
   }
 
-  /** A node's own clock, in milliseconds. */
+  /** Returns the time on a node's monotonic clock, in milliseconds. */
   clockOf(index: number): number {
     return this.guests[index].now()
   }
@@ -200,14 +252,17 @@ export abstract class UserProcessWorld extends ObservedWorld {
     return this.disks[index]
   }
 
-  /** Makes the callbacks of all clusters subject to the fault `misbehave`. */
+  /**
+   * Creates the per-node injectors that `misbehave` faults need. Must be called before any node
+   * joins.
+   */
   protected enableCallbackFaults(): void {
     for (const { index } of this.guests) {
       this.callbackFaults.push(new CallbackFaultInjector(() => this.guests[index]))
     }
   }
 
-  /** Runs the program of a process in its present life. */
+  /** Runs the user's program in the node's current process instance. */
   protected abstract begin(index: number): void
 
   protected deliver(place: number): void {
@@ -230,7 +285,10 @@ export abstract class UserProcessWorld extends ObservedWorld {
     throw new SimError('USAGE', `expected a node below ${this.nodes}, got ${index}`)
   }
 
-  /** The code of a process calls `joinCluster`. What it says of the real network counts for nothing here. */
+  /**
+   * Handles a `joinCluster` call from a simulated process. Options and seed addresses that refer to
+   * the real network are dropped, so that production code runs unchanged.
+   */
   private joinAs(index: number, { seeds = [], ...given }: ClusterOptions): Promise<Cluster> {
     const known = seeds.filter((seed) => this.guests.some(({ endpoint }) => endpoint === seed))
     const all = { ...given, ...(known.length > 0 && { seeds: known }) }
@@ -240,7 +298,10 @@ export abstract class UserProcessWorld extends ObservedWorld {
     return this.join(index, Object.fromEntries(own))
   }
 
-  /** The checks wrap the faults, so that the checks see each callback as gyre does. */
+  /**
+   * Wraps the user's callbacks. The checks wrap the injected faults, so they see each callback as
+   * gyre does.
+   */
   private wrapCallbacks(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
     const misbehaviour: CallbackFaultInjector | undefined = this.callbackFaults[guest.index]
     this.slotChecks?.watchCluster(guest, cluster, leaveMs)
@@ -260,7 +321,8 @@ export abstract class UserProcessWorld extends ObservedWorld {
     this.check(index)
     this.guests[index].end(hostIsGone)
     this.slotChecks?.exited(this.guests[index])
-    // Code that still holds the old one changes nothing that the next life finds.
+    // Copy the disk, so that leftover code from the exited process cannot change what the next
+    // process reads.
     this.disks[index] = new Map(this.disks[index])
     this.ended(index)
   }

@@ -21,9 +21,9 @@ import { SimulatedHttp } from './simulated-http.js'
 const PURPOSE = 0x67756573
 
 /**
- * One life of one process in a user's simulation: the clock, timers, randomness and transport that a
- * cluster, and the user's own code, get there instead of the machine's. Once it has ended, nothing of it
- * runs any more.
+ * One process instance in a user's simulation, from its start until it exits. It provides the
+ * virtual clock, timers, random numbers and transport that the cluster and the user's code use
+ * instead of the real ones. After the process exits, none of its callbacks run.
  */
 export class UserProcess implements Transport, Runtime, SocketHost, ProcessContext {
   readonly endpoint: Endpoint
@@ -32,25 +32,25 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   readonly machine: SimulatedMachine
   readonly ends: Set<VirtualSocket> = new Set()
   readonly http: SimulatedHttp
-  /** Whether it runs. */
+  /** Whether the process is still running. */
   alive = true
-  /** Whether its host is gone, too: it neither answers nor refuses. */
+  /** Whether the host has failed too. A failed host neither accepts nor refuses connections. */
   hostIsGone = false
-  /** Whether a firewall refuses its streams. */
+  /** Whether a firewall is refusing connections to this process. */
   refuses = false
-  /** The cluster that it has joined last. */
+  /** The cluster that this process joined most recently. */
   cluster: Cluster | undefined
-  /** The database beside the cluster, once it has been asked for. */
+  /** This process's client for the simulated database. It is created on first use. */
   store: Store | undefined
   private readonly fabric: SimulationKernel
-  /** The present life of each process of the world, by index. */
+  /** The current process instance of every node, by node index. */
   private readonly guests: readonly UserProcess[]
   private receiver: Receiver | undefined
-  /** How its code joins a cluster in the simulation. */
+  /** Implements `joinCluster` for code that runs in this process. */
   readonly joins: (options: ClusterOptions) => Promise<Cluster>
-  /** Which process has which address, in this world. */
+  /** Maps network addresses to node indexes. */
   readonly whereabouts: AddressTable
-  /** How many random numbers it has drawn; a later life goes on from there. */
+  /** Number of random values drawn so far. A restarted process continues the same sequence. */
   drawn: number
 
   constructor(
@@ -74,17 +74,22 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return `node-${this.index}`
   }
 
-  /** Virtual milliseconds since the start, which no process knows. */
+  /**
+   * Virtual milliseconds since the simulation started. Unlike `now()`, this is not affected by
+   * clock faults.
+   */
   get virtualMs(): number {
     return this.fabric.now
   }
 
-  /** Calls `callback` after `ms` virtual milliseconds, also if this process stands still or has ended. */
+  /**
+   * Calls `callback` after `ms` virtual milliseconds, even if this process is paused or has exited.
+   */
   afterVirtual(ms: number, callback: () => void): void {
     this.fabric.after(Math.round(ms * 1_000), callback)
   }
 
-  // The methods of `Runtime` and `Surrounding`.
+  // The following methods implement `Runtime` and `ProcessContext`.
 
   join(options: ClusterOptions): Promise<Cluster> {
     return this.alive ? this.joins(options) : NEVER
@@ -128,7 +133,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return this.alive ? this.http.fetch(input, init) : NEVER
   }
 
-  // The methods of `Transport`.
+  // The following methods implement `Transport`.
 
   start(receiver: Receiver): void {
     this.receiver = receiver
@@ -159,7 +164,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return Promise.resolve()
   }
 
-  /** Ends the process without a leave; its host, if that goes on, resets all open streams. */
+  /** Terminates the process abruptly. If the host stays up, it resets all open connections. */
   end(hostIsGone: boolean): void {
     this.alive = false
     this.hostIsGone = hostIsGone
@@ -170,13 +175,16 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     }
   }
 
-  /** A firewall ends its streams, and refuses new ones. */
+  /** Simulates a firewall that closes this process's connections and refuses new ones. */
   refuse(): void {
     this.refuses = true
     for (const end of this.ends) end.cut()
   }
 
-  /** Handles a datagram. The bytes are valid only during the call. */
+  /**
+   * Delivers a datagram to the process. `bytes` is valid only during the call, so it is copied if
+   * delivery may be deferred.
+   */
   deliver(from: Endpoint, bytes: Uint8Array): void {
     const kept = this.machine.takesTime(this.fabric.time) ? bytes.slice() : bytes
     this.when(() => this.receiver?.datagram(from, kept), bytes.length)
@@ -187,12 +195,15 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return this.alive && !this.refuses && this.receiver !== undefined ? 'takes' : 'refuses'
   }
 
-  /** Another process has opened a stream to us. */
+  /** Accepts an inbound connection from another process. */
   accept(end: VirtualSocket): void {
     this.receiver?.stream(new VirtualStream(end, this.fabric))
   }
 
-  /** Handles an input now, or once the process no longer stands still; never after its end. */
+  /**
+   * Runs a callback in this process. The callback is deferred while the process is paused or busy,
+   * and is dropped if the process has exited.
+   */
   when(run: () => void, length: number = 0): void {
     const { machine, fabric } = this
     if (!this.alive) return
@@ -203,7 +214,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     handle()
   }
 
-  /** The next life of this process. */
+  /** Creates the process instance that replaces this one after a restart. */
   nextInstance(): UserProcess {
     return new UserProcess(this.index, this.fabric, this.guests, this)
   }
@@ -212,13 +223,13 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return this.guests[this.whereabouts.indexOf(endpoint)]
   }
 
-  /** The process with a host name: `node-2`, or its address. */
+  /** Finds a process by its host name, such as `node-2`, or by its IP address. */
   private processWithHost(host: string): UserProcess | undefined {
     return this.guests.find(({ name, endpoint }) => [name, hostOf(endpoint)].includes(host))
   }
 }
 
-/** The address in an endpoint, without its port. */
+/** Returns the IP address of an endpoint, without the port. */
 function hostOf(endpoint: Endpoint): string {
   return endpoint.slice(0, endpoint.lastIndexOf(':'))
 }

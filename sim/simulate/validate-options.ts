@@ -5,7 +5,8 @@ import { SimError } from '../plans/sim-error.js'
 import { FAULTS } from '../scenarios/faults.js'
 import type { Swarm } from '../scenarios/swarm.js'
 
-// What users say of faults and of the network: a misspelt word would leave out a fault in silence.
+// Validates the fault and network options of `simulate`. Without validation, a misspelt name would
+// silently disable a fault.
 
 const NETWORK: NamesOf<NetworkOptions> = {
   latency: true,
@@ -34,7 +35,11 @@ const FAULT: NamesOf<Fault> = {
   with: true,
 }
 
-/** @throws SimError `USAGE`, GyreError `BAD_OPTION` */
+/**
+ * Validates the `network` option.
+ *
+ * @throws SimError `USAGE` for an invalid value, or GyreError `BAD_OPTION` for an unknown name
+ */
 export function checkNetwork(network: NetworkOptions): void {
   checkOptionNames(NETWORK, network, 'network')
   checkRate('network.loss', network.loss ?? 0)
@@ -46,14 +51,22 @@ export function checkNetwork(network: NetworkOptions): void {
   }
 }
 
-/** Those of the options that are set. @throws SimError `USAGE`, GyreError `BAD_OPTION` */
+/**
+ * Validates the `swarm` option, and returns a copy without its undefined fields.
+ *
+ * @throws SimError `USAGE` for an invalid value, or GyreError `BAD_OPTION` for an unknown name
+ */
 export function checkedSwarm(swarm: Partial<Swarm>): Partial<Swarm> {
   checkOptionNames(SWARM, swarm as Swarm, 'swarm')
   swarm.kinds?.forEach(checkKind)
   return Object.fromEntries(Object.entries(swarm).filter(([, value]) => value !== undefined))
 }
 
-/** `nodes`: how many there are. @throws SimError `USAGE`, GyreError `BAD_OPTION` */
+/**
+ * Validates one fault for a simulation with `nodes` nodes, and returns the fault unchanged.
+ *
+ * @throws SimError `USAGE` for an invalid value, or GyreError `BAD_OPTION` for an unknown name
+ */
 export function checkFault(fault: Fault, nodes: number): Fault {
   checkOptionNames(FAULT, fault, 'faults')
   const { kind, atMs, forMs, from, to, groups } = fault
@@ -62,7 +75,7 @@ export function checkFault(fault: Fault, nodes: number): Fault {
     if (!(ms >= 0)) throw new SimError('USAGE', `${kind}: ${name}: expected a time, got ${ms}`)
   }
   const { about } = FAULTS[kind]
-  // The store of leases is one thing, which all can lose at once.
+  // A `store` fault needs no list of nodes, because by default it affects every node.
   if (about !== 'links' && kind !== 'store' && fault[about] === undefined) {
     throw new SimError('USAGE', `${kind}: expected ${about}, such as ${EXAMPLES[about]}`)
   }
@@ -74,13 +87,18 @@ export function checkFault(fault: Fault, nodes: number): Fault {
 
 const EXAMPLES = { nodes: '[0]', groups: '[[0], [1, 2]]' } as const
 
-/** @throws SimError `USAGE` if it is no part of all packets, 0…1 */
+/**
+ * Throws a `USAGE` error unless `rate` is between 0 and 1. `what` names the option in the message.
+ */
 export function checkRate(what: string, rate: number): void {
   if (rate >= 0 && rate <= 1) return
   throw new SimError('USAGE', `${what}: expected a part in 0…1, got ${rate}`)
 }
 
-/** @throws SimError `USAGE` if there is no such node */
+/**
+ * Throws a `USAGE` error unless `node` is a valid node index. `what` names the caller in the
+ * message.
+ */
 export function checkNode(what: string, node: number, nodes: number): void {
   if (Number.isInteger(node) && node >= 0 && node < nodes) return
   throw new SimError('USAGE', `${what}: expected a node in 0…${nodes - 1}, got ${node}`)

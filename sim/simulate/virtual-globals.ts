@@ -19,15 +19,21 @@ import {
 } from './global-replacements.js'
 import { currentContext } from './process-context.js'
 
-// Code that runs in a simulation may call `setTimeout`, `Date.now` or `fetch` as it does in production.
-// While a simulation is under way these are replaced: code of a simulated process gets the time of that
-// process, and all other code of this program the real one.
+// Replaces globals such as `setTimeout`, `Date` and `fetch` while a simulation is running, so that
+// production code runs unchanged. Code in a simulated process gets virtual time, and all other code
+// still gets the real functions.
 
-/** What `setImmediate` takes, so that code which polls with it comes to an end. */
+/**
+ * Virtual duration of a `setImmediate`. It is not zero, so that time advances for code that polls
+ * with it.
+ */
 const IMMEDIATE_MS = 0.01
 
 const require = createRequire(import.meta.url)
-/** The same objects as `import … from 'node:timers'` has, but their properties can be replaced. */
+/**
+ * The built-in modules are loaded with `require`, because the properties of ES module namespaces
+ * are read-only.
+ */
 const modules = {
   timers: require('node:timers') as Record<string, AnyFunction>,
   promises: require('node:timers/promises') as Record<string, AnyFunction>,
@@ -40,7 +46,7 @@ const modules = {
   >,
 }
 
-/** How many simulations are under way. */
+/** Number of simulations in progress. The globals are restored when the last one finishes. */
 let activeSimulations = 0
 let restorers: (() => void)[] = []
 
@@ -59,11 +65,12 @@ function replace<T extends object, K extends keyof T>(
   })
 }
 
-/** Replaces the globals until the function that it returns is called. */
+/** Installs the virtual globals, and returns a function that restores the real ones. */
 export function virtualGlobals(): () => void {
   if (activeSimulations++ === 0) {
     installReplacements()
-    // For good: code of a simulated process may go on after its simulation, and must not join a real cluster.
+    // This hook is never removed. Code from a simulated process may outlive its simulation, and
+    // must not join a real cluster.
     simulateJoins(currentJoinFunction)
   }
   let over = false

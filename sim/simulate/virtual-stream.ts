@@ -2,7 +2,7 @@ import { StreamRefused, StreamUnanswered, type Stream } from '../../lib/transpor
 import type { SimulationKernel } from '../world/simulation-kernel.js'
 import { VirtualSocket, type SocketHost, type SocketListener } from '../world/virtual-socket.js'
 
-/** One end of a virtual stream, as a transport gives it to a cluster. */
+/** Adapts one end of a simulated TCP connection to the transport's `Stream` interface. */
 export class VirtualStream implements Stream, SocketListener {
   private readonly end: VirtualSocket
   private readonly fabric: SimulationKernel
@@ -17,8 +17,8 @@ export class VirtualStream implements Stream, SocketListener {
   }
 
   /**
-   * Opens a stream; rejects as `Transport.connect` does. Calls `unanswered` if the host has not answered
-   * in time.
+   * Opens a connection, and rejects with the same errors as `Transport.connect`. Calls `unanswered`
+   * if the attempt times out.
    */
   static open(
     own: SocketHost,
