@@ -7,11 +7,14 @@ import type { SimFlags } from './flags.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
-/** What PeerSim's event engine reaches with the averaging protocol, in events a CPU second. */
+/** Reference speed of the PeerSim simulator on its averaging protocol, in events per CPU second. */
 const PEERSIM_EVENTS_PER_SECOND = 3.6e6
 const CYCLES = 100
 
-/** `gyre sim bench`: several workloads run in processes of their own, so that each has its own memory. */
+/**
+ * Implements `gyre sim bench`. If several workloads are selected, each runs in its own process so
+ * that its memory use is measured separately.
+ */
 export function benchCommand(
   _name: string | undefined,
   flags: SimFlags,
@@ -54,7 +57,7 @@ export function bench(
   return benchExitCode(ok)
 }
 
-/** The exit code of a bench. */
+/** Returns the exit code of the benchmark, given whether every workload met its limits. */
 export function benchExitCode(ok: boolean): number {
   return ok ? EXIT.pass : EXIT.gate
 }
@@ -69,7 +72,7 @@ function measureInChildProcess({ name }: Workload): Speed {
     name,
     '--json',
   ]
-  // Below its gate the process exits with 5, but it still prints its figures.
+  // The child's exit code is ignored, because it prints its results even if it misses a limit.
   const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   return (JSON.parse(stdout) as { results: Speed[] }).results[0]
 }
@@ -82,7 +85,7 @@ function meetsGate(workload: Workload, speed: Speed): boolean {
   )
 }
 
-/** One workload and its gate, as text. */
+/** Formats the measured speed and memory use of one workload, together with its limits. */
 export function formatWorkload(workload: Workload, speed: Speed): string[] {
   const { nodes, crashes, least, megabytes } = workload
   const what = `n = ${nodes.toLocaleString('en')}, ${crashes} crashes, ${workload.seconds} s`

@@ -2,12 +2,15 @@
 export const EXIT = {
   pass: 0,
   safety: 1,
-  /** A sweep never met a situation that it must meet, or a shrunk run did not fail again. */
+  /**
+   * The result is inconclusive: a sweep never reached a required situation, or a shrunk run did not
+   * fail.
+   */
   unknown: 2,
   liveness: 3,
-  /** A repeated run differs from the first one. */
+  /** The run is not deterministic: repeating it produced a different trace. */
   chance: 4,
-  /** A figure is outside its gate. */
+  /** A measured figure is outside its limit. */
   gate: 5,
   usage: 64,
   internal: 70,

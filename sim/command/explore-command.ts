@@ -11,8 +11,8 @@ import { checkPlant } from './set-flag.js'
 import { EXIT } from './exit-codes.js'
 
 /**
- * What may go wrong in the ownership part, by `--depth`. The third is not searched to its end: too many
- * states.
+ * Limits on steps and faults for the ownership search, indexed by `--depth`. Depth 3 has too many
+ * states to be searched completely.
  */
 const BOUNDS: readonly Bounds[] = [
   { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 },
@@ -20,11 +20,14 @@ const BOUNDS: readonly Bounds[] = [
   { steps: 5, lost: 0, doubled: 0, late: 0, disasters: 1 },
   { steps: 6, lost: 1, doubled: 1, late: 1, disasters: 1 },
 ]
-/** States that are reached at the most, for each depth, unless `--states` says otherwise. */
+/** Default for `--states`, the maximum number of states to visit, indexed by `--depth`. */
 const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const
 const MAX_STATES = 10_000_000
 
-/** `gyre sim explore`: all that can happen to three members, within bounds. */
+/**
+ * Implements `gyre sim explore`, a bounded exhaustive search of the behaviour of a three-member
+ * cluster.
+ */
 export function exploreCommand(
   _name: string | undefined,
   flags: SimFlags,
@@ -66,7 +69,7 @@ function searchOwnership(
   }
 }
 
-/** What the search of all that can happen to one slot says on the terminal. */
+/** Formats the result of the exhaustive ownership search for the terminal. */
 export function ownershipLines(
   { states, moves, depth, complete, failure }: Searched,
   bounds: Bounds,

@@ -2,7 +2,7 @@ import type { OutputFiles } from '../report/outputs.js'
 
 export const MAX_SEED: number = 2 ** 31 - 1
 
-/** The options on the command line. */
+/** The parsed command-line flags of `gyre sim`. */
 export interface SimFlags extends OutputFiles {
   readonly seed: string
   readonly seeds?: string

@@ -7,7 +7,10 @@ import type { SimFlags } from './flags.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
-/** `gyre sim list` */
+/**
+ * Implements `gyre sim list`, which prints the built-in scenarios, experiments, checks and
+ * injectable bugs.
+ */
 export function listCommand(
   _name: string | undefined,
   flags: SimFlags,

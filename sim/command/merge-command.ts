@@ -6,7 +6,10 @@ import type { SimFlags } from './flags.js'
 import type { SweepReport } from '../runs/sweep.js'
 import { parseSeeds, reportSweep } from './sweep-command.js'
 
-/** `gyre sim merge FILES…`: the shards of a sweep, judged as one. */
+/**
+ * Implements `gyre sim merge`, which combines the result files of a sharded sweep and evaluates
+ * them together.
+ */
 export function mergeCommand(
   _name: string | undefined,
   flags: SimFlags,
@@ -56,7 +59,10 @@ export function mergeCommand(
   return reportSweep(whole, last - first + 1, flags, terminal)
 }
 
-/** A file, or the results in a folder: the shells of Windows do not expand `*.json`. */
+/**
+ * Expands a folder to the JSON files in it, and returns a file as it is. Folders are accepted
+ * because Windows shells do not expand `*.json`.
+ */
 function filesAt(path: string): string[] {
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path]
   const names = readdirSync(path).filter((name) => name.endsWith('.json'))

@@ -5,15 +5,18 @@ import { failuresOf, formatFinding } from '../runs/failures.js'
 import { formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
 import { EXIT } from './exit-codes.js'
 
-/** Findings of one check that are told one by one. */
+/** Maximum number of findings printed for each failed check. */
 const MAX_FINDINGS_SHOWN = 4
 
-/** The exit code of an outcome. */
+/** Returns the exit code for a run's verdict. */
 export function exitCodeOf({ verdict }: Pick<Outcome, 'verdict'>): number {
   return EXIT[verdict]
 }
 
-/** Lines about a run, for people. `course`: its events, if they were recorded. */
+/**
+ * Formats the result of a run for the terminal. If the run's events were recorded, the output
+ * includes a prose summary.
+ */
 export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): string[] {
   const { plan, seed, virtualMs, events, hash, figures, violations, met } = outcome
   const { name, nodes, profile } = plan
@@ -33,7 +36,7 @@ export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): strin
   ]
 }
 
-/** Each check that failed: its rule, and what it found. */
+/** Formats each failed check as the rule that was broken, followed by its findings. */
 function failureLines(violations: Outcome['violations']): string[] {
   return failuresOf(violations).flatMap(({ check, rule, found }) => {
     const told = found.slice(0, MAX_FINDINGS_SHOWN).flatMap((one) => formatFinding(one).split('\n'))

@@ -17,7 +17,10 @@ function tokenFrom(text: string | undefined) {
   return decodeToken(text)
 }
 
-/** `gyre sim replay TOKEN`: the same run, which must fail the same check. */
+/**
+ * Implements `gyre sim replay`, which repeats the run in a replay token and verifies that the trace
+ * is identical.
+ */
 export async function replayCommand(
   text: string | undefined,
   flags: SimFlags,
@@ -29,7 +32,7 @@ export async function replayCommand(
   const outcome = comparesRuns(check) ? withTwins(first) : first
   writeAll(outputs, outcome)
   printOutcome(outcome, flags, terminal, outputs.events)
-  // A run that was ended from outside has none.
+  // The token has no trace hash if the original run was terminated, for example by `--wall`.
   if (hash !== '' && outcome.hash !== hash) {
     terminal.err(`gyre sim: not the same run: trace ${outcome.hash}, expected ${hash}`)
     return EXIT.chance
@@ -41,7 +44,10 @@ export async function replayCommand(
   return exitCodeOf(outcome)
 }
 
-/** `gyre sim shrink TOKEN` */
+/**
+ * Implements `gyre sim shrink`, which reduces a failing run to a smaller one that fails the same
+ * check.
+ */
 export async function shrinkCommand(
   text: string | undefined,
   flags: SimFlags,

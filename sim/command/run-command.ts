@@ -13,7 +13,7 @@ import { outcomeJson } from '../runs/outcome.js'
 import { exitCodeOf, outcomeLines } from './outcome-lines.js'
 import { EXIT } from './exit-codes.js'
 
-/** `gyre sim run NAME|FILE` */
+/** Implements `gyre sim run`, which runs one scenario, user simulation or experiment. */
 export async function runCommand(
   name: string | undefined,
   flags: SimFlags,
@@ -46,7 +46,7 @@ async function runTarget(
   return exitCodeOf(outcome)
 }
 
-/** Prints what came of a run. `course`: what happened in it, if that was recorded. */
+/** Prints the result of a run as JSON or text. With `--quiet`, the text is omitted. */
 export function printOutcome(
   outcome: Outcome,
   flags: SimFlags,
@@ -57,7 +57,10 @@ export function printOutcome(
   else if (!flags.quiet) for (const line of outcomeLines(outcome, course)) terminal.out(line)
 }
 
-/** Flags of a run that experiments would ignore: they have a table of their own, of many runs. */
+/**
+ * Flags that apply only to a single run. Experiments reject them, because an experiment consists of
+ * many runs.
+ */
 const SINGLE_RUN_FLAGS: readonly (keyof SimFlags)[] = [
   'twins',
   'profile',

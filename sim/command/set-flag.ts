@@ -4,35 +4,44 @@ import { SimError } from '../plans/sim-error.js'
 
 type Size = 'nodes' | 'durationMs' | 'settleMs'
 
-/** Sizes of a plan that `--set` can change, and their ranges. */
+/** The numeric plan fields that `--set` can change, with their valid ranges. */
 const SIZES: Readonly<Record<Size, readonly [least: number, most: number]>> = {
   nodes: [2, 100_000],
   durationMs: [1, 86_400_000],
   settleMs: [0, 86_400_000],
 }
 
-/** What `--set` changes in a plan. */
+/** The changes to a plan that the `--set` flags request. */
 export interface Changes {
   readonly sizes: { [name in Size]?: number }
   readonly loss?: number
   readonly protocol: Readonly<Record<string, unknown>>
 }
 
-/** `path=value` of `--set`. @throws SimError `USAGE` */
+/**
+ * Splits a `--set` argument of the form `path=value`. Throws a `USAGE` error if it has another
+ * form.
+ */
 export function parseAssignment(text: string): readonly [path: string, value: string] {
   const at = text.indexOf('=')
   if (at < 1) throw new SimError('USAGE', `--set: expected path=value, got '${text}'`)
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** @throws SimError `USAGE` */
+/**
+ * Parses the value of a `--set` argument. Throws a `USAGE` error unless it is a non-negative
+ * number.
+ */
 export function numberOf(name: string, value: string): number {
   const number = Number(value)
   if (value !== '' && number >= 0 && Number.isFinite(number)) return number
   throw new SimError('USAGE', `--set ${name}: expected a number, got '${value}'`)
 }
 
-/** @throws SimError `USAGE` */
+/**
+ * Parses all `--set` arguments of a scenario or simulation. Throws a `USAGE` error for an unknown
+ * path or an invalid value.
+ */
 export function parseSetFlags(sets: readonly string[]): Changes {
   const sizes: Record<string, number> = {}
   const protocol: Record<string, unknown> = {}
@@ -64,13 +73,16 @@ function sizeOf(path: Size, value: string): number {
   )
 }
 
-/** A value as options have it: true, false, a number, or a word. */
+/**
+ * Converts a command-line value to a boolean or a number if possible, and otherwise returns the
+ * string.
+ */
 function parseOptionValue(value: string): unknown {
   if (value === 'true' || value === 'false') return value === 'true'
   return Number.isNaN(Number(value)) ? value : Number(value)
 }
 
-/** @throws SimError `USAGE` unless the bug is known */
+/** Throws a `USAGE` error if `--plant` names an unknown bug. */
 export function checkPlant(plant: string | undefined): void {
   if (plant === undefined || PLANTS.some(({ name }) => name === plant)) return
   const names = PLANTS.map(({ name }) => name).join(', ')

@@ -11,11 +11,13 @@ import { sweepExitCode, evaluateSweep, reportLines } from './sweep-report.js'
 import { targetOf, type Target } from './target.js'
 import { wallMsOf } from './time-limit.js'
 
-/** The time between two updates of the progress bar. */
+/** Minimum interval between updates of the progress bar. */
 const REDRAW_INTERVAL_MS = 100
 const BAR_WIDTH = 30
 
-/** `gyre sim sweep NAME --seeds A..B` */
+/**
+ * Implements `gyre sim sweep`, which runs a scenario or simulation once for each seed in a range.
+ */
 export async function sweepCommand(
   name: string | undefined,
   flags: SimFlags,
@@ -30,12 +32,13 @@ export async function sweepCommand(
   const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i)
   const ours = seeds.filter((_, i) => i % shards === shard - 1)
   const jobs = parseIntegerFlag('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
-  // A mistake in the options is told before any thread starts.
+  // Build one plan up front, so that invalid options are reported before any worker thread starts.
   const { module } = target.planFor(first)
-  // The shipped simulations keep nothing in module variables, so their runs can share a thread.
+  // A user's module may keep state in module variables, so each of its runs gets a fresh thread.
+  // The built-in simulations have no such state.
   const apart = module !== undefined && !USER_CODE_SWEEPS.has(module)
   const swept: RunSummary[] = []
-  // The CPU time of the whole process: a worker thread cannot measure its own alone.
+  // Measure the CPU time of the whole process, because a worker thread cannot measure only its own.
   const before = process.cpuUsage()
   const progress = createProgressBar(ours.length, terminal, flags)
   const stop = terminal.interrupted
@@ -64,7 +67,10 @@ function* jobsOf({ planFor, expect }: Target, seeds: readonly number[]): Generat
   for (const seed of seeds) yield { plan: planFor(seed), seed, expect }
 }
 
-/** Writes and prints what came of a sweep; returns the exit code. `wanted`: how many runs it was to have. */
+/**
+ * Writes a sweep's output files, prints its result and returns the exit code. `wanted` is the
+ * number of runs that were requested.
+ */
 export function reportSweep(
   report: SweepReport,
   wanted: number,
@@ -80,7 +86,7 @@ export function reportSweep(
   return sweepExitCode(report, judged)
 }
 
-/** `A..B`. @throws SimError `USAGE` */
+/** Parses a seed range such as `1..100`. Throws a `USAGE` error if the range is invalid. */
 export function parseSeeds(text: string): readonly [first: number, last: number] {
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(text) ?? []
   const [from, to] = [Number(first), Number(last)]
@@ -97,7 +103,10 @@ function parseShard(text: string): readonly [shard: number, shards: number] {
   throw new SimError('USAGE', `--shard: expected i/n with i in 1…n, as 3/16, got '${text}'`)
 }
 
-/** A bar with its rate and what is left, on a terminal; nothing elsewhere. */
+/**
+ * Returns a function that redraws the progress bar. Nothing is drawn with `--quiet` or `--json`, or
+ * if the output is not a terminal.
+ */
 function createProgressBar(wanted: number, terminal: Terminal, flags: SimFlags) {
   const started = performance.now()
   let drawnAt = -Infinity

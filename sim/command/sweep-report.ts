@@ -10,10 +10,13 @@ import {
 } from '../runs/sweep.js'
 import { EXIT } from './exit-codes.js'
 
-/** Failed runs that the terminal has, each with its token. */
+/** Maximum number of failed runs that are printed with their replay commands. */
 const MAX_FAILED_RUNS_SHOWN = 10
 
-/** Judges a sweep. `wanted`: how many runs it was to have. */
+/**
+ * Evaluates the conditions that apply to a sweep as a whole. `wanted` is the number of runs that
+ * were requested.
+ */
 export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluation {
   const { interrupted, sometimes, met, budget, runs, shard } = report
   const isWhole = shard.endsWith('/1')
@@ -22,7 +25,10 @@ export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluat
   return { unmet, spent: isWhole && !interrupted ? spentOf(budget, figures) : [], wanted }
 }
 
-/** The exit code of a sweep. */
+/**
+ * Returns the exit code for a sweep. If there are several kinds of failure, the most serious one
+ * decides.
+ */
 export function sweepExitCode(
   { interrupted, runs }: SweepReport,
   { unmet, spent }: SweepEvaluation,
@@ -36,7 +42,7 @@ export function sweepExitCode(
   return unmet.length > 0 ? EXIT.unknown : EXIT.pass
 }
 
-/** A sweep for people. */
+/** Formats the result of a sweep for the terminal. */
 export function reportLines(
   report: SweepReport,
   { unmet, spent, wanted }: SweepEvaluation,

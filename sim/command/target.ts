@@ -8,22 +8,27 @@ import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { planWithOverrides, find, isExperiment, type Overrides } from './find.js'
 import { parseSetFlags, checkPlant } from './set-flag.js'
 
-/** What can be run with any seed: a scenario, or a user's simulation. */
+/** A scenario or a user's simulation, which can be run with any seed. */
 export interface Target {
   readonly name: string
   readonly says: string
   readonly source?: string
   readonly expected?: string
-  /** @throws SimError `USAGE` */
+  /** Builds the plan for one seed. Throws a `USAGE` error if a command-line override is invalid. */
   readonly planFor: (seed: number) => Plan
-  /** Upper bounds of figures, of each run and over all runs. */
+  /**
+   * Upper limits on the figures of each run. `budget` has the limits on statistics over all runs.
+   */
   readonly expect: Readonly<Record<string, number>>
   readonly budget: Budget
-  /** Situations that a sweep must meet. */
+  /** Situations that must occur in at least one run of a sweep. */
   readonly sometimes: readonly string[]
 }
 
-/** The scenario, experiment or module that a command names. @throws SimError `USAGE` */
+/**
+ * Resolves a command-line argument to a scenario, a simulation or an experiment. Throws a `USAGE`
+ * error if there is none.
+ */
 export async function targetOf(
   name: string | undefined,
   overrides: Overrides,

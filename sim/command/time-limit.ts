@@ -6,7 +6,10 @@ import type { SimFlags } from './flags.js'
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 
-/** `--wall 60s`: the longest real time of a run, in milliseconds. @throws SimError `USAGE` */
+/**
+ * Parses `--wall`, the real-time limit for a run, into milliseconds. Returns Infinity if the flag
+ * is not given, and throws a `USAGE` error if it is invalid.
+ */
 export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
   if (wall === undefined) return Infinity
   const [, number, unit] = /^(\d+)(ms|s|m|h)$/.exec(wall) ?? []
@@ -15,13 +18,13 @@ export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
   throw new SimError('USAGE', `--wall: expected a time with its unit, as 60s or 5m, got '${wall}'`)
 }
 
-/** What the thread of a command tells this one; `ready`: the command begins. */
+/** A message from the worker thread. `ready` means that the command is about to start. */
 export type WorkerMessage =
   'ready' | { readonly out: string } | { readonly err: string } | { readonly code: number }
 
 /**
- * Performs a command in a thread of its own, which is ended if it takes too long: code that never returns
- * cannot be stopped otherwise.
+ * Runs a command in a worker thread, and terminates the thread if it exceeds the time limit. A
+ * thread is needed because an infinite loop cannot be stopped in any other way.
  */
 export async function runWithTimeLimit(
   args: readonly string[],

@@ -2,7 +2,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { simCommand } from './command.js'
 import type { WorkerMessage } from './time-limit.js'
 
-// The thread of a command with `--wall`.
+// Entry point of the worker thread that runs a `gyre sim` command under the `--wall` time limit.
+// oxlint-disable-next-line unicorn/require-post-message-target-origin -- the rule applies only to windows
 
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window
 const post = (told: WorkerMessage): void => parentPort?.postMessage(told)

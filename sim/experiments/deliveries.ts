@@ -5,10 +5,13 @@ import * as E from './experiment.js'
 
 const NODES = 6
 const SEND_UNTIL_MS = 50_000
-/** A member that gossip has missed can ask others for a broadcast for 30 s. */
+/**
+ * Extra time after the last message, because a member that missed a broadcast can fetch it from its
+ * peers for 30 s.
+ */
 const REPAIR_WAIT_MS = 35_000
 
-/** Each way to send a numbered message, by its topic. */
+/** One function for each messaging method. The key is also the topic that the method sends to. */
 const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Buffer) => unknown>> =
   {
     broadcast: (from, _to, body) => from.broadcast('broadcast', body),
@@ -17,14 +20,17 @@ const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Bu
     send: (from, to, body) => from.send(to, 'send', body),
   }
 
-/** One life of a process: when it began, and how often it has handled each message of a topic. */
+/** One process instance: when it joined, and how often it handled each message, by topic. */
 interface ProcessRecord {
   readonly node: SimulatedNode
   readonly sinceMs: number
   readonly handled: Map<string, Map<string, number>>
 }
 
-/** Members that send each other messages in every way while the network and the processes fail. */
+/**
+ * A workload in which members send each other numbered messages with every messaging method, and
+ * count the deliveries.
+ */
 class MessagingWorkload {
   readonly broadcasts: { readonly body: string; readonly atMs: number }[] = []
   private readonly processes: ProcessRecord[] = []
@@ -34,7 +40,7 @@ class MessagingWorkload {
     this.now = now
   }
 
-  /** The program of each process. */
+  /** The program that each simulated process runs. */
   async runProcess(node: SimulatedNode): Promise<void> {
     const cluster = await node.join()
     const sinceMs = this.now()
@@ -53,13 +59,17 @@ class MessagingWorkload {
       const to = `node-${(node.index + 1 + (turn % (NODES - 1))) % NODES}`
       const body = Buffer.from(`${turn} of ${node.id} since ${sinceMs}`)
       this.broadcasts.push({ body: String(body), atMs: this.now() })
-      // Many fail while faults last; what counts is how often they are handled.
+      // Send errors are ignored. Many sends fail during faults, and only the number of deliveries
+      // matters.
       for (const send of Object.values(SEND_METHODS))
         void (async () => send(cluster, to, body))().catch(() => {})
     }
   }
 
-  /** How many messages one life of a process has handled, and how many of them more than once. */
+  /**
+   * Counts the messages that were handled on a topic, and those that one process instance handled
+   * more than once.
+   */
   handled(way: string): { all: number; twice: number } {
     const counts = this.processes.flatMap(({ handled }) => [
       ...(handled.get(way) as Map<string, number>).values(),
@@ -68,12 +78,12 @@ class MessagingWorkload {
   }
 
   /**
-   * The part of all broadcasts that members missed, though they ran from before until the end, in
-   * percent.
+   * The percentage of broadcasts that were missed by members which ran from before the broadcast
+   * until the end.
    */
   get missed(): number {
     let [due, missed] = [0, 0]
-    // The last life of each process.
+    // The map keeps only the last process instance of each node.
     for (const { sinceMs, handled } of new Map(
       this.processes.map((life) => [life.node.index, life]),
     ).values()) {

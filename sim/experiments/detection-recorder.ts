@@ -3,19 +3,25 @@ import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
 
-/** A world that records when each member was held suspect, and faulty. */
+/** Creates a simulated cluster, and records when each member is suspected and declared faulty. */
 export class DetectionRecorder implements Observer {
   readonly world: World
-  /** Of each subject: the times in ms at which observers came to hold it suspect, and faulty. */
+  /**
+   * For each member, the times in milliseconds at which other members marked it as suspect.
+   * `faulty` is the same for the faulty state.
+   */
   private readonly suspects = new Map<number, number[]>()
   private readonly faulty = new Map<number, number[]>()
   /**
-   * How often a member that was up and not `anomalous` was held faulty; and how often by such an
-   * observer.
+   * How often a healthy member was declared faulty. `falseDeathsSeenByHealthy` counts only the
+   * cases in which the observer was healthy too.
    */
   falseDeaths = 0
   falseDeathsSeenByHealthy = 0
-  /** Members that the experiment stalls or cuts off: their deaths are not false. */
+  /**
+   * Members that the experiment pauses or isolates on purpose. Declaring them faulty is not a false
+   * positive.
+   */
   readonly anomalous: Set<number> = new Set<number>()
 
   constructor(options: WorldOptions) {
@@ -33,13 +39,16 @@ export class DetectionRecorder implements Observer {
     if (!this.anomalous.has(observer)) this.falseDeathsSeenByHealthy++
   }
 
-  /** Forgets what was seen of a member, since it starts again. */
+  /** Discards the recorded times for a member that is about to restart. */
   forget(subject: number): void {
     this.suspects.delete(subject)
     this.faulty.delete(subject)
   }
 
-  /** Seconds from a time in ms to the first suspicion; NaN: there was none. */
+  /**
+   * Returns the seconds from `sinceMs` until the member was first suspected, or NaN if it never
+   * was.
+   */
   firstSuspect(subject: number, sinceMs: number): number {
     return (Number(this.suspects.get(subject)?.[0]) - sinceMs) / 1_000
   }
@@ -48,13 +57,16 @@ export class DetectionRecorder implements Observer {
     return (Number(this.faulty.get(subject)?.[0]) - sinceMs) / 1_000
   }
 
-  /** Seconds until the last of `observers` members held it faulty; NaN: not all do. */
+  /**
+   * Returns the seconds from `sinceMs` until all `observers` members had declared the member
+   * faulty, or NaN if some have not.
+   */
   fullyFaulty(subject: number, sinceMs: number, observers: number): number {
     const times = this.faulty.get(subject) ?? []
     return times.length < observers ? NaN : (Math.max(...times) - sinceMs) / 1_000
   }
 
-  /** The sum of a counter over all nodes that are up. */
+  /** Returns the sum of a counter over all running nodes. */
   total(counter: keyof core.Counters): number {
     const { world } = this
     return world.running().reduce((sum, index) => sum + world.engine(index).counters[counter], 0)

@@ -1,13 +1,17 @@
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// Evidence that a process has ended while its host runs: how soon all know it, and that nothing else
-// that ends streams is taken for a death.
+// When a process dies but its host stays up, refused connections reveal the death quickly. This
+// experiment measures how quickly, and verifies that firewalls and restarts are not mistaken for
+// deaths.
 
 const PERIOD_MS = 12_000
 const LOSS = [0, 0.1, 0.3]
 
-/** Kills one process after the other, and restarts each: the seconds until all held it faulty. */
+/**
+ * Kills and restarts one process at a time. Returns, for each kill, the seconds until every member
+ * had declared the process faulty.
+ */
 function killDetectionTimes(nodes: number, kills: number, loss: number, seed: number): number[] {
   const watched = new DetectionRecorder({ nodes, seed, network: { loss } })
   const { world } = watched
@@ -26,7 +30,10 @@ function killDetectionTimes(nodes: number, kills: number, loss: number, seed: nu
   return times
 }
 
-/** False deaths while firewalls end the streams to each member in turn, and refuse new ones. */
+/**
+ * Counts how often a live member is declared faulty while a firewall resets and refuses connections
+ * to each member in turn.
+ */
 function falseDeathsWithFirewalls(
   nodes: number,
   minutes: number,
@@ -46,7 +53,10 @@ function falseDeathsWithFirewalls(
   return watched.falseDeaths
 }
 
-/** How often a killed process that was back before others noticed was declared dead in its new life. */
+/**
+ * Kills and quickly restarts processes, and counts how often a restarted process is wrongly
+ * declared faulty.
+ */
 function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): number {
   const watched = new DetectionRecorder({ nodes, seed })
   const { world } = watched
@@ -56,7 +66,7 @@ function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): nu
     world.kill(subject)
     world.run(100 + 50 * (turn % 8))
     world.boot(subject, (subject + 1) % nodes)
-    // News of its previous life may still arrive for a moment.
+    // Wait before counting, because rumours about the killed process may still be arriving.
     world.run(3_000)
     const before = watched.falseDeaths
     world.run(3_000)
@@ -86,7 +96,8 @@ export const evidence: E.Experiment = {
       const deaths = falseDeathsWithFirewalls(8, minutes, loss, seed)
       rows.push(E.atMost(`n 8, ${100 * loss} % loss, firewalls: false deaths`, 0, deaths))
     }
-    // Both at once cannot be told from a death.
+    // A paused process behind a rejecting firewall is indistinguishable from a dead one, so these
+    // rows have no limit.
     for (const pauseMs of [250, 500, 1_000]) {
       const deaths = falseDeathsWithFirewalls(8, minutes, 0, seed, pauseMs)
       rows.push(E.ungated(`n 8, firewalls and pauses of ${pauseMs} ms at once: deaths`, deaths))

@@ -1,4 +1,7 @@
-/** One line of a result: what was expected, what was measured, and whether it passes its gate. */
+/**
+ * One row of an experiment's result: the expected and measured values, the pass condition (`gate`),
+ * and whether it was met.
+ */
 export interface Row {
   readonly what: string
   readonly expected: string
@@ -7,18 +10,21 @@ export interface Row {
   readonly ok: boolean
 }
 
-/** Numbers that an experiment takes; `--set name=value` replaces them. */
+/** The numeric parameters of an experiment. `--set name=value` overrides them. */
 export type Parameters = Readonly<Record<string, number>>
 
-/** A measurement that is compared with published or modelled figures. */
+/** A simulated measurement whose results are compared with published or theoretical figures. */
 export interface Experiment {
   readonly name: string
   readonly says: string
   readonly source: string
   readonly expected: string
-  /** The numbers that it takes, with their defaults. */
+  /** The experiment's parameters, with their default values. */
   readonly takes: Parameters
-  /** Smaller numbers, with which it runs in a second or two; too small for its gates. */
+  /**
+   * Reduced parameters for a smoke test that takes a second or two. The sample may be too small to
+   * meet the limits reliably.
+   */
   readonly tiny: Parameters
   measure(parameters: Parameters, seed: number): Row[] | Promise<Row[]>
 }
@@ -28,14 +34,20 @@ function formatNumber(value: number): string {
   return Math.abs(value) >= 0.01 || value === 0 ? value.toFixed(3) : value.toExponential(2)
 }
 
-/** The measured value lies within this part of the expected one. */
+/**
+ * Returns a row that passes if the relative difference between the measured and expected values is
+ * at most `part`.
+ */
 export function within(what: string, expected: number, measured: number, part: number): Row {
   const ok = Math.abs(measured - expected) <= part * Math.abs(expected)
   const gate = `± ${formatNumber(100 * part)} %`
   return { what, expected: formatNumber(expected), measured: formatNumber(measured), gate, ok }
 }
 
-/** The measured value differs from the expected one by at most `by`. */
+/**
+ * Returns a row that passes if the absolute difference between the measured and expected values is
+ * at most `by`.
+ */
 export function near(what: string, expected: number, measured: number, by: number): Row {
   const ok = Math.abs(measured - expected) <= by
   return {
@@ -57,12 +69,12 @@ export function atLeast(what: string, least: number, measured: number, expected 
   return { what, expected, measured: formatNumber(measured), gate: `≥ ${formatNumber(least)}`, ok }
 }
 
-/** A figure without a gate: it is only reported. */
+/** Returns an informational row, which always passes. */
 export function ungated(what: string, measured: number, expected = ''): Row {
   return { what, expected, measured: formatNumber(measured), gate: '', ok: true }
 }
 
-/** The value if the condition holds; otherwise NaN, which passes no gate. */
+/** Returns `value` if the condition holds. Otherwise returns NaN, which fails every limit. */
 export function onlyIf(holds: boolean, value: number): number {
   return holds ? value : NaN
 }

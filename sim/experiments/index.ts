@@ -16,7 +16,7 @@ import { tradeoff } from './tradeoff.js'
 
 export type { Experiment, Row } from './experiment.js'
 
-/** Every experiment, grouped by the paper or the system with which it compares. */
+/** All built-in experiments, grouped by the paper or system that they compare gyre with. */
 export const EXPERIMENTS: readonly Experiment[] = [
   Swim.load,
   Swim.firstDetection,

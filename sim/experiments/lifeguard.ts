@@ -4,22 +4,32 @@ import type { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// The claims of Lifeguard (Dadgar, Phillips, Currey, arXiv 1707.00788), in `lifeguard-2018`.
+// Reproduces the results of the Lifeguard paper (Dadgar, Phillips, Currey, arXiv 1707.00788) with
+// the `lifeguard-2018` profile.
 
 const PAPER = 'Lifeguard, arXiv 1707.00788'
 const profile = 'lifeguard-2018'
 
 type Protocol = Partial<core.ProtocolOptions>
 
-/** What the paper compares: SWIM as memberlist had it, one part of Lifeguard, all of it. */
+/**
+ * The three configurations that the paper compares: plain SWIM, LHA-Suspicion alone, and full
+ * Lifeguard.
+ */
 const SWIM: Protocol = { healthMax: 0, buddy: false, confirmations: 0, suspicionMaxMult: 1 }
 const LHA_SUSPICION: Protocol = { healthMax: 0, buddy: false }
 const LIFEGUARD: Protocol = {}
 
-/** Crashes one after the other in each world: few enough that its size hardly changes. */
+/**
+ * Maximum number of crashes in one simulated cluster. It is small so that the cluster size hardly
+ * changes.
+ */
 const MAX_CRASHES_PER_WORLD = 4
 
-/** Seconds from a crash until the first member holds it faulty, and until the last one does. */
+/**
+ * Measures the seconds from each crash until the first member (`first`) and the last member
+ * (`full`) declare it faulty.
+ */
 export function crashLatency(
   name: core.ProfileName,
   nodes: number,
@@ -94,7 +104,10 @@ export const alpha: E.Experiment = {
   },
 }
 
-/** What happens while some members are blocked now and then. */
+/**
+ * False positives and traffic, totalled over a run in which some members are intermittently
+ * blocked.
+ */
 interface AnomalyTotals {
   falseDeaths: number
   falseDeathsSeenByHealthy: number
@@ -103,8 +116,8 @@ interface AnomalyTotals {
 }
 
 /**
- * Blocks some members again and again: all their packets are held back for `blockedMs`, then pass for
- * `freeMs`.
+ * Runs a cluster in which some members are repeatedly blocked. Their packets are held back for
+ * `blockedMs` and then flow normally for `freeMs`.
  */
 function runWithAnomalies(
   nodes: number,
@@ -131,7 +144,10 @@ function runWithAnomalies(
   return { falseDeaths, falseDeathsSeenByHealthy, datagrams, bytes: watched.total('bytesSent') }
 }
 
-/** Blocked and free, in ms: some of the paper's grid. */
+/**
+ * Pairs of blocked and unblocked durations in milliseconds. They are a subset of those used in the
+ * paper.
+ */
 const GRID = [
   [2_048, 4],
   [8_192, 64],

@@ -11,29 +11,44 @@ const CLIENTS = 6
 const KEYS = 4
 const SLOTS = 16
 const RESPONSE_TIMEOUT_MS = 3_000
-/** Additions begin once the members know each other, and end after the last fault. */
+/**
+ * Clients start at `START_MS`, once the cluster has formed, and stop `AFTER_MS` after the last
+ * fault.
+ */
 const START_MS = 4_000
 const AFTER_MS = 5_000
-/** Answers that a run has at least, for each second. */
+/**
+ * Minimum number of successful operations per second, so that a run cannot pass by doing nothing.
+ */
 const MIN_RESPONSES_PER_SECOND = 2
 
-/** How a counter is kept: the mode of its ring, and whether the store refuses late writers. */
+/**
+ * A configuration to test: the ring mode, and whether the store uses fencing tokens to reject stale
+ * writes.
+ */
 interface CounterConfig {
   readonly mode: 'available' | 'majority' | 'lease'
   readonly fenced: boolean
-  /** Clients ask any member by `forward`, or have one add with `run` if it owns the key. */
+  /**
+   * How clients reach the owner: by `forward` from any member, or by `run`, which succeeds only on
+   * the owner.
+   */
   readonly by: 'forward' | 'run'
 }
 
-/** Errors after which an addition has certainly not been made. */
+/** Error codes which guarantee that the addition was not applied. */
 const REJECTION_CODES = ['NOT_OWNER', 'NO_HANDLER', 'CLOSED']
 
-/** Adds to the counter of a key, if this member owns it. Resolves with the sum. */
+/**
+ * Adds to a key's counter and resolves with the new total. Rejects if this member does not own the
+ * key.
+ */
 type Add = (key: string, amount: number) => Promise<number>
 
 /**
- * One member of a service that counts: the owner of a key keeps its sum in memory, adds to it there, and
- * writes it to a store before it answers. `change` is the recipe of docs/guides/ownership.md, word for word.
+ * Implements one member of a counter service. The owner of a key caches its total in memory, and
+ * writes each new total to the store before it responds. `change` is an exact copy of the recipe in
+ * the documentation, and a test verifies that.
  */
 export function countersOf(
   { store }: Pick<SimulatedNode, 'store'>,
@@ -86,14 +101,17 @@ async function ringOf(node: SimulatedNode, { mode }: CounterConfig): Promise<Clu
   return cluster.ring('counters', options)
 }
 
-/** Has clients add to a few counters while faults come and go; returns what they saw. */
+/**
+ * Runs clients against a few counters under random faults, and returns the history of their
+ * operations.
+ */
 async function recordHistory(
   kind: CounterConfig,
   seed: number,
   seconds: number,
 ): Promise<History<number, number>> {
   const durationMs = 1_000 * seconds
-  /** The counters of each process that runs, by its node. */
+  /** The `add` function of each node's current process, by node index. */
   const counters = new Map<number, Add>()
   const program = async (node: SimulatedNode): Promise<void> => {
     const ring = await ringOf(node, kind)
@@ -115,7 +133,7 @@ async function recordHistory(
   })
 }
 
-/** What clients need. */
+/** The objects that all simulated clients share. */
 interface ClientDeps {
   readonly world: SimulatedWorld
   readonly counters: ReadonlyMap<number, Add>
@@ -123,7 +141,7 @@ interface ClientDeps {
   readonly history: History<number, number>
 }
 
-/** One client: adds to one counter after the other. */
+/** Runs one client, which cycles through the nodes and counters until `endMs`. */
 async function addUntil(endMs: number, deps: ClientDeps, index: number): Promise<void> {
   const { world, counters, kind, history } = deps
   for (let turn = 0; world.now < endMs; turn++) {
@@ -148,7 +166,7 @@ async function addUntil(endMs: number, deps: ClientDeps, index: number): Promise
   }
 }
 
-/** A node that dies never answers: its caller waits no longer than for one that lives. */
+/** Adds a client-side timeout, because a call to a node that has died would never settle. */
 function withTimeout<T>(world: SimulatedWorld, answer: Promise<T>): Promise<T> {
   const late = world.sleep(RESPONSE_TIMEOUT_MS + 1_000).then(() => {
     throw new Error('no answer')

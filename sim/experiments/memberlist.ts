@@ -5,12 +5,15 @@ import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// Comparisons with HashiCorp's memberlist and its LAN defaults (profile `memberlist-lan`), and with the
-// tables of Demers et al., which prove that the random numbers behind the other figures are sound.
+// Compares gyre with the LAN defaults of HashiCorp's memberlist (the `memberlist-lan` profile).
+// Also reproduces a table by Demers et al., as a sanity check of the simulator's random numbers.
 
 const reference = 'memberlist-lan'
 
-/** n, first faulty, all know: medians in seconds. */
+/**
+ * Each row has the cluster size and the median seconds until the first and the last member detect a
+ * crash.
+ */
 const CRASHES = [
   [8, 5.7, 5.8],
   [16, 6.5, 6.7],
@@ -29,7 +32,8 @@ export const crash: E.Experiment = {
   tiny: { crashes: 30, largest: 16 },
   measure({ crashes, largest }, seed) {
     return CRASHES.filter(([nodes]) => nodes <= largest).flatMap(([nodes, first, full]) => {
-      // A large cluster costs more, and its latency differs less from crash to crash.
+      // Use fewer crashes in large clusters, which are slower to simulate and whose latency varies
+      // less.
       const count = Math.ceil(crashes * Math.min(1, 128 / nodes))
       const stock = crashLatency(reference, nodes, count, seed)
       const lan = crashLatency('lan', nodes, count, seed)
@@ -69,7 +73,10 @@ export const lossMatrix: E.Experiment = {
   },
 }
 
-/** n, and the part of rumours that do not reach every member, at 0, 10 and 30 % loss. */
+/**
+ * Each row has the cluster size and the fraction of rumours that miss some member at 0, 10 and 30 %
+ * packet loss.
+ */
 const RESIDUE = [
   [8, 0.051, 0.096, 0.267],
   [64, 0.014, 0.035, 0.184],
@@ -101,7 +108,10 @@ export const residue: E.Experiment = {
   },
 }
 
-/** The part of rumours that do not reach every member by gossip alone: no probes, no sync. */
+/**
+ * Returns the fraction of rumours that fail to reach every member by gossip alone, without probes
+ * or syncs.
+ */
 function missed(
   profile: core.ProfileName,
   nodes: number,
@@ -109,13 +119,13 @@ function missed(
   rumours: number,
   seed: number,
 ): number {
-  // Probes would carry rumours too, as in production, so there are hardly any: the table is about gossip
-  // alone.
+  // Probes also carry rumours, so make them very rare in order to measure gossip alone.
   const protocol = { sync: false, periodMs: 60_000, probeTimeoutMs: 500, relayBudgetMs: 500 }
   const world = new World({ nodes, seed, profile, network: { loss }, protocol })
   const heardAs = new Int32Array(nodes)
   let [heard, member, rumour] = [0, 0, 0]
-  // If much is lost, the few probes left accuse healthy members: rumours that do not count here.
+  // Count only the rumour under test. With heavy loss, the few remaining probes also start
+  // suspicion rumours.
   world.observe({
     changed(observer, subject) {
       if (subject !== member || heardAs[observer] === rumour) return
@@ -130,7 +140,7 @@ function missed(
     world.setMeta(member, new Uint8Array(1))
     const quiet = (): boolean => heard === nodes
     if (!world.runUntil(quiet, world.protocol.gossipIntervalMs * 40)) missing++
-    // What is left of it dies out before the next one starts.
+    // Let this rumour die out before the next one starts.
     world.run(world.protocol.gossipIntervalMs * 40)
   }
   return missing / rumours
@@ -170,8 +180,8 @@ export const demers: E.Experiment = {
 const PURPOSE = 0x64656d65
 
 /**
- * In each round every spreader pushes to one site. After k pushes in a row to sites that knew already,
- * it stops.
+ * Simulates rumour mongering. In each round, every active site pushes the rumour to one random
+ * site. A site stops after k consecutive pushes to sites that already knew the rumour.
  */
 function rumourMonger(nodes: number, k: number, seed: number) {
   const known = new Uint8Array(nodes)
@@ -180,12 +190,12 @@ function rumourMonger(nodes: number, k: number, seed: number) {
   known[0] = 1
   let sent = 0
   for (let round = 1; active.length > 0; round++) {
-    // What a site knows is what it knew when the round began: all push at the same time.
+    // All sites push simultaneously, so use the state from the start of the round.
     const before = known.slice()
     const push = (site: number): number => Math.floor(draw(seed, PURPOSE, site, round, k) * nodes)
     const targets = active.map(push)
     sent += targets.length
-    // Only pushes in vain that follow each other count.
+    // Only consecutive unnecessary pushes count, so a useful push resets the counter.
     active.forEach((site, i) => (wasted[site] = before[targets[i]] === 1 ? wasted[site] + 1 : 0))
     const news = [...new Set(targets)].filter((target) => before[target] === 0)
     for (const target of news) known[target] = 1

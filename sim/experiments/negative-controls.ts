@@ -6,7 +6,10 @@ import { EMPTY_PLAN, type Plan } from '../plans/plan.js'
 import { swarmFaults, USUAL_KINDS } from '../scenarios/swarm.js'
 import * as E from './experiment.js'
 
-/** The plan in which planted bugs are searched for: gyre itself must pass it. */
+/**
+ * Returns the random fault plan that is used to search for injected bugs. Without an injected bug,
+ * gyre must pass it.
+ */
 export function bugSearchPlan(seed: number): Plan {
   const nodes = 8
   const swarm = { faults: 6, kinds: USUAL_KINDS, fromMs: 2_000, untilMs: 40_000, forMs: 15_000 }
@@ -20,7 +23,10 @@ interface FailingRun {
   readonly check: string
 }
 
-/** The first seed at which one of the plant's checks fails, and which. */
+/**
+ * Injects the named bug and tries up to `seeds` seeds. Returns the first run that fails one of the
+ * checks meant to catch the bug.
+ */
 export function findInjectedBug(name: string, seeds: number): FailingRun | undefined {
   const plant = PLANTS.find((known) => known.name === name) as Plant
   for (let seed = 1; seed <= seeds; seed++) {
@@ -34,7 +40,7 @@ export function findInjectedBug(name: string, seeds: number): FailingRun | undef
   return undefined
 }
 
-/** Faults and nodes to which a found bug should shrink. */
+/** A failing run should shrink to at most this many faults and nodes. */
 const MAX_SHRUNK_FAULTS = 5
 const MAX_SHRUNK_NODES = 8
 
@@ -49,7 +55,8 @@ export const negativeControls: E.Experiment = {
     const hunted: { name: string; found?: FailingRun; small?: Shrunk }[] = []
     for (const [i, { name }] of PLANTS.slice(0, plants).entries()) {
       const found = findInjectedBug(name, seeds)
-      // A run that differs from its own repetition cannot be shrunk.
+      // A nondeterministic run (check S21) cannot be shrunk, because its failure is not
+      // reproducible.
       const shrinks = found !== undefined && found.check !== 'S21' && i % shrinkEach === 0
       const small = shrinks ? await shrink(found.plan, found.seed, found.check) : undefined
       hunted.push({ name, found, small })

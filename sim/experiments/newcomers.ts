@@ -2,9 +2,12 @@ import * as core from '../../lib/core/index.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 
-/** How long a newcomer lives after all know of it, in ms. */
+/**
+ * How long a new member runs before it crashes, counted from when every member knows it, in
+ * milliseconds.
+ */
 const SHORT_LIFE_MS = 100
-/** The longest wait for an accusation, and for the verdict after it, in ms. */
+/** Timeout for each step (join, suspicion and removal), in milliseconds. */
 const WAIT_MS = 60_000
 
 export const newcomers: E.Experiment = {
@@ -26,7 +29,8 @@ export const newcomers: E.Experiment = {
 }
 
 /**
- * Seconds from a crash to the first accusation: for members that had just joined, and for older ones.
+ * Measures the seconds from a crash to the first suspicion, for members that have just joined
+ * (`young`) and for established members (`old`).
  */
 function suspicionDelays(profile: core.ProfileName, nodes: number, crashes: number, seed: number) {
   const world = new World({ nodes: nodes + 2 * crashes, seed, profile, start: 'empty' })

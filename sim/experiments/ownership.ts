@@ -6,12 +6,15 @@ import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 
-// How long a slot has no owner after a crash; and what a late writer does where nothing fences it.
+// Measures how long slots have no owner after a crash, and shows how fencing tokens stop stale
+// writes.
 
-/** The time until each slot has its owner, in ms. */
+/** Time allowed for every slot of a new ring to get an owner, in milliseconds. */
 const SETTLE_MS = 5_000
 
-/** A world with a ring in which each slot has its owner. */
+/**
+ * Creates a cluster with a ring, and runs it for `ms` milliseconds so that every slot has an owner.
+ */
 function settledRing(
   nodes: number,
   seed: number,
@@ -80,7 +83,7 @@ function failoverOf(
   world[how](0)
   world.run(30_000)
   judge.end()
-  // Slots that no member has taken by now count as unowned for all of the 30 s.
+  // A slot that still has no new owner is counted as unowned for the full 30 s.
   return { unowned: [...unowned, ...[...lost].map(() => 30)], dual: judge.figures.dualMs / 1_000 }
 }
 
@@ -113,16 +116,22 @@ export const fencing: E.Experiment = {
 
 interface WriteCounts {
   readonly all: number
-  /** Writes under a lower term than one that was there before. */
+  /**
+   * Number of stale writes, meaning writes with a lower term than an earlier write to the same
+   * slot.
+   */
   readonly late: number
-  /** Those late writes that a guard let through which refuses lower terms. */
+  /** Number of stale writes that the fencing check accepted. It should be zero. */
   readonly passed: number
 }
 
 const NODES = 5
 const WRITE_EVERY_US = 50_000
 
-/** Every owner writes to its slots all the time; node 0 stands still between a check and its write. */
+/**
+ * Counts the writes in a run in which every owner writes continuously, and node 0 pauses between
+ * its ownership check and its write.
+ */
 function countWrites(seed: number, pauseMs: number): WriteCounts {
   const owners = settledRing(NODES, seed, { mode: 'majority', slots: 16 }, 2 * SETTLE_MS)
   const { world } = owners
@@ -134,7 +143,7 @@ function countWrites(seed: number, pauseMs: number): WriteCounts {
     const isLate = term < (highest.get(slot) ?? 0n)
     if (isLate) late++
     else highest.set(slot, term)
-    // The guard of docs/guides/ownership.md: where term <= ?
+    // This is the fencing check that a database would apply, as in `WHERE term <= ?`.
     if ((guarded.get(slot) ?? 0n) > term) return
     guarded.set(slot, term)
     passed += Number(isLate)
@@ -152,7 +161,7 @@ function countWrites(seed: number, pauseMs: number): WriteCounts {
     const node = owners.node(0) as SimulatedRingMember
     const checked = [...node.ownership.heldSlots.values()].filter(({ slot }) => node.acts(slot))
     world.stall(0, pauseMs)
-    // It wakes up where it stood: after the check, before the write.
+    // The node resumes after its ownership check, so it writes without checking again.
     world.after(pauseMs * 1_000, () => {
       for (const { slot, term } of checked) write(slot, term)
     })

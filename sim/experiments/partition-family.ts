@@ -4,8 +4,8 @@ import { run } from '../runs/run.js'
 import * as E from './experiment.js'
 
 /**
- * ⌈log2 n⌉ + 1 ways to cut the nodes in two, which together separate every pair; then each node cut off
- * alone.
+ * Returns the partitions to test: ⌈log2 n⌉ + 1 two-way splits, which together separate every pair
+ * of nodes, followed by each node isolated on its own.
  */
 function cuts(nodes: number): number[][][] {
   const all = others(nodes, [])
@@ -17,7 +17,10 @@ function cuts(nodes: number): number[][][] {
   return [...sides, ...single].map((side) => [side, others(nodes, side)])
 }
 
-/** A partition that is complete, one-way, or partial: then a few nodes still reach both sides. */
+/**
+ * Builds a complete (`kind` 0), one-way (1) or partial (2) partition. In a partial partition, a few
+ * nodes can still reach both sides.
+ */
 function faultsOf(sides: number[][], kind: number, nodes: number): Fault[] {
   const [one, other] = sides
   const when = { atMs: 2_000, forMs: 40_000 }
@@ -28,7 +31,10 @@ function faultsOf(sides: number[][], kind: number, nodes: number): Fault[] {
   return [{ kind: 'partition', ...when, groups: [one, rest] }]
 }
 
-/** Up to three more events on top: a crash and its restart, and a leave. */
+/**
+ * Returns up to three additional faults that occur during the partition: a crash, a restart and a
+ * graceful leave.
+ */
 function events(turn: number, nodes: number): Fault[] {
   if (nodes < 5) return []
   const node = turn % nodes
@@ -41,8 +47,8 @@ function events(turn: number, nodes: number): Fault[] {
 }
 
 /**
- * Cuts the nodes into two halves for `minutes`. Returns the seconds until all hold each other alive
- * again; NaN: not in time.
+ * Splits the cluster in half for `minutes`. Returns the seconds that the members need afterwards to
+ * see each other as alive, or NaN if a check failed.
  */
 function longCut(nodes: number, minutes: number, seed: number): number {
   const all = others(nodes, [])
@@ -70,7 +76,8 @@ export const partitionFamily: E.Experiment = {
         const heals: number[] = []
         let turn = 0
         for (const sides of cuts(nodes)) {
-          // Complete, one-way and partial about as often as in the failures studied: 69 : 29 : 2.
+          // Choose complete, one-way and partial partitions in roughly the ratio 69 : 29 : 2,
+          // following the cited study.
           const kind = turn % 50 === 4 ? 2 : turn % 10 < 7 ? 0 : 1
           const faults = [...faultsOf(sides, kind, nodes), ...events(turn, nodes)]
           const plan: Plan = {

@@ -4,7 +4,8 @@ import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// The experiments of Rapid (Suresh et al., USENIX ATC 2018), in `lan`.
+// Repeats the experiments of the Rapid paper (Suresh et al., USENIX ATC 2018) with the `lan`
+// profile.
 
 const PAPER = 'Rapid, ATC 2018'
 
@@ -83,8 +84,8 @@ export const bandwidth: E.Experiment = {
     const quiet = rates(world, seconds)
     for (let i = 0; i < Math.max(1, nodes / 100); i++) world.crash(i)
     const busy = rates(world, seconds)
-    // One event per hour and node makes `nodes` / 3,600 events a second; each adds the traffic of one
-    // crash.
+    // Estimate the traffic at one membership event per node per hour. That is `nodes` / 3,600
+    // events per second, each of which adds the traffic of one crash.
     const events = Math.max(1, nodes / 100)
     const extra = (E.mean(busy) - E.mean(quiet)) * seconds
     const hourly = E.mean(quiet) + (extra / events) * (nodes / 3_600)
@@ -97,7 +98,7 @@ export const bandwidth: E.Experiment = {
   },
 }
 
-/** KB that each member sent in each second. */
+/** Runs the cluster and returns the kilobytes sent, with one sample per member per second. */
 function rates(world: World, seconds: number): number[] {
   const samples: number[] = []
   const before = new Float64Array(world.nodes)
@@ -118,7 +119,8 @@ export const flipFlop: E.Experiment = {
   says: '10 of 1,000 receive nothing for 20 s of every 40 s: does the view swing',
   source: `${PAPER}, §7.2`,
   expected: 'memberlist swings between 991 and 1,000 throughout; no healthy member removed',
-  // Views may swing before they are damped.
+  // Changes in the first `settling` minutes are not counted, because flap damping needs time to
+  // take effect.
   takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
   tiny: { nodes: 40, faulty: 1, minutes: 8, settling: 5 },
   measure({ nodes, faulty, minutes, settling }, seed) {

@@ -2,7 +2,7 @@ import { Ring } from '../../lib/ring/index.js'
 import { draw } from '../network/draw.js'
 import * as E from './experiment.js'
 
-// How evenly the ring divides, and what that costs.
+// Measures how evenly the ring distributes slots, and how many extra moves the load bound causes.
 
 function ringOf(count: number, options: ConstructorParameters<typeof Ring>[0], salt: number): Ring {
   const ring = new Ring(options)
@@ -10,7 +10,7 @@ function ringOf(count: number, options: ConstructorParameters<typeof Ring>[0], s
   return ring
 }
 
-/** How many slots each member owns. */
+/** Returns the number of slots that each member owns. */
 function shares(ring: Ring): number[] {
   return [...ring.loads().values()]
 }
@@ -36,8 +36,8 @@ export const balance: E.Experiment = {
           greatest = Math.max(greatest, Math.max(...bound) / (slots / nodes))
         }
         const part = slots / nodes
-        // Each slot goes to its highest score, independently of the others: the slots of a member are
-        // binomial.
+        // Each slot independently goes to the member with the highest hash score, so a member's
+        // slot count follows a binomial distribution.
         const expected = Math.sqrt((nodes - 1) / (nodes * part))
         const spread = (3 * expected) / Math.sqrt(2 * nodes * trials)
         return [

@@ -1,7 +1,8 @@
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 
-// How rumours spread in the SWIM paper (Das, Gupta, Motivala, DSN 2002), in the profile `swim-2002`.
+// Reproduces the rumour propagation times of the SWIM paper (Das, Gupta, Motivala, DSN 2002) with
+// the `swim-2002` profile.
 
 const PAPER = 'SWIM, DSN 2002'
 const profile = 'swim-2002'
@@ -26,7 +27,8 @@ export const infection: E.Experiment = {
     return table
       .filter(([nodes]) => nodes <= largest)
       .flatMap(([nodes, expected, most]) => {
-        // Fewer rumours in large clusters, where each costs more and they differ less.
+        // Use fewer rumours in large clusters, which are slower to simulate and whose results vary
+        // less.
         const count = Math.min(rumours, most)
         const { periods, missed } = spread(nodes, count, seed)
         return [
@@ -37,7 +39,7 @@ export const infection: E.Experiment = {
   },
 }
 
-/** Rumours that are under way at one time: a packet has room for all. */
+/** Maximum number of rumours in flight. It is small enough that all of them fit in one packet. */
 const MAX_CONCURRENT_RUMOURS = 20
 
 function spread(nodes: number, rumours: number, seed: number) {
@@ -63,7 +65,7 @@ function spread(nodes: number, rumours: number, seed: number) {
     for (const origin of new Set(origins)) world.setMeta(origin, new Uint8Array(1))
     world.run(periodMs * (12 + 2 * Math.log(nodes)))
     for (const origin of new Set(origins)) {
-      // The origin itself counts its own change.
+      // The expected count is `nodes`, because the originating member also observes its own change.
       missed += Number(heard.get(origin) !== nodes)
       periods.push(Math.ceil(((last.get(origin) as number) - start) / 1_000 / periodMs))
     }

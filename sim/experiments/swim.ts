@@ -4,7 +4,8 @@ import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// The claims of the SWIM paper (Das, Gupta, Motivala, DSN 2002), in the profile `swim-2002`.
+// Reproduces the results of the SWIM paper (Das, Gupta, Motivala, DSN 2002) with the `swim-2002`
+// profile.
 
 const PAPER = 'SWIM, DSN 2002'
 const profile = 'swim-2002'
@@ -51,7 +52,8 @@ function loadOf(nodes: number, periods: number, seed: number) {
   }
   sums.received = total(world, 'datagramsReceived') - received
   const each = nodes * periods
-  // Each member is pinged a binomial number of times a period: nearly Poisson, with a deviation of 1.
+  // The number of pings that a member receives per period is binomial. This is its exact standard
+  // deviation, which is close to 1.
   const exact = Math.sqrt(1 - 1 / (nodes - 1))
   return {
     sent: sums.sent / each,
@@ -64,7 +66,7 @@ function total(world: World, counter: keyof core.Counters): number {
   return world.running().reduce((sum, i) => sum + world.engine(i).counters[counter], 0)
 }
 
-/** Records which member each node probes in each of its periods. */
+/** Records which member each node probes in each protocol period. */
 class ProbeTargetRecorder implements Observer {
   readonly of: number[][]
   private probing = -1
@@ -111,7 +113,7 @@ export const firstDetection: E.Experiment = {
   },
 }
 
-/** The rounds between two samples: so far apart they do not influence each other. */
+/** Number of rounds between samples. It is large enough to make the samples independent. */
 const ROUNDS_BETWEEN_SAMPLES = 12
 
 function roundsToFirstPing(nodes: number, crashes: number, seed: number): number {
@@ -193,8 +195,8 @@ export const falsePositive: E.Experiment = {
           seed,
           profile,
           network: { loss },
-          // No member is ever declared dead, so all are probed to the end. And a member hardly ever
-          // refutes another accusation during a probe, which would cancel that probe.
+          // The long suspicion timeout keeps every member in the probe rotation. The short probe
+          // timeout makes it unlikely that a refutation arrives during a probe and cancels it.
           protocol: { relays, suspicionMult: 100, probeTimeoutMs: 25 },
         })
         watched.world.run((watched.world.protocol.periodMs * probes) / nodes)
@@ -243,7 +245,8 @@ export const lossyJoins: E.Experiment = {
     const without = size(profile, { suspicionMult: 0 })
     const suspecting = size(profile, { suspicionMult: 2 })
     return [
-      // Unlike in 2002, a member that hears of its own death comes back: views do not shrink as far.
+      // Unlike in the original SWIM, a member that is wrongly declared dead rejoins, so views
+      // shrink less than in the paper.
       E.ungated('least view without suspicion', without, '2…4'),
       E.ungated('least view with suspicion', suspecting, '12'),
       { ...E.atMost('without, against with', suspecting, without), expected: 'fewer' },

@@ -6,24 +6,27 @@ import * as E from './experiment.js'
 import { crashLatency } from './lifeguard.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// What quick detection costs: how long a process may stand still, or be cut off, before it is called dead.
+// Measures the cost of fast failure detection: how long a process can be paused or partitioned
+// before it is declared dead.
 
 type Protocol = Partial<core.ProtocolOptions>
 
-/** Pauses and cuts that are tried, in ms. */
+/** The pause and partition durations to test, in milliseconds. */
 const PAUSES = [1_000, 1_500, 2_000, 2_500, 3_000, 4_000]
-/** After a cut members need this long to have nothing against each other any more. */
+/** Time allowed after a partition for all suspicions to clear. */
 const AFTER_CUT_MS = 10_000
-/** Between two pauses, of different processes; at least as long as the longest. */
+/**
+ * Interval between pauses of different processes. It must be at least as long as the longest pause.
+ */
 const EVERY_MS = 4_000
 /**
- * The pause and the cut that `lan` must bear, in ms: a process that computes, collects garbage, or is
- * swapped; a switch that fails over.
+ * The `lan` profile must tolerate a pause or partition of this many milliseconds. Typical causes
+ * are garbage collection, swapping and switch failover.
  */
 const TOLERATED_MS = 2_000
 const LOSS = 0.3
 
-/** Longer than any verdict takes: the process hangs for good. */
+/** A pause that is longer than any detection time, which simulates a permanent hang. */
 const FOR_EVER_MS = 1_000_000
 
 const hang = (world: World, victim: number): void => world.stall(victim, FOR_EVER_MS)
@@ -34,7 +37,10 @@ interface Members {
   readonly protocol: Protocol
 }
 
-/** False deaths where one member, then half of them, is cut off for `cutMs`, again and again. */
+/**
+ * Counts how often a live member is declared faulty while one member, or half of the cluster, is
+ * repeatedly partitioned for `cutMs`.
+ */
 function falseDeathsByPartitions(
   world: Members,
   cutMs: number,
@@ -56,7 +62,10 @@ function falseDeathsByPartitions(
   return watched.falseDeaths
 }
 
-/** False deaths while one process after the other stands still for `pauseMs`. */
+/**
+ * Counts how often a live member is declared faulty while each process in turn is paused for
+ * `pauseMs`.
+ */
 function falseDeathsByPauses(
   world: Members,
   pauseMs: number,
@@ -71,7 +80,10 @@ function falseDeathsByPauses(
   return watched.falseDeaths
 }
 
-/** The longest time up to which no member was declared dead; 0: the shortest one was too long already. */
+/**
+ * Returns the longest tested duration that caused no false deaths, or 0 if even the shortest one
+ * did.
+ */
 function longestTolerated(killed: (ms: number) => number): number {
   const first = PAUSES.findIndex((ms) => killed(ms) > 0)
   return first < 0 ? (PAUSES.at(-1) as number) : (PAUSES[first - 1] ?? 0)

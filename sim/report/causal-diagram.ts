@@ -4,16 +4,19 @@ import { escapeXml } from './exports.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
 import { tableOf } from './table.js'
 
-/** Messages in the picture, and how many may have their kind beside them. */
+/**
+ * Maximum number of messages in the diagram. Messages are labelled only if there are at most
+ * `MAX_LABELS`.
+ */
 const MAX_MESSAGES = 60
 const MAX_LABELS = 30
-/** How far back causes are followed, in microseconds. */
+/** How far before the violation the diagram starts, in microseconds. */
 const PAST_US = 2_000_000
 const WIDTH = 720
 const LEFT = 70
 const ROW = 30
 
-/** The messages that can have caused the first violation, as a space-time diagram. */
+/** Renders a space-time diagram of the messages that could have led to the first violation. */
 export function causalDiagram({ violations }: Outcome, { messages }: MessageRecorder): string {
   const violation = violations.find(({ observer }) => observer >= 0)
   if (violation === undefined) return '<p>No check failed at a node.</p>'
@@ -71,8 +74,9 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
 }
 
 /**
- * The messages that can have influenced a node, found backwards: those that reached it, and those that
- * had reached their senders before.
+ * Returns the messages that could have influenced a node before `end`. Working backwards in time,
+ * these are the messages that reached the node, and those that had previously reached their
+ * senders.
  */
 function causalPast(messages: readonly Message[], node: number, end: number): Message[] {
   const reachedBy = new Map<number, number>([[node, end]])

@@ -1,25 +1,25 @@
 import type { TimeSeries } from '../runs/time-series.js'
 import type { Outcome } from '../runs/outcome.js'
 
-/** One line of a chart; null: it has no value there. */
+/** One series of a chart. A null in `ys` marks a missing value. */
 export interface Line {
   readonly name: string
   readonly ys: readonly (number | null)[]
   readonly dashed?: boolean
 }
 
-/** A chart for `page/charts.js`. */
+/** The data for one chart, which `page/charts.js` draws in the browser. */
 export interface Chart {
   readonly title: string
   readonly unit: string
-  /** Whether its axis is the time of the run: then it is zoomed with the others. */
+  /** Whether the x-axis is the run's virtual time. Such charts zoom together. */
   readonly overTime: boolean
-  /** In seconds. */
+  /** The x values, in seconds. */
   readonly xs: readonly number[]
   readonly series: readonly Line[]
 }
 
-/** The charts of each section of a report. */
+/** Returns the charts of a run report, keyed by section id. */
 export function chartsOf(outcome: Outcome): Readonly<Record<string, readonly Chart[]>> {
   const { measures, plan } = outcome
   const { falsePositives, health, changes, bytes, datagrams } = measures
@@ -53,7 +53,10 @@ function overTime(
   return { title, unit, overTime: true, xs: first.points.map(([second]) => second), series }
 }
 
-/** For each survivor and death: after how many seconds it held the member faulty, ascending. */
+/**
+ * Returns the detection latencies in seconds, in ascending order, with one entry for each death and
+ * each survivor.
+ */
 function detected({ measures }: Outcome): number[] {
   return measures.deaths.flatMap(({ seenMs }) => seenMs.map((ms) => ms / 1_000)).toSorted(byValue)
 }
@@ -65,7 +68,10 @@ function detection(outcome: Outcome): Chart {
   return { title, unit: ' %', overTime: false, xs, series: [{ name: 'of all verdicts', ys }] }
 }
 
-/** How many survivors knew of the first death, and how a rumour spreads in theory. */
+/**
+ * Charts how many survivors had detected the first death over time, next to the theoretical gossip
+ * curve.
+ */
 function convergence({ measures, plan }: Outcome): Chart {
   const death = measures.deaths.find(({ seenMs }) => seenMs.length > 0) as {
     readonly node: number
@@ -74,7 +80,7 @@ function convergence({ measures, plan }: Outcome): Chart {
   const xs = death.seenMs.map((ms) => ms / 1_000).toSorted(byValue)
   const [first] = xs
   const n = xs.length
-  // Push with fanout f each interval is logistic in the early rounds: i' = f·i·(1 − i/n).
+  // In its early rounds, push gossip with fanout f follows logistic growth: i' = f·i·(1 − i/n).
   const fanout = Math.max(1, plan.protocol.fanout ?? 3)
   const intervalS = (plan.protocol.gossipIntervalMs ?? 100) / 1_000
   const theory = xs.map((x) => {

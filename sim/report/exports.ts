@@ -3,14 +3,19 @@ import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
 
-/** Test case of JUnit. */
+/** One test case in a JUnit XML report. */
 export interface TestCase {
   readonly name: string
-  /** The rule that was broken, and all that is known of it. */
+  /**
+   * The rule that was violated and the details of the violation. It is absent if the test case
+   * passed.
+   */
   readonly failure?: { readonly rule: string; readonly details: string }
 }
 
-/** JUnit: a test case for each check that failed, or one that passed. */
+/**
+ * Renders a run as JUnit XML, with one test case per failed check, or a single passing test case.
+ */
 export function junit(outcome: Outcome): string {
   const { plan, seed, violations, virtualMs } = outcome
   const name = `${plan.name} seed ${seed}`
@@ -22,7 +27,7 @@ export function junit(outcome: Outcome): string {
   return suite('gyre sim', failures.length > 0 ? failures : [{ name }], virtualMs)
 }
 
-/** The file of a test suite. */
+/** Renders test cases as a JUnit XML document. */
 export function suite(name: string, cases: readonly TestCase[], virtualMs: number): string {
   const lines = cases.map(({ name: one, failure }) => {
     const open = `  <testcase classname="gyre.sim" name="${escapeXml(one)}"`
@@ -36,7 +41,10 @@ export function suite(name: string, cases: readonly TestCase[], virtualMs: numbe
   return `${['<?xml version="1.0" encoding="UTF-8"?>', head, ...lines, '</testsuite>'].join('\n')}\n`
 }
 
-/** One line a second: changes of views, false positives, bytes, datagrams, unwell nodes. */
+/**
+ * Renders a run as CSV with one row per virtual second. The `unwell` column counts nodes whose
+ * local health score is above 0.
+ */
 export function csv({ measures }: Outcome): string {
   const { changes, falsePositives, bytes, datagrams, health } = measures
   const others = [falsePositives, bytes, datagrams, health].map(({ points }) => points)
@@ -46,7 +54,10 @@ export function csv({ measures }: Outcome): string {
   return ['second,changes,false_positives,bytes,datagrams,unwell', ...rows, ''].join('\n')
 }
 
-/** A log for ShiViz: two lines an event, the first with the vector clock of its node. */
+/**
+ * Renders a log for the ShiViz visualiser. Each event has two lines: the node with its vector
+ * clock, and a description.
+ */
 export function shiviz({ messages, world }: MessageRecorder): string {
   const clocks = Array.from({ length: world.nodes }, () => new Map<number, number>())
   const events = messages.flatMap((message) => {
@@ -70,7 +81,10 @@ export function shiviz({ messages, world }: MessageRecorder): string {
   return `${lines.join('\n')}\n`
 }
 
-/** A trace for Perfetto and chrome://tracing: a process for each node, what it holds of others. */
+/**
+ * Renders a trace for Perfetto and chrome://tracing. Each node appears as a process, with a span
+ * for every period in which it considered a peer suspect or faulty.
+ */
 export function perfetto(
   { stateChanges: shifts, faultSpans: bands, processEvents: lives, world }: MessageRecorder,
   endMs: number,
@@ -111,7 +125,10 @@ export function perfetto(
   return JSON.stringify({ displayTimeUnit: 'ms', traceEvents: events })
 }
 
-/** The datagrams as a capture of raw IP packets (LINKTYPE_RAW), which Wireshark opens. */
+/**
+ * Renders the recorded datagrams as a pcap file of raw IP packets (LINKTYPE_RAW), which Wireshark
+ * can open.
+ */
 export function pcap({ messages, world }: MessageRecorder): Uint8Array {
   const HEADERS = 28
   const kept = messages.filter(({ bytes }) => bytes !== undefined)
@@ -132,7 +149,10 @@ export function pcap({ messages, world }: MessageRecorder): Uint8Array {
   return new Uint8Array(file.buffer)
 }
 
-/** The headers of IPv4 and UDP; a checksum of 0 says that there is none. */
+/**
+ * Writes the IPv4 and UDP headers of one packet. The UDP checksum stays 0, which means that it is
+ * not used.
+ */
 function writeIpHeaders(file: DataView, at: number, total: number, from: string, to: string): void {
   file.setUint16(at, 0x4500)
   file.setUint16(at + 2, total)
@@ -141,7 +161,7 @@ function writeIpHeaders(file: DataView, at: number, total: number, from: string,
   file.setUint32(at + 16, address(to))
   let sum = 0
   for (let i = 0; i < 20; i += 2) sum += file.getUint16(at + i)
-  // The sum of ten words has at most four carry bits; adding those can carry one more.
+  // Fold the carry into the checksum twice, because the first fold can produce another carry.
   sum = (sum & 0xffff) + (sum >>> 16)
   sum = (sum & 0xffff) + (sum >>> 16)
   file.setUint16(at + 10, ~sum & 0xffff)
@@ -155,10 +175,13 @@ function address(endpoint: string): number {
   return parts.reduce((word, part) => word * 256 + part, 0)
 }
 
-/** Characters that XML has not, or that would change how others are read. */
+/**
+ * Matches characters that are invalid in XML, and bidirectional controls that could disguise the
+ * surrounding text.
+ */
 const CONTROLS = /[^\P{Cc}\t\n]|[\p{Cs}\u202a-\u202e\u2066-\u2069\ufffe\uffff]/gu
 
-/** Text that may stand in XML or HTML: what would not be text there is shown by its code. */
+/** Escapes text for XML or HTML. Control characters are replaced by visible `\uXXXX` sequences. */
 export function escapeXml(text: string): string {
   const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
   const plain = text.replaceAll(CONTROLS, (one) => {

@@ -4,18 +4,22 @@ import { FAULTS } from '../scenarios/faults.js'
 import { withDefaults } from '../scenarios/fault-spec.js'
 import type { FaultSpan } from './message-recorder.js'
 
-/** Kinds of faults that are told one by one; of more, only their number and kinds are. */
+/**
+ * Maximum number of sentences about faults. If more would be needed, the faults are only counted by
+ * kind.
+ */
 const MAX_FAULT_SENTENCES = 4
 
-/** A fault of the plan, and when it was there. */
+/** A fault from the plan, paired with the time span in which it was active. */
 export interface AppliedFault {
   readonly band: FaultSpan
   readonly fault: Fault
 }
 
 /**
- * Each kind of fault in words. `{nodes}`, `{sides}` and `{links}` say whom it concerns, other names are its
- * arguments; of `[one|many]` the first is for one node.
+ * A sentence template for each kind of fault. `{nodes}`, `{sides}` and `{links}` are replaced by
+ * the fault's targets, and other placeholders by its arguments. `[singular|plural]` is resolved by
+ * the number of nodes.
  */
 const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   crash: '{nodes} [crashes with its host|crash with their hosts]',
@@ -64,14 +68,17 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   packet: 'one datagram {links} is {how}',
 }
 
-/** How a node is cut off. */
+/** Phrases for the direction in which an `isolate` fault blocks traffic. */
 const DIRECTIONS: Readonly<Record<string, string>> = {
   both: 'from all others',
   in: 'from all that others send',
   out: 'with all that [it sends|they send]',
 }
 
-/** Puts each fault of the plan beside the time in which it was there. Both lists have them by their begin. */
+/**
+ * Pairs each recorded fault span with its fault in the plan, by matching the kind and the start
+ * time.
+ */
 export function appliedFaults(
   bands: readonly FaultSpan[],
   { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,
@@ -85,14 +92,20 @@ export function appliedFaults(
   })
 }
 
-/** The sides that a fault cuts the network into, each of which reaches only itself; for others none. */
+/**
+ * Returns the groups into which a fault partitions the network, or an empty list if it is not a
+ * partition.
+ */
 export function sidesOf(fault: Fault, total: number): readonly (readonly number[])[] {
   const { kind, groups = [], nodes = [], with: args } = fault
   const isAlone = kind === 'isolate' && (args?.way ?? 'both') === 'both'
   return isAlone ? [...nodes.map((node) => [node]), others(total, nodes)] : groups
 }
 
-/** Tells in a few sentences which faults there were, to whom, and when. */
+/**
+ * Returns a few sentences that describe the faults of a run, the nodes that they affected, and
+ * their timing.
+ */
 export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: number): string[] {
   const { loss = 0, lossUntilMs } = plan.network
   const until = lossUntilMs === undefined ? '' : ` until ${formatDuration(lossUntilMs)}`
@@ -100,7 +113,8 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
   const played = all.filter((one) => {
     return affectedNodes(one).length > 0 || !TEMPLATES[one.fault.kind].includes('{nodes}')
   })
-  // What happens to single nodes is told of all of them together; each list of voters replaces the last one.
+  // Combine faults that differ only in their target nodes into one sentence. Voter changes stay
+  // separate, because each one replaces the previous list.
   const groups = new Map<string, AppliedFault[]>()
   for (const one of played) {
     const apart = one.fault.kind === 'voters' ? one.band.nodes : []
@@ -122,7 +136,10 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
   return [`${head}: ${kinds.join(', ')}.`, ...lossy]
 }
 
-/** The nodes that a fault really concerned: who was down could not be killed. */
+/**
+ * Returns the nodes that a fault actually affected. For example, a kill has no effect on a node
+ * that is already down.
+ */
 function affectedNodes({ band, fault: { kind } }: AppliedFault): readonly number[] {
   if (kind === 'crash' || kind === 'kill' || kind === 'power') return band.ended
   if (kind === 'join') return band.nodes.filter((node) => !band.up.includes(node))
@@ -130,7 +147,7 @@ function affectedNodes({ band, fault: { kind } }: AppliedFault): readonly number
   return starts || kind === 'voters' ? band.nodes : band.up
 }
 
-/** A fault in words, as if it had happened to these nodes. */
+/** Fills in a fault's sentence template for the given nodes. */
 function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
   const { nodes: total, start } = plan
   const { kind, groups = [] } = fault
@@ -147,7 +164,10 @@ function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
     .replaceAll(/\[(.*?)\|(.*?)\]/g, nodes.length === 1 ? '$1' : '$2')
 }
 
-/** ` from node 1 to nodes 2–4`; nothing for all links. */
+/**
+ * Describes the affected links, such as ` from node 1 to nodes 2–4`. Returns an empty string if all
+ * links are affected.
+ */
 function describeLinks({ from, to, with: args }: Fault, total: number): string {
   const [one, other] = [from, to].map((nodes) => nodes && describeNodes(nodes, total))
   const ends = [one, other].filter((end) => end !== undefined)
@@ -170,7 +190,7 @@ function describeSides(all: readonly (readonly number[])[], total: number): stri
   return `${describeNodes(one, total)} ${one.length === 1 ? 'is' : 'are'} cut off from all others`
 }
 
-/** `node 5`, `nodes 0–3, 7`, `12 of 32 nodes`, `all nodes`. */
+/** Describes a set of nodes, such as `node 5`, `nodes 0–3, 7`, `12 of 32 nodes` or `all nodes`. */
 export function describeNodes(nodes: readonly number[], total: number): string {
   if (nodes.length === total) return 'all nodes'
   const list = formatNodeList(nodes)
@@ -178,7 +198,7 @@ export function describeNodes(nodes: readonly number[], total: number): string {
   return `${nodes.length === 1 ? 'node' : 'nodes'} ${list}`
 }
 
-/** `0–3, 5`: a list of nodes, ranges shortened. */
+/** Formats node indexes as a list in which consecutive indexes become ranges, such as `0–3, 5`. */
 export function formatNodeList(nodes: readonly number[]): string {
   const sorted = nodes.toSorted((a, b) => a - b)
   const parts: string[] = []
@@ -191,7 +211,10 @@ export function formatNodeList(nodes: readonly number[]): string {
   return parts.join(', ')
 }
 
-/** From when to when some faults were there. Those that happen at once end as they begin. */
+/**
+ * Returns the earliest start and the latest end of the given faults. An instantaneous fault ends at
+ * its start time.
+ */
 function span(played: readonly AppliedFault[], endMs: number): readonly [from: number, to: number] {
   const ends = played.map(({ band, fault }) => {
     return FAULTS[fault.kind].lasts ? Math.min(band.untilMs, endMs) : band.fromMs
@@ -210,7 +233,7 @@ function describeTiming(group: readonly AppliedFault[], endMs: number): string {
   return `${isOnceEach ? order : `${begins.size} times `}between ${from} and ${to}`
 }
 
-/** A time in a sentence: `2 ms`, `0.34 s`, `3.4 s`, `200 s`. */
+/** Formats a duration for use in a sentence, such as `2 ms`, `0.34 s` or `200 s`. */
 export function formatDuration(ms: number): string {
   if (ms > 0 && ms < 50) return `${Math.ceil(ms)} ms`
   const seconds = ms / 1_000

@@ -2,35 +2,41 @@ import * as core from '../../lib/core/index.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import { isGone, type MeasuredWorld } from '../runs/measures.js'
 
-/** At least this many datagrams are kept: the last ones of a run. */
+/**
+ * Number of recent datagrams that are always retained. Older ones are discarded in batches to limit
+ * memory use.
+ */
 const MIN_RETAINED_MESSAGES = 50_000
 const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as const
 
-/** One datagram, as it went. Times are virtual microseconds. */
+/** A recorded datagram. Times are in virtual microseconds. */
 export interface Message {
   readonly source: number
   readonly target: number
   readonly kind: string
   readonly length: number
   readonly sentAt: number
-  /** −1: it was lost. */
+  /** The arrival time, or -1 if the datagram was lost or is still in flight. */
   arrivedAt: number
-  /** Its bytes, where they are wanted. */
+  /** The payload. It is recorded only for packet captures. */
   readonly bytes?: Uint8Array
 }
 
-/** A fault, from when to when. */
+/** The time span in which a fault was active. */
 export interface FaultSpan {
   readonly name: string
   readonly nodes: readonly number[]
   readonly fromMs: number
   untilMs: number
-  /** Those of its nodes that were up just before it, and all whose processes it ended as it began. */
+  /**
+   * The target nodes that were running just before the fault. `ended` lists the nodes whose
+   * processes the fault terminated.
+   */
   readonly up: readonly number[]
   readonly ended: number[]
 }
 
-/** One change of a view: `observer` held `subject` in the state `from`, and now holds it in `to`. */
+/** Records that `observer` changed its view of member `subject` from state `from` to state `to`. */
 export interface StateChange {
   readonly atMs: number
   readonly observer: number
@@ -39,33 +45,37 @@ export interface StateChange {
   readonly to: core.Standing
 }
 
-/** A verdict that a member is dead, though it runs. */
+/** A false positive: `observer` declared `subject` faulty although it was running. */
 export interface FalseDeath {
   readonly atMs: number
   readonly observer: number
   readonly subject: number
-  /** When it was taken back, or one of the two ended. */
+  /** When the observer corrected its view, or when either process exited. */
   untilMs: number
 }
 
-/** Records the course of a run: its faults, and what members held of each other. */
+/**
+ * Records the events of a run for its summary: faults, process starts and exits, and changes in the
+ * members' views.
+ */
 export class RunEventRecorder implements Observer {
   readonly world: MeasuredWorld
   readonly faultSpans: FaultSpan[] = []
   readonly stateChanges: StateChange[] = []
-  /** When each process started or ended. */
+  /** The times at which processes started or exited. */
   readonly processEvents: { readonly atMs: number; readonly node: number; readonly up: boolean }[] =
     []
   readonly falseDeaths: FalseDeath[] = []
   /**
-   * The running members that are held dead now, as `observer × nodes + subject`, each with the wrong verdict;
-   * without one if the member was dead, and has come back.
+   * The pairs in which an observer currently considers a running member faulty, keyed by `observer
+   * × nodes + subject`. The value is undefined if the member really had died and has since
+   * restarted.
    */
   readonly heldFaulty: Map<number, FalseDeath | undefined> = new Map<
     number,
     FalseDeath | undefined
   >()
-  /** When the last one of them was held alive again, or ended. */
+  /** The most recent time at which an entry was removed from `heldFaulty`. */
   lastCorrectedMs = 0
 
   constructor(world: MeasuredWorld) {
@@ -132,13 +142,16 @@ export class RunEventRecorder implements Observer {
   }
 }
 
-/** Records all that reports and exports show: the course of a run, and its messages. */
+/**
+ * Records the datagrams of a run in addition to its events, for the HTML report and the trace
+ * exports.
+ */
 export class MessageRecorder extends RunEventRecorder {
   readonly messages: Message[] = []
   private readonly withBytes: boolean
   private readonly kept: number
   private readonly reader = new core.PacketReader()
-  /** The datagrams on their way: by their place in the mail, or by their ends where they have none. */
+  /** The datagrams that have been sent but have not yet arrived, keyed by `keyOf`. */
   private readonly inFlight = new Map<number | string, Message>()
 
   constructor(world: MeasuredWorld, withBytes: boolean, kept: number = MIN_RETAINED_MESSAGES) {
@@ -159,7 +172,7 @@ export class MessageRecorder extends RunEventRecorder {
   }
 
   arriving(datagram: Datagram): void {
-    // A duplicate has a place of its own, under which none was sent.
+    // The lookup fails for a copy that the network duplicated, because the copy has its own key.
     const message = this.inFlight.get(keyOf(datagram))
     if (message !== undefined) message.arrivedAt = this.world.time
     this.inFlight.delete(keyOf(datagram))
@@ -170,7 +183,10 @@ export class MessageRecorder extends RunEventRecorder {
   }
 }
 
-/** The last datagram of a length between two nodes stands for all of them where places are not known. */
+/**
+ * Identifies an in-flight datagram by its position in the network's buffer. If that is unknown, the
+ * source, target and length are used, so only the latest of several such datagrams is tracked.
+ */
 function keyOf({ place, source, target, length }: Datagram): number | string {
   return place >= 0 ? place : `${source} ${target} ${length}`
 }

@@ -9,7 +9,7 @@ import { runPage, type ScenarioInfo, type ComparedRun } from './run-page.js'
 import { RunEventRecorder, MessageRecorder } from './message-recorder.js'
 import { sweepCsv, sweepJunit, sweepPage } from './sweep-page.js'
 
-/** The files to write at the end of a run, by the flag that names each. */
+/** The paths of the files to write after a run. Each key is the name of a command-line flag. */
 export interface OutputFiles {
   readonly report?: string
   readonly result?: string
@@ -18,21 +18,29 @@ export interface OutputFiles {
   readonly shiviz?: string
   readonly perfetto?: string
   readonly pcap?: string
-  /** Not written: another run's result.json, for the report to compare with. */
+  /**
+   * The result file of another run, which the report compares with. This file is read, not written.
+   */
   readonly diff?: string
 }
 
-/** The files that are written at the end of a run, and the recorder that some of them need. */
+/** The output files that were requested for a run, and the recorders that collect their data. */
 export interface Outputs {
   readonly files: OutputFiles
   readonly about: ScenarioInfo
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
-  /** Events of the run; left out in large worlds, unless a file needs them. */
+  /**
+   * The recorded events of the run. Large clusters are not recorded unless an output file requires
+   * it.
+   */
   events?: RunEventRecorder
   recorder?: MessageRecorder
 }
 
-/** With more nodes than this, the changes of all views would take too much memory. */
+/**
+ * Largest cluster whose events are recorded by default. Recording a larger one would use too much
+ * memory.
+ */
 const MAX_RECORDED_NODES = 1_000
 
 type Writer = (outcome: Outcome, recorder: MessageRecorder, outputs: Outputs) => string | Uint8Array
@@ -52,7 +60,10 @@ const WRITERS: readonly (readonly [flag: keyof OutputFiles, write: Writer])[] = 
   ['pcap', (_outcome, recorder) => pcap(recorder)],
 ]
 
-/** Prepares the files that the flags ask for. `about`: what the run is for, as the report says it. */
+/**
+ * Sets up the recorders that the requested output files need. `about` describes the scenario in the
+ * report.
+ */
 export function prepareOutputs(files: OutputFiles, about: ScenarioInfo = {}): Outputs {
   const outputs: Outputs = {
     files,
@@ -68,7 +79,10 @@ export function prepareOutputs(files: OutputFiles, about: ScenarioInfo = {}): Ou
   return outputs
 }
 
-/** Writes all files, each whole or not at all. @throws SimError `OUTPUT` */
+/**
+ * Writes every requested output file of a run. Throws an `OUTPUT` error if a file cannot be
+ * written.
+ */
 export function writeAll(outputs: Outputs, outcome: Outcome): void {
   const { files, recorder } = outputs
   for (const [flag, write] of WRITERS) {
@@ -78,7 +92,10 @@ export function writeAll(outputs: Outputs, outcome: Outcome): void {
   }
 }
 
-/** Writes the files about a sweep that the flags ask for. @throws SimError `OUTPUT` */
+/**
+ * Writes every requested output file of a sweep. Throws an `OUTPUT` error if a file cannot be
+ * written.
+ */
 export function writeSweep(
   files: Pick<OutputFiles, 'report' | 'result' | 'junit' | 'csv'>,
   json: string,
@@ -91,7 +108,7 @@ export function writeSweep(
   if (files.csv !== undefined) writeAtomically(files.csv, sweepCsv(report))
 }
 
-/** Writes a file completely or not at all. @throws SimError `OUTPUT` */
+/** Writes to a temporary file and renames it, so that a failed write leaves no partial file. */
 function writeAtomically(path: string, content: string | Uint8Array): void {
   const part = `${path}.part`
   try {
@@ -106,7 +123,9 @@ function writeAtomically(path: string, content: string | Uint8Array): void {
   }
 }
 
-/** Another run's result.json, to compare with. @throws SimError `USAGE` */
+/**
+ * Reads the result file named by `--diff`. Throws a `USAGE` error if it cannot be read or parsed.
+ */
 function readComparedRun(path: string | undefined): ComparedRun | undefined {
   if (path === undefined) return undefined
   try {

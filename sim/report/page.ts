@@ -4,20 +4,23 @@ import type { Outcome } from '../runs/outcome.js'
 import { escapeXml } from './exports.js'
 import { STYLE } from './style.js'
 
-/** Findings of one check that a page tells. */
+/** Maximum number of findings listed for each failed check. */
 const MAX_FINDINGS_SHOWN = 10
 
-/** Parts of a page; all are HTML, but for the title. */
+/**
+ * The content of a report page. `title` is plain text and is escaped, but the other fields are
+ * inserted as they are.
+ */
 export interface PageContent {
   readonly title: string
-  /** The class of its heading: `pass`, or why not. */
+  /** The CSS class of the heading: `pass`, or the kind of failure. */
   readonly look: string
   readonly body: string
   readonly styles?: string
   readonly scripts?: readonly string[]
 }
 
-/** A page in one file, which needs no network. */
+/** Renders a self-contained HTML page with inline styles and scripts. */
 export function pageOf({ title, look, body, styles = '', scripts = [] }: PageContent): string {
   return [
     '<!doctype html><html lang="en"><head><meta charset="utf-8">',
@@ -30,17 +33,20 @@ export function pageOf({ title, look, body, styles = '', scripts = [] }: PageCon
   ].join('\n')
 }
 
-/** A script of `page/`. */
+/** Reads a browser script from the `page` folder, for inlining. */
 export function scriptOf(file: string): string {
   return readFileSync(new URL(`./page/${file}`, import.meta.url), 'utf8')
 }
 
-/** A command to copy. */
+/** Renders a shell command with a button that copies it. */
 export function commandOf(command: string): string {
   return `<pre tabindex="0">${escapeXml(command)}</pre><button data-copy type="button">copy</button>`
 }
 
-/** What failed in a run: each rule in words, when it was broken, and by whom. */
+/**
+ * Renders each failed check as its rule and a list of findings, with links that zoom the timeline
+ * to each finding.
+ */
 export function failedChecks(violations: Outcome['violations']): string {
   return failuresOf(violations)
     .map(({ check, rule, found }) => {

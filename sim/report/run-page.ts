@@ -11,7 +11,7 @@ import { summaryOf } from './summary.js'
 import { tableOf } from './table.js'
 import { faultTimeline, seconds, stateTimeline } from './timelines.js'
 
-/** Another run to compare with: its result.json. */
+/** The fields of another run's result file that `--diff` compares with. */
 export interface ComparedRun {
   readonly hash?: string
   readonly seed?: number
@@ -19,7 +19,7 @@ export interface ComparedRun {
   readonly virtualMs?: number
 }
 
-/** What a run was for, in the words of its scenario. */
+/** The description, source and expected result of the scenario, which the report displays. */
 export interface ScenarioInfo {
   readonly says?: string
   readonly source?: string
@@ -29,8 +29,8 @@ export interface ScenarioInfo {
 type Section = readonly [id: string, name: string, body: string]
 
 /**
- * The report: what failed, if a check did; what happened, in sentences and two pictures; then all figures.
- * The page is a single file, which needs no network.
+ * Renders the HTML report of one run: any failures, a prose summary, two timelines, and the
+ * measured figures. The report is a single file that works offline.
  */
 export function runPage(
   outcome: Outcome,
@@ -88,7 +88,7 @@ function sectionOf([id, name, body]: Section): string {
   return `<section id="${id}"><h2>${name}</h2>${body}</section>`
 }
 
-/** A file of uPlot (MIT), which draws the curves. */
+/** Reads a file from the uPlot chart library (MIT licence), for inlining in the page. */
 function readUplotFile(file: string): string {
   const path = createRequire(import.meta.url).resolve(`uplot/dist/${file}`)
   return readFileSync(path, 'utf8').replaceAll('</script', '<\\/script')

@@ -1,4 +1,7 @@
-/** The look of a report, in light and dark, from 360 pixels up. */
+/**
+ * The stylesheet of the reports. It supports light and dark mode, and screens as narrow as 360
+ * pixels.
+ */
 export const STYLE: string = `
 :root { color-scheme: light dark; --ink: #1d2329; --paper: #fff; --faint: #566; --line: #ccd2d8;
   --c0: #1769aa; --c1: #b5530c; --c2: #2c7a39; --c3: #7a3e9d;

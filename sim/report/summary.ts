@@ -10,20 +10,24 @@ import {
 } from './fault-descriptions.js'
 import type { RunEventRecorder, FalseDeath } from './message-recorder.js'
 
-/** Faults in which a process stands still, and goes on afterwards. */
+/** The kinds of fault that pause a process temporarily. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
-/** News of a death may still arrive this long after the end of the fault that caused it. */
+/**
+ * A false death is still attributed to a fault for this long after the fault ends, because rumours
+ * take time to spread.
+ */
 const LATE_MS = 1_000
 
 /**
- * Tells in a few sentences what happened in a run: which faults there were, whom members called dead, when
- * that was over, and whether each slot had one owner.
+ * Summarises a run in a few sentences: its faults, which members were declared dead, when the
+ * cluster recovered, and whether every slot had exactly one owner.
  */
 export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] {
   const { plan, virtualMs } = outcome
   const played = appliedFaults(events.faultSpans, outcome)
   const faults = describeFaults(played, plan, virtualMs)
-  // A user's simulation may have ended processes and links by itself.
+  // Do not claim that a user's simulation had no faults, because its code may have injected some
+  // directly.
   const calm = plan.module === undefined ? [`Nothing fails for ${formatDuration(virtualMs)}.`] : []
   return [
     ...(faults.length > 0 ? faults : calm),
@@ -33,7 +37,7 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
   ]
 }
 
-/** How soon others noticed that processes had ended. */
+/** Describes how quickly the surviving members detected process deaths. */
 function describeDeaths({ measures: { deaths } }: Outcome): string[] {
   if (deaths.length === 0) return []
   const [{ node }] = deaths
@@ -44,7 +48,7 @@ function describeDeaths({ measures: { deaths } }: Outcome): string[] {
   return [`Others know of ${some} after ${range(seen.flatMap(({ seenMs }) => seenMs))}.`]
 }
 
-/** Whether running members were called dead, by whom, and until when. */
+/** Describes whether running members were wrongly declared dead, why, and for how long. */
 function describeFalseDeaths(
   { measures, plan }: Outcome,
   events: RunEventRecorder,
@@ -87,7 +91,9 @@ function describeFalseDeaths(
   return [first, `${describeRecovery(wrongs, causes)} ${then}.`]
 }
 
-/** `node 5 is`, `it runs`, `its`: members that were called dead. */
+/**
+ * Returns singular or plural sentence fragments for the members that were wrongly declared dead.
+ */
 function subjectPhrases(
   falseDeaths: readonly Pick<FalseDeath, 'subject'>[],
   total: number,
@@ -98,7 +104,7 @@ function subjectPhrases(
   return isOne ? [are, 'it runs', 'its'] : [are, 'they run', 'their']
 }
 
-/** How long after the faults that caused them the last of the wrong verdicts was taken back. */
+/** Returns the start of a sentence that states how long recovery took after the faults ended. */
 function describeRecovery(
   falseDeaths: readonly FalseDeath[],
   causes: readonly AppliedFault[],
@@ -113,7 +119,7 @@ function describeRecovery(
   return ms < 50 ? `As soon as ${what}` : `${formatDuration(ms)} after ${what}`
 }
 
-/** Who called whom dead when the network was cut into sides. */
+/** Describes which members declared each other dead during network partitions. */
 function describePartitions(
   falseDeaths: readonly FalseDeath[],
   causes: readonly AppliedFault[],
@@ -137,7 +143,10 @@ function describePartitions(
     : 'The sides call each other dead'
 }
 
-/** The fault behind each wrong verdict, the latest that fits; undefined if one has none. */
+/**
+ * Returns the most recent matching fault for each false death, or undefined if any false death has
+ * no matching fault.
+ */
 function causesOf(
   falseDeaths: readonly FalseDeath[],
   played: readonly AppliedFault[],
@@ -170,14 +179,15 @@ function isPaused({ fault: { kind, nodes = [] } }: AppliedFault, { subject }: Fa
   return PAUSES.has(kind) && nodes.includes(subject)
 }
 
-/** How long slots had no owner, or two. */
+/** Describes how long slots had no owner or two owners. */
 function describeOwnership(
   { plan, figures, violations }: Outcome,
   { faultSpans: bands }: RunEventRecorder,
 ): string[] {
   const { unownedMaxMs: none, dualMaxMs, inFlightMaxMs: moved } = figures
   if (none === undefined) return []
-  // In the other modes an owner that stands still has lost its right, unless all its clocks stand still, too.
+  // In `majority` and `lease` mode, a paused owner's lease expires, so it is not counted as a
+  // second owner. The exception is a `freeze` fault, which also stops the owner's clocks.
   const isSure = plan.ring?.mode !== 'available' && bands.every(({ name }) => name !== 'freeze')
   const two = isSure && violations.every(({ check }) => check !== 'R8') ? 0 : dualMaxMs
   if (none + two === 0) {
@@ -191,13 +201,16 @@ function describeOwnership(
   ]
 }
 
-/** `3 to 8 s` */
+/** Formats the range of the given durations, such as `3 to 8 s`. */
 function range(all: readonly number[]): string {
   const [from, to] = [-largest(all.map((ms) => -ms)), largest(all)].map(formatDuration)
   return from === to ? to : `${from.replace(' s', '')} to ${to}`
 }
 
-/** As `Math.max`, for any number of values. */
+/**
+ * Returns the maximum. Unlike `Math.max(...all)`, this does not overflow the stack on a large
+ * array.
+ */
 function largest(all: readonly number[]): number {
   return all.reduce((most, one) => Math.max(most, one), -Infinity)
 }

@@ -10,14 +10,20 @@ import {
 import { suite, escapeXml, type TestCase } from './exports.js'
 import { commandOf, pageOf } from './page.js'
 
-/** Failed runs of one check that a page has, and how many are seen at once. */
+/**
+ * Maximum number of failed runs listed for each check. Only the first `MAX_EXPANDED_RUNS` are
+ * visible initially.
+ */
 const MAX_FAILED_RUNS = 50
 const MAX_EXPANDED_RUNS = 3
-/** Bars of a histogram, and its size. */
+/** Number of bars in a histogram. */
 const BARS = 60
 const [WIDTH, HEIGHT] = [600, 48]
 
-/** The report of a sweep: which runs failed and why, what was never met, and how the figures are spread. */
+/**
+ * Renders the HTML report of a sweep: failed runs, required situations that never occurred, and the
+ * distribution of each figure.
+ */
 export function sweepPage(report: SweepReport, judged: SweepEvaluation): string {
   const { scenario, seeds, runs } = report
   const { wanted, spent, unmet } = judged
@@ -30,7 +36,7 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
     ...unmet.map((situation) => `<p>Never met: ${escapeXml(situation)}.</p>`),
   ]
   const alarm = `<section id="failed" class="alarm"><h2>What failed</h2>${alarms.join('\n')}</section>`
-  // Those with an upper bound come first.
+  // List the figures that have a limit first.
   const isBound = (name: string): boolean => {
     return name in (report.expect ?? {}) || spent.some(({ figure }) => figure === name)
   }
@@ -49,7 +55,7 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
   })
 }
 
-/** What came of a sweep, in one or two sentences. */
+/** Summarises the result of a sweep in a few sentences. */
 function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string {
   const { runs, shard, interrupted } = report
   const failed = [...failedRunsByCheck(report).values()].flat().length
@@ -61,7 +67,7 @@ function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string
   return `${runs.length.toLocaleString('en')} runs, ${came}.${rest}${part}`
 }
 
-/** All runs that failed one check first, each with the command that repeats it. */
+/** Renders the runs that first failed on the given check, each with its replay command. */
 function failedRuns(check: string, runs: readonly FailedRun[]): string {
   const items = runs.slice(0, MAX_FAILED_RUNS).map(({ seed, first, token }) => {
     const says = `seed ${seed}, ${formatLocation(first)}: ${first.what}`
@@ -76,7 +82,10 @@ function failedRuns(check: string, runs: readonly FailedRun[]): string {
   return `${head}${items.slice(0, MAX_EXPANDED_RUNS).join('')}${runs.length > MAX_EXPANDED_RUNS ? others : ''}`
 }
 
-/** A histogram of one figure, with its upper bounds. None, if no run has it. */
+/**
+ * Renders the histogram and the limits of one figure. Returns an empty list if no run measured the
+ * figure.
+ */
 function figureDistribution(
   name: string,
   { runs, expect = {} }: SweepReport,
@@ -124,7 +133,10 @@ interface Bound {
   readonly ok: boolean
 }
 
-/** Bars over the values, from 0 on, and a line for each upper bound. `values` rise. */
+/**
+ * Renders an SVG histogram that starts at 0, with a vertical line for each limit. `values` must be
+ * in ascending order.
+ */
 function histogram(label: string, values: readonly number[], bounds: readonly Bound[]): string {
   const end = Math.max(values[values.length - 1], ...bounds.map(({ at }) => at)) || 1
   const counts = Array<number>(BARS).fill(0)
@@ -154,7 +166,10 @@ function situations({ met }: SweepReport): string {
   return `<section id="met"><h2>Situations that were met</h2><p>${escapeXml(met.join(', '))}.</p></section>`
 }
 
-/** JUnit: a test case for each seed, and for each condition on all of them together. */
+/**
+ * Renders a sweep as JUnit XML, with one test case per seed and one per condition on the whole
+ * sweep.
+ */
 export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepEvaluation): string {
   const { scenario, runs } = report
   const seeds = runs.map(({ seed, first, token }): TestCase => {
@@ -178,7 +193,10 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
   return suite('gyre sim', [...seeds, ...budget, ...missing, ...end], virtualMs)
 }
 
-/** One line for each seed: its verdict, the check that failed first, and its figures. */
+/**
+ * Renders a sweep as CSV. Each row has a seed, its verdict, the first check that failed, and its
+ * figures.
+ */
 export function sweepCsv({ runs }: SweepReport): string {
   const names = Object.keys(FIGURES).filter((name) => runs.some(({ figures }) => name in figures))
   const rows = runs.map(({ seed, verdict, first, figures }) => {

@@ -1,6 +1,6 @@
 import { escapeXml } from './exports.js'
 
-/** A table that scrolls by itself where the screen is narrow. */
+/** Renders an HTML table that scrolls horizontally on narrow screens. */
 export function tableOf(
   head: readonly string[],
   rows: readonly (readonly (string | number)[])[],

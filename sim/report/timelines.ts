@@ -4,26 +4,26 @@ import { escapeXml } from './exports.js'
 import { formatNodeList, appliedFaults, type AppliedFault } from './fault-descriptions.js'
 import type { MessageRecorder } from './message-recorder.js'
 
-/** Rows of a picture, at the most. */
+/** Maximum number of rows in a timeline. */
 const MAX_ROWS = 64
 
-/** Part of a row: from when to when, in milliseconds, and what it says when pointed at. */
+/** One bar in a timeline row. `look` is its CSS class and `says` is its tooltip. */
 interface Bar {
   readonly fromMs: number
   readonly untilMs: number
   readonly look: string
   readonly says: string
-  /** How dark it is, 0…1. */
+  /** The intensity of the bar's colour, from 0 to 1. */
   readonly shade?: number
 }
 
-/** A row over time for each fault: when it was there. */
+/** Renders a timeline that shows when each fault was active. */
 export function faultTimeline(
   { plan, preludeMs, virtualMs }: Outcome,
   { faultSpans: bands }: MessageRecorder,
 ): string {
   if (bands.length === 0) return '<p>No faults.</p>'
-  // What happens again and again has one row.
+  // Repeated faults of the same kind on the same targets share one row.
   const bars = new Map<string, Bar[]>()
   for (const one of appliedFaults(bands, { plan, preludeMs })) {
     const { name: kind, fromMs, untilMs } = one.band
@@ -37,14 +37,17 @@ export function faultTimeline(
   return rows.join('') + scale(virtualMs) + more
 }
 
-/** Whom a fault concerns, in a few signs: `0–3`, `0 | 1–7`, `1 → all`. */
+/** Returns a short label for the targets of a fault, such as `0–3`, `0 | 1–7` or `1 → all`. */
 function targetLabel({ fault: { nodes = [], groups, from, to } }: AppliedFault): string {
   if (nodes.length > 0) return formatNodeList(nodes)
   if (groups !== undefined) return groups.map(formatNodeList).join(' | ')
   return [from, to].map((set) => (set === undefined ? 'all' : formatNodeList(set))).join(' → ')
 }
 
-/** For each node, over time: how many of the others doubted it, or held it faulty. */
+/**
+ * Renders a timeline with one row per node, which shows how many other members considered the node
+ * suspect or faulty.
+ */
 export function stateTimeline(
   { plan, virtualMs }: Outcome,
   { stateChanges: shifts }: MessageRecorder,
@@ -76,7 +79,10 @@ interface StateSpan {
   readonly holders: number
 }
 
-/** The spans in which some observers held a member in a state, each with their number. */
+/**
+ * Returns the time spans in which at least one observer saw `subject` in the given state, each with
+ * the number of such observers.
+ */
 function spansInState(
   state: number,
   subject: number,

@@ -3,24 +3,24 @@ import type { Budget } from '../scenarios/scenario.js'
 
 type Statistic = 'mean' | 'p50' | 'p99'
 
-/** Each part of a distribution, from all its values in rising order. */
+/** Functions that compute each statistic from values in ascending order. */
 const STATISTICS: Readonly<Record<Statistic, (sorted: readonly number[]) => number>> = {
   mean: (sorted) => sorted.reduce((sum, one) => sum + one, 0) / sorted.length,
   p50: (sorted) => quantile(sorted, 0.5),
   p99: (sorted) => quantile(sorted, 0.99),
 }
 
-/** One bound of a budget, and what was measured. */
+/** The result of comparing one statistic of a sweep with its limit, `most`. */
 export interface BudgetResult {
   readonly figure: string
   readonly part: Statistic
   readonly most: number
-  /** Undefined: no run had this figure. */
+  /** The measured value, or undefined if no run measured this figure. */
   readonly got: number | undefined
   readonly ok: boolean
 }
 
-/** Compares the figures of many runs with the budget of their scenario. */
+/** Compares statistics over the figures of many runs with the limits in the scenario's `budget`. */
 export function spentOf(
   budget: Budget,
   runs: readonly Readonly<Record<string, number>>[],
@@ -35,12 +35,12 @@ export function spentOf(
   })
 }
 
-/** The least value that at least `part` of all are not above. */
+/** Returns the nearest-rank quantile. `part` is a fraction between 0 and 1. */
 function quantile(sorted: readonly number[], part: number): number {
   return sorted[Math.max(0, Math.ceil(part * sorted.length) - 1)]
 }
 
-/** One line for people. */
+/** Formats a measured statistic and its limit as one line of text. */
 export function formatBudgetResult({ figure, part, most, got, ok }: BudgetResult): string {
   const measured = got === undefined ? 'was never measured' : formatFigure(figure, got)
   const said = `${figure} ${part}: ${measured}, at most ${formatFigure(figure, most)}`

@@ -2,22 +2,25 @@ import { EMPTY_PLAN, type Fault, type Plan } from '../plans/plan.js'
 import type { Outcome } from './outcome.js'
 import { run } from './run.js'
 
-/** How many datagrams, from the first on, may be lost, doubled or late. */
+/**
+ * Only this many datagrams at the start of a run are candidates for being lost, duplicated or
+ * delayed.
+ */
 const DATAGRAMS = 16
-/** Moments at which something may happen to each node. */
+/** The times at which a process fault can be injected, in milliseconds. */
 const MOMENTS_MS = [300, 600, 900] as const
 const STALL_FOR_MS = 900
 
 export interface Explored {
   readonly runs: number
-  /** The first run that failed: no run with fewer faults fails. */
+  /** The first run that failed, if any. No run with fewer faults fails. */
   readonly failed?: Outcome
 }
 
 /**
- * Performs every run of three nodes with at most `depth` faults, out of all that can happen to the first
- * datagrams and to the nodes themselves. Runs with fewer faults come first, so the first one that fails
- * is a shortest counterexample.
+ * Runs a three-node cluster with every combination of up to `depth` faults, drawn from a fixed set
+ * of packet and process faults. Combinations with fewer faults are tried first, so the first
+ * failure is a minimal counterexample. `plant` optionally names a bug to inject.
  */
 export function explore(depth: number, plant: string | undefined): Explored {
   const choices = everyFault()

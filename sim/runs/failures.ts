@@ -1,28 +1,28 @@
 import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
 
-/** What is no check of the simulator's own, and can fail all the same. */
+/** Rules for failures that do not come from the simulator's safety and liveness checks. */
 const OTHER_RULES: Readonly<Record<string, string>> = {
   gate: 'a figure stays within what the scenario expects',
   test: 'the code of the simulation throws nothing',
   wall: 'a run ends in time',
 }
 
-/** A check that has failed, with what it found. */
+/** A failed check and its findings. */
 export interface Failure {
   readonly check: string
-  /** What must hold, in words. */
+  /** A description of the property that the check verifies. */
   readonly rule: string
-  /** What it found, each once, and how often. */
+  /** The distinct findings of the check, each with its number of occurrences. */
   readonly found: readonly Finding[]
 }
 
-/** The first of several violations that say the same, and their number. */
+/** A group of violations with the same message, represented by the first one and a count. */
 export interface Finding {
   readonly first: Violation
   readonly count: number
 }
 
-/** The violations of a run by the check that failed; what was found again and again is there once. */
+/** Groups the violations of a run by check, and merges those with the same message. */
 export function failuresOf(violations: readonly Violation[]): Failure[] {
   const checks = new Map<string, Map<string, Finding>>()
   for (const one of violations) {
@@ -35,19 +35,22 @@ export function failuresOf(violations: readonly Violation[]): Failure[] {
   })
 }
 
-/** What a check demands, in words. */
+/**
+ * Returns the description of the property that a check verifies, or the check's name if it is
+ * unknown.
+ */
 export function ruleOf(check: string): string {
   return CHECK_DESCRIPTIONS.get(check) ?? OTHER_RULES[check] ?? check
 }
 
-/** When and at whom a violation was found: `at 3.4 s, node 3 about node 5`. */
+/** Formats the time and the nodes of a violation, such as `at 3.4 s, node 3 about node 5`. */
 export function formatLocation({ atMs, observer, subject }: Violation): string {
   const who = [...new Set([observer, subject])].filter((node) => node >= 0)
   const names = who.map((node) => `node ${node}`).join(' about ')
   return `at ${atMs / 1_000} s${names && `, ${names}`}`
 }
 
-/** What was found, when, at whom, and how often. */
+/** Formats a finding with its time, its nodes and, if it was repeated, its count. */
 export function formatFinding({ first, count }: Finding): string {
   return `${formatLocation(first)}: ${first.what}${count > 1 ? ` (${count} times)` : ''}`
 }

@@ -6,54 +6,71 @@ import { TimeSeries } from './time-series.js'
 import { RecoveryTimer } from './recovery-timer.js'
 
 const BURST_US = 100_000
-/** Crashes that are kept, each with the times at which survivors noticed it. */
+/** Maximum number of process deaths whose detection times are recorded. */
 const MAX_DEATHS = 10_000
 
-/** A world whose runs can be measured and recorded: of engines, or of a user's simulation. */
+/**
+ * The parts of a simulated world that measurements and recorders need. Both scenarios and user
+ * simulations provide them.
+ */
 export type MeasuredWorld = CheckedWorld & Pick<World, 'after' | 'at' | 'endpointOf'>
 
-/** Sums over the running nodes. */
+/** Traffic counters, summed over the running nodes. */
 interface Totals {
   bytes: number
   datagrams: number
   syncs: number
 }
 
-/** Measures a run: how soon crashes are noticed, how many false alarms there are, and the traffic. */
+/**
+ * Collects the measurements of a run: failure detection times, false positives and network traffic.
+ */
 export class Measures implements RunningCheck {
   falseSuspects = 0
   falseDeaths = 0
-  /** Of those: where packets could pass both ways. */
+  /**
+   * Number of false deaths that occurred while the two members could reach each other in both
+   * directions.
+   */
   healthyDeaths = 0
-  /** The most datagrams that one node sent within 100 ms after a stall. */
+  /** The largest number of datagrams that a node sent in the first 100 ms after a stall. */
   burst = 0
-  /** When a view last changed. */
+  /** The virtual time at which any member's view last changed, in milliseconds. */
   changedAtMs = 0
-  /** For each crash: its time, and after how many milliseconds each survivor held the member faulty. */
+  /**
+   * One entry per process death. `seenMs` contains each survivor's detection latency in
+   * milliseconds.
+   */
   readonly deaths: { readonly node: number; readonly atMs: number; readonly seenMs: number[] }[] =
     []
-  /** For each second: changes of views, false deaths, bytes sent, datagrams sent. */
+  /**
+   * Number of view changes per second. The next three series count false deaths, bytes sent and
+   * datagrams sent.
+   */
   readonly changes: TimeSeries = new TimeSeries()
   readonly falsePositives: TimeSeries = new TimeSeries()
   readonly bytes: TimeSeries = new TimeSeries()
   readonly datagrams: TimeSeries = new TimeSeries()
-  /** The number of nodes with local health above 0, at the end of each second. */
+  /**
+   * Number of nodes whose Lifeguard local health score is above 0 (degraded) at the end of each
+   * second.
+   */
   readonly health: TimeSeries = new TimeSeries()
   private readonly world: MeasuredWorld
   private readonly recovery: RecoveryTimer
   private readonly openDeaths = new Map<number, (typeof this.deaths)[number]>()
   /**
-   * For each node that stands still, or did last: since when, and after how long each other one held it
-   * faulty.
+   * The most recent stall of each node: when it started, and how long each peer took to declare the
+   * node faulty.
    */
   private readonly hangs = new Map<number, { readonly atMs: number; readonly seenMs: number[] }>()
-  /** Members that ran, and were declared faulty by another one. */
+  /** The members that were declared faulty while they were running. */
   private readonly falselyDead = new Set<number>()
   private changesThisSecond = 0
   private falseDeathsThisSecond = 0
   private last: Totals = { bytes: 0, datagrams: 0, syncs: 0 }
   private readonly all: Totals = { bytes: 0, datagrams: 0, syncs: 0 }
-  /** The time that all nodes together have run, in seconds. */
+  /** The total running time of all nodes, in seconds. */
   private nodeSeconds = 0
 
   constructor(world: MeasuredWorld) {
@@ -108,7 +125,7 @@ export class Measures implements RunningCheck {
     this.openDeaths.set(node, death)
   }
 
-  /** Leaves the traffic so far, that of a prelude, out of the figures. */
+  /** Excludes all traffic so far from the figures. Called after the warm-up phase (the prelude). */
   skipTraffic(): void {
     for (const index of this.world.running()) {
       const { counters } = this.world.engine(index)
@@ -131,7 +148,8 @@ export class Measures implements RunningCheck {
       now.syncs += counters.syncsOpened
       if (health > 0) unwell++
     }
-    // The counters of a node that has ended are gone: the sums can fall.
+    // A total can decrease when a node exits and its counters disappear, so clamp the difference at
+    // 0.
     const grown = (of: keyof Totals): number => Math.max(0, now[of] - last[of])
     const second = Math.round(world.time / 1e6)
     this.changes.add(second, this.changesThisSecond)
@@ -145,12 +163,15 @@ export class Measures implements RunningCheck {
     this.changesThisSecond = this.falseDeathsThisSecond = 0
   }
 
-  /** Whether the members had not healed at the end: then `healMs` is the time that it took so far. */
+  /**
+   * Whether the cluster has not yet recovered from a partition. If so, `healMs` is only the time
+   * elapsed so far.
+   */
   get isOpen(): boolean {
     return this.recovery.isOpen
   }
 
-  /** The figures of the run so far, by name: see `FIGURES`. */
+  /** The figures measured so far, by name. `gyre sim run` prints the same figures. */
   get figures(): Record<string, number> {
     const {
       falseSuspects,
@@ -163,7 +184,7 @@ export class Measures implements RunningCheck {
     const seconds = Math.max(1, this.nodeSeconds)
     const detection = this.detectionMs().filter((ms) => ms >= 0)
     const others = this.world.running().length - 1
-    // Where no others are left, nobody can know of it.
+    // A stall counts as detected only if every peer detected it, and there is at least one peer.
     const known = [...this.hangs.values()].filter(
       ({ seenMs }) => seenMs.length >= Math.max(1, others),
     )
@@ -183,8 +204,8 @@ export class Measures implements RunningCheck {
   }
 
   /**
-   * For each crash: after how many milliseconds the last survivor held the member faulty; −1: not all
-   * do. Without survivors there is none.
+   * Returns, for each dead process, the milliseconds until the last survivor declared it faulty, or
+   * -1 if some survivor has not. Returns an empty list if there are no survivors.
    */
   detectionMs(): number[] {
     const alive = this.world.running().length
@@ -200,7 +221,10 @@ export class Measures implements RunningCheck {
   }
 }
 
-/** Whether the last news that an observer has of a member concern a process that has ended or is leaving. */
+/**
+ * Whether the incarnation of `subject` that `observer` knows belongs to a process that has exited
+ * or is leaving.
+ */
 export function isGone(world: MeasuredWorld, observer: number, subject: number): boolean {
   const { truth } = world
   const word = world.engine(observer).table.word(subject as core.MemberIndex)

@@ -13,10 +13,13 @@ import { Measures } from './measures.js'
 import type { Outcome } from './outcome.js'
 import type { RunOptions } from './run.js'
 
-/** The check that fails when the code of a user's simulation throws. */
+/** The check name that is reported when the code of a user's simulation throws. */
 export const TEST = 'test'
 
-/** Loads a user's simulation. @throws SimError `USAGE` */
+/**
+ * Returns the built-in simulation with this name, or imports one from a file. Throws a `USAGE`
+ * error if the file cannot be loaded or does not export a simulation.
+ */
 export async function simulationOf(path: string): Promise<Simulation> {
   const shipped = USER_CODE_SWEEPS.get(path)
   if (shipped !== undefined) return shipped
@@ -36,7 +39,7 @@ export async function simulationOf(path: string): Promise<Simulation> {
   return { options, main, faultsFor }
 }
 
-/** The plan of a user's simulation for one seed. */
+/** Builds the plan of a user's simulation for one seed. */
 export function modulePlan(path: string, { options, faultsFor }: Simulation, seed: number): Plan {
   const { nodes, profile = EMPTY_PLAN.profile, network = {}, durationMs = 60_000 } = options
   const faults = faultsFor?.(seed) ?? simulationFaults(options, seed)
@@ -44,7 +47,10 @@ export function modulePlan(path: string, { options, faultsFor }: Simulation, see
   return { ...EMPTY_PLAN, name, nodes, profile, network, durationMs, faults, module: path }
 }
 
-/** As `run`, for the plan of a user's simulation. */
+/**
+ * Runs the plan of a user's simulation, and returns an outcome in the same form as `run` does for
+ * scenarios.
+ */
 export async function runModule(
   plan: Plan,
   seed: number,
@@ -61,7 +67,7 @@ export async function runModule(
   world.observe(measures)
   world.eachSecond(() => measures.second())
   for (const observer of observers?.(world) ?? []) world.observe(observer)
-  // A rejection that is not awaited fails this run alone.
+  // Catch unhandled rejections, so that they fail only this run instead of terminating the process.
   const onUnhandledRejection = (error: unknown): void => world.fail(error)
   process.on('unhandledRejection', onUnhandledRejection)
   try {

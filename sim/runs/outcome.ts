@@ -4,40 +4,48 @@ import type { Plan } from '../plans/plan.js'
 import type { Measures } from './measures.js'
 import { encodeToken } from './token.js'
 
-/** How a run came out; `gate`: safe and live, but a figure is beyond what its scenario expects. */
+/**
+ * The overall result of a run. `gate` means that all safety and liveness checks passed, but a
+ * figure exceeded its limit.
+ */
 export type Verdict = 'pass' | 'safety' | 'liveness' | 'gate'
 
-/** What one run has shown. */
+/** The result of one simulated run. */
 export interface Outcome {
   readonly plan: Plan
   readonly seed: number
   readonly verdict: Verdict
   readonly violations: readonly Violation[]
-  /** The situations that it has met; names of `SITUATIONS`. */
+  /** The names of the `SITUATIONS` that occurred during the run. */
   readonly met: readonly string[]
-  /** Equal for equal runs. */
+  /** A hash of the complete trace. Identical runs have the same hash. */
   readonly hash: string
-  /** Equal for runs in which the same views changed in the same way at the same times. */
+  /**
+   * A hash of the membership changes only. It is the same for runs whose views changed identically
+   * at the same times.
+   */
   readonly story: string
   readonly virtualMs: number
-  /** The part of `virtualMs` that the prelude took, if there was one. */
+  /**
+   * Duration of the warm-up phase (the prelude), if there was one. It is included in `virtualMs`.
+   */
   readonly preludeMs?: number
   readonly events: number
-  /** The measured figures, by name, as `detectionMs` or `falseDeaths`. */
+  /** The measured figures by name, such as `detectionMs` or `falseDeaths`. */
   readonly figures: Readonly<Record<string, number>>
-  /** The upper bound of each figure that has one. */
+  /** The upper limits that the scenario sets on its figures, by name. */
   readonly expect: Readonly<Record<string, number>>
-  /** Measurements along the way, for reports. */
+  /** The detailed measurements and time series, which reports use. */
   readonly measures: Measures
 }
 
-/** A figure of a run for people: `3.4 s`. */
+/** Formats one figure of a run with its unit, such as `3.4 s`. */
 export function formatMeasured({ figures, measures }: Outcome, name: string): string {
   const said = formatFigure(name, figures[name])
   return name === 'healMs' && measures.isOpen ? `never, in ${said}` : said
 }
 
-/** A violation for each figure above its upper bound. */
+/** Returns a violation for each figure that exceeds its limit. */
 export function gateViolations(
   figures: Outcome['figures'],
   expect: Readonly<Record<string, number>>,
@@ -51,14 +59,14 @@ export function gateViolations(
   })
 }
 
-/** The token that repeats a run. */
+/** Returns the replay token that reproduces a run. */
 export function tokenOf({ plan, seed, violations, hash, expect }: Outcome): string {
   const check = violations[0]?.check ?? ''
   const held = Object.keys(expect).length === 0 ? {} : { expect }
   return encodeToken({ plan, seed, check, hash, ...held })
 }
 
-/** What a run has shown, for programs: docs/result.schema.json. */
+/** Converts an outcome to the JSON format described by docs/result.schema.json. */
 export function outcomeJson(outcome: Outcome): Record<string, unknown> {
   const { measures: _, expect: __, ...plain } = outcome
   const failed = outcome.violations.length > 0

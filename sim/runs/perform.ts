@@ -3,7 +3,7 @@ import { runModule } from './module-run.js'
 import type { Outcome } from './outcome.js'
 import { run, type RunOptions } from './run.js'
 
-/** Performs a run, of gyre's engines or of a user's simulation. */
+/** Runs a plan, which may come from either a scenario or a user's simulation. */
 export async function perform(
   plan: Plan,
   seed: number,

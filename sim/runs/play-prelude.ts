@@ -2,23 +2,30 @@ import type { Prelude } from '../plans/prelude.js'
 import type { World } from '../world/world.js'
 import type { WorldOptions } from '../world/world-options.js'
 
-/** Three restarts in a row are a crash loop. */
+/** Each node is restarted this many times in a row, to simulate a crash loop. */
 const RESTARTS_IN_A_ROW = 3
 /** The length of one step, in probe periods: long enough to join, or to detect a killed process. */
 const STEP_PERIODS = 5
-/** How many reconnect intervals the second cluster keeps each address before the history continues. */
+/**
+ * How long a foreign cluster uses each recycled address before the next step, in reconnect
+ * intervals.
+ */
 const REUSE_RECONNECTS = 3
-/** The history ends this long before the scenario, so that rings no longer count its deaths as recent. */
+/**
+ * Idle time at the end of the warm-up, so that rings do not treat its deaths as recent when the
+ * scenario starts.
+ */
 const QUIET_MS = 15_000
 
-/** The extra processes that a prelude needs. */
+/** Returns the number of additional processes that the warm-up phase (the prelude) needs. */
 export function extrasOf({ replacements, leaves, reuses }: Prelude): WorldOptions['extras'] {
   return { members: replacements + leaves, strangers: Math.min(reuses, replacements) }
 }
 
 /**
- * Ages a cluster. The restarts come first, because a restart erases a node's tombstones. Extra processes then
- * join and exit one at a time, so that the scenario's nodes remember all of them. `pass` advances time.
+ * Gives a cluster the history of a long-running deployment. The restarts come first, because a
+ * restart erases a node's tombstones. Additional processes then join and exit one at a time, so
+ * that the scenario's nodes remember all of them. `pass` advances virtual time.
  */
 export function playPrelude(world: World, prelude: Prelude, pass: (ms: number) => void): void {
   const { restarts, replacements, leaves, reuses } = prelude

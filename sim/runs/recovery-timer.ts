@@ -2,12 +2,18 @@ import * as core from '../../lib/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
 import { PARTITIONING_FAULTS } from '../plans/plan.js'
 
-/** Measures how long members need to see each other alive once the last fault that parted them has ended. */
+/**
+ * Measures how long members need to see each other as alive again after the last partitioning fault
+ * has ended.
+ */
 export class RecoveryTimer {
   private readonly world: CheckedWorld
-  /** How many such faults there are now. */
+  /** Number of partitioning faults that are currently active. */
   private activeFaults = 0
-  /** When the last one ended, and when all saw each other after it; in virtual milliseconds. */
+  /**
+   * When the last partitioning fault ended, in virtual milliseconds. `healedMs` is when the cluster
+   * then recovered.
+   */
   private endedMs: number | undefined
   private healedMs: number | undefined
 
@@ -27,19 +33,22 @@ export class RecoveryTimer {
     if (areAlive(this.world)) this.healedMs = this.world.now
   }
 
-  /** Whether they do not all see each other, though no fault parts them any more. */
+  /** Whether the partitions have ended but the cluster has not yet recovered. */
   get isOpen(): boolean {
     return this.endedMs !== undefined && this.healedMs === undefined
   }
 
-  /** The time so far, if they do not all see each other yet; undefined: no fault has parted them. */
+  /**
+   * The recovery time in milliseconds, or the time elapsed so far if recovery is incomplete. It is
+   * undefined if there has been no partition, or one is still active.
+   */
   get ms(): number | undefined {
     if (this.endedMs === undefined) return undefined
     return (this.healedMs ?? this.world.now) - this.endedMs
   }
 }
 
-/** Whether all members that run and are not leaving hold each other alive. */
+/** Whether all running members that are not leaving see each other as alive. */
 function areAlive(world: CheckedWorld): boolean {
   const up = world.running().filter((index) => world.truth.leaving[index] === 0)
   const counts = new Map<string, number>()
@@ -51,7 +60,8 @@ function areAlive(world: CheckedWorld): boolean {
     const { started, liveCount } = world.engine(index)
     const count = counts.get(world.clusterOf(index)) as number
     if (!started || liveCount < count) return false
-    // It may hold others alive that are not.
+    // A higher count may include dead members that have not been detected yet, so check each
+    // running member individually.
     return liveCount === count || up.every((other) => isAlive(world, index, other))
   })
 }

@@ -26,39 +26,52 @@ import { problemsAfterPrelude, steadyStateConditions } from './steady-state.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 export interface RunOptions {
-  /** Further observers of the world. */
+  /** Creates additional observers for the run's simulated world. */
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
   readonly scheduler?: WorldOptions['scheduler']
   readonly layout?: WorldOptions['layout']
   readonly idOf?: WorldOptions['idOf']
-  /** Upper bounds of figures; a figure above its bound is a violation. */
+  /** Upper limits on the measured figures, by name. A figure above its limit is a violation. */
   readonly expect?: Readonly<Record<string, number>>
-  /** Checks: the run ends once one of them has failed, and has no figures then. */
+  /**
+   * Names of checks. The run stops as soon as one of them fails, which leaves its figures
+   * incomplete.
+   */
   readonly until?: readonly string[]
 }
 
-/** How many probe periods the traffic at rest is measured for. */
+/** Number of probe periods over which the idle traffic is measured. */
 const IDLE_PERIODS = 10
-/** How often their traffic is measured, until it has fallen back. */
+/** Maximum number of times to measure the idle traffic while waiting for it to return to normal. */
 const MAX_IDLE_MEASUREMENTS = 3
 
-/** How often it is checked who may act for the slots of a ring, in milliseconds. */
+/** Interval between checks of slot ownership, in milliseconds. */
 const RING_CHECK_INTERVAL_MS = 100
 
-/** Whether the network delivers damaged datagrams: then only the checks that hold even so are made. */
+/**
+ * Whether the plan delivers corrupted datagrams. If so, only the checks that hold despite
+ * corruption are run.
+ */
 function corruptsDatagrams(plan: Plan): boolean {
   return plan.faults.some(({ kind, with: w }) => kind === 'truncate' || w?.checksum === 'none')
 }
 
-/** Whether the plan has only planned changes: then no slot may ever be without an owner. */
+/**
+ * Whether the plan contains only graceful joins and leaves. If so, no slot may ever be without an
+ * owner.
+ */
 function hasOnlyPlannedChanges({ faults, start, network }: Plan): boolean {
   const planned = faults.every(({ kind }) => kind === 'withdraw' || kind === 'join')
   return planned && start === 'together' && (network.loss ?? 0) === 0
 }
 
 /**
- * Performs a run in two phases: first the faults of the plan, then a time without faults in which the
- * nodes must come to rest. Safety is checked throughout, liveness at the end.
+ * Runs a plan in two phases: first its faults, and then a fault-free period in which the cluster
+ * must reach a steady state. Safety is checked throughout, and liveness at the end. The same plan
+ * and seed always produce the same outcome.
+ *
+ * @example
+ * const { verdict, figures } = run({ ...EMPTY_PLAN, nodes: 5 }, 1)
  */
 export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome {
   for (const { kind } of plan.faults) checkEngineFault(kind)
@@ -80,14 +93,14 @@ class ScenarioRunner {
   private readonly measures: Measures
   private readonly sometimes: SituationTracker
   private readonly faults: FaultScheduler
-  /** Whether the phase of faults is over. */
+  /** Whether the fault injection phase has ended. */
   private faultsEnded = false
   private readonly liveness: Violation[] = []
   private readonly expect: Readonly<Record<string, number>>
   private readonly until: readonly string[]
   private readonly observers: RunOptions['observers']
   private isInPrelude = false
-  /** When the prelude ended, in virtual milliseconds. */
+  /** When the warm-up phase (the prelude) ended, in virtual milliseconds. */
   private startMs = 0
 
   constructor(plan: Plan, seed: number, options: RunOptions) {
@@ -102,7 +115,7 @@ class ScenarioRunner {
       seed,
       profile,
       protocol,
-      // The network is lossless during a prelude.
+      // Packet loss is disabled during the warm-up phase, and is enabled when that phase ends.
       network: plan.prelude ? { ...network, loss: 0, lossUntilMs: undefined } : network,
       extras: plan.prelude && extrasOf(plan.prelude),
       start,
@@ -157,7 +170,10 @@ class ScenarioRunner {
     for (const observer of this.observers?.(world) ?? []) world.observe(observer)
   }
 
-  /** Plays the prelude with the safety checks on. Figures and reports cover only what follows it. */
+  /**
+   * Runs the warm-up phase with the safety checks enabled. Figures and reports cover only the time
+   * after it.
+   */
   private runPrelude(prelude: Prelude): void {
     const { plan, world, owners, checks } = this
     world.observeAll(separationCheck(world, checks.report))
@@ -181,7 +197,7 @@ class ScenarioRunner {
     if (lossUntilMs !== undefined) world.at(this.startMs + lossUntilMs, () => world.network.calm())
   }
 
-  /** Ends a fault once no view has changed for three times the longest suspicion. */
+  /** Calls `finish` once no view has changed for three times the maximum suspicion timeout. */
   private awaitSettled(finish: () => void): void {
     const { world, measures } = this
     const { periodMs, suspicionMult, suspicionMaxMult } = world.protocol
@@ -195,12 +211,12 @@ class ScenarioRunner {
     world.after(1_000_000, look)
   }
 
-  /** Whether what is looked for has been found. */
+  /** Whether one of the checks in the `until` option has failed. */
   private hasFound(): boolean {
     return this.checks.violations.some(({ check }) => this.until.includes(check))
   }
 
-  /** Lets time pass, second by second. */
+  /** Advances virtual time by up to `ms`, and runs the per-second checks and measurements. */
   private advance(ms: number, until: () => boolean = () => false): void {
     const { world } = this
     const end = world.time + ms * 1_000
@@ -215,7 +231,10 @@ class ScenarioRunner {
     }
   }
 
-  /** Lets up to a second pass; with a ring, in steps after which it is looked at. */
+  /**
+   * Advances virtual time by up to one second. If there is a ring, slot ownership is checked after
+   * each short step.
+   */
   private advanceSecond(ms: number): void {
     const { world, ringCheck } = this
     if (ringCheck === undefined) return world.run(ms)
@@ -255,7 +274,8 @@ class ScenarioRunner {
     look()
     const crashMs = this.measures.detectionMs()
     let quiet = this.quiet()
-    // Members of a ring may still compare their claims after a fault that has just ended.
+    // Measure again if traffic is still high, because members may still be reconciling slot
+    // ownership after a recent fault.
     for (let i = 1; i < MAX_IDLE_MEASUREMENTS && isLoaded(quiet); i++) quiet = this.quiet()
     const { falseSuspects, falseDeaths } = this.measures
     const aftermath: RunSummary = {
@@ -287,8 +307,8 @@ class ScenarioRunner {
   private readonly figures: Record<string, number> = {}
 
   /**
-   * Lets a few more periods pass at rest; measures their traffic, and finds the nodes that no longer
-   * probe.
+   * Runs the idle cluster for a few probe periods, measures its traffic, and finds any nodes that
+   * have stopped probing.
    */
   private quiet(): Pick<RunSummary, 'restBytes' | 'quietBytes' | 'asleep'> {
     const { world } = this
@@ -298,14 +318,16 @@ class ScenarioRunner {
       up.map((i) => (world.up(i) ? world.engine(i).counters[of] : 0))
     const [bytes, probes] = [count('bytesSent'), count('probes')]
     this.advance(seconds * 1_000)
-    // A node that is leaving may end meanwhile: it is not counted any more.
+    // A leaving node may have exited during the measurement, so it is excluded from the probe
+    // check.
     const stays = up.map((index) => world.up(index))
     const sent = count('bytesSent').reduce((sum, now, i) => sum + Math.max(0, now - bytes[i]), 0)
     const probed = count('probes').map((now, i) => now - probes[i])
-    // A ping and an ack a probe, each with two ids and no updates.
+    // The expected idle traffic is one ping and one ack per period, each with two member ids and no
+    // gossip.
     const idBytes = Math.max(...up.map((index) => world.id(index).length), 0)
     const quietBytes = (2 * (40 + 2 * idBytes) * 1_000) / world.protocol.periodMs
-    // A member that is left alone has no other to probe.
+    // The last remaining member has no peer to probe, so it is not reported as having stopped.
     const alone = stays.filter(Boolean).length < 2
     return {
       restBytes: sent / Math.max(1, up.length) / seconds,

@@ -4,26 +4,29 @@ import { TEST } from './module-run.js'
 import { perform } from './perform.js'
 import { runJobs } from './worker-pool.js'
 
-/** The most runs that are tried to shrink one plan. */
+/** Maximum number of candidate plans to run while shrinking. */
 const MAX_RUNS = 400
 const MIN_NODES = 2
 
-/** A smaller plan that still fails the same check. */
+/**
+ * The result of shrinking: the smallest failing plan that was found, and the number of candidates
+ * that were run.
+ */
 export interface Shrunk {
   readonly plan: Plan
   readonly runs: number
 }
 
 /**
- * Looks for the smallest plan that fails the same check with the same seed: fewer faults, then
- * fewer nodes, then shorter, then without latency, and again until nothing helps (the idea of
- * delta debugging, Zeller and Hildebrandt, TSE 2002).
+ * Searches for the smallest plan that fails the same check with the same seed. It tries fewer
+ * faults, fewer nodes, a shorter duration and zero latency, and repeats until none of these helps.
+ * The approach is based on delta debugging (Zeller and Hildebrandt, TSE 2002).
  */
 export async function shrink(
   plan: Plan,
   seed: number,
   check: string,
-  /** For a `gate`: the upper bounds of the figures. */
+  /** The limits on the figures. They are required when `check` is `gate`. */
   expect?: Readonly<Record<string, number>>,
 ): Promise<Shrunk> {
   const search = new PlanShrinker(plan, seed, check, expect)
@@ -32,7 +35,7 @@ export async function shrink(
   while (before !== search.best) {
     before = search.best
     await dropFaults(search)
-    // The code of a user's simulation knows how many processes there are.
+    // Do not remove nodes from a user's simulation, because its code may depend on their number.
     for (const nodes of plan.module === undefined ? smallerNodeCounts(search.best.nodes) : []) {
       if (await search.attempt(withNodes(search.best, nodes))) break
     }
@@ -42,7 +45,7 @@ export async function shrink(
   return { plan: search.best, runs: search.runs }
 }
 
-/** The smallest plan that failed so far. */
+/** Runs candidate plans, and remembers the smallest one that still fails. */
 class PlanShrinker {
   best: Plan
   runs = 0
@@ -63,12 +66,17 @@ class PlanShrinker {
     this.check = check
   }
 
-  /** Learns what exactly fails, where the check's name does not say it. */
+  /**
+   * Records the original error message of a user's simulation, so that a different error is not
+   * mistaken for the same failure.
+   */
   async begin(): Promise<void> {
     if (this.check === TEST) this.what = await this.failureOf(this.best)
   }
 
-  /** Runs a candidate. True if it fails the same check: it is then the best plan. */
+  /**
+   * Runs a candidate. If it fails in the same way, it becomes the best plan and the result is true.
+   */
   async attempt(candidate: Plan | undefined): Promise<boolean> {
     if (candidate === undefined || this.runs >= MAX_RUNS) return false
     this.runs++
@@ -78,7 +86,10 @@ class PlanShrinker {
     return true
   }
 
-  /** What the check says of a run, without its numbers; undefined: it does not fail. */
+  /**
+   * Returns the first line of the check's message with all numbers masked, or undefined if the
+   * check passes.
+   */
   private async failureOf(plan: Plan): Promise<string | undefined> {
     const found =
       plan.module === undefined
@@ -93,7 +104,10 @@ class PlanShrinker {
     return (await perform(plan, this.seed, options)).violations
   }
 
-  /** The first violation of a user's simulation, whose modules are loaded anew. */
+  /**
+   * Runs a user's simulation in a new thread, so that its modules are reloaded, and returns its
+   * first violation.
+   */
   private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
     const found: Violation[] = []
     const { seed, expect = {} } = this
@@ -106,8 +120,8 @@ class PlanShrinker {
 }
 
 /**
- * Leaves out groups of faults where the plan still fails without them: first all, then halves, quarters,
- * and so on down to single ones.
+ * Removes groups of faults as long as the plan still fails. It starts with all faults, and halves
+ * the group size down to single faults.
  */
 async function dropFaults(search: PlanShrinker): Promise<void> {
   for (let size = search.best.faults.length; size >= 1; size >>= 1) {
@@ -119,13 +133,13 @@ async function dropFaults(search: PlanShrinker): Promise<void> {
   }
 }
 
-/** Numbers of nodes to try, the fewest first. */
+/** Returns the smaller cluster sizes to try, starting with the minimum. */
 function smallerNodeCounts(nodes: number): number[] {
   const tries = [MIN_NODES, 3, 4, 5, 6, 8, nodes >> 1, nodes - 1]
   return [...new Set(tries)].filter((count) => count >= MIN_NODES && count < nodes)
 }
 
-/** The same plan with fewer nodes. Faults that concern only nodes which are left out are dropped. */
+/** Returns the plan with fewer nodes. Faults that affect only the removed nodes are dropped. */
 function withNodes(plan: Plan, nodes: number): Plan {
   const kept = (list: readonly number[] | undefined): number[] | undefined => {
     return list?.filter((node) => node < nodes)
@@ -147,8 +161,8 @@ function withNodes(plan: Plan, nodes: number): Plan {
 }
 
 /**
- * The same plan in less time: halves the run, down to 1 s after its last fault, then the times of the
- * faults.
+ * Returns a shorter plan, or undefined if there is none. The duration is halved until it ends 1 s
+ * after the last fault, and after that the start times of the faults are halved.
  */
 function shorter(plan: Plan): Plan | undefined {
   const last = Math.max(0, ...plan.faults.map(({ atMs }) => atMs))

@@ -3,24 +3,28 @@ import { TimingWheel } from '../time/timing-wheel.js'
 import { World } from '../world/world.js'
 import { SafetyCheckRunner } from '../checks/index.js'
 
-/** A workload whose speed has a gate. */
+/** A benchmark workload for the simulator, with limits on its speed and memory use. */
 export interface Workload {
   readonly name: string
   readonly nodes: number
   readonly crashes: number
   readonly seconds: number
-  /** The least `relative` speed that is allowed. */
+  /** The minimum acceptable value of `Speed.relative`. */
   readonly least: number
-  /** The most resident memory, in megabytes. */
+  /** The maximum acceptable resident memory, in megabytes. */
   readonly megabytes: number
 }
 
-/** The probe period of the workloads: that of SWIM and memberlist, with which they are compared. */
+/**
+ * The probe period of the workloads. It matches SWIM and memberlist, so that results are
+ * comparable.
+ */
 export const WORKLOAD_PERIOD_MS = 1_000
 
 /**
- * On two shared cores `relative` was 94 to 134, 8.7 to 11.3, 1.2 to 1.7, 1.5, 0.09 and 0.06, with 82, 95,
- * 134, 171, 753 and 839 MB.
+ * The workloads of `gyre sim bench`. The limits are based on these measurements on two shared
+ * cores, in the same order: relative speeds of 94 to 134, 8.7 to 11.3, 1.2 to 1.7, 1.5, 0.09 and
+ * 0.06, and memory use of 82, 95, 134, 171, 753 and 839 MB.
  */
 export const WORKLOADS: readonly Workload[] = [
   { name: '100', nodes: 100, crashes: 1, seconds: 3_000, least: 70, megabytes: Infinity },
@@ -35,7 +39,10 @@ export interface Speed {
   readonly name: string
   /** Virtual seconds per CPU second. */
   readonly rate: number
-  /** The same for each million events a CPU second that the event engine alone reaches meanwhile. */
+  /**
+   * `rate` normalised for machine speed: it is divided by the millions of events per CPU second
+   * that the bare event queue achieves.
+   */
   readonly relative: number
   readonly eventsPerSecond: number
   readonly megabytes: number
@@ -43,7 +50,9 @@ export interface Speed {
 }
 
 const CYCLE_US = 1_000_000
-/** The machine's speed is measured this many times in a workload, each time over some cycles. */
+/**
+ * The machine's speed is sampled this many times during a workload, for `CYCLES` cycles each time.
+ */
 const CALIBRATIONS = 10
 const CYCLES = 10
 
@@ -53,8 +62,9 @@ function cpuSeconds(): number {
 }
 
 /**
- * Runs a workload with the safety checks on; its memory is that of this process so far. In between it
- * measures how fast the machine is at that moment.
+ * Runs a workload with the safety checks enabled and measures its speed. A reference benchmark is
+ * interleaved to correct for the machine's current speed. The reported memory is the peak of the
+ * whole process.
  */
 export function speedOf(workload: Workload): Speed {
   const { name, nodes, crashes, seconds } = workload
@@ -79,8 +89,8 @@ export function speedOf(workload: Workload): Speed {
 }
 
 /**
- * The event engine alone, with the averaging protocol that PeerSim is measured with: each of some nodes
- * exchanges its value with a random other one each cycle.
+ * Benchmarks the bare event queue with the averaging protocol that is used to measure the PeerSim
+ * simulator. In each cycle, every node sends a message to one random node.
  */
 export class AveragingBenchmark {
   private readonly wheel = new TimingWheel()
@@ -88,7 +98,7 @@ export class AveragingBenchmark {
   private state = 1
   private untilUs = 0
   private events = 0
-  /** CPU seconds so far. */
+  /** Total CPU time used by `run`, in seconds. */
   cpu = 0
 
   constructor(nodes: number = 10_000) {
@@ -97,7 +107,7 @@ export class AveragingBenchmark {
       this.wheel.push(Math.floor(draw(1, 0, i, 0, 0) * CYCLE_US), 0, i)
   }
 
-  /** Events a CPU second, so far. */
+  /** Average number of events processed per CPU second. */
   get speed(): number {
     return this.events / this.cpu
   }

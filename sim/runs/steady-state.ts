@@ -3,7 +3,10 @@ import type { SimulatedRing } from '../world/rings/simulated-ring.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 import type { World } from '../world/world.js'
 
-/** Which conditions of rest are met now, among the nodes that are up and are not leaving. */
+/**
+ * Evaluates each condition of a steady state, considering only the nodes that are running and not
+ * leaving.
+ */
 export function steadyStateConditions(
   world: World,
   owners: SimulatedRing | undefined,
@@ -20,14 +23,18 @@ export function steadyStateConditions(
   return {
     alive,
     equal: alive && all((members) => world.viewsEqual(members)),
-    // A node that is alone has no one to send rumours to, and no probes that would improve its health.
+    // Nodes that are alone are exempt, because they have no peer to gossip with and no probes to
+    // improve their health score.
     quiet: engines.every((one) => one.rumourCount === 0 || one.liveCount === 1),
     well: engines.every((one) => one.health === 0 || one.liveCount === 1),
     owned: owners === undefined || whyNotConverged(owners) === undefined,
   }
 }
 
-/** L15: what distinguishes the cluster from a new one at rest, after a prelude. */
+/**
+ * Lists the ways in which the cluster has failed to return to a steady state after the warm-up
+ * phase (check L15).
+ */
 export function problemsAfterPrelude(world: World, owners: SimulatedRing | undefined): string[] {
   const unmet = Object.entries(steadyStateConditions(world, owners)).filter(([, isMet]) => !isMet)
   const ring = owners?.all() ?? []

@@ -1,7 +1,10 @@
 import { parentPort } from 'node:worker_threads'
 import { sweepAfterLoading, type RunSummary, type SweepJob } from './sweep.js'
 
-/** What a thread of a sweep tells: that it waits for work, that a run begins, and what came of it. */
+/**
+ * A message from a worker thread: it is ready for work, a run is starting, or a run has finished
+ * with this result.
+ */
 export type SweepWorkerMessage = 'ready' | 'begins' | RunSummary
 
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window

@@ -6,7 +6,7 @@ import { simulationOf } from './module-run.js'
 import { perform } from './perform.js'
 import { tokenOf, type Verdict } from './outcome.js'
 
-/** What a sweep keeps of one run. */
+/** The part of a run's outcome that a sweep retains. */
 export interface RunSummary {
   readonly seed: number
   readonly verdict: Verdict
@@ -19,37 +19,45 @@ export interface RunSummary {
   readonly token?: string
 }
 
-/** All that is known of a sweep, or of one shard of it: what `--json` prints, and `merge` reads. */
+/** The result of a sweep or of one shard. `--json` prints it, and `gyre sim merge` reads it. */
 export interface SweepReport {
   readonly scenario: string
-  /** The seeds of the whole sweep, as `1..100`. */
+  /** The seed range of the whole sweep, such as `1..100`. */
   readonly seeds: string
-  /** Which part of them this is, as `3/16`. */
+  /** The shard that this report covers, such as `3/16`. */
   readonly shard: string
   readonly cpuSeconds: number
   readonly interrupted: boolean
-  /** Situations that a sweep must meet, and all that were met. */
+  /**
+   * The situations that must occur in at least one run. `met` lists all situations that did occur.
+   */
   readonly sometimes: readonly string[]
   readonly met: readonly string[]
-  /** Upper bounds of figures, of each run and over all runs. Files of the first build have no `expect`. */
+  /**
+   * Upper limits on the figures of each run. The field is missing from result files written by
+   * early versions.
+   */
   readonly expect?: Readonly<Record<string, number>>
   readonly budget: Budget
   readonly runs: readonly RunSummary[]
 }
 
-/** What came of a sweep beside its runs. A single shard has too few of them for its budget and situations. */
+/**
+ * The result of the conditions on a whole sweep. They are not evaluated for a single shard, which
+ * has too few runs.
+ */
 export interface SweepEvaluation {
-  /** Situations that it should have met. */
+  /** The required situations that did not occur in any run. */
   readonly unmet: readonly string[]
   readonly spent: readonly BudgetResult[]
-  /** How many runs were asked for. */
+  /** Number of runs that were requested. */
   readonly wanted: number
 }
 
-/** A run of a sweep that has failed. */
+/** A failed run, which always has a first violation and a replay token. */
 export type FailedRun = RunSummary & Required<Pick<RunSummary, 'first' | 'token'>>
 
-/** The failed runs of a sweep, by the check that failed first. */
+/** Groups the failed runs of a sweep by the first check that failed in each. */
 export function failedRunsByCheck({
   runs,
 }: Pick<SweepReport, 'runs'>): ReadonlyMap<string, readonly FailedRun[]> {
@@ -61,7 +69,9 @@ export function failedRunsByCheck({
   return checks
 }
 
-/** One run of a sweep: plain data, so that it can come from another thread. */
+/**
+ * Executes one run of a sweep. The result is plain data, so that it can be sent between threads.
+ */
 export async function sweepOne(
   plan: Plan,
   seed: number,
@@ -82,7 +92,7 @@ export async function sweepOne(
   }
 }
 
-/** One run, as it is given to a worker thread. */
+/** The description of one run that is sent to a worker thread. */
 export interface SweepJob {
   readonly plan: Plan
   readonly seed: number
@@ -90,8 +100,8 @@ export interface SweepJob {
 }
 
 /**
- * As `sweepOne`. Calls `begins` once a user's simulation is loaded: that is no part of its runs, and can take
- * longer than one.
+ * Like `sweepOne`, but calls `begins` once the user's module is loaded. Loading can take longer
+ * than a run, so it must not count towards the run's time limit.
  */
 export async function sweepAfterLoading(
   { plan, seed, expect }: SweepJob,

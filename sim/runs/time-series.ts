@@ -1,16 +1,16 @@
-/** One point of a curve: a virtual second, and the value in it. */
+/** One point of a time series: a virtual second and the value measured for it. */
 export type Point = readonly [second: number, value: number]
 
-/** Most points of a curve. A longer run has fewer points a minute, not more memory. */
+/** Maximum number of points. A longer run gets a lower resolution instead of using more memory. */
 const MAX_POINTS = 2_048
 
 /**
- * A value over time, one for each second. When there are too many, each two neighbours become one point
- * with their mean.
+ * A time series that receives one value per second. When it is full, adjacent points are averaged
+ * in pairs, which halves the resolution.
  */
 export class TimeSeries {
   private samples: Point[] = []
-  /** How many seconds a point stands for. */
+  /** Number of seconds that are averaged into each point. */
   private secondsPerPoint = 1
   private sum = 0
   private count = 0

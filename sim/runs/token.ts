@@ -2,32 +2,42 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { SimError } from '../plans/sim-error.js'
 import type { Plan } from '../plans/plan.js'
 
-/** All that is needed to repeat a run. */
+/** The contents of a replay token: everything that is needed to reproduce a run. */
 export interface Token {
   readonly plan: Plan
   readonly seed: number
-  /** The check that failed; empty: none did. */
+  /** The name of the check that failed, or an empty string if the run passed. */
   readonly check: string
-  /** The upper bounds of its figures. */
+  /** The upper limits on the run's figures. */
   readonly expect?: Readonly<Record<string, number>>
-  /** The trace hash of the run. If a replay has another hash, it is not the same run. */
+  /**
+   * The trace hash of the original run. A replay with a different hash has not reproduced the run.
+   */
   readonly hash: string
 }
 
 /**
- * Raise it once plans or runs differ from those of the last release: its tokens would give another run,
- * and are refused. `npm run released` compares them.
+ * The version of the token format. Increase it whenever the same plan and seed produce a different
+ * run than in the last release, so that old tokens are rejected. `npm run released` detects such
+ * differences.
  */
 const VERSION = 3
 const PREFIX = 'gyre'
 
-/** A token as one word of text. */
+/**
+ * Encodes a replay token as a compact string without whitespace, for use with `gyre sim replay`.
+ */
 export function encodeToken(token: Token): string {
   const bytes = deflateRawSync(JSON.stringify(token), { level: 9 })
   return `${PREFIX}${VERSION}.${bytes.toString('base64url')}`
 }
 
-/** @throws SimError `USAGE` for what is no token, or one of another version. */
+/**
+ * Decodes a replay token.
+ *
+ * @throws SimError `USAGE` if the text is not a valid token, or comes from an incompatible version
+ * of gyre
+ */
 export function decodeToken(text: string): Token {
   const [, version, body] = /^gyre(\d+)\.([\w-]+)$/.exec(text.trim()) ?? []
   if (body === undefined) {

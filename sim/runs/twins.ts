@@ -3,20 +3,21 @@ import type { Fault, Plan } from '../plans/plan.js'
 import type { Outcome } from './outcome.js'
 import { run } from './run.js'
 
-/** What the checks that compare whole runs have found. */
+/** The result of repeating a run with variations that must not affect its outcome. */
 export interface Twins {
   readonly violations: readonly Violation[]
-  /** How many more runs it took. */
+  /** Number of additional runs that were executed. */
   readonly runs: number
 }
 
 /**
- * Repeats a run in other ways that must give the same result:
- * - S21: with the other scheduler, and with the other layout of tables.
- * - S23: without the steps of wall clocks.
- * - S24: with other ids of the same length.
+ * Repeats a run with variations that must not change its result (differential testing):
+ * - S21 uses a different event scheduler, and a different memory layout for member tables.
+ * - S23 removes all wall-clock steps.
+ * - S24 uses different member ids of the same length.
  *
- * In the last two members neither watch each other nor probe in pairs: clocks and ids decide who does when.
+ * For S23 and S24, watch connections and paired probing are disabled, because their schedules
+ * depend on clocks and ids.
  */
 export function compareTwins(outcome: Outcome): Twins {
   const { plan, seed } = outcome
@@ -48,12 +49,12 @@ export function compareTwins(outcome: Outcome): Twins {
 
 const COMPARING: ReadonlySet<string> = new Set(['S21', 'S23', 'S24'])
 
-/** Whether a check compares several runs, so that it cannot fail in one alone. */
+/** Whether a check compares several runs, and therefore cannot be evaluated from a single run. */
 export function comparesRuns(check: string): boolean {
   return COMPARING.has(check)
 }
 
-/** The outcome of a run, with what the comparison with its twins has found. */
+/** Runs the differential tests, and returns the outcome with their violations added. */
 export function withTwins(outcome: Outcome): Outcome {
   const { violations } = compareTwins(outcome)
   const verdict = violations.length > 0 ? 'safety' : outcome.verdict
@@ -61,15 +62,16 @@ export function withTwins(outcome: Outcome): Outcome {
 }
 
 /**
- * Whether a process starts during the run: its incarnation comes from its wall clock, so steps matter.
+ * Whether the plan starts a process during the run. A new process derives its incarnation from its
+ * wall clock, so clock steps can legitimately change such a run.
  */
 function startsProcesses(plan: Plan): boolean {
   return plan.faults.some(({ kind }) => ['restart', 'takeover', 'join'].includes(kind))
 }
 
 /**
- * Replaces a step of a clock by one of 0 s. If it were left out, the other faults would change their
- * places, and with them their random draws.
+ * Turns a clock step into a step of 0 seconds. Removing the fault instead would shift the indexes
+ * of the other faults, and so change their random draws.
  */
 function withoutStep(fault: Fault): Fault {
   return fault.kind === 'step' ? { ...fault, with: { ...fault.with, seconds: 0 } } : fault

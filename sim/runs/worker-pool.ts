@@ -3,21 +3,36 @@ import { encodeToken } from './token.js'
 import type { SweepWorkerMessage } from './sweep-worker.js'
 import { sweepOne, type RunSummary, type SweepJob } from './sweep.js'
 
-/** How runs are performed. */
+/** Options for executing the runs of a sweep. */
 export interface PoolOptions {
-  /** Threads; 1: this one. */
+  /**
+   * Number of threads. With 1, the runs use the current thread unless another option requires a
+   * worker.
+   */
   readonly jobs: number
-  /** The longest that one run may take, in real milliseconds; then it counts as failed. Needs threads. */
+  /**
+   * Real-time limit for each run, in milliseconds. A run that exceeds it fails. A finite limit
+   * requires worker threads.
+   */
   readonly wallMs: number
   readonly stop: AbortSignal
-  /** Whether each run has a thread of its own: variables of a user's modules would last otherwise. */
+  /**
+   * Whether each run gets a fresh thread, so that variables in a user's modules cannot carry over
+   * between runs.
+   */
   readonly apart: boolean
 }
 
-/** A user's simulation that is not loaded after this time counts as one that never ends. */
+/**
+ * Time allowed for loading a user's simulation when a time limit applies. After that, the run is
+ * reported as hung.
+ */
 const LOAD_TIMEOUT_MS = 30_000
 
-/** Performs runs, in any order; stops early when aborted. */
+/**
+ * Executes the runs and calls `done` with each result, in no particular order. Stops early when
+ * `options.stop` is aborted.
+ */
 export async function runJobs(
   sweepJobs: Iterable<SweepJob>,
   options: PoolOptions,
@@ -28,7 +43,7 @@ export async function runJobs(
     for (const { plan, seed, expect } of sweepJobs) {
       if (stop.aborted) return
       done(await sweepOne(plan, seed, expect))
-      // An interrupt is noticed only when the event loop turns.
+      // Yield to the event loop, so that an interrupt signal can be handled between runs.
       await new Promise((resolve) => setImmediate(resolve))
     }
     return
@@ -37,7 +52,10 @@ export async function runJobs(
   await Promise.all(Array.from({ length: jobs }, () => runWorker(queue, options, done)))
 }
 
-/** Works in a thread, and in a fresh one after a run that did not end in time, or with `apart`. */
+/**
+ * Executes runs from the queue in a worker thread. The thread is replaced after a timeout, and
+ * after every run if runs must be isolated.
+ */
 async function runWorker(
   queue: Iterator<SweepJob>,
   { wallMs, stop, apart }: PoolOptions,
@@ -88,7 +106,7 @@ async function runWorker(
   }
 }
 
-/** What is known of a run that did not come to its end. */
+/** Builds the result for a run that timed out or terminated its thread. */
 function unfinished({ plan, seed, expect }: SweepJob, what: string): RunSummary {
   const first = { check: 'wall', atMs: 0, observer: -1, subject: -1, what }
   const token = encodeToken({ plan, seed, check: 'wall', hash: '', expect })

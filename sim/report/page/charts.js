@@ -1,4 +1,5 @@
-// Draws the curves of a report, and lets all that happens over time be zoomed together. The data is in the page.
+// Draws the charts of a run report from the JSON embedded in the page, and keeps the zoom of all
+// time axes in sync.
 /* global uPlot */
 const data = JSON.parse(document.querySelector('#data').textContent)
 const style = getComputedStyle(document.documentElement)
@@ -8,7 +9,7 @@ const bars = [...document.querySelectorAll('.lane [data-from]')]
 const timed = []
 let zooming = false
 
-/** Shows the time from `min` to `max`, in seconds, in everything that has a time axis. */
+/** Zooms every timeline and time-based chart to the range from `min` to `max`, in seconds. */
 function show(min, max) {
   if (zooming) return
   zooming = true
