@@ -1,21 +1,24 @@
 import { GyreError } from './error.js'
 
 /**
- * An ip address and a port as text: `10.0.0.5:7946`, `[2001:db8::1]:7946`. It is a string, so that
- * equality, map keys and messages need no extra code. The form is canonical (RFC 5952), so one endpoint
- * has exactly one text.
+ * An IP address and a port, such as `10.0.0.5:7946` or `[2001:db8::1]:7946`. Endpoints are strings,
+ * so they can be compared, logged and used as map keys directly. The format is canonical (RFC
+ * 5952), which means that equal endpoints are always equal strings.
  */
 export type Endpoint = string & { readonly brand: 'Endpoint' }
 
-/** The longest wire form: an IPv6 address and a port. */
+/** Maximum size of an encoded endpoint in bytes: an IPv6 address and a port. */
 export const ENDPOINT_BYTES_MAX = 18
 
-/** Whether only this machine can reach the address. */
+/** Returns true if the endpoint is a loopback address, which only this machine can reach. */
 export function isLoopback(endpoint: string): boolean {
   return endpoint.startsWith('127.') || endpoint.startsWith('[::1]')
 }
 
-/** Writes the wire form at `at`: address and port in network order. Returns the position after it. */
+/**
+ * Encodes an endpoint into `out` at offset `at`, as the address followed by the port in network
+ * byte order. Returns the offset after the last byte written.
+ */
 export function writeEndpoint(endpoint: Endpoint, out: Uint8Array, at: number): number {
   const colon = endpoint.lastIndexOf(':')
   const port = Number(endpoint.slice(colon + 1))
@@ -31,18 +34,24 @@ export function writeEndpoint(endpoint: Endpoint, out: Uint8Array, at: number): 
   return at
 }
 
-/** Whether bytes are an endpoint in wire form: 6 (IPv4) or 18 (IPv6) of them, the port not 0. */
+/**
+ * Returns true if the bytes are a valid encoded endpoint, which is 6 bytes (IPv4) or 18 bytes
+ * (IPv6) long and has a non-zero port.
+ */
 export function isValidEndpoint(bytes: Uint8Array, offset: number, length: number): boolean {
   if (length !== 6 && length !== 18) return false
   return (bytes[offset + length - 2] | bytes[offset + length - 1]) !== 0
 }
 
-/** The endpoint in these bytes, which `validEndpoint` has accepted. */
+/**
+ * Decodes an endpoint. The caller must have checked that the bytes are a valid IPv4 or IPv6
+ * endpoint.
+ */
 export function readEndpoint(bytes: Uint8Array, offset: number, length: number): Endpoint {
   const port = (bytes[offset + length - 2] << 8) | bytes[offset + length - 1]
   if (length === 6) {
     const [a, b, c, d] = [0, 1, 2, 3].map((i) => bytes[offset + i])
-    // `join` makes a flat string; `+` would make a tree of strings, which later reads have to walk.
+    // `join` produces a flat string, whereas `+` would produce a rope that V8 has to flatten later.
     return [a, '.', b, '.', c, '.', d, ':', port].join('') as Endpoint
   }
   const groups = Array.from({ length: 8 }, (_, i) => {
@@ -52,8 +61,9 @@ export function readEndpoint(bytes: Uint8Array, offset: number, length: number):
 }
 
 /**
- * Reads `ip:port` or `[ipv6]:port` and returns its canonical form.
- * @throws GyreError `BAD_ENDPOINT`, also for a host name: names are resolved elsewhere.
+ * Parses `ip:port` or `[ipv6]:port` and returns the endpoint in canonical form.
+ * @throws GyreError `BAD_ENDPOINT` if the text is malformed. Host names are rejected too, so
+ * resolve them first.
  */
 export function parseEndpoint(text: string): Endpoint {
   const [, bracketed, plain, digits] = /^(?:\[(.*)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? []
@@ -69,12 +79,12 @@ export function parseEndpoint(text: string): Endpoint {
   )
 }
 
-/** Joins an ip address and a port, with brackets around an IPv6 address. */
+/** Builds an endpoint from an IP address and a port, adding brackets around an IPv6 address. */
 export function endpointOf(ip: string, port: number): Endpoint {
   return parseEndpoint(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`)
 }
 
-/** Splits an endpoint into its ip address, without brackets, and its port. */
+/** Splits an endpoint into its IP address, without brackets, and its port. */
 export function splitEndpoint(endpoint: Endpoint): { readonly ip: string; readonly port: number } {
   const colon = endpoint.lastIndexOf(':')
   const ip = endpoint.slice(0, colon)
@@ -86,7 +96,10 @@ function isIpv4(text: string): boolean {
   return /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/.test(text)
 }
 
-/** The eight groups of an IPv6 address, or undefined. Zones (`%eth0`) are refused: they are local. */
+/**
+ * Parses an IPv6 address into its eight 16-bit groups, or returns undefined if it is invalid. Zone
+ * ids such as `%eth0` are rejected because they have no meaning on other hosts.
+ */
 function parseIpv6(text: string): number[] | undefined {
   const dotted = /^(.*:)(\d+\.\d+\.\d+\.\d+)$/.exec(text)
   if (dotted !== null) {
@@ -103,7 +116,10 @@ function parseIpv6(text: string): number[] | undefined {
   return all.map((group) => parseInt(group, 16))
 }
 
-/** RFC 5952: lower case, no leading zeros, the longest run of at least two zero groups as `::`. */
+/**
+ * Formats an IPv6 address according to RFC 5952: in lower case, without leading zeros, and with the
+ * longest run of two or more zero groups shortened to `::`.
+ */
 function formatIpv6(groups: readonly number[]): string {
   let best = 0
   let bestLength = 1

@@ -1,6 +1,6 @@
 import { utf8Length, utf8Write } from './utf8.js'
 
-/** `hash32` of a text's UTF-8 bytes. */
+/** Hashes the UTF-8 encoding of a string with `hash32`. */
 export function hash32String(text: string, seed: number): number {
   const bytes = new Uint8Array(utf8Length(text))
   utf8Write(text, bytes, 0)
@@ -8,7 +8,8 @@ export function hash32String(text: string, seed: number): number {
 }
 
 /**
- * MurmurHash3 x86 32 (Austin Appleby, public domain), over bytes. Part of the wire format.
+ * Computes the 32-bit x86 variant of MurmurHash3 (Austin Appleby, public domain). The wire format
+ * depends on this function, so its output must never change.
  */
 export function hash32(bytes: Uint8Array, offset: number, length: number, seed: number): number {
   let h = seed
@@ -26,13 +27,13 @@ export function hash32(bytes: Uint8Array, offset: number, length: number, seed: 
   return fmix32(h ^ length)
 }
 
-/** The mixing of one block of MurmurHash3. */
+/** Mixes one 32-bit input block of MurmurHash3. */
 export function scramble(block: number): number {
   const k = Math.imul(block, 0xcc9e2d51)
   return Math.imul((k << 15) | (k >>> 17), 0x1b873593)
 }
 
-/** The finaliser of MurmurHash3: every input bit reaches every output bit. */
+/** Applies the finaliser of MurmurHash3, which makes every output bit depend on every input bit. */
 export function fmix32(value: number): number {
   let h = value
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)
@@ -41,9 +42,9 @@ export function fmix32(value: number): number {
 }
 
 /**
- * The engine's random number generator: a Weyl sequence through a mixer (the idea of SplitMix, Steele
- * et al., OOPSLA 2014), in 32-bit arithmetic, with two lanes for a period of 2⁶⁴. In production the
- * system's randomness seeds it, in the simulator the seed of the run. Not for secrets.
+ * A seeded pseudo-random number generator, which makes simulations reproducible. It is not
+ * cryptographically secure. It hashes a Weyl sequence as SplitMix does (Steele et al., OOPSLA
+ * 2014), and uses two 32-bit counters to get a period of 2⁶⁴.
  */
 export class Rng {
   private low: number
@@ -54,20 +55,20 @@ export class Rng {
     this.high = fmix32(seedHigh ^ 0x5bd1e995)
   }
 
-  /** 32 random bits, as int32. */
+  /** Returns a random signed 32-bit integer. */
   next(): number {
     this.low = (this.low + 0x9e3779b9) | 0
-    // The second lane steps once each time the first one has wrapped around.
+    // The high counter advances once for each full cycle of the low counter.
     if (this.low === 0) this.high = (this.high + 0x6a09e667) | 0
     return fmix32(fmix32(this.low) ^ this.high)
   }
 
-  /** Uniform in [0, 1), 32 bits of it. */
+  /** Returns a uniformly distributed number in [0, 1), with 32 bits of precision. */
   fraction(): number {
     return (this.next() >>> 0) / 4_294_967_296
   }
 
-  /** Uniform in 0 … bound − 1; its bias is below bound / 2³². */
+  /** Returns a random integer from 0 to `bound` − 1. The bias is less than `bound` / 2³². */
   below(bound: number): number {
     return Math.floor(this.fraction() * bound)
   }

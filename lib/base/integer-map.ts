@@ -1,21 +1,24 @@
 const FREE = -1
 
 /**
- * Maps numbers to things that come and go quickly, such as calls under way.
+ * A hash map from non-negative integers to short-lived values, such as requests in flight.
  *
- * Under such a load a real Map keeps garbage alive. V8 moves its entries to a new table again and again,
- * and each old table refers to the next one. Once a garbage collection has counted one of them as old, it
- * keeps all later ones, and what was in them, until the next major collection.
+ * The built-in `Map` retains garbage when entries are added and removed at a high rate. V8
+ * repeatedly rehashes it into a new table, and each old table points to the next. Once one table is
+ * promoted to the old generation, it keeps all later tables and their values alive until the next
+ * major collection.
  *
- * Open addressing with linear probing: Knuth, The Art of Computer Programming, volume 3, section 6.4,
- * algorithms L and R.
+ * This map uses open addressing with linear probing (Knuth, The Art of Computer Programming, volume
+ * 3, section 6.4, algorithms L and R).
  */
 export class IntegerMap<T extends {}> {
-  /** A power of two of places, at most half of them taken. */
+  /**
+   * The key in each bucket. The number of buckets is a power of two, and at most half are occupied.
+   */
   private keyAt = filledArray<number>(16, FREE)
   private valueAt = filledArray<T | undefined>(16, undefined)
   private count = 0
-  /** 32, less the bits of a place. */
+  /** The right shift that reduces a 32-bit hash to a bucket index. */
   private shift = 28
 
   get size(): number {
@@ -26,20 +29,21 @@ export class IntegerMap<T extends {}> {
     return this.valueAt[this.findBucket(key)]
   }
 
-  /** `number`: 0 or more; nothing must have it now. */
+  /** Adds an entry. The key must not be negative, and must not be in the map already. */
   add(key: number, value: T): void {
     if (2 * this.count >= this.valueAt.length) this.grow()
     this.put(key, value)
     this.count++
   }
 
-  /** Whether there was such a thing. */
+  /** Removes an entry. Returns false if the key was not in the map. */
   delete(key: number): boolean {
     const { keyAt: numbersAt, valueAt: things } = this
     const mask = things.length - 1
     let free = this.findBucket(key)
     if (numbersAt[free] === FREE) return false
-    // What follows without a gap moves up, unless it would come to lie before where its search begins.
+    // Shift the following entries back to fill the gap, but never move an entry before its home
+    // bucket.
     for (let at = (free + 1) & mask; numbersAt[at] !== FREE; at = (at + 1) & mask) {
       const isBetween = ((at - this.homeBucket(numbersAt[at])) & mask) < ((at - free) & mask)
       if (isBetween) continue
@@ -53,12 +57,14 @@ export class IntegerMap<T extends {}> {
     return true
   }
 
-  /** The numbers of all things, in any order. */
+  /** Returns all keys, in no particular order. */
   keys(): number[] {
     return this.keyAt.filter((key) => key !== FREE)
   }
 
-  /** The place of the thing with this number, or where it would be put. */
+  /**
+   * Returns the bucket that contains the key, or the free bucket where the key would be inserted.
+   */
   private findBucket(key: number): number {
     const { keyAt: numbersAt } = this
     const mask = numbersAt.length - 1
@@ -68,8 +74,8 @@ export class IntegerMap<T extends {}> {
   }
 
   /**
-   * The place where the search for a number begins. Numbers in a row come to lie apart, by Knuth's
-   * multiplicative hashing: without gaps, `delete` would have to look at all that follow.
+   * Returns the bucket at which the search for a key starts. Multiplicative hashing spreads out
+   * consecutive keys, which would otherwise form one long run that `delete` has to scan.
    */
   private homeBucket(key: number): number {
     return Math.imul(key, 0x9e3779b1) >>> this.shift

@@ -1,17 +1,20 @@
 import { GyreError } from './error.js'
 
-/** An option that is a number: its bounds (inclusive), and whether it must be a whole number. */
+/** Describes a numeric option by its inclusive range and by whether it must be an integer. */
 export interface NumberOptionSpec {
   readonly range: readonly [least: number, most: number]
   readonly whole: boolean
 }
 
-/** An option that is one of a few values. */
+/** Describes an option that accepts one of a fixed set of values. */
 export interface ChoiceOptionSpec {
   readonly choices: readonly (string | boolean)[]
 }
 
-/** A table of options, each with its default; undefined: the default is derived from other options. */
+/**
+ * The allowed values and the default of each option. A default of undefined means that the default
+ * is derived from other options.
+ */
 export type OptionSpecs<Name extends string> = Readonly<
   Record<
     Name,
@@ -21,14 +24,14 @@ export type OptionSpecs<Name extends string> = Readonly<
   >
 >
 
-/** The values that an option takes, by its row. */
+/** The TypeScript type of an option's value, derived from the option's specification. */
 export type ValueOf<Row> = Row extends { readonly choices: readonly (infer Value)[] }
   ? Value
   : number
 
 /**
- * Checks options against their table, and fills in the defaults. `of` says in error messages what the
- * options belong to.
+ * Validates options against their specifications and fills in the defaults. `context` is used as a
+ * prefix in error messages, to show which object the options belong to.
  * @throws GyreError `BAD_OPTION`
  */
 export function resolveOptions<Options extends object, Name extends keyof Options & string>(
@@ -45,7 +48,10 @@ export function resolveOptions<Options extends object, Name extends keyof Option
   return resolved as Required<Pick<Options, Name>>
 }
 
-/** @throws GyreError `BAD_OPTION` unless the value is one that the row allows */
+/**
+ * Validates the value of one option.
+ * @throws GyreError `BAD_OPTION` if the specification does not allow the value.
+ */
 export function checkOption(
   name: string,
   spec: NumberOptionSpec | ChoiceOptionSpec,
@@ -64,17 +70,21 @@ export function checkOption(
   throw new GyreError('BAD_OPTION', message)
 }
 
-/** A value as it stands in an error message. */
+/** Formats a value for an error message, putting strings in double quotes. */
 export function formatValue(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : String(value)
 }
 
-/** The names of all options of a type, as keys. The compiler refuses a list that lacks one. */
+/**
+ * An object with one key for every option in `Options`. The compiler reports an error if a key is
+ * missing.
+ */
 export type NamesOf<Options> = Readonly<Record<keyof Options, unknown>>
 
 /**
- * Refuses options that do not exist: a misspelt one would be ignored in silence. `of` says in error
- * messages what the options belong to, and `replaced` what to use for an option that is gone.
+ * Rejects unknown options, so that a misspelt name is not silently ignored. `context` is used as a
+ * prefix in error messages. `replaced` maps the name of each removed option to advice on what to
+ * use instead.
  * @throws GyreError `BAD_OPTION`
  */
 export function checkOptionNames<Options extends object>(
@@ -87,7 +97,7 @@ export function checkOptionNames<Options extends object>(
   if (typeof options !== 'object' || options === null) {
     throw new GyreError('BAD_OPTION', `${prefix}expected an object with options, got ${options}`)
   }
-  // Not what a polluted prototype has: it would end every call.
+  // Check own properties only. Otherwise a polluted `Object.prototype` would make every call fail.
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(names, name)) continue
     const isReplaced = Object.hasOwn(replaced, name)
@@ -96,7 +106,10 @@ export function checkOptionNames<Options extends object>(
   }
 }
 
-/** The end of an error about an unknown word: the known one that is nearest to it, if any is near. */
+/**
+ * Returns a "did you mean" suffix for an error message that suggests the known name closest to
+ * `word`. Returns an empty string if no name is close enough.
+ */
 export function didYouMean(word: string, known: readonly string[]): string {
   const [near] = known
     .map((name) => ({ name, letters: editDistance(name, word) }))
@@ -106,8 +119,8 @@ export function didYouMean(word: string, known: readonly string[]): string {
 }
 
 /**
- * How many letters to insert, remove, replace, or swap with their neighbour, to get from one word to the
- * other (Damerau–Levenshtein, each letter once).
+ * Returns the number of insertions, deletions, substitutions and swaps of adjacent letters that
+ * turn one word into the other (the restricted Damerau–Levenshtein distance).
  */
 function editDistance(one: string, other: string): number {
   let before: number[] = []

@@ -1,11 +1,12 @@
-// Text of others, such as ids, made safe for logs, terminals and commands to copy.
+// These helpers escape untrusted text, such as member ids, for use in logs, terminals and shell
+// commands.
 
-/** Characters that end a line, steer a terminal, or turn the direction in which text is read. */
+/** Matches characters that break a line, control a terminal, or change the text direction. */
 const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 
 /**
- * Text of which a part may come from others, as one line of a log or a terminal: characters that would
- * change what else is read there are shown by their code.
+ * Escapes control characters, so that untrusted text cannot forge log lines or send escape
+ * sequences to a terminal.
  */
 export function printable(text: string): string {
   return text.replace(CONTROL_CHARACTERS, (character) => {
@@ -15,15 +16,21 @@ export function printable(text: string): string {
   })
 }
 
-/** Data as one line of JSON: characters that steer a terminal are escaped in it, which changes no value. */
+/**
+ * Serialises data as a single line of JSON that is safe to print to a terminal. The additional
+ * escaping does not change the parsed value.
+ */
 export function jsonLine(data: unknown): string {
   return printable(JSON.stringify(data))
 }
 
-/** A word that all shells read as it is. */
+/** Matches words that need no quoting in any shell. */
 const SHELL_SAFE_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/+=-]*$/u
 
-/** A name of others as one word of a command to copy, for POSIX shells and PowerShell. */
+/**
+ * Quotes an untrusted name as one argument of a command that the user may paste into a POSIX shell
+ * or PowerShell.
+ */
 export function shellQuote(name: string): string {
   const shown = printable(name)
   return SHELL_SAFE_WORD.test(shown) ? shown : `'${shown.replaceAll("'", String.raw`'\''`)}'`

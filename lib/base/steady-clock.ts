@@ -1,27 +1,37 @@
-/** Clocks of the system, in milliseconds. */
+/** The operating system's clocks. All of them return milliseconds. */
 interface SystemClocks {
-  /** Since the process started; on Linux it stands still while the machine is suspended, or its VM paused. */
+  /**
+   * Returns the time since the process started. On Linux, this clock stops while the machine is
+   * suspended or its VM is paused.
+   */
   monotonic(): number
   wall(): number
-  /** Since the machine started: it goes on during a suspension, and nobody sets it. */
+  /**
+   * Returns the time since boot. This clock keeps running while the machine is suspended, and
+   * cannot be set.
+   */
   uptime(): number
 }
 
 /**
- * A clock that goes on while the machine is suspended: an owner's right must have ended when a laptop's lid
- * opens again. A wall clock that was set is no suspension, so the time since the start of the machine
- * decides.
+ * A monotonic clock that also counts the time during which the machine is suspended, so that leases
+ * have expired when a laptop or VM resumes. A jump of the wall clock may be either a suspension or
+ * a clock adjustment, and the system uptime is used to tell them apart.
  */
 export class SteadyClock {
   private readonly clocks: SystemClocks
   private readonly startedMs: number
   private readonly resolutionMs: number
-  /** How long the machine has been suspended, but for times too short to be seen. */
+  /**
+   * Total time for which the machine has been suspended, excluding suspensions too short to detect.
+   */
   suspendedMs = 0
-  /** The wall clock minus the monotonic one, when that was last looked into. */
+  /**
+   * The difference between the wall clock and the monotonic clock when the uptime was last checked.
+   */
   private wallOffsetMs: number
 
-  /** `leastMs`: the shortest suspension that the time since the start of the machine can show. */
+  /** `resolutionMs` is the shortest suspension that can be detected from the system uptime. */
   constructor(clocks: SystemClocks, resolutionMs: number) {
     this.clocks = clocks
     this.resolutionMs = resolutionMs
@@ -33,7 +43,8 @@ export class SteadyClock {
     const { clocks } = this
     const monotonic = clocks.monotonic()
     const wallOffsetMs = clocks.wall() - monotonic
-    // Half of it may have been lost to a wall clock that was set back a little.
+    // Use half the resolution as the threshold, because a small backward adjustment of the wall
+    // clock can hide part of a suspension.
     if (Math.abs(wallOffsetMs - this.wallOffsetMs) > this.resolutionMs / 2) {
       const suspendedMs = clocks.uptime() - clocks.monotonic() - this.startedMs
       if (suspendedMs - this.suspendedMs > this.resolutionMs) this.suspendedMs = suspendedMs

@@ -1,9 +1,12 @@
 /**
- * UTF-8 without `TextEncoder`, which the pure layers do not have. Ids are written and compared in
- * place, without allocating.
+ * UTF-8 helpers for the layers that cannot use `TextEncoder` or `Buffer`. They write and compare
+ * strings in place, which avoids allocations.
  */
 
-/** Bytes that `text` takes, or −1 if it holds a lone surrogate, which has no UTF-8. */
+/**
+ * Returns the length of `text` in UTF-8 bytes, or −1 if it contains a lone surrogate, which cannot
+ * be encoded.
+ */
 export function utf8Length(text: string): number {
   let bytes = 0
   for (let i = 0; i < text.length; i++) {
@@ -19,7 +22,10 @@ export function utf8Length(text: string): number {
   return bytes
 }
 
-/** Writes well-formed `text` at `at`; returns the position after it. */
+/**
+ * Encodes well-formed `text` into `out` at offset `at`. Returns the offset after the last byte
+ * written.
+ */
 export function utf8Write(text: string, out: Uint8Array, at: number): number {
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i)
@@ -42,14 +48,14 @@ export function utf8Write(text: string, out: Uint8Array, at: number): number {
   return at
 }
 
-/** The bytes of well-formed `text`. */
+/** Encodes well-formed `text` into a new byte array. */
 export function utf8Bytes(text: string): Uint8Array {
   const bytes = new Uint8Array(utf8Length(text))
   utf8Write(text, bytes, 0)
   return bytes
 }
 
-/** Decodes bytes that `utf8Valid` has accepted. */
+/** Decodes UTF-8 bytes, which must already have been checked with `utf8Valid`. */
 export function utf8Read(bytes: Uint8Array, offset: number, length: number): string {
   const units: number[] = []
   const end = offset + length
@@ -65,7 +71,10 @@ export function utf8Read(bytes: Uint8Array, offset: number, length: number): str
   return String.fromCharCode(...units)
 }
 
-/** Well-formed by the Unicode standard: no overlong forms, no surrogates, at most U+10FFFF. */
+/**
+ * Returns true if the bytes are well-formed UTF-8, with no overlong encodings, surrogates or code
+ * points above U+10FFFF.
+ */
 export function utf8Valid(bytes: Uint8Array, offset: number, length: number): boolean {
   const end = offset + length
   for (let at = offset; at < end;) {
@@ -89,7 +98,10 @@ export function utf8Valid(bytes: Uint8Array, offset: number, length: number): bo
   return true
 }
 
-/** Whether the bytes are the UTF-8 of `text`; allocates only where `text` is not ASCII. */
+/**
+ * Returns true if the bytes are the UTF-8 encoding of `text`. It does not allocate if `text` is
+ * ASCII.
+ */
 export function utf8Equals(
   text: string,
   bytes: Uint8Array,
@@ -104,10 +116,16 @@ export function utf8Equals(
   return text.length === length
 }
 
-/** The smallest code point that needs 0, 1, 2 or 3 bytes after the lead byte. */
+/**
+ * The smallest code point that needs 0, 1, 2 or 3 continuation bytes, used to detect overlong
+ * encodings.
+ */
 const MIN_CODE_POINT = [0, 0x80, 0x800, 0x10000]
 
-/** How many bytes follow this lead byte; also 0 if it is not a valid one. */
+/**
+ * Returns the number of continuation bytes that follow a lead byte, or 0 if the byte is ASCII or
+ * invalid.
+ */
 function continuationBytes(lead: number): number {
   if (lead < 0xc2) return 0
   if (lead < 0xe0) return 1
@@ -120,7 +138,7 @@ function isSurrogatePair(text: string, at: number): boolean {
   return text.charCodeAt(at) < 0xdc00 && next >= 0xdc00 && next <= 0xdfff
 }
 
-/** Whether the `length` bytes at `offset` equal `known`. */
+/** Returns true if the `length` bytes at `offset` are equal to `known`. */
 export function sameBytes(
   known: Uint8Array,
   bytes: Uint8Array,
@@ -132,17 +150,20 @@ export function sameBytes(
   return true
 }
 
-/** Bytes of a file, as Node reads them. */
+/**
+ * The methods of Node's `Buffer` that `decodeTextFile` needs. This layer cannot import Node's
+ * types.
+ */
 interface FileBytes extends ArrayLike<number> {
   subarray(from: number, to: number): FileBytes
-  /** Swaps the bytes of each pair, in place. */
+  /** Swaps the byte order of each 16-bit unit in place. */
   swap16(): FileBytes
   toString(encoding: 'utf8' | 'utf16le'): string
 }
 
 /**
- * Text of a file as people save it: UTF-8 or UTF-16, with a byte-order mark or without. No text has a zero
- * among its first two bytes, except in UTF-16. Bytes that are neither become U+FFFD.
+ * Decodes a text file that is saved as UTF-8 or UTF-16, with or without a byte order mark. Without
+ * a mark, a zero in the first two bytes indicates UTF-16. Invalid bytes are replaced with U+FFFD.
  */
 export function decodeTextFile(bytes: FileBytes): string {
   const [first, second] = [bytes[0], bytes[1]]
@@ -152,13 +173,15 @@ export function decodeTextFile(bytes: FileBytes): string {
   const text = isBigEndian
     ? pairs.swap16().toString('utf16le')
     : bytes.toString(isLittleEndian ? 'utf16le' : 'utf8')
-  // Some editors end lines with a carriage return alone.
+  // Strip the byte order mark, and convert lone carriage returns, which some editors use as line
+  // endings.
   return text.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
 }
 
 /**
- * The mode of a file if others than its owner can read it: all users or, with `group`, those of its group,
- * too. Undefined: they cannot, or no mode tells. On Windows every file has 666, and its folder counts.
+ * Returns a file's permissions in octal if they grant access to all users or, when `group` is true,
+ * to the file's group. Returns undefined if the file is private. It always returns undefined on
+ * Windows, where every file reports mode 666 and access is controlled through the folder.
  */
 export function permissiveMode(
   { mode }: { readonly mode: number },

@@ -8,26 +8,35 @@ import type { StreamMessage } from './messages.js'
 import { PingInitiator, PingResponder } from './ping.js'
 import { SyncInitiator, SyncResponder } from './sync.js'
 
-/** Maximum of stream pings at a time. Further ones are not sent: relays probe the target as well. */
+/**
+ * Maximum number of concurrent TCP pings. Additional pings are skipped, which is safe because
+ * relays also probe the target.
+ */
 const MAX_PINGS = 8
-/** Members that may watch us at one time; further ones are turned away. */
+/**
+ * Maximum number of members that may keep a watch connection open to this member. Further watches
+ * are rejected.
+ */
 const MAX_WATCHERS = 64
 
-/** Collaborators of all conversations of a member. */
 interface ConversationDeps {
   readonly node: SwimNode
   readonly dialer: Dialer
-  /** Called before a sync merges a view with another founder and no common member, with its oldest id. */
+  /**
+   * Called just before this cluster merges with a separate cluster of the same name, with the
+   * peer's address and the id of the other cluster's oldest member.
+   */
   readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
 
 /**
- * The protocol's conversations with other members over streams, with a limit for each kind:
+ * Starts the TCP exchanges that the membership protocol needs, responds to incoming ones, and
+ * limits how many of each kind run concurrently.
  *
- *     Outbox.streamPing ──► ping   ┐
- *     Outbox.sync ────────► repair ├──► Dialler: opens a stream, drives the conversation
- *     members change ─────► watches┘
- *     a stream has come in, and its first message ──► answerer ──► its driver does the same
+ *    Outbox.streamPing ───► ping    ┐
+ *    Outbox.sync ─────────► repair  ├──► Dialer connects and runs the exchange
+ *    membership change ───► watches ┘
+ *    first message on an incoming connection ──► createResponder
  */
 export class ConversationManager {
   readonly watches: CrashWatches
@@ -43,7 +52,7 @@ export class ConversationManager {
     this.watches = new CrashWatches(deps.node, deps.dialer, protocol)
   }
 
-  /** Implements `Outbox.streamPing`: pings a member over a stream. */
+  /** Pings a member over TCP. This implements `Outbox.streamPing`. */
   ping(member: MemberIndex, sequence: number): void {
     this.pings = this.pings.filter(({ isDone: over }) => !over)
     if (this.pings.length === MAX_PINGS) return
@@ -56,7 +65,10 @@ export class ConversationManager {
     dialer.dial(table.endpoint(member), initiator, table.id(member))
   }
 
-  /** Implements `Outbox.sync`: repairs what differs between our view and a member's, one sync at a time. */
+  /**
+   * Starts an anti-entropy sync with a member, unless a sync is already running. This implements
+   * `Outbox.sync`.
+   */
   repair(member: MemberIndex): void {
     if (this.repairing?.isDone === false) return
     const { table } = this.deps.node
@@ -74,9 +86,10 @@ export class ConversationManager {
   }
 
   /**
-   * The conversation that answers a stream opened by another process, chosen by its first message. The
-   * caller then passes that message to it. Undefined: there is no answer to this message, it is meant
-   * for another member, or too many members watch us.
+   * Creates the handler for an incoming connection, based on its first message. The caller must
+   * then pass that message to the handler. Returns undefined if the message type is not handled
+   * here, if the message is addressed to another member, or if the limit on watch connections has
+   * been reached.
    */
   createResponder(first: StreamMessage, changeKeys: ChangeKeys): Conversation | undefined {
     const { node } = this.deps

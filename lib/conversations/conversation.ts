@@ -1,61 +1,66 @@
 import type { Endpoint, Evidence, SwimNode } from '../core/index.js'
 import type { StreamMessage } from './messages.js'
 
-/** Usual time-out for the other side's next message. */
+/** Default time to wait for the peer's next message. */
 export const MESSAGE_TIMEOUT_MS = 5_000
 
-/** Stream as a conversation uses it, at our end. */
+/** The local end of a TCP connection, as seen by a `Conversation`. */
 export interface Connection {
   send(message: StreamMessage): void
-  /** Ends the stream once everything sent so far has gone out. */
+  /** Closes the connection after all queued messages have been sent. */
   close(): void
-  /** Whether the other side's system has ended the stream in order: see `Stream.isFinished`. */
+  /** True if the peer closed the connection cleanly (FIN) instead of resetting it. */
   readonly isFinished?: boolean
 }
 
 /**
- * Side of an exchange of messages between two members over a stream. Pure: the driver of the stream
- * (a socket in production, a virtual one in the simulator) passes in time and messages.
+ * One side of a message exchange between two members over a TCP connection. A conversation does no
+ * I/O itself. The caller supplies the time and the messages, so the same code runs on real sockets
+ * and in the simulator.
  *
- *     opener                                     answerer
- *     begin: says something      ──────────►     receive: answers
- *     receive: says more, or     ◄──────────
- *     closes the line
+ *    initiator                                  responder
+ *    begin: sends a request     ──────────►     receive: responds
+ *    receive: sends another     ◄──────────
+ *    request, or closes
  */
 export interface Conversation {
-  /** Time-out for the next message. */
+  /** How long to wait for the next message. */
   readonly receiveTimeoutMs: number
   /**
-   * A message has arrived. Undefined: none came within `waitMs`, it was unreadable, or the stream has
-   * ended; the conversation is then over.
+   * Handles the next message. `message` is undefined if the wait timed out, the message was
+   * malformed, or the connection was closed. In those cases the conversation is over.
    */
   receive(now: number, message: StreamMessage | undefined, connection: Connection): void
 }
 
-/** The side that opens the stream. */
+/** The side of a conversation that opens the connection. */
 export interface Initiator extends Conversation {
-  /** Whether this is a ping: the engine uses its outcome as evidence about the target. */
+  /** True for a ping, whose outcome the failure detector uses as evidence about the target. */
   readonly isPing?: boolean
-  /** Time-out for the stream to open. */
+  /** How long to wait for the connection to be established. */
   readonly connectTimeoutMs: number
-  /** The stream is open. */
+  /** Called once the connection is established. */
   begin(now: number, connection: Connection): void
   /**
-   * The stream could not be opened; `evidence` is what the failure tells about the other host, if
-   * anything.
+   * Called if the connection could not be established. `evidence` indicates whether the peer's host
+   * refused the connection or did not respond, and is undefined if the failure reveals nothing
+   * about the peer.
    */
   failed(now: number, evidence: Evidence | undefined): void
 }
 
-/** Opens streams, and drives the conversations over them. */
+/** Opens outgoing connections and runs conversations on them. */
 export interface Dialer {
-  /** `member`: who is expected there, if that is known. */
+  /**
+   * Connects to `to` and runs the conversation. `member` is the id of the member expected at that
+   * address, if known.
+   */
   dial(to: Endpoint, initiator: Initiator, member?: string): void
 }
 
 /**
- * Whether a stream is meant for this member. It names its target, because another process may have
- * taken over the address.
+ * Returns true if `target` is this member's id. Requests name their target because a different
+ * process may have taken over the target's address.
  */
 export function isAddressedToUs({ table, self }: SwimNode, target: Uint8Array): boolean {
   return table.find(target, 0, target.length) === self

@@ -18,13 +18,13 @@ import {
 import type { StreamMessage } from './messages.js'
 
 /**
- * Keeps an idle stream open to a member. When the member's process is killed, its operating system ends
- * the stream, long before a probe would notice.
+ * Keeps an idle TCP connection open to a member. If the member's process is killed, its kernel
+ * closes the connection, which reveals the crash much sooner than a probe would.
  */
 class WatchInitiator implements Initiator {
   readonly connectTimeoutMs: number = MESSAGE_TIMEOUT_MS
   receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
-  /** Whether the member has accepted the watch. */
+  /** True while the connection is open and the member has accepted the watch. */
   open = false
   isDone = false
   private wanted = true
@@ -49,8 +49,8 @@ class WatchInitiator implements Initiator {
       this.receiveTimeoutMs = Infinity
       return
     }
-    // Only a stream that the other side has ended is evidence, not one that we closed, or that carried
-    // an unexpected message.
+    // Only a connection that the peer closed suggests a crash. Ignore connections that we closed
+    // ourselves or that delivered an unexpected message.
     const hasEnded = this.open && this.wanted && message === undefined
     const member = hasEnded ? findLiveMember(this.node, this.id) : NO_MEMBER
     if (member !== NO_MEMBER) this.node.streamReset(now, member, connection.isFinished)
@@ -62,7 +62,7 @@ class WatchInitiator implements Initiator {
     this.end()
   }
 
-  /** Stops watching: the member is no longer ours to watch. */
+  /** Closes the connection because this member no longer needs to be watched. */
   drop(): void {
     this.wanted = false
     this.end()
@@ -76,15 +76,15 @@ class WatchInitiator implements Initiator {
 }
 
 /**
- * The streams to the members that we watch: see `watchedBy`. One that has ended is opened again within a
- * protocol period.
+ * Detects crashed processes quickly by keeping idle TCP connections open to a few members, which
+ * `watchedBy` selects. A closed connection is reopened within one protocol period.
  */
 export class CrashWatches {
-  /** Watches by the member's id. */
+  /** The watch for each selected member, keyed by member id. */
   private readonly initiators = new Map<string, WatchInitiator>()
-  /** Time at which the members to watch are chosen anew; Infinity: they have not changed. */
+  /** When to reselect the members to watch, or Infinity if the membership has not changed. */
   private chooseAt = Infinity
-  /** Time at which streams that have ended are opened again. */
+  /** When to reopen closed connections. */
   private retryAt = Infinity
   private readonly node: SwimNode
   private readonly dialer: Dialer
@@ -96,21 +96,21 @@ export class CrashWatches {
     this.protocol = protocol
   }
 
-  /** Members that are watched now. */
+  /** The number of watch connections that are currently open. */
   get open(): number {
     return [...this.initiators.values()].filter(({ open }) => open).length
   }
 
   /**
-   * Call this when the members have changed: those to watch are then chosen anew within a gossip
-   * interval, since a new member may be killed at once.
+   * Must be called whenever the membership changes. The members to watch are reselected within one
+   * gossip interval, because even a member that has just joined can crash.
    */
   changed(now: number): void {
     const { watches, gossipIntervalMs } = this.protocol
     if (watches > 0) this.chooseAt = Math.min(this.chooseAt, now + gossipIntervalMs)
   }
 
-  /** Opens the streams that are due. Call it after each tick of the engine. */
+  /** Opens any connections that are due. Call this after each tick of the engine. */
   tick(now: number): void {
     if (this.node.state === LEFT) return this.stop()
     if (now < this.chooseAt && now < this.retryAt) return
@@ -148,10 +148,10 @@ export class CrashWatches {
   }
 }
 
-/** The other side: another member watches us, until one of the two processes ends. */
+/** Accepts another member's watch connection, and keeps it open until either process exits. */
 export class WatchResponder implements Conversation {
   readonly receiveTimeoutMs: number = Infinity
-  /** Called when the watch has ended. */
+  /** Called when the watch connection closes. */
   private readonly onClosed: () => void
 
   constructor(onClosed: () => void) {
@@ -165,7 +165,7 @@ export class WatchResponder implements Conversation {
   }
 }
 
-/** A live member's slot in the member table; `NO_MEMBER` if there is none. */
+/** Returns the index of the live member with the given id, or `NO_MEMBER` if there is none. */
 function findLiveMember({ table }: SwimNode, id: string): MemberIndex {
   const member = table.findId(id)
   return member !== NO_MEMBER && isLive(table.word(member)) ? member : NO_MEMBER

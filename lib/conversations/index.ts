@@ -1,4 +1,7 @@
-/** Exchanges of two members over streams; sockets, and the simulator, drive them. */
+/**
+ * The message exchanges between two members over TCP: syncs, pings, crash watches and key changes.
+ * They do no I/O themselves, so they run both on real sockets and in the simulator.
+ */
 export {
   MESSAGE_TIMEOUT_MS,
   type Conversation,

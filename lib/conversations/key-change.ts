@@ -9,16 +9,19 @@ import {
 } from './conversation.js'
 import type { KeyChange, StreamMessage } from './messages.js'
 
-/** The time that a rotation may take: it asks every member three times before it is answered. */
+/**
+ * Timeout for a key change. It is long because a rotation needs three rounds of requests to every
+ * member before it can respond.
+ */
 const ROTATION_TIMEOUT_MS = 120_000
 
 /**
- * An attacker who has recorded a stream can replay its first message, but no later one. So a stream
- * starts with this message, which does nothing, and the key change comes second.
+ * A no-op message that precedes every key change. An attacker who has recorded a connection can
+ * replay its first message but not later ones, so the actual key change is sent second.
  */
 const HELLO: KeyChange = { op: 'hello', key: NO_BYTES, id: '', force: false, target: NO_BYTES }
 
-/** Changes of keys that the asked member has all members do, itself included. */
+/** Operations that the receiving member applies to the whole cluster, including itself. */
 const CLUSTER_WIDE_OPS: ReadonlySet<string> = new Set([
   'rotate',
   'install-all',
@@ -26,11 +29,11 @@ const CLUSTER_WIDE_OPS: ReadonlySet<string> = new Set([
   'remove-all',
 ])
 
-/** Asks another member to change its keys. */
+/** Asks another member to change its encryption keys. */
 export class KeyChangeInitiator implements Initiator {
   readonly connectTimeoutMs: number
   readonly receiveTimeoutMs: number
-  /** Reason why the keys were not changed; empty once they were. */
+  /** The reason why the key change failed, or an empty string once it has succeeded. */
   refusal = 'it does not answer'
   private readonly change: KeyChange
   private greeted = false
@@ -62,12 +65,14 @@ export class KeyChangeInitiator implements Initiator {
 }
 
 /**
- * Carries out a key change requested by a holder of one of our keys. Calls `done` with the reason for a
- * refusal, or ''.
+ * Applies a key change requested by a peer that holds one of our encryption keys. It must call
+ * `done` with an empty string on success, or with the reason for rejecting the change.
  */
 export type ChangeKeys = (change: KeyChange, done: (refusal: string) => void) => void
 
-/** Answers a `KeyChangeOpener`: first its hello, then the change. */
+/**
+ * Handles a key change request, which consists of a hello message followed by the change itself.
+ */
 export class KeyChangeResponder implements Conversation {
   receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   private greeted = false
@@ -81,7 +86,8 @@ export class KeyChangeResponder implements Conversation {
 
   receive(_now: number, message: StreamMessage | undefined, connection: Connection): void {
     const request = message && 'keyChange' in message ? message.keyChange : undefined
-    // No message, one of another kind, or a third one: the conversation is over.
+    // Close the connection if it timed out, if the message has the wrong type, or if the change was
+    // already received.
     if (request === undefined || this.receiveTimeoutMs === ROTATION_TIMEOUT_MS)
       return connection.close()
     const end = (refusal: string): void => {

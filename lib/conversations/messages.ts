@@ -1,18 +1,19 @@
 import type { SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.js'
 
-// What is said over streams: the messages of proto/gyre.proto, as lib/wire encodes them.
+// These types describe the messages that members send over TCP. proto/gyre.proto documents their
+// fields, and lib/wire encodes them.
 
-/** A ping over a stream, for networks that lose datagrams. `target` is the member's id in UTF-8. */
+/**
+ * A ping sent over TCP, for networks that drop UDP packets. `target` is the receiver's id in UTF-8.
+ */
 export interface StreamPing extends ToldView {
   readonly sequence: number
   readonly target: Uint8Array
-  /**
-   * The id of the member that pings; members of the first release leave it out, and what is in `ToldView`.
-   */
+  /** The sender's id. The first release omits this field and the fields of `ToldView`. */
   readonly from?: Uint8Array
 }
 
-/** A message on a stream, as `StreamMessage` of proto/gyre.proto has it. */
+/** Any message that can be sent over a TCP connection. See `StreamMessage` in proto/gyre.proto. */
 export type StreamMessage =
   | { readonly offer: SyncOffer }
   | { readonly answer: SyncAnswer }
@@ -34,8 +35,8 @@ export type StreamMessage =
   | PathMessage
 
 /**
- * Messages that lead around a broken link, as proto/gyre.proto has it: relayed and reversed streams, and the
- * questions whether others reach us.
+ * The messages that work around a blocked link. They set up relayed and reverse connections, and
+ * check whether a member is reachable.
  */
 export type PathMessage =
   | { readonly relayOpen: RelayOpen }
@@ -46,87 +47,92 @@ export type PathMessage =
   | { readonly dialBack: DialBack }
   | { readonly dialedBack: DialedBack }
 
-/** `Reverse` of proto/gyre.proto. */
+/** Asks a member to connect to the sender, because the sender cannot connect to it. */
 export interface Reverse {
   readonly number: number
   readonly failed?: boolean
 }
 
-/** `RelayOpen` of proto/gyre.proto. */
+/** Asks a member to relay this connection to `target`. */
 export interface RelayOpen extends Standby {
   readonly target: Uint8Array
 }
 
-/** `Reversed` of proto/gyre.proto. */
+/** The first message on a connection that was opened in response to a `Reverse` request. */
 export interface Reversed {
   readonly from: Uint8Array
   readonly number: number
 }
 
-/** `Standby` of proto/gyre.proto. */
+/**
+ * Opens a standby connection, over which the receiver can later ask the sender to connect to it.
+ */
 export interface Standby {
   readonly label: number
   readonly from: Uint8Array
 }
 
-/** `DialedBack` of proto/gyre.proto. */
+/** The result of a `DialBack` request. `streams` is true if the TCP connection succeeded. */
 interface DialedBack {
   readonly streams: boolean
   readonly seconds?: number
 }
 
-/** `DialBack` of proto/gyre.proto. */
+/** Asks a member to check whether it can reach the sender. */
 export interface DialBack extends Standby {
   readonly number: number
-  /** For a process that is no member. */
+  /** The port to check. It is only set by a process that is not a member of the cluster. */
   readonly port?: number
 }
 
-/** Tells a member to change its keys: `KeyChange` of proto/gyre.proto. */
+/** Asks a member to change its encryption keys. */
 export interface KeyChange {
   readonly op: string
   readonly key: Uint8Array
   readonly id: string
   readonly force: boolean
-  /** The id of the member that is meant; empty: the one that is asked. */
+  /**
+   * The id of the member that should apply the change. If empty, the change applies to whichever
+   * member receives it.
+   */
   readonly target: Uint8Array
 }
 
-/** Makes a stream a channel: `ChannelOpen` of proto/gyre.proto. */
+/** Turns a connection into a channel, which multiplexes requests and responses. */
 export interface ChannelOpen {
   readonly label: number
   readonly from: Uint8Array
   readonly target: Uint8Array
 }
 
-/** `ChannelOpened` of proto/gyre.proto. */
+/** The response to `ChannelOpen`. */
 export interface ChannelOpened {
-  /** Empty if the channel is open. */
+  /** The reason for rejecting the channel, or an empty string if it was accepted. */
   readonly refusal: string
   readonly byTarget?: boolean
 }
 
-/** `Call` of proto/gyre.proto. */
+/** A request sent over a channel. */
 export interface Call {
   readonly id: number
   readonly kind: number
   readonly topic: string
   readonly body: Uint8Array
   readonly timeoutMs: number
-  /** Left out of what is sent: empty. */
+  /** The tracing context. If it is omitted, the receiver sees an empty string. */
   readonly trace?: string | undefined
 }
 
-/** `Reply` of proto/gyre.proto. */
+/** The response to the `Call` with the same `id`. */
 export interface Reply {
   readonly id: number
-  /** Empty, or the code of an error. */
+  /** An error code, or an empty string if the request succeeded. */
   readonly failure: string
   readonly reason: string
   readonly body: Uint8Array
 }
 
-/** Knowledge of the asked member about another one: `Told` of proto/gyre.proto. */
+/** A member's report of what it knows about another member, which `gyre explain` displays. */
 export interface Told {
   readonly id: string
   readonly state: string

@@ -9,12 +9,12 @@ import {
 } from './conversation.js'
 import type { StreamMessage, StreamPing } from './messages.js'
 
-/** Pings a member over a stream, since some networks lose datagrams but not streams. */
+/** Pings a member over TCP, because some networks drop UDP packets but allow TCP. */
 export class PingInitiator implements Initiator {
   readonly isPing: boolean = true
   readonly connectTimeoutMs: number
   readonly receiveTimeoutMs: number
-  /** Whether the ping has ended, answered or not. */
+  /** True once the ping has succeeded or failed. */
   isDone = false
   private readonly node: SwimNode
   private readonly ping: StreamPing
@@ -58,8 +58,8 @@ export class PingInitiator implements Initiator {
   }
 
   /**
-   * Tries once more: the system of a process that is being killed takes streams for a moment, and then ends
-   * them. It refuses the next one.
+   * Retries once. While a process is being killed, the kernel may still accept a connection and
+   * then close it. The retry is refused, which is the evidence we need.
    */
   private retry(): void {
     const { table } = this.node
@@ -75,7 +75,7 @@ export class PingInitiator implements Initiator {
   }
 }
 
-/** Answers a ping that names us. */
+/** Acknowledges a TCP ping that is addressed to this member. */
 export class PingResponder implements Conversation {
   readonly receiveTimeoutMs: number = 0
   private readonly node: SwimNode

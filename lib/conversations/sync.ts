@@ -18,41 +18,49 @@ import {
 } from './conversation.js'
 import type { StreamMessage } from './messages.js'
 
-/** Maximum of pages in one sync, about 1 MiB each; the rest comes with the next sync. */
+/**
+ * Maximum number of pages, of about 1 MiB each, in one sync. Any remaining records are transferred
+ * by the next sync.
+ */
 const MAX_PAGES = 256
 
 interface SyncOptions {
   readonly to: Endpoint
-  /** Whether we are no member yet, and want to be let in. */
+  /** True if this process is not yet a member and is using the sync to join. */
   readonly joining: boolean
   readonly connectTimeoutMs: number
   /**
-   * Set if the address is remembered rather than a seed, so that another cluster may have reused it.
-   * The sync continues only with one of these members, or with another peer of this cluster.
+   * The ids that are expected at `to`. Set this when the address was remembered rather than
+   * configured as a seed, because another cluster may have reused it. The sync then continues only
+   * if the peer has one of these ids or belongs to this cluster.
    */
   readonly expectedIds?: readonly string[] | undefined
-  /** Called before two clusters merge. */
+  /** Called just before this cluster merges with a separate cluster of the same name. */
   readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
 
 /**
- * Compares our view with another member's and repairs what differs, page by page. A process also joins
- * the cluster this way. For the three messages of each page see `Sync` in lib/core.
+ * Compares our membership list with another member's and exchanges the differences, one page at a
+ * time. A new process also joins the cluster this way. `AntiEntropy` in lib/core describes the
+ * three messages of each page.
  */
 export class SyncInitiator implements Initiator {
   readonly connectTimeoutMs: number
   readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
-  /** Whether it has ended, well or not. */
+  /** True once the sync has succeeded or failed. */
   isDone = false
-  /** Whether it has succeeded: with all pages, or the first `PAGES_MAX` of them. */
+  /** True once all pages have been exchanged, or the page limit has been reached. */
   hasSucceeded = false
-  /** Error of the side that refused the sync: `JOIN_REFUSED` or `CLOCK_SKEW`. */
+  /** A `JOIN_REFUSED` or `CLOCK_SKEW` error if either side rejected the sync. */
   refusal: GyreError | undefined
   private readonly node: SwimNode
   private readonly to: Endpoint
   private readonly joining: boolean
   private readonly onOtherCluster: SyncOptions['onOtherCluster']
-  /** Undefined for a seed, and once the peer has been verified. */
+  /**
+   * The ids that the peer may have. It is undefined if the peer is a seed or has already been
+   * verified.
+   */
   private expectedIds: readonly string[] | undefined
   private pages = 0
 
@@ -67,7 +75,8 @@ export class SyncInitiator implements Initiator {
 
   begin(_now: number, connection: Connection): void {
     const offer = this.node.syncOffer(this.joining)
-    // A stranger without a genesis would adopt ours, and then pass the next verification.
+    // Withhold our cluster id (`genesis`) until the peer is verified. Otherwise an unrelated
+    // process without a cluster id would adopt ours and pass the next verification.
     connection.send({ offer: this.expectedIds === undefined ? offer : { ...offer, genesis: 0 } })
   }
 
@@ -76,7 +85,8 @@ export class SyncInitiator implements Initiator {
     this.refusal = answer && this.refusalOf(now, answer)
     const { node } = this
     const isOver = answer === undefined || this.refusal !== undefined
-    // A seed may lead back to ourselves, by another address than we know.
+    // A seed address may turn out to be another address of this process, so check for our own
+    // record.
     if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
     const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
     this.expectedIds = undefined
@@ -85,7 +95,7 @@ export class SyncInitiator implements Initiator {
     connection.send({ close: node.syncClose(now, answer) })
     const isLast = !(answer.more || owesGenesis) || ++this.pages === MAX_PAGES
     if (!isLast) return this.begin(now, connection)
-    // A joiner announces itself only now, when it knows the other members.
+    // A joining process announces itself only after it has received the full membership list.
     if (!node.started) node.start(now)
     this.hasSucceeded = true
     this.end(connection)
@@ -95,17 +105,21 @@ export class SyncInitiator implements Initiator {
     this.isDone = true
   }
 
-  /** Whether a process of another cluster has answered at a remembered address. */
+  /** Returns true if a process from another cluster responded at a remembered address. */
   private isStranger({ from, genesis, records }: SyncAnswer): boolean {
     const { node, expectedIds, joining } = this
     if (expectedIds === undefined || expectedIds.includes(idOf(from))) return false
     if (genesis !== 0 && genesis === node.genesis) return false
-    // A restarted member is also recognised by the peers that remember its previous process.
+    // After a restart, we also trust any peer that still has a record of our previous process.
     const ownId = node.table.id(node.self)
     return !(joining && records.some((record) => idOf(record) === ownId))
   }
 
-  /** Founders also differ within one cluster, so a third member that both sides know rules out a merger. */
+  /**
+   * Reports when the peer belongs to a separate cluster. Different cluster ids (`genesis`) are not
+   * enough, because they can occur within one cluster, so the two sides must also have no third
+   * member in common.
+   */
   private detectOtherCluster({ from, genesis, records }: SyncAnswer): void {
     const { node } = this
     const { table, self } = node
@@ -157,7 +171,7 @@ function idOf({ id }: MemberRecord): string {
   return utf8Read(id, 0, id.length)
 }
 
-/** Answers the offers of a sync, each with a page. */
+/** Responds to each sync offer with one page of member records. */
 export class SyncResponder implements Conversation {
   readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   private readonly node: SwimNode

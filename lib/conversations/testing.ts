@@ -1,3 +1,3 @@
-/** The inner parts of conversations, for the simulator's planted bugs only. Not exported from the package. */
+/** Internal classes that the simulator patches to inject bugs. The package does not export them. */
 export { PingInitiator } from './ping.js'
 export { SyncResponder, SyncInitiator } from './sync.js'

@@ -1,4 +1,4 @@
-/** An entry of a member's state: `Fact` of proto/gyre.proto. */
+/** One versioned key-value entry of a member's shared state. See `Fact` in proto/gyre.proto. */
 export interface Fact {
   readonly key: string
   readonly version: number
@@ -6,22 +6,34 @@ export interface Fact {
   readonly deleted: boolean
 }
 
-/** Entries of one member that changed after `since`: `Facts` of proto/gyre.proto. */
+/**
+ * The entries of one member's shared state that changed between two versions. See `Facts` in
+ * proto/gyre.proto.
+ */
 export interface Facts {
   readonly owner: string
-  /** The incarnation with which the owner started. */
+  /** Identifies the owner's process instance by the incarnation with which it started. */
   readonly run: number
-  /** `facts` are the entries changed after this version; 0: all entries that exist. */
+  /**
+   * `facts` contains the changes after this version. A value of 0 means that `facts` is a full
+   * copy.
+   */
   readonly since: number
-  /** The owner's version that `facts` lead up to. Above `since` with no `facts`: ask for them. */
+  /**
+   * The owner's version after these changes. If it is greater than `since` but `facts` is empty,
+   * the changes are only being announced and the receiver must fetch them.
+   */
   readonly upto: number
   readonly facts: readonly Fact[]
 }
 
-/** Bytes that each entry counts towards `STATE_BYTES_MAX`, besides its key and value. */
+/** Fixed overhead, in bytes, that each entry counts towards the size limit of shared state. */
 const ENTRY_BYTES = 16
 
-/** Bytes that an entry counts towards `STATE_BYTES_MAX`. Each character of its key counts as 3. */
+/**
+ * Returns how many bytes an entry counts towards the size limit. Each character of the key counts
+ * as three bytes, which is the worst case in UTF-8.
+ */
 export function factBytes({ key, value }: Pick<Fact, 'key' | 'value'>): number {
   return 3 * key.length + value.length + ENTRY_BYTES
 }

@@ -2,19 +2,25 @@ import { assert } from '../base/error.js'
 import { hash32String } from '../base/hash.js'
 import { factBytes, type Fact, type Facts } from './facts.js'
 
-/** Deletions remembered per member. A copy too old to learn of a forgotten one is sent everything. */
+/**
+ * Maximum number of deleted keys remembered per member. A peer that has missed an older deletion
+ * receives a full copy instead of the changes.
+ */
 export const MAX_TOMBSTONES = 256
 
-/** The state of one member: our own, or a copy of another member's. */
+/**
+ * The shared state of one member. It holds either this member's own entries or a replica of another
+ * member's.
+ */
 export class SharedStateReplica {
   readonly owner: string
   run: number
-  /** The owner's version up to which this copy is complete. */
+  /** The version up to which this replica contains all of the owner's changes. */
   upto = 0
-  /** Bytes of entries that are not deleted. */
+  /** Total size of the entries that have not been deleted. */
   bytes = 0
   private readonly facts = new Map<string, Fact>()
-  /** Deletions up to this version may have been forgotten. */
+  /** Tombstones at or below this version may have been discarded. */
   private floor = 0
   private tombstones = 0
 
@@ -32,12 +38,13 @@ export class SharedStateReplica {
     for (const { key, value, deleted } of this.facts.values()) if (!deleted) yield [key, value]
   }
 
-  /** Stores the next version of an entry. */
+  /** Stores a newer version of an entry. */
   put(fact: Fact): void {
     const old = this.facts.get(fact.key)
     assert(fact.version > (old?.version ?? 0), 'a version above the one that is held', fact.version)
     if (old !== undefined) this.count(old, -1)
-    // The map keeps the order of versions, so that old tombstones come first.
+    // Delete and reinsert the key to keep the map in version order, so that the oldest tombstone is
+    // found first.
     this.facts.delete(fact.key)
     this.facts.set(fact.key, fact)
     this.count(fact, 1)
@@ -45,7 +52,7 @@ export class SharedStateReplica {
     if (this.tombstones > MAX_TOMBSTONES) this.dropTombstone()
   }
 
-  /** Removes all entries, and starts over for `run`. */
+  /** Removes all entries and resets the version. `run` identifies the owner's process instance. */
   clear(run: number = this.run): void {
     this.facts.clear()
     this.run = run
@@ -53,8 +60,8 @@ export class SharedStateReplica {
   }
 
   /**
-   * Merges received entries; their `since` must be at most our `upto`. Returns the changed keys with
-   * their old values.
+   * Merges received changes, and returns the previous value of each changed key. There must be no
+   * gap, so `since` must not exceed this replica's version.
    */
   merge({ since, upto, facts }: Facts): Map<string, Uint8Array | undefined> {
     const changed = new Map<string, Uint8Array | undefined>()
@@ -70,25 +77,30 @@ export class SharedStateReplica {
       this.put(fact)
     }
     this.upto = Math.max(this.upto, upto)
-    // A full copy does not tell which entries were deleted before.
+    // A full copy omits earlier deletions, so we cannot serve incremental changes from before this
+    // version.
     if (since === 0) this.floor = Math.max(this.floor, upto)
     return changed
   }
 
   /**
-   * The entries that changed after `version` of this run. All that exist if `version` is unknown, or a
-   * deletion since then may have been forgotten.
+   * Returns the entries that changed after `version`. Returns a full copy instead if that version
+   * is unknown, or if a later tombstone may have been discarded.
    */
   after(version: number): Facts {
     const since = version < this.floor || version > this.upto ? 0 : version
     const facts = [...this.facts.values()].filter((fact) => fact.version > since)
-    // Of deleted entries only the latest change goes along: without any fact it would be an announcement.
+    // A full copy omits tombstones, except when the latest change is a deletion. Without that
+    // tombstone the list could be empty, and the receiver would mistake it for an announcement.
     const wanted =
       since === 0 ? facts.filter(({ deleted, version: at }) => !deleted || at === this.upto) : facts
     return { owner: this.owner, run: this.run, since, upto: this.upto, facts: wanted }
   }
 
-  /** Hash of owner, run and version. `States.hash` sums them up, to compare many states at once. */
+  /**
+   * Hashes the owner, process instance and version. The store adds these hashes up to compare many
+   * replicas in one step.
+   */
   hash(seed: number): number {
     return hash32String(`${this.owner} ${this.run} ${this.upto}`, seed)
   }

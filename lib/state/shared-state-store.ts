@@ -3,13 +3,15 @@ import { utf8Length } from '../base/utf8.js'
 import { factBytes, type Facts } from './facts.js'
 import { MAX_TOMBSTONES, SharedStateReplica } from './shared-state-replica.js'
 
-/** Upper bound of one member's state in bytes, counted by `factBytes`. */
+/** Maximum size of one member's shared state in bytes, as measured by `factBytes`. */
 export const MAX_STATE_BYTES = 65_536
 const MAX_KEY_BYTES = 256
 
-/** A change of one entry of a member's state. `value` is undefined if the entry was deleted. */
+/**
+ * A change to one entry of a member's shared state. `value` is undefined if the entry was deleted.
+ */
 export interface StateChange {
-  /** The member's id. */
+  /** The id of the member that the entry belongs to. */
   readonly owner: string
   readonly key: string
   readonly value: Uint8Array | undefined
@@ -19,33 +21,34 @@ const NO_VALUE = new Uint8Array(0)
 const NOTHING = { run: 0, upto: 0 }
 
 /**
- * The states of all members, as this member knows them. Only the owner changes its state; versions tell
- * which of two copies is newer, and which entries a copy lacks.
+ * Holds this member's shared state and replicas of the other members' shared state. Each member
+ * writes only its own entries, so version numbers are enough to tell which replica is newer and
+ * which changes it lacks.
  */
 export class SharedStateStore {
   private readonly own: SharedStateReplica
   private readonly members = new Map<string, SharedStateReplica>()
 
-  /** `run`: the incarnation with which the member `id`, which is this one, has started. */
+  /** `id` is this member's id, and `run` is the incarnation with which this process started. */
   constructor(id: string, run: number) {
     this.own = new SharedStateReplica(id, run)
     this.members.set(id, this.own)
   }
 
-  /** A member's state; undefined if nothing is known of it. */
+  /** Returns a member's shared state, or undefined if none has been received. */
   of(owner: string): SharedStateReplica | undefined {
     return this.members.get(owner)
   }
 
-  /** Whether no member has set any entry yet, as far as we know. */
+  /** True if no known member has ever set an entry. */
   get empty(): boolean {
     for (const { upto } of this.members.values()) if (upto > 0) return false
     return true
   }
 
   /**
-   * Sets an entry of our own state. Returns false if it has that value already.
-   * @throws GyreError `BAD_OPTION`, `STATE_FULL`
+   * Sets one of this member's entries. Returns false if the entry already has that value.
+   * @throws GyreError `BAD_OPTION` or `STATE_FULL`
    */
   set(key: string, value: Uint8Array): boolean {
     checkKey(key)
@@ -62,7 +65,10 @@ export class SharedStateStore {
     return true
   }
 
-  /** Deletes an entry of our own; false if there is none. @throws GyreError `BAD_OPTION` */
+  /**
+   * Deletes one of this member's entries. Returns false if the entry does not exist.
+   * @throws GyreError `BAD_OPTION`
+   */
   delete(key: string): boolean {
     checkKey(key)
     if (this.own.get(key) === undefined) return false
@@ -71,9 +77,9 @@ export class SharedStateStore {
   }
 
   /**
-   * Compares what another member tells of our own state with it. If we have not said that, somebody has made
-   * it up, or it is of an earlier run whose clock was ahead. Returns whether ours must be told anew, as that
-   * of a later run.
+   * Checks a peer's copy of our own state. A version that we never wrote is either forged or left
+   * over from an earlier process whose clock was ahead. Returns true if we must republish our state
+   * under a higher run number.
    */
   supersedeForeignCopy({ run, upto }: Pick<Facts, 'run' | 'upto'>): boolean {
     const { own } = this
@@ -83,9 +89,11 @@ export class SharedStateStore {
   }
 
   /**
-   * Compares received facts with what we know. `old`: nothing new; `fits`: ready for `take`; `gap`:
-   * entries are missing in between, or were only announced, and must be asked for; `wrong`: their owner
-   * cannot have said that.
+   * Compares a received update with our replica, and returns one of these results:
+   * - `old` if the update contains nothing new.
+   * - `fits` if the update can be passed to `merge`.
+   * - `gap` if some changes are missing or were only announced, and must be fetched.
+   * - `wrong` if the update breaks a limit, so that its owner cannot have written it.
    */
   classify(update: Facts): 'old' | 'fits' | 'gap' | 'wrong' {
     const { owner, run, since, upto, facts } = update
@@ -98,14 +106,16 @@ export class SharedStateStore {
     return isWithinLimits(update, since === 0 ? undefined : held) ? 'fits' : 'wrong'
   }
 
-  /** Merges facts that `judge` found to fit. Returns what has changed. */
+  /**
+   * Applies an update that `classify` has accepted, and returns the entries whose values changed.
+   */
   merge(update: Facts): StateChange[] {
     const { owner, run } = update
     let held = this.members.get(owner)
     if (held === undefined) this.members.set(owner, (held = new SharedStateReplica(owner, run)))
     const renewed = held.run < run ? [...held.entries()] : []
     if (held.run < run) held.clear(run)
-    /** The values before, of all keys that may have another now. */
+    /** The previous value of every key that may have changed. */
     const before = new Map([...held.merge(update), ...renewed])
     return [...before.keys()]
       .map((key) => ({ owner, key, value: held.get(key) }))
@@ -116,25 +126,35 @@ export class SharedStateStore {
       })
   }
 
-  /** Drops the state of a member that the cluster has forgotten; never our own. */
+  /**
+   * Discards the shared state of a member that has been removed. This member's own state is never
+   * discarded.
+   */
   forget(owner: string): void {
     if (owner !== this.own.owner) this.members.delete(owner)
   }
 
-  /** The run and version up to which we know a member's state, as facts without entries. */
+  /**
+   * Returns the version that we hold of a member's shared state, in the form of an update without
+   * entries.
+   */
   known(owner: string): Facts {
     const { run, upto } = this.members.get(owner) ?? NOTHING
     return { owner, run, since: upto, upto, facts: [] }
   }
 
-  /** `known` of every member: sent with a request for the facts that we lack. */
+  /**
+   * Returns the version that we hold for every member. A peer uses this digest to work out which
+   * changes we lack.
+   */
   digest(): Facts[] {
     return [...this.members.keys()].map((owner) => this.known(owner))
   }
 
   /**
-   * The facts that the sender of `digest` lacks: about `bytesMax` bytes at most, but of at least one
-   * member. Members that the digest does not name are included only if `others` accepts them.
+   * Returns the changes that the sender of `digest` lacks. The result is limited to about
+   * `maxBytes`, but the first member's changes are always included. A member that is absent from
+   * the digest is included only if `others` returns true for its id.
    */
   missing(digest: readonly Facts[], others: (owner: string) => boolean, maxBytes: number): Facts[] {
     const theirs = new Map(digest.map((known) => [known.owner, known]))
@@ -156,7 +176,10 @@ export class SharedStateStore {
     return page
   }
 
-  /** A hash over the states of these members: equal hashes, equal states. */
+  /**
+   * Hashes the state versions of the given members, so that two peers can cheaply check whether
+   * they are in sync.
+   */
   hash(owners: Iterable<string>, seed: number): number {
     let sum = 0
     for (const owner of owners) {
@@ -168,8 +191,8 @@ export class SharedStateStore {
 }
 
 /**
- * Whether news keeps to what `StateStore.set` and `delete` allow the owner. `held`: our copy, if the news
- * adds to that.
+ * Returns true if an update respects the limits that `set` and `delete` enforce on its owner. For
+ * an incremental update, `held` is the replica that the update applies to.
  */
 function isWithinLimits(
   { since, upto, facts }: Facts,

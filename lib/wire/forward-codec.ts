@@ -4,32 +4,36 @@ import { gyre } from '#proto/gyre'
 import { bytesField, FieldReader, FieldWriter, TAG, varintBytes } from './protobuf-fields.js'
 import { safeDecode } from './safe-decode.js'
 
-/** A request on its way to the owner of its key: `Forwarded` of proto/gyre.proto. */
+/**
+ * A request that is being forwarded to the owner of its routing key. See `Forwarded` in
+ * proto/gyre.proto.
+ */
 export interface Forwarded {
   readonly key: RingKey
   readonly body: Uint8Array
-  /** The owner is suspect: a replica may answer. */
+  /** True if the owner is suspected of having failed, in which case a replica may respond. */
   readonly hedged: boolean
-  /** The runs out of which it was made, outermost first. */
+  /** The ids of the handler calls from which this request was made, outermost first. */
   readonly runs?: readonly string[]
 }
 
-/** Maximum of runs that a request names, and the longest name of one. */
+/** Maximum number of enclosing handler calls that a forwarded request may list. */
 export const MAX_RUNS = 8
 const MAX_RUN_CHARS = 32
 
 /**
- * Outcome of a forwarded request: `ForwardReply` of proto/gyre.proto. While slots move, asking the wrong
- * member is normal. So a refusal is an answer of its own kind, which names the member to ask next: it cannot
- * be mistaken for the bytes of the application's answer, or for an error of its handler.
- * A hash of the whole ring in each request, as in ringpop, would have members refuse requests that they can
- * answer, only because they disagree about other slots.
+ * The response to a forwarded request. See `ForwardReply` in proto/gyre.proto.
+ *
+ * Reaching the wrong member is normal while slots are moving, so a redirect has its own variant and
+ * cannot be confused with the application's response or with a handler error. We do not send a hash
+ * of the whole ring, as ringpop does, because members would then reject requests whenever they
+ * disagreed about unrelated slots.
  */
 export type ForwardReply =
   | { readonly handled: Uint8Array }
   /**
-   * Id of the member to ask instead, as the request was not handled; '' if the refusing member knows
-   * none.
+   * The request was not handled. The value is the id of the member to try instead, or an empty
+   * string if the responder does not know the owner.
    */
   | { readonly refused: string }
 
@@ -52,7 +56,9 @@ export function encodeForwarded({ key, body, hedged, runs = [] }: Forwarded): Ui
   return gyre.Forwarded.encode(request).finish()
 }
 
-/** Undefined for an invalid request, also if its key is not a valid `RingKey`. */
+/**
+ * Decodes a forwarded request. Returns undefined if it is malformed or its routing key is invalid.
+ */
 export function decodeForwarded(bytes: Uint8Array): Forwarded | undefined {
   const fields = new FieldReader(bytes)
   const key = fields.text(TAG.forwardedText)
@@ -79,7 +85,7 @@ export function encodeForwardReply(reply: ForwardReply): Uint8Array {
   return fields.bytes
 }
 
-/** Undefined for an invalid reply. */
+/** Decodes the response to a forwarded request. Returns undefined if it is malformed. */
 export function decodeForwardReply(bytes: Uint8Array): ForwardReply | undefined {
   const fields = new FieldReader(bytes)
   const handled = fields.raw(TAG.handled)

@@ -3,17 +3,23 @@ import { gyre } from '#proto/gyre'
 import { safeDecode } from './safe-decode.js'
 import { decodeUserPacket } from './user-packet-codec.js'
 
-/** Contents of a datagram, for people. */
+/** A human-readable summary of a datagram, for debugging. */
 export interface PacketDigest {
-  /** `gossip` has nothing but news; `broken`: it cannot be read. */
+  /**
+   * The packet type. A `gossip` packet carries only membership updates, and a `broken` packet could
+   * not be decoded.
+   */
   readonly kind: 'ping' | 'ack' | 'ping-req' | 'nack' | 'message' | 'gossip' | 'broken'
-  /** The id of the member that a ping or ping-req is about. */
+  /** The id of the member being probed, if the packet is a ping or a ping-req. */
   readonly target?: string
-  /** Sequence number of a ping, and of all that answers it. */
+  /** The sequence number that matches a ping with its ack or nack. */
   readonly sequence?: number
-  /** The subject of a message: a topic, `broadcasts`, `state`, or a ring with the kind of its message. */
+  /**
+   * For an application message, what it concerns: a topic, `broadcasts`, `state`, or a ring name
+   * and message type.
+   */
   readonly about?: string
-  /** News of members that it carries. */
+  /** The membership updates that are piggybacked on the packet. */
   readonly news: readonly {
     readonly member: string
     readonly state: StateName
@@ -21,7 +27,7 @@ export interface PacketDigest {
   }[]
 }
 
-/** Reads a datagram of the membership protocol, as it was before it was encrypted. */
+/** Summarises an unencrypted datagram of the membership protocol. */
 export function digestOf(bytes: Uint8Array): PacketDigest {
   const packet = safeDecode(bytes, gyre.Packet.decode)
   if (packet === undefined) return { kind: 'broken', news: [] }
@@ -49,7 +55,7 @@ function aboutOf(message: Uint8Array): string {
   if (packet === undefined) return 'nothing that can be read'
   const { datagram, broadcasts, facts, ring } = packet
   if (datagram.topic !== '') return `topic ${datagram.topic}`
-  // On the wire the name of a ring ends with a hash of its options.
+  // Strip the hash of the ring's options, which is appended to the ring's name on the wire.
   if (ring !== undefined)
     return `ring ${ring.name.replace(/#[0-9a-f]{8}$/, '')}: ${ring.message.kind}`
   return broadcasts.length > 0 ? 'broadcasts' : facts.length > 0 ? 'state' : 'hashes of state'

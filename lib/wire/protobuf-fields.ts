@@ -1,9 +1,10 @@
 import { utf8Write } from '../base/utf8.js'
 
-// The generated code takes any message. Most are calls and replies of the same few fields: these are read and
-// written here, in a fraction of the time, and byte by byte the same (test/base/wire.test.ts).
+// Most traffic consists of requests and responses with the same few fields. These helpers encode
+// and decode those messages much faster than the generated protobuf code, and produce identical
+// bytes (see test/base/wire.test.ts).
 
-/** Tags, that is field number << 3 | wire type, of proto/gyre.proto. */
+/** Protobuf tags from proto/gyre.proto, each computed as `field number << 3 | wire type`. */
 export const TAG = {
   call: 98,
   reply: 106,
@@ -16,22 +17,28 @@ export const TAG = {
   handled: 10,
 } as const
 
-/** Bytes of a number below 2³² in groups of 7 bits, the lowest first. */
+/** Returns the encoded size of an unsigned 32-bit varint. */
 export function varintBytes(value: number): number {
   return value < 128 ? 1 : Math.ceil((32 - Math.clz32(value)) / 7)
 }
 
-/** Bytes of a field with a number; 0: it is left out. */
+/**
+ * Returns the encoded size of a numeric field including its tag, or 0 for the value 0, which
+ * protobuf omits.
+ */
 export function numberField(value: number): number {
   return value === 0 ? 0 : 1 + varintBytes(value)
 }
 
-/** Bytes of a field with `length` bytes; 0: it is left out. */
+/**
+ * Returns the encoded size of a length-delimited field including its tag, or 0 for an empty field,
+ * which protobuf omits.
+ */
 export function bytesField(length: number): number {
   return length === 0 ? 0 : 1 + varintBytes(length) + length
 }
 
-/** Writes fields into memory of the right length. */
+/** Writes protobuf fields into a buffer whose exact size is known in advance. */
 export class FieldWriter {
   readonly bytes: Uint8Array
   private at = 0
@@ -40,12 +47,15 @@ export class FieldWriter {
     this.bytes = Buffer.allocUnsafe(length)
   }
 
-  /** Leaves 0 out. */
+  /** Writes a numeric field, unless it has the default value 0. */
   number(tag: number, value: number): void {
     if (value !== 0) this.head(tag, value)
   }
 
-  /** Writes a tag and a number, also 0: as a rule the length of what follows. */
+  /**
+   * Writes a tag followed by a varint, even if the value is 0. The value is usually the length of
+   * the data that follows.
+   */
   head(tag: number, value: number): void {
     const { bytes } = this
     bytes[this.at++] = tag
@@ -69,8 +79,9 @@ export class FieldWriter {
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * Reads fields in the order in which members write them. One that is not there has its default, as in proto3;
- * what cannot be read so is left over.
+ * Reads protobuf fields in the order in which gyre writes them. A missing field has its proto3
+ * default. Any other input is left unread, so the caller must check `isDone` and otherwise fall
+ * back to the generated decoder.
  */
 export class FieldReader {
   private readonly bytes: Uint8Array
@@ -93,7 +104,7 @@ export class FieldReader {
     if (bytes[this.at] !== tag) return 0
     let value = 0
     let at = this.at + 1
-    // Longer numbers are left to the generated code.
+    // Read at most four bytes. Longer varints are left to the generated decoder.
     for (let shift = 0; shift < 28; shift += 7) {
       const byte = bytes[at++]
       value |= (byte & 127) << shift
@@ -114,7 +125,10 @@ export class FieldReader {
     return this.bytes.subarray(this.at - length, this.at)
   }
 
-  /** Text in ASCII; undefined: there is none, or other text. */
+  /**
+   * Reads an ASCII string. Returns undefined, without consuming any input, if the field is missing
+   * or not ASCII.
+   */
   text(tag: number): string | undefined {
     const from = this.at
     const value = this.raw(tag)

@@ -7,13 +7,16 @@ import {
 } from '../ownership/index.js'
 import type { gyre } from '#proto/gyre'
 
-/** A message of one ring, as `RingPacket` of proto/gyre.proto has it. */
+/**
+ * An ownership message and the name of the ring that it belongs to. See `RingPacket` in
+ * proto/gyre.proto.
+ */
 export interface RingPacket {
   readonly name: string
   readonly message: RingMessage
 }
 
-/** Stands for `Infinity` on the wire: the giver's right does not end. */
+/** The wire encoding of `Infinity`, which is used when the previous owner's lease never expires. */
 const FOREVER = 0xffffffff
 const MAX_SLOTS = 65_536
 
@@ -22,7 +25,7 @@ interface WireTerm {
   readonly termLow: number
 }
 
-/** A decoded packet: fields that were left out have their default values. */
+/** A ring packet as the generated decoder returns it, with default values for omitted fields. */
 interface WireRingPacket {
   readonly name: string
   readonly claims?: { readonly claims: (WireTerm & { holder: Uint8Array; slots: number[] })[] }
@@ -83,8 +86,8 @@ interface WireBallot {
 }
 
 /**
- * Returns a packet as the generated code takes it; declared without its types, which old compilers do
- * not find.
+ * Converts a ring packet to the shape that the generated encoder expects. The return type is
+ * `object` because older TypeScript versions cannot resolve the generated types.
  */
 export function toWireRing({ name, message }: RingPacket): object {
   switch (message.kind) {
@@ -139,7 +142,10 @@ export function toWireRing({ name, message }: RingPacket): object {
   }
 }
 
-/** Undefined if it holds no known message, or a slot beyond the 65,536 that a ring may have. */
+/**
+ * Converts a decoded ring packet. Returns undefined if the message type is unknown, or if a slot
+ * number exceeds the maximum ring size.
+ */
 export function fromWireRing(wire: object): RingPacket | undefined {
   const packet = wire as WireRingPacket
   const message = messageOf(packet)

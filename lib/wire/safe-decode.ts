@@ -1,6 +1,7 @@
 /**
- * Runs a decoder on bytes from a peer; undefined if they are malformed, or made to be slow to decode.
- * `nested`: whether the message's fields are messages, not bytes of users.
+ * Decodes untrusted bytes. Returns undefined if they are malformed or crafted to make decoding
+ * slow. Pass false for `nested` if the message's fields contain opaque application data rather than
+ * nested messages.
  */
 export function safeDecode<T>(
   bytes: Uint8Array,
@@ -15,21 +16,26 @@ export function safeDecode<T>(
   }
 }
 
-/** Parts that a message may always have; beyond that, one for each `BYTES_EACH` bytes. */
+/**
+ * Number of fields that any message may contain. Larger messages get one more field for every
+ * `BYTES_PER_FIELD` bytes.
+ */
 const BASE_FIELD_ALLOWANCE = 1_000
 const BYTES_PER_FIELD = 6
-/** Parts that a number counts as. */
+/**
+ * How much a numeric field counts towards the field limit, relative to a length-delimited field.
+ */
 const NUMERIC_FIELD_WEIGHT = 0.25
 
 /**
- * Whether a protobuf message has far more parts than one that a member would send. Empty parts take two bytes
- * each, and become objects when they are decoded: 16 MiB of them would stop the process for seconds. Counts
- * the fields of the message; if it is `nested`, also those of the messages in it.
+ * Returns true if a protobuf message has far more fields than a legitimate message of its size. An
+ * empty field takes only two bytes but is decoded into an object, so 16 MiB of them would block the
+ * process for seconds. If `nested` is true, the fields of directly nested messages are counted too.
  */
 function hasTooManyFields(bytes: Uint8Array, nested: boolean): boolean {
   const most = BASE_FIELD_ALLOWANCE + bytes.length / BYTES_PER_FIELD
   let fields = 0
-  // Each level is read where it stands: [from, to) of the fields inside the outer ones.
+  // Counts the fields in the byte range [from, to) without decoding or copying them.
   const walk = (from: number, to: number, isOuter: boolean): void => {
     let at = from
     const varint = (): number => {
@@ -43,7 +49,8 @@ function hasTooManyFields(bytes: Uint8Array, nested: boolean): boolean {
     }
     while (at < to && fields <= most) {
       const type = varint() & 7
-      // Numbers become no objects: the message for which that counts has many of them.
+      // Numeric fields count for less, because they allocate no objects and some legitimate
+      // messages have many.
       fields += type === 2 ? 1 : NUMERIC_FIELD_WEIGHT
       if (type === 0) varint()
       else if (type === 1) at += 8

@@ -1,7 +1,8 @@
 import { gyre } from '#proto/gyre'
 import { safeDecode } from './safe-decode.js'
 
-// The messages that transfer the state of a slot. proto/gyre.proto describes their fields.
+// These messages transfer the state of a slot to its new owner. proto/gyre.proto describes their
+// fields.
 
 export interface SlotState {
   readonly slot: number

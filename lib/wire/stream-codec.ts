@@ -18,7 +18,7 @@ export function encodeStream(message: StreamMessage): Uint8Array {
   return gyre.StreamMessage.encode(message as gyre.StreamMessage.$Properties).finish()
 }
 
-/** Undefined for an invalid message, also if a required field is missing. */
+/** Decodes a TCP message. Returns undefined if it is malformed or lacks a required field. */
 export function decodeStream(bytes: Uint8Array): StreamMessage | undefined {
   const quick = decodeCallOrReply(bytes)
   if (quick !== undefined) return quick
@@ -27,7 +27,7 @@ export function decodeStream(bytes: Uint8Array): StreamMessage | undefined {
   const { offer, answer, body } = message
   if (offer && !offer.from) return undefined
   if (answer && !isValidAnswer(answer)) return undefined
-  // `body` is undefined if only a later version knows the message.
+  // `body` is undefined if the message type was added in a later release.
   return body && ({ [body]: message[body] } as unknown as StreamMessage)
 }
 
@@ -35,7 +35,9 @@ function isValidAnswer(answer: gyre.SyncAnswer.$Properties): boolean {
   return Boolean(answer.from) && (answer.refusal !== '' || answer.differing?.length === 32)
 }
 
-/** Undefined: the generated code must write it. */
+/**
+ * Encodes a typical request on the fast path. Returns undefined if the generated encoder is needed.
+ */
 function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Array | undefined {
   const topicBytes = utf8Length(topic)
   if (trace || topicBytes <= 0) return undefined
@@ -51,7 +53,10 @@ function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Arr
   return fields.bytes
 }
 
-/** Undefined: the generated code must write it. */
+/**
+ * Encodes a successful response on the fast path. Returns undefined if the generated encoder is
+ * needed.
+ */
 function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
   if (failure !== '') return undefined
   const length = numberField(id) + bytesField(body.length)
@@ -62,7 +67,10 @@ function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
   return fields.bytes
 }
 
-/** Undefined: the generated code must read it. */
+/**
+ * Decodes a typical request or response on the fast path. Returns undefined if the generated
+ * decoder is needed.
+ */
 function decodeCallOrReply(bytes: Uint8Array): StreamMessage | undefined {
   const [tag] = bytes
   if (tag !== TAG.call && tag !== TAG.reply) return undefined

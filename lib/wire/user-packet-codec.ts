@@ -4,18 +4,21 @@ import { gyre } from '#proto/gyre'
 import { fromWireRing, toWireRing, type RingPacket } from './ring-packet-codec.js'
 import { safeDecode } from './safe-decode.js'
 
-/** `Broadcast` of proto/gyre.proto. */
+/** An application message addressed to all members. See `Broadcast` in proto/gyre.proto. */
 export interface Broadcast {
   readonly origin: string
   readonly run: number
   readonly sequence: number
-  /** 0 if left out. */
+  /**
+   * For an ordered broadcast, the sequence number of the broadcast that must be delivered first. It
+   * defaults to 0.
+   */
   readonly after?: number
   readonly topic: string
   readonly body: Uint8Array
 }
 
-/** `UserPacket` of proto/gyre.proto. */
+/** The application payload of a datagram. See `UserPacket` in proto/gyre.proto. */
 export interface UserPacket {
   readonly datagram?: { readonly topic: string; readonly body: Uint8Array }
   readonly broadcasts?: readonly Broadcast[]
@@ -23,15 +26,18 @@ export interface UserPacket {
   readonly stateLow?: number
   readonly stateHigh?: number
   readonly ring?: RingPacket
-  /** Asks the receiver to open a stream to the sender: `Reverse` of proto/gyre.proto. */
+  /** Asks the receiver to open a TCP connection to the sender. */
   readonly reverse?: Reverse
 }
 
-/** A decoded packet: fields that were left out have their default values, except `ring` and `reverse`. */
+/**
+ * A decoded `UserPacket`. Omitted fields have their default values, except `ring` and `reverse`,
+ * which stay undefined.
+ */
 export type ReceivedPacket = Required<Omit<UserPacket, 'ring' | 'reverse'>> &
   Pick<UserPacket, 'ring' | 'reverse'>
 
-/** `FactsPage` of proto/gyre.proto. */
+/** A batch of shared state updates. See `FactsPage` in proto/gyre.proto. */
 export interface FactsPage {
   readonly facts: readonly Facts[]
   readonly all: boolean
@@ -39,7 +45,7 @@ export interface FactsPage {
 
 const MAX_TOPIC_BYTES = 128
 
-/** Whether a text can be the name of a topic: 1…128 bytes. */
+/** Returns true if the value is a valid topic name, which is a string of 1 to 128 bytes. */
 export function isValidTopic(topic: unknown): topic is string {
   if (typeof topic !== 'string' || topic.length === 0) return false
   return Buffer.byteLength(topic) <= MAX_TOPIC_BYTES
@@ -59,7 +65,7 @@ export function encodeUserPacket(packet: UserPacket): Uint8Array {
   }).finish()
 }
 
-/** Undefined for an invalid user packet. */
+/** Decodes the application payload of a datagram. Returns undefined if it is malformed. */
 export function decodeUserPacket(bytes: Uint8Array): ReceivedPacket | undefined {
   const packet = safeDecode(bytes, gyre.UserPacket.decode)
   if (!packet?.facts.every((one) => hasValidVersions(one as WireFacts))) return undefined
@@ -75,7 +81,7 @@ export function decodeUserPacket(bytes: Uint8Array): ReceivedPacket | undefined 
   }
 }
 
-/** A packet on its way over a stream: `Posted` of proto/gyre.proto. */
+/** A datagram payload that is sent over TCP instead of UDP. See `Posted` in proto/gyre.proto. */
 export interface Posted {
   readonly packet: Uint8Array
   readonly receiverIncarnation: number
@@ -85,7 +91,7 @@ export function encodePosted(posted: Posted): Uint8Array {
   return gyre.Posted.encode(posted).finish()
 }
 
-/** Undefined for an invalid one. */
+/** Decodes a `Posted` message. Returns undefined if it is malformed. */
 export function decodePosted(bytes: Uint8Array): Posted | undefined {
   return safeDecode(bytes, gyre.Posted.decode, false) as Posted | undefined
 }
@@ -99,15 +105,24 @@ export function decodeBroadcasts(bytes: Uint8Array): Broadcast[] {
   return broadcasts.map((one) => fromWireBroadcast(one as WireBroadcast))
 }
 
-/** Broadcasts on their way down a tree, with the members that are to get them from the receiver. */
+/**
+ * Broadcasts that are passed down the broadcast tree, and the set of members to which the receiver
+ * must forward them.
+ */
 export interface Branch {
   readonly broadcasts: readonly Broadcast[]
-  /** The lowest and the highest hash of an id; of no member if the first is greater. */
+  /**
+   * The members to forward to, as a range of id hashes. The range is empty if `low` is greater than
+   * `high`.
+   */
   readonly part: readonly [low: number, high: number]
   readonly budgetMs: number
 }
 
-/** `encoded`: what `encodeBroadcasts` has made of the broadcasts; `part`: undefined for no member. */
+/**
+ * Appends a forwarding range to the output of `encodeBroadcasts`. Pass undefined for `part` if the
+ * receiver should not forward the broadcasts.
+ */
 export function encodeBranch(
   encoded: Uint8Array,
   part: Branch['part'] | undefined,
@@ -115,7 +130,8 @@ export function encodeBranch(
 ): Uint8Array {
   if (part === undefined) return encoded
   const [low, high] = part
-  // Two messages of one kind, one after the other, are read as one.
+  // Protobuf merges concatenated messages of the same type, so the broadcasts need not be encoded
+  // again.
   const branch = gyre.Broadcasts.encode({ low, high, budgetMs: Math.ceil(budgetMs) }).finish()
   return Buffer.concat([encoded, branch])
 }
@@ -140,13 +156,13 @@ export function decodeFactsPage(bytes: Uint8Array): FactsPage {
   return { facts: own, all }
 }
 
-/** The most bytes that a broadcast takes in a packet. */
+/** Returns an upper bound on the encoded size of a broadcast. */
 export function broadcastBytes({ origin, topic, body, after }: Broadcast): number {
   const frame = after ? FRAME_BYTES + AFTER_BYTES : FRAME_BYTES
   return Buffer.byteLength(origin) + Buffer.byteLength(topic) + body.length + frame
 }
 
-/** Tags, lengths and numbers of a broadcast, at their longest. */
+/** Maximum size of the tags, length prefixes and numeric fields of an encoded broadcast. */
 const FRAME_BYTES = 28
 const AFTER_BYTES = 6
 const NO_DATAGRAM = { topic: '', body: new Uint8Array(0) }
@@ -154,7 +170,7 @@ const NO_PART = [1, 0] as const
 const NO_BRANCH = { broadcasts: [], low: 0, high: 0, budgetMs: 0 }
 const NOTHING = { broadcasts: [], facts: [], all: false }
 
-/** A decoded message: fields that were left out have their default values. */
+/** A broadcast as the generated decoder returns it, with default values for omitted fields. */
 type WireBroadcast = Omit<Broadcast, 'origin'> & { readonly origin: Uint8Array }
 type WireFacts = Omit<Facts, 'owner'> & { readonly owner: Uint8Array; readonly facts: Fact[] }
 
@@ -177,7 +193,10 @@ function toWireFacts({ owner, ...rest }: Facts): gyre.Facts.$Properties {
   return { owner: Buffer.from(owner), ...rest, facts: [...rest.facts] }
 }
 
-/** Versions of one member's entries rise from 1 to `upto`. */
+/**
+ * Returns true if `since` does not exceed `upto`, and every entry's version lies between 1 and
+ * `upto`.
+ */
 function hasValidVersions({ since, upto, facts }: WireFacts): boolean {
   return since <= upto && facts.every(({ version }) => version >= 1 && version <= upto)
 }
