@@ -1,14 +1,14 @@
 /**
- * Options that switch single mechanisms of the protocol, to measure what each is good for. In production
- * leave them as they are. Times in milliseconds. Part of `OPTIONS`.
+ * Options that tune or disable individual protocol mechanisms, so that experiments can measure
+ * their effect. Keep the defaults in production. Times are in milliseconds.
  */
 export const EXPERIMENTS = {
   /**
-   * Time-out of an answer through relays or over a stream; after that the member is suspected. Range
-   * 1…60,000; `probeTimeoutMs + relayBudgetMs` must be less than `periodMs`. Raising it: slower detection,
-   * fewer false suspicions when packets are lost.
-   * @default 100 (`lan`): with `probeTimeoutMs` half a period, so that the first suspicion comes after
-   *   1.5 periods on average (`gyre sim run swim-2002-latency`)
+   * How long to wait for an indirect ping or a TCP ping before suspecting the member, in
+   * milliseconds. Range 1…60,000. `probeTimeoutMs + relayBudgetMs` must be less than `periodMs`. A
+   * higher value slows failure detection, but causes fewer false suspicions when packets are lost.
+   * @default 100 (`lan`). Together with `probeTimeoutMs` this is half a period, so a failed member
+   * is first suspected after 1.5 periods on average (`gyre sim run swim-2002-latency`).
    * @category For experiments
    */
   relayBudgetMs: {
@@ -23,16 +23,17 @@ export const EXPERIMENTS = {
     },
   },
   /**
-   * How many relays are asked to ping a member that has not answered our own ping: k of SWIM §3.1.
-   * Range 0…16. Over datagrams alone, a probe wrongly suspects a healthy member with a probability of
-   * (1−q²)(1−q⁴)^k, where q = 1 − loss.
+   * Number of members that are asked to ping a member indirectly after a direct ping times out (k
+   * in SWIM §3.1). Range 0…16. Without TCP pings, a probe wrongly suspects a healthy member with
+   * probability (1−q²)(1−q⁴)^k, where q is the fraction of packets that arrive.
    * @default 3
    * @category For experiments
    */
   relays: { range: [0, 16], whole: true, defaults: { lan: 3, 'swim-2002': 1 } },
   /**
-   * Whether the time-out of direct pings adapts to the measured round trips: three times the longest
-   * recent one, but at least a third of `probeTimeoutMs` and at most all of it.
+   * Whether the timeout for direct pings adapts to measured round-trip times. The adaptive timeout
+   * is three times the longest recent round trip, and stays between a third of `probeTimeoutMs` and
+   * `probeTimeoutMs`.
    * @default true
    * @category For experiments
    */
@@ -41,12 +42,13 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * The order in which members are probed. `pairs`: among four members and more, while nobody is suspected,
-   * two meet in each period, each time others, and one of them pings. If its ping does not come in time, the
-   * other one pings. This halves the datagrams of an idle cluster if the clocks of its hosts differ by less
-   * than `gossipIntervalMs`; else it costs nothing. `round-robin`: each member pings one in each period, all
-   * of them in turn, in a new random order each pass. `random`: a random member each time, as in the first
-   * half of the SWIM paper.
+   * How the next member to probe is chosen. With `pairs`, members are paired up differently in each
+   * period and one ping tests both partners. If the expected ping does not arrive, the other
+   * partner sends its own. Pairing applies when there are at least four members and none is
+   * suspected. It halves the traffic of an idle cluster if the hosts' clocks differ by less than
+   * `gossipIntervalMs`, and does no harm otherwise. With `round-robin`, each member pings all
+   * others in turn, and shuffles the order after each pass. With `random`, each target is chosen at
+   * random, as in the basic SWIM protocol.
    * @default 'pairs'
    * @category For experiments
    */
@@ -60,15 +62,15 @@ export const EXPERIMENTS = {
     },
   },
   /**
-   * Whether a member that does not answer a direct ping is also pinged over a stream, at the same time
-   * as through the relays.
+   * Whether to ping a member over TCP, in parallel with the indirect pings, after a direct ping
+   * times out.
    * @default true
    * @category For experiments
    */
   streamPing: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
-   * Whether a relay confirms the accusation of a member that did not answer the relay's ping either.
-   * All confirmations then arrive about a gossip interval after the accusation, instead of some
+   * Whether a member that was asked for an indirect ping confirms the suspicion if its own ping
+   * also fails. Confirmations then arrive within about one gossip interval, rather than several
    * periods later.
    * @default true
    * @category For experiments
@@ -78,9 +80,9 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * Number of other members to which this one keeps a stream open: when such a process is killed, its stream
-   * ends at once. Each member is watched by the same number of others. Range 0…8; 0: no member is
-   * watched, and `evidenceMult` has no effect.
+   * Number of members to which each member keeps an idle TCP connection. The connection closes as
+   * soon as the watched process is killed, which reveals the crash immediately. Range 0…8. A value
+   * of 0 disables these connections, in which case `evidenceMult` has no effect.
    * @default 3
    * @category For experiments
    */
@@ -90,17 +92,18 @@ export const EXPERIMENTS = {
     defaults: { lan: 3, 'memberlist-lan': 0, 'swim-2002': 0, 'lifeguard-2018': 0 },
   },
   /**
-   * The highest value of local health (Lifeguard §IV.A), which counts signs that this process itself
-   * is slow. The period and the time-outs are multiplied by local health + 1. Range 0…8; 0: this
-   * process never assumes that it is slow.
+   * Upper limit of the local health score (Lifeguard §IV.A), which rises when this process appears
+   * to be slow. The probe period and timeouts are multiplied by the score plus one. Range 0…8. A
+   * value of 0 disables this adjustment.
    * @default 8
    * @category For experiments
    */
   healthMax: { range: [0, 8], whole: true, defaults: { lan: 8, 'swim-2002': 0 } },
   /**
-   * Local health from which on a member whose ticks or event loop are late marks its own record as
-   * `degraded`. It removes the mark once its health is back to 1, or once it has not been late for 20
-   * periods. A mark that returns within 240 periods is kept for at least 240 periods. Range 0…8; 0: never.
+   * The local health score at which a member with a lagging event loop marks itself as `degraded`.
+   * The mark is removed when the score falls to 1, or after 20 periods without lag. If the mark is
+   * set again within 240 periods, it stays for at least 240 periods. Range 0…8. A value of 0
+   * disables the mark.
    * @default 4
    * @category For experiments
    */
@@ -110,16 +113,16 @@ export const EXPERIMENTS = {
     defaults: { lan: 4, 'memberlist-lan': 0, 'swim-2002': 0, 'lifeguard-2018': 0 },
   },
   /**
-   * Maximum duration of a suspicion, as a multiple of the minimum: how long it lasts if no other
-   * member confirms it. Range 1…100. With fewer than `confirmations` + 2 live members, suspicions
-   * always last the minimum.
+   * Maximum suspicion timeout, as a multiple of the minimum. The maximum applies when no other
+   * member confirms the suspicion. Range 1…100. Clusters with fewer than `confirmations` + 2 live
+   * members always use the minimum.
    * @default 6
    * @category For experiments
    */
   suspicionMaxMult: { range: [1, 100], whole: false, defaults: { lan: 6, 'swim-2002': 1 } },
   /**
-   * How many independent confirmations shorten a suspicion to its minimum duration: K of Lifeguard
-   * §IV.B. Range 0…8.
+   * Number of independent confirmations that reduce the suspicion timeout to its minimum (K in
+   * Lifeguard §IV.B). Range 0…8.
    * @default 3
    * @category For experiments
    */
@@ -129,11 +132,12 @@ export const EXPERIMENTS = {
     defaults: { lan: 3, 'memberlist-lan': 2, 'swim-2002': 0 },
   },
   /**
-   * Minimum duration of a suspicion, in gossip intervals, once there is evidence that the process is gone: at
-   * least three members (in smaller clusters all others) get no answer, the target's host refuses their
-   * streams, and one of them had an open stream to the target that has ended. Among two members: three times
-   * as long. Range 0…100; 0: such evidence is ignored. Raising it: a killed process is declared faulty later,
-   * and a live one behind a broken middlebox has more time to refute.
+   * Suspicion timeout, in gossip intervals, when there is evidence that the process has exited.
+   * This requires that three members (or all others, in a smaller cluster) get no ack and have
+   * their TCP connections refused, and that one of them saw an open connection close. In a
+   * two-member cluster, the timeout is three times as long. Range 0…100. A value of 0 ignores such
+   * evidence. A higher value detects killed processes later, but gives a live member behind a
+   * faulty firewall or proxy more time to refute the suspicion.
    * @default 2
    * @category For experiments
    */
@@ -143,12 +147,12 @@ export const EXPERIMENTS = {
     defaults: { lan: 2, 'memberlist-lan': 0, 'swim-2002': 0, 'lifeguard-2018': 0 },
   },
   /**
-   * Minimum duration of a suspicion, in periods, once the target's whole host seems to be gone: at
-   * least three members (in smaller clusters all others, but never a single one) get no answer, and
-   * for every accuser the host neither accepted nor refused a stream. A process that is merely blocked is
-   * not affected, since its host still accepts streams: for it `suspicionMult` applies. Range 0…100;
-   * 0: the host is not taken into account. Raising it: a dead host is declared faulty later, and one
-   * that is paused or cut off for a moment has more time to come back.
+   * Suspicion timeout, in periods, when the member's whole host appears to be down. This requires
+   * that three members (or all others in a smaller cluster, but at least two) get no ack, and that
+   * the host has not responded to a TCP connection attempt from any accuser. A process that is only
+   * blocked is not affected, because its host still accepts connections, so `suspicionMult` applies
+   * instead. Range 0…100. A value of 0 disables this timeout. A higher value detects dead hosts
+   * later, but gives a briefly paused or partitioned host more time to recover.
    * @default 4.5 (`lan`)
    * @category For experiments
    */
@@ -165,10 +169,11 @@ export const EXPERIMENTS = {
     },
   },
   /**
-   * Whether a member that keeps being declared faulty and coming back is suspected for longer. When it
-   * has come back twice within ten minutes, the minimum duration of its suspicions is 4 times as long,
-   * and 8 times after the next return, until it has not been suspected for ten minutes. This keeps a
-   * bad link from changing the view again and again.
+   * Whether to lengthen the suspicion timeout of a member that is repeatedly declared faulty and
+   * then returns. After its second return within ten minutes, the minimum timeout is 4 times as
+   * long, and after the third it is 8 times as long. The timeout returns to normal after ten
+   * minutes without suspicion. This prevents an unreliable link from changing the membership over
+   * and over.
    * @default true
    * @category For experiments
    */
@@ -177,12 +182,13 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * Whether members tell a suspect what they have heard of it, and it answers each of them; and whether a
-   * member that others have declared faulty is asked first, if it is not known as a suspect here: it has
-   * a direct probe, the relays' budget and three gossip intervals to refute. So when a partition heals,
-   * members that never lost touch do not take over what the other side believed of them. `false`: such a
-   * verdict is believed at once, and only accusers tell a suspect.
-   * Also, a suspect is told once more, one round trip before its suspicion ends.
+   * Whether members give a suspect additional chances to refute. If enabled, members that learn of
+   * a suspicion notify the suspect directly, and notify it again one round trip before the
+   * suspicion expires. A report that a member is faulty is also treated as a short suspicion,
+   * unless the member was already suspected locally. The member then has `probeTimeoutMs +
+   * relayBudgetMs` plus three gossip intervals to refute. This prevents healthy members from being
+   * declared faulty on the word of the other side when a partition heals. If disabled, such reports
+   * are accepted immediately, and only accusers notify a suspect.
    * @default true
    * @category For experiments
    */
@@ -191,22 +197,23 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * Whether each packet to a suspected member starts with that suspicion, so that the member can
-   * refute it at once (Lifeguard §IV.C).
+   * Whether every packet to a suspected member includes the suspicion, so that the member can
+   * refute it immediately (the buddy system of Lifeguard §IV.C).
    * @default true
    * @category For experiments
    */
   buddy: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
-   * How many members each round of gossip goes to. Range 0…16; 0: rumours only travel with pings and
-   * their answers. Raising it: rumours spread faster, in ⌈log(n) / log(fanout + 1)⌉ hops, but cost
-   * more traffic.
+   * Number of members that receive each round of gossip. Range 0…16. With 0, updates are only
+   * piggybacked on pings and acks. An update reaches the cluster in about ⌈log(n) / log(fanout +
+   * 1)⌉ hops, so a higher value spreads it faster at the cost of more traffic.
    * @default 3
    * @category For experiments
    */
   fanout: { range: [0, 16], whole: true, defaults: { lan: 3, wan: 4, 'swim-2002': 0 } },
   /**
-   * Time between two rounds of gossip while there are rumours to send. Range 1…60,000.
+   * Interval between gossip rounds while there are updates to send, in milliseconds. Range
+   * 1…60,000.
    * @default 100 (`lan`)
    * @category For experiments
    */
@@ -216,8 +223,9 @@ export const EXPERIMENTS = {
     defaults: { lan: 100, local: 50, wan: 300, 'memberlist-lan': 200, 'lifeguard-2018': 200 },
   },
   /**
-   * Whether a new rumour is sent to `fanout` members as soon as it is heard, instead of at the next
-   * round. After four such rounds in a row, further ones are half a gossip interval apart.
+   * Whether a new update is forwarded to `fanout` members immediately, instead of waiting for the
+   * next gossip round. After a burst of four immediate rounds, further rounds are spaced half a
+   * gossip interval apart.
    * @default true
    * @category For experiments
    */
@@ -226,12 +234,13 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * How many times a member sends a rumour before it drops it. `ln`: ⌈min(3·ln(n+1), ln(n+1) + 10)⌉,
-   * and up to twice that when its own probes measure packet loss. `swim`: ⌈3·ln(n+1)⌉, as in SWIM
-   * §4.1. `memberlist`: 4·⌈log10(n+1)⌉, as in that library, which misses a member now and then. If the
-   * members send a rumour m times each on average, a fraction e⁻ᵐ of them never hears it (Demers et
-   * al., PODC 1987, §1.4). So with `ln` the chance that any member misses a rumour is below e⁻¹⁰ in
-   * clusters of 148 members and more, and below 1/n² in smaller ones.
+   * The formula for how many times each member retransmits an update in a cluster of n members.
+   * `ln` uses ⌈min(3·ln(n+1), ln(n+1) + 10)⌉, and up to twice as many when probes detect packet
+   * loss. `swim` uses ⌈3·ln(n+1)⌉, as in SWIM §4.1. `memberlist` uses 4·⌈log10(n+1)⌉, as that
+   * library does, and occasionally misses a member. With m transmissions per member, a fraction e⁻ᵐ
+   * of the members misses the update (Demers et al., PODC 1987, §1.4). With `ln`, the probability
+   * that any member misses it is therefore below e⁻¹⁰ in clusters of 148 or more members, and below
+   * 1/n² in smaller clusters.
    * @default 'ln'
    * @category For experiments
    */
@@ -245,10 +254,10 @@ export const EXPERIMENTS = {
     },
   },
   /**
-   * Choice of the members that a round of gossip goes to. `round-robin`: the next ones in a random order that
-   * each member keeps for itself, so that it does not send a rumour to the same member twice before all
-   * others have had it ("quasirandom rumor spreading", Doerr et al., SODA 2008). `random`: random
-   * members each time, as in memberlist.
+   * How the recipients of a gossip round are chosen. With `round-robin`, each member cycles through
+   * its own random ordering of the cluster, so it sends to every peer once before repeating any
+   * ("quasirandom rumor spreading", Doerr et al., SODA 2008). With `random`, the recipients are
+   * drawn at random for each round, as in memberlist.
    * @default 'round-robin'
    * @category For experiments
    */
@@ -257,15 +266,15 @@ export const EXPERIMENTS = {
     defaults: { lan: 'round-robin', 'memberlist-lan': 'random', 'lifeguard-2018': 'random' },
   },
   /**
-   * Whether two members whose views stay different compare and repair them with a sync. Without it, a
-   * member that missed a rumour is never corrected.
+   * Whether two members run an anti-entropy sync when their membership lists keep differing. If
+   * disabled, a member that misses an update is never corrected.
    * @default true
    * @category For experiments
    */
   sync: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
-   * Maximum number of faulty and left members that are remembered; the oldest are forgotten first.
-   * Range 1…1,048,576.
+   * Maximum number of failed or departed members to remember. The oldest are forgotten first. Range
+   * 1…1,048,576.
    * @default 65,536
    * @category For experiments
    */

@@ -8,12 +8,13 @@ import {
 } from '../../base/option-validation.js'
 import { EXPERIMENTS } from './experiment-options.js'
 
-/** Options of the protocol that an operator chooses. Times in milliseconds. Part of `OPTIONS`. */
+/** The protocol options that operators may need to tune. Times are in milliseconds. */
 export const OPERATION = {
   /**
-   * Length of a probe period. Each member is tested once per period, so a dead member gets its first ping
-   * after about half a period, whatever the size of the cluster. Range 10…60,000. Raising it: slower
-   * detection, less traffic (one datagram sent per period, two while anybody is suspected).
+   * Length of a probe period, in milliseconds. Each member is probed once per period, so a dead
+   * member is first pinged after about half a period, regardless of the cluster size. Range
+   * 10…60,000. A higher value slows failure detection but reduces traffic. Each member sends one
+   * datagram per period, or two while any member is suspected.
    * @default 500 (`lan`)
    */
   periodMs: {
@@ -29,8 +30,9 @@ export const OPERATION = {
     },
   },
   /**
-   * Time-out of a direct ping, after which relays are asked. Range 1…60,000. Raising
-   * it: slower detection, fewer unnecessary ping-reqs.
+   * How long to wait for the ack to a direct ping before asking other members to ping the target
+   * indirectly, in milliseconds. Range 1…60,000. A higher value slows failure detection but causes
+   * fewer unnecessary indirect pings.
    * @default 150 (`lan`)
    */
   probeTimeoutMs: {
@@ -46,10 +48,10 @@ export const OPERATION = {
     },
   },
   /**
-   * Sets the minimum duration of a suspicion: suspicionMult · max(1, log10 n) · periodMs, with n live
-   * members. Only `evidenceMult` and `unheardMult` can make a suspicion shorter. Range 0…100; 0: a
-   * member that does not answer is declared faulty at once. Raising it: slower detection, more time
-   * for a slow member to refute.
+   * Multiplier for the minimum suspicion timeout, which is suspicionMult · max(1, log10 n) ·
+   * periodMs for n live members. Only `evidenceMult` and `unheardMult` can shorten the timeout
+   * further. Range 0…100. With 0, an unresponsive member is declared faulty immediately. A higher
+   * value slows failure detection but gives a slow member more time to refute the suspicion.
    * @default 4 (`lan`)
    */
   suspicionMult: {
@@ -58,9 +60,9 @@ export const OPERATION = {
     defaults: { lan: 4, local: 3, wan: 5, 'lifeguard-2018': 5 },
   },
   /**
-   * Time between two attempts to reach a faulty member again. A member that misses more members
-   * than it can reach tries after a quarter of it. Range 10…3,600,000. Raising it:
-   * partitions heal later.
+   * Interval between attempts to reconnect to a faulty member, in milliseconds. A member that has
+   * lost contact with most of the cluster retries four times as often. Range 10…3,600,000. With a
+   * higher value, partitions take longer to heal.
    * @default 10,000 (`lan`)
    */
   reconnectMs: {
@@ -76,42 +78,42 @@ export const OPERATION = {
     },
   },
   /**
-   * Time for which faulty and left members are remembered. A partition that lasts longer than this heals
-   * only through seeds. Range 1,000…1,099,511,627,776.
-   * @default 86,400,000 (a day)
+   * How long failed and departed members are remembered, in milliseconds. A partition that lasts
+   * longer than this can heal only through seeds. Range 1,000…1,099,511,627,776.
+   * @default 86,400,000 (one day)
    */
   tombstoneMs: { range: [1_000, 1_099_511_627_776], whole: false, defaults: { lan: 86_400_000 } },
   /**
-   * Maximum number of members that this one knows, itself included; further ones are refused and
-   * counted. Range 1…1,000,000.
+   * Maximum number of members to track, including this one. Additional members are rejected and
+   * counted in `refusedFull`. Range 1…1,000,000.
    * @default 100,000
    */
   membersMax: { range: [1, 1_000_000], whole: true, defaults: { lan: 100_000 } },
   /**
-   * Maximum length of the datagrams that are sent, in bytes. Range 512…65,507; use 1,200 where the
-   * network has tunnels. macOS sends none above 9,216.
+   * Maximum size of an outgoing datagram, in bytes. Range 512…65,507. Use 1,200 if traffic passes
+   * through a tunnel or VPN. macOS does not send datagrams larger than 9,216 bytes.
    * @default 1,400
    */
   mtuBytes: { range: [512, 65_507], whole: true, defaults: { lan: 1_400 } },
   /**
-   * Whether two clusters of the same name but with different founders become one when they meet,
-   * through seeds or after a partition: `merge` makes them one cluster, `refuse` keeps them apart for
-   * ever. With `refuse`, only a process without seeds founds a cluster; one whose seeds do not answer
-   * waits until they do.
+   * What happens when two separately founded clusters with the same name meet, either through a
+   * seed or after a partition. `merge` combines them into one cluster, and `refuse` keeps them
+   * apart permanently. With `refuse`, only a process without seeds can found a cluster, and a
+   * process with seeds waits until one of them responds.
    * @default 'merge'
    */
   foreignGenesis: { choices: ['merge', 'refuse'], defaults: { lan: 'merge' } },
 } as const
 
 /**
- * Options of the protocol, in one table: its documentation, the values it takes, and its default
- * in each profile. A profile without an entry of its own uses the default of `lan`. The types, the
- * profiles, the checks of values and docs/reference/configuration.md all come from this table; a test compares the
- * ranges and defaults named in the comments with it.
+ * All protocol options, with their allowed values and their defaults in each profile. A profile
+ * that has no entry for an option uses the `lan` default. The types, profiles, validation and
+ * docs/reference/configuration.md are all derived from this table, and a test checks that the
+ * ranges and defaults in the comments match it.
  */
 export const OPTIONS: typeof OPERATION & typeof EXPERIMENTS = { ...OPERATION, ...EXPERIMENTS }
 
-/** Row of the table: the values that the option takes, and its defaults by profile. */
+/** The allowed values of one option, and its default in each profile. */
 export type OptionRow = (NumberOptionSpec | ChoiceOptionSpec) & {
   readonly defaults: { readonly lan: number | string | boolean } & Readonly<
     Partial<Record<string, number | string | boolean>>
@@ -119,26 +121,29 @@ export type OptionRow = (NumberOptionSpec | ChoiceOptionSpec) & {
 }
 
 /**
- * Values of all options of the protocol. Times in milliseconds. Each profile is a full set.
+ * A complete set of protocol options. Times are in milliseconds.
  *
- * Operators choose `periodMs`, `probeTimeoutMs`, `suspicionMult`, `reconnectMs`, `tombstoneMs`,
- * `membersMax`, `mtuBytes` and `foreignGenesis`. The others are for experiments: they switch single
- * mechanisms, and are best left as they are.
+ * The options meant for tuning are `periodMs`, `probeTimeoutMs`, `suspicionMult`, `reconnectMs`,
+ * `tombstoneMs`, `membersMax`, `mtuBytes` and `foreignGenesis`. The rest exist for experiments and
+ * should keep their defaults.
  */
 export type ProtocolOptions = {
   readonly [Name in keyof typeof OPTIONS]: ValueOf<(typeof OPTIONS)[Name]>
 }
 
-/** Options of the protocol that differ from those of the profile. */
+/** Protocol options that override the defaults of the selected profile. */
 export interface ProtocolOverrides extends Partial<ProtocolOptions> {
-  /** @deprecated The first name of `relaysConfirm`. */
+  /** @deprecated Use `relaysConfirm`. */
   readonly witnesses?: boolean | undefined
 }
 
 /**
- * The options of a profile with `overrides` applied, all of them checked.
- * @throws GyreError `BAD_OPTION` for an unknown profile or option, a value out of range, and
- *   `probeTimeoutMs + relayBudgetMs >= periodMs`.
+ * Applies `overrides` to a profile, and returns the complete, validated options.
+ *
+ * @example
+ * const protocol = protocolOptions('wan', { mtuBytes: 1_200 })
+ * @throws GyreError `BAD_OPTION` if the profile or an option is unknown, a value is out of range,
+ * or `probeTimeoutMs + relayBudgetMs` is not less than `periodMs`.
  */
 export function protocolOptions(
   profile: ProfileName = 'lan',
@@ -162,7 +167,7 @@ export function protocolOptions(
   return checked
 }
 
-/** A probe must end before the next one begins. */
+/** Checks that a probe can finish before the next period starts. */
 function checkPeriod({ probeTimeoutMs, relayBudgetMs, periodMs }: ProtocolOptions): void {
   if (probeTimeoutMs + relayBudgetMs < periodMs) return
   const got = `${probeTimeoutMs} + ${relayBudgetMs} >= ${periodMs}`
@@ -173,10 +178,13 @@ export type ProfileName =
   'local' | 'lan' | 'wan' | 'memberlist-lan' | 'swim-2002' | 'lifeguard-2018'
 
 /**
- * Sets of defaults that fit together: `local` for one machine, `lan` for one site, `wan` between
- * sites. The others exist only for comparisons: `memberlist-lan` has the LAN defaults of HashiCorp's
- * memberlist; `swim-2002` the settings measured in the SWIM paper (T′ 2 s, k 1, random targets,
- * rumours on pings only); `lifeguard-2018` those of the Lifeguard paper (α 5, β 6, K 3).
+ * Predefined sets of protocol options. Use `local` on a single machine, `lan` within one data
+ * centre, and `wan` across data centres.
+ *
+ * The remaining profiles exist for comparison. `memberlist-lan` has the LAN defaults of HashiCorp's
+ * memberlist. `swim-2002` has the settings of the SWIM paper (T′ = 2 s, k = 1, random targets,
+ * piggybacked updates only), and `lifeguard-2018` has the settings of the Lifeguard paper (α = 5, β
+ * = 6, K = 3).
  */
 export const PROFILES: Readonly<Record<ProfileName, ProtocolOptions>> = {
   local: profileOf('local'),
@@ -187,7 +195,7 @@ export const PROFILES: Readonly<Record<ProfileName, ProtocolOptions>> = {
   'lifeguard-2018': profileOf('lifeguard-2018'),
 }
 
-/** The default of each option in one profile. */
+/** Collects the default of every option for one profile. */
 function profileOf(name: ProfileName): ProtocolOptions {
   const rows = Object.entries<OptionRow>(OPTIONS)
   const column = rows.map(([option, { defaults }]) => [option, defaults[name] ?? defaults.lan])
