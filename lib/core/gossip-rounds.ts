@@ -18,7 +18,10 @@ interface GossipRoundsDeps {
   readonly rng: Rng
 }
 
-/** Sends rounds of gossip: rumours in packets of their own, to a few members each time. */
+/**
+ * Sends gossip rounds. In each round, a few members receive a packet that contains only membership
+ * updates.
+ */
 export class GossipRounds {
   private readonly order: ProbeOrder
   private readonly deps: GossipRoundsDeps
@@ -41,8 +44,9 @@ export class GossipRounds {
   }
 
   /**
-   * The member whose turn it is. Where most are suspected, as after a failure of many, those are passed
-   * over: they hardly listen, and the others would hear too little of each other to agree.
+   * Returns the next recipient in round-robin order. If most members are suspected, as after a mass
+   * failure, suspects are skipped. They are probably down, and the survivors would otherwise
+   * exchange too few updates to converge.
    */
   private nextRecipient(): MemberIndex {
     const { liveMembers, suspicions } = this.deps.membership

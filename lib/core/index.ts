@@ -1,6 +1,6 @@
 /**
- * `gyre/core`: the protocol engine by itself. Pure: no clock, timers, sockets or randomness of its
- * own. `SwimNode` is the engine; `Outbox` is what its user implements.
+ * `gyre/core` provides the membership protocol on its own, without a clock, timers, sockets or a
+ * source of randomness. To embed it, create a `SwimNode` and implement `Outbox`.
  */
 export type { Counters } from './telemetry/counters.js'
 export type { Endpoint } from '../base/endpoint.js'

@@ -15,21 +15,28 @@ import type { MemberTable } from './view/member-table.js'
 import { isLive } from './view/status-word.js'
 
 /**
- * Shared by all engines of this process: it holds a packet only during `receive`, which is never
- * re-entered. Each reader has room for 127 updates, too much for each of thousands of simulated nodes.
+ * All engines in the process share one reader, because its 127 preallocated updates would use too
+ * much memory for thousands of simulated nodes. Sharing is safe because `receive` is never
+ * re-entered.
  */
 const sharedReader = new PacketReader()
 
-/** Part of a ping or an ack over a stream that a datagram has in any case. */
+/**
+ * The membership summary that a TCP ping or ack carries, so that two members can stay in sync even
+ * if UDP is blocked.
+ */
 export interface ToldView {
-  /** The hash of its view; 0 and 0: not given. */
+  /**
+   * The two halves of the hash of the sender's membership list. Both are 0 if the hash is not
+   * provided.
+   */
   readonly viewLow?: number
   readonly viewHigh?: number
-  /** Its word about the receiver. */
+  /** The receiver's state and incarnation according to the sender, packed as a `Word`. */
   readonly word?: number
 }
 
-/** Filled anew for each ping-req. */
+/** This object is reused for every ping-req, to avoid allocating. */
 const request = {
   from: '' as Endpoint,
   requester: NO_MEMBER,
@@ -53,13 +60,13 @@ interface PacketHandlerDeps {
 }
 
 /**
- * Handles incoming datagrams: checks the whole packet, merges its updates one by one, then passes its
- * body (a ping, an ack, …) to the part that deals with it.
+ * Handles incoming datagrams. It validates the whole packet, merges the piggybacked updates, and
+ * then dispatches the ping, ack or other body to the responsible component.
  */
 export class PacketHandler {
   private readonly reader = sharedReader
   private readonly options: ProtocolOptions
-  /** Packets with another label belong to another cluster, and are dropped. */
+  /** The hash of our cluster's name. Packets with a different label are dropped. */
   label: number
   private readonly self: MemberIndex
   private readonly table: MemberTable
@@ -87,7 +94,10 @@ export class PacketHandler {
     this.comparator = new ViewComparator(deps.options)
   }
 
-  /** Handles a datagram, lent for the call. A malformed one is counted and changes nothing. */
+  /**
+   * Handles a datagram. The bytes are not retained after the call. Malformed datagrams are counted
+   * and dropped.
+   */
   receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): void {
     const { counters, reader } = this
     if (!reader.read(bytes, length)) counters.droppedMalformed++
@@ -95,20 +105,21 @@ export class PacketHandler {
     else this.apply(now, from, bytes)
   }
 
-  /** See `SwimNode.told`. */
+  /** Handles the membership summary in a peer's TCP ping or ack. */
   receivePeerView(
     now: number,
     member: MemberIndex,
     { viewLow = 0, viewHigh = 0, word = 0 }: ToldView,
   ): void {
     if (member === NO_MEMBER || !isLive(this.table.word(member))) return
-    // No datagram of ours may get through: a sync tells it better, and has the others learn it.
+    // If the peer suspects us, our UDP packets may not be getting through. A sync delivers the
+    // refutation over TCP, and the peer then gossips it.
     if (this.membership.own.refuteIfAccused(now, word | 0) && this.options.sync)
       this.outbox.sync(member)
     else this.compareViews(now, member, viewLow | 0, viewHigh | 0)
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.label ^ (this.comparator.agreed ? 1 : 0)
   }
@@ -125,15 +136,16 @@ export class PacketHandler {
         membership.merge(now, reader.updates[i], bytes, FROM_GOSSIP)
       }
       if (membership.own.isAccusedInPacket) this.refute(sender)
-      // A sender that was unknown before this packet may have a forged address: its ack carries no rumours.
+      // An unknown sender may have a spoofed address, so its ack carries no rumours. This prevents
+      // traffic amplification.
       if (reader.kind === PACKET.ping) this.sender.ack(from, sender, reader.sequence)
       this.handleBody(now, from, bytes, sender === NO_MEMBER ? this.senderOf(bytes) : sender)
     }
   }
 
   /**
-   * A packet in our own name. Two processes with one id ask each other whether they are there; anything else
-   * is our own packet that comes back.
+   * Handles a packet whose sender has our own id. Two processes with the same id ping each other to
+   * confirm the conflict. Any other such packet is one of ours that was reflected back.
    */
   private handleOwnId(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { reader, idConflict, sender } = this
@@ -147,12 +159,12 @@ export class PacketHandler {
   private refute(accuser: MemberIndex): void {
     this.membership.own.isAccusedInPacket = false
     if (accuser === NO_MEMBER || !this.options.challenge) return
-    // The answer to a ping can carry it.
+    // Piggyback the refutation on the ack if we are about to send one.
     if (this.reader.kind === PACKET.ping) this.sender.refuting = true
     else this.sender.refute(accuser)
   }
 
-  /** Deals with the body of a packet, and compares view hashes with its sender. */
+  /** Dispatches the body of a packet, and then compares the sender's membership hash with ours. */
   private handleBody(now: number, from: Endpoint, bytes: Uint8Array, sender: MemberIndex): void {
     const { counters, reader } = this
     if (reader.kind === PACKET.ping) this.detector.pinged(now, sender)
@@ -167,11 +179,14 @@ export class PacketHandler {
     this.compareViews(now, sender, reader.viewLow, reader.viewHigh)
   }
 
-  /** Hands a user's message to the outbox if it is for this run of our process, and from a live member. */
+  /**
+   * Passes an application message to the outbox, provided that it comes from a live member and is
+   * addressed to this process.
+   */
   private deliverMessage(bytes: Uint8Array, sender: MemberIndex): void {
     const { messageOffset, messageLength, receiver, receiverIncarnation } = this.reader
     const isOurs = (this.table.hash(this.self) ^ receiver) === 0
-    // One for an earlier run of our process comes late, or was recorded and sent again.
+    // A message for an earlier process with our id was either delayed or replayed.
     const isNow = receiverIncarnation >= this.membership.own.startIncarnation
     const isLiveSender = sender !== NO_MEMBER && isLive(this.table.word(sender))
     if (!isLiveSender || !isOurs || !isNow) this.counters.droppedMessages++
@@ -182,7 +197,10 @@ export class PacketHandler {
     return this.table.find(bytes, this.reader.fromOffset, this.reader.fromLength)
   }
 
-  /** Whether the packet names another receiver, as when another cluster still sends to a reused address. */
+  /**
+   * True if the packet is addressed to a different member, for example because another cluster
+   * still sends to an address that we now use.
+   */
   private get isMisdelivered(): boolean {
     const { receiver } = this.reader
     return receiver !== 0 && (receiver ^ this.table.hash(this.self)) !== 0

@@ -30,16 +30,32 @@ import type { MemberTable } from './view/member-table.js'
 import * as W from './view/status-word.js'
 import { SKEW_SECONDS_MAX } from './view/status-word.js'
 
-/** Between two searches for tombstones to forget, at most. */
+/** Maximum interval between scans for expired tombstones. */
 const FORGET_INTERVAL_MS = 60_000
 
 /**
- * Protocol engine of one member: SWIM with Lifeguard. It is pure: time and bytes come in as arguments,
- * everything else leaves through the `Outbox`, and nothing is queued, awaited or cancelled.
+ * The membership protocol engine for one member, which implements SWIM with the Lifeguard
+ * extensions.
  *
- * `now` is in milliseconds on any clock of the caller that never goes back; with whole numbers the
- * engine does not allocate. Every input returns the time on that clock at which `tick` must be called
- * next; Infinity: never. Calling `tick` too early does no harm.
+ * The engine does no I/O and has no timers. You pass in the time and incoming datagrams, and it
+ * produces its output synchronously through the `Outbox`.
+ *
+ * `now` is in milliseconds on any monotonic clock. If it is an integer, the engine does not
+ * allocate. Each input method returns the time at which you must call `tick` next, or Infinity if
+ * no tick is needed. Calling `tick` early is harmless.
+ *
+ * @example
+ * const node = new SwimNode({
+ *  protocol: protocolOptions('lan'),
+ *  cluster: 'shop',
+ *  id: 'api-1',
+ *  endpoint: parseEndpoint('10.0.0.5:7946'),
+ *  incarnation: Math.floor(epochSeconds),
+ *  epochSeconds,
+ *  seed: [randomLow, randomHigh],
+ *  outbox,
+ * })
+ * let tickAt = node.start(0)
  */
 export class SwimNode {
   readonly table: MemberTable
@@ -49,7 +65,10 @@ export class SwimNode {
   private readonly probeRelay: ProbeRelay
   private readonly gossip: GossipScheduler
   private readonly membership: Membership
-  /** See `SuspectNotices`. */
+  /**
+   * The members that are waiting to be notified that they are suspected. `SuspectNotifier` fills
+   * this array.
+   */
   private readonly accused: MemberIndex[]
   private readonly sender: PacketSender
   private readonly detector: FailureDetector
@@ -180,37 +199,40 @@ export class SwimNode {
     })
   }
 
-  /** State of this member; `left` as soon as `leave` has been called. */
+  /** This member's state. It changes to `LEFT` as soon as `leave` is called. */
   get state(): W.State {
     return this.membership.own.state
   }
 
-  /** Live members, ourselves included. */
+  /** The number of live members, including this one. */
   get liveCount(): number {
     return this.membership.liveCount
   }
 
-  /** Number of departed members that are remembered only by a compact record, outside `table`. */
+  /** The number of departed members that have been moved from `table` to the compact archive. */
   get archivedCount(): number {
     return this.membership.tombstones.archived
   }
 
-  /** Whether inputs have an effect: from `start` until `stop`, or until another process takes our id. */
+  /** True from `start` until `stop` is called or another process takes over this member's id. */
   get started(): boolean {
     return this.running
   }
 
-  /** Local health: 0 well … 8 worst. */
+  /** The local health score, from 0 (healthy) to 8 (very slow). */
   get health(): number {
     return this.detector.health
   }
 
-  /** How many rumours are still being sent. */
+  /** The number of membership updates that are still being gossiped. */
   get rumourCount(): number {
     return this.gossip.rumours.size
   }
 
-  /** The hash of our view, as two int32: low and high. Equal hashes mean equal views. */
+  /**
+   * The low 32 bits of the hash of the membership list. Two members with the same `viewLow` and
+   * `viewHigh` have the same list.
+   */
   get viewLow(): number {
     return this.membership.view.low
   }
@@ -219,22 +241,31 @@ export class SwimNode {
     return this.membership.view.high
   }
 
-  /** Whether the last peer that we heard from has the same view as we do. */
+  /** True if the peer that we last heard from has the same membership list as this member. */
   get agreed(): boolean {
     return this.handler.comparator.agreed
   }
 
-  /** The last peer whose view differs from ours though neither changes; undefined: there is none of late. */
+  /**
+   * Returns the most recent peer whose membership list differs from ours while neither list is
+   * changing. Returns undefined if there has been no such peer in the last minute.
+   */
   difference(now: number): Difference | undefined {
     return this.handler.comparator.difference(now, this.membership)
   }
 
-  /** The random number that the founder of our cluster drew and all others took over; 0: unknown. */
+  /**
+   * The cluster id, which is a random number chosen by the cluster's founder. It is 0 while
+   * unknown.
+   */
   get genesis(): number {
     return this.sync.genesis
   }
 
-  /** Sets the genesis if we have none: a founder passes a random number, a joiner its cluster's. */
+  /**
+   * Sets the cluster id unless it is already set. A founder passes a random number, and a joining
+   * member passes the id that it received from the cluster.
+   */
   adoptGenesis(genesis: number): void {
     if (this.sync.genesis !== 0) return
     this.sync.genesis = genesis >>> 0
@@ -242,18 +273,24 @@ export class SwimNode {
     this.handler.label = this.sender.label = this.label ^ genesis
   }
 
-  /** Whether members with this genesis are refused for ever: see the option `foreignGenesis`. */
+  /**
+   * Returns true if members with this cluster id must be rejected under the `foreignGenesis`
+   * option.
+   */
   isForeign(genesis: number): boolean {
     return this.sync.isForeign(genesis)
   }
 
-  /** Suspicions, the current probe and rumours, to look at but not to change. */
+  /** A read-only view of the engine's suspicions, current probe and gossip queue. */
   get inside(): Inside {
     const { suspicions } = this.membership
     return { suspicions, probe: this.detector, rumours: this.gossip.rumours }
   }
 
-  /** Starts probing and gossiping. `announce`: gossip our record too, unless all know us already. */
+  /**
+   * Starts probing and gossiping. Pass false for `announce` if all members already have this
+   * member's record, so that it need not be gossiped.
+   */
   start(now: number, announce: boolean = true): number {
     this.running = true
     this.detector.start(now)
@@ -262,7 +299,13 @@ export class SwimNode {
     return this.schedule(now)
   }
 
-  /** Handles a datagram, lent for the call. A malformed one is counted and changes nothing. */
+  /**
+   * Handles an incoming datagram. The bytes are not retained after the call. Malformed datagrams
+   * are counted and dropped.
+   *
+   * @example
+   * tickAt = node.receive(now(), from, bytes, bytes.length)
+   */
   receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): number {
     const { counters } = this
     counters.datagramsReceived++
@@ -273,7 +316,12 @@ export class SwimNode {
     return this.schedule(now)
   }
 
-  /** Does whatever is due. Probes are concluded before members are declared faulty. */
+  /**
+   * Runs all timers that have expired. Probes are processed before any member is declared faulty.
+   *
+   * @example
+   * if (now() >= tickAt) tickAt = node.tick(now())
+   */
   tick(now: number): number {
     if (!this.running) return Infinity
     const { timers } = this
@@ -296,56 +344,61 @@ export class SwimNode {
     return this.schedule(now)
   }
 
-  /** A ping that the outbox was asked to send over a stream was answered. */
+  /** Reports that a TCP ping requested through `Outbox.streamPing` was acknowledged. */
   streamAck(now: number, sequence: number): number {
     if (!this.detector.streamAck(now, sequence)) this.probeRelay.streamAck(sequence)
     return this.schedule(now)
   }
 
   /**
-   * Takes in that such a ping failed: its host refused the stream (`refused`), or did not react
-   * (`unheard`).
+   * Reports that a TCP ping requested through `Outbox.streamPing` could not connect. Pass
+   * `EVIDENCE.refused` if the host refused the connection, or `EVIDENCE.unheard` if the attempt
+   * timed out.
    */
   streamFailed(now: number, sequence: number, how: Evidence): number {
     if (!this.detector.streamFailed(now, sequence, how)) this.probeRelay.streamFailed(sequence, how)
     return this.schedule(now)
   }
 
-  /** The view that we tell a member over a stream. */
+  /** Returns the membership summary to include in a TCP ping or ack to `member`. */
   tellOf(member: MemberIndex): ToldView {
     const { view } = this.membership
     const word = member === NO_MEMBER ? 0 : this.table.word(member)
     return { viewLow: view.low >>> 0, viewHigh: view.high >>> 0, word: word >>> 0 }
   }
 
-  /** Takes in what a member tells us over a stream: that our views differ, or that it holds us suspect. */
+  /**
+   * Handles the membership summary in a peer's TCP ping or ack. The summary may reveal that our
+   * membership lists differ, or that the peer suspects us.
+   */
   told(now: number, member: MemberIndex, told: ToldView): number {
     if (this.running) this.handler.receivePeerView(now, member, told)
     return this.schedule(now)
   }
 
   /**
-   * A stream that was kept open to a member (see `watchedBy`) ended without a goodbye. `isFinished`: the
-   * member's system has ended it in order, with a FIN, as it does for a killed process and a firewall does
-   * not.
+   * Reports that the idle watch connection to a member (see `watchedBy`) has closed unexpectedly.
+   * Pass true for `isFinished` if it was closed cleanly (FIN), which indicates a killed process
+   * rather than a firewall.
    */
   streamReset(now: number, member: MemberIndex, isFinished: boolean = false): number {
     if (this.running) this.detector.watchClosed(now, member, isFinished)
     return this.schedule(now)
   }
 
-  /** The event loop was blocked for `delayMs`. */
+  /** Reports that the event loop was blocked for `delayMs`. */
   delayed(now: number, delayMs: number): number {
     if (this.running) this.lagMonitor.delayed(now, delayMs)
     return this.schedule(now)
   }
 
   /**
-   * Changes our metadata, under a new incarnation. At most 1,024 bytes, and our record must fit into a
-   * packet.
-   * @throws GyreError `BAD_OPTION`; `META_TOO_OFTEN` once our incarnation is more than 43,200 (half a
-   *   day in seconds) ahead of the clock: it rises with each change, and others refuse one that is a
-   *   day ahead.
+   * Replaces this member's metadata and publishes it under a new incarnation. The metadata may be
+   * at most 1,024 bytes, and the member's record must fit into one packet.
+   * @throws GyreError `BAD_OPTION` if the metadata is too large.
+   * @throws GyreError `META_TOO_OFTEN` if frequent changes have pushed the incarnation more than
+   * half a day (43,200) ahead of the clock. Other members reject incarnations that are a full day
+   * ahead.
    */
   setMeta(now: number, meta: Uint8Array): number {
     checkMeta(meta, this.table.id(this.self), this.protocol.mtuBytes, this.isSigned)
@@ -358,8 +411,9 @@ export class SwimNode {
   }
 
   /**
-   * Has all members take a faulty one for one that has left. Where records are signed, others believe only
-   * the operator. One that has left already is forgotten, and can be learnt anew.
+   * Marks a faulty member as having left, throughout the cluster. If records are signed, other
+   * members accept this only with the `operator` signature. A member that has already left is
+   * removed from the local table instead, and can be discovered again.
    */
   retire(now: number, member: MemberIndex, operator?: Pick<Identity, 'prove'>): number {
     this.membership.retire(now, member, operator)
@@ -367,26 +421,32 @@ export class SwimNode {
   }
 
   /**
-   * Sends a user's message to a live member, in a datagram of its own; the room left is filled with
-   * rumours.
+   * Sends an application message to a live member in a single datagram. Any remaining space is
+   * filled with membership updates.
    */
   message(now: number, to: MemberIndex, bytes: Uint8Array): number {
     this.sender.message(to, bytes)
     return this.schedule(now)
   }
 
-  /** The longest message that fits into a datagram, in bytes. */
+  /** Maximum size of an application message that fits into one datagram, in bytes. */
   get messageBytesMax(): number {
     return this.sender.messageBytesMax
   }
 
-  /** The deputy has told others this incarnation of our record: raises the present one above it. */
+  /**
+   * Raises this member's incarnation above `incarnation`. Call this after the heartbeat thread has
+   * published that incarnation on the member's behalf.
+   */
   outbid(now: number, incarnation: number): number {
     this.membership.own.outrank(now, incarnation)
     return this.schedule(now)
   }
 
-  /** Announces our leave. Keep ticking until `rumourCount` is 0, or as long as you can; then `stop`. */
+  /**
+   * Announces that this member is leaving. Keep calling `tick` until `rumourCount` is 0 or you run
+   * out of time, and then call `stop`.
+   */
   leave(now: number): number {
     this.hasLeft = true
     this.detector.cancelProbe()
@@ -394,54 +454,68 @@ export class SwimNode {
     return this.schedule(now)
   }
 
-  /** Stops the engine for good: inputs have no effect any more. */
+  /** Stops the engine permanently. Later input is ignored. */
   stop(): void {
     this.running = false
   }
 
-  /** Merges records that are known from elsewhere. As after a sync, they are not gossiped on. */
+  /**
+   * Merges member records from another source, such as a snapshot. The records are not gossiped.
+   */
   learn(now: number, records: Iterable<MemberRecord>): number {
     for (const record of records) this.sync.merge(now, record, FROM_SYNC)
     this.notifyAccused()
     return this.schedule(now)
   }
 
-  /** Record of this member, as a sync sends it. */
+  /** This member's record, in the format used by syncs. */
   get record(): MemberRecord {
     return this.sync.record(this.self)
   }
 
-  /** A member's record, as a sync sends it. */
+  /** Returns a member's record, in the format used by syncs. */
   recordOf(member: MemberIndex): MemberRecord {
     return this.sync.record(member)
   }
 
   /**
-   * Reports the wall-clock time, in seconds since 2026-01-01 UTC, with their fraction: members begin their
-   * periods together. An occasional call is enough.
+   * Sets the wall-clock time, in fractional seconds since 2026-01-01 UTC. Members use it to align
+   * their probe periods. An occasional call is enough.
    */
   setClock(now: number, epochSeconds: number): void {
     this.membership.clock.set(now, epochSeconds)
   }
 
-  /** Seconds since 2026-01-01 UTC by the wall clock; one that was set back is ignored. */
+  /**
+   * Returns the wall-clock time in whole seconds since 2026-01-01 UTC. Backward adjustments of the
+   * clock are ignored.
+   */
   epochSeconds(now: number): number {
     return this.membership.clock.maxIncarnation(now) - SKEW_SECONDS_MAX
   }
 
-  /** Seconds by which a record is further ahead of our clock than the day that we allow; ≤ 0: fine. */
+  /**
+   * Returns the number of seconds by which a record's incarnation exceeds the allowed clock skew of
+   * one day. The record is acceptable if the result is zero or negative.
+   */
   secondsAhead(now: number, record: MemberRecord): number {
     return W.incarnationOf(record.word) - this.membership.clock.maxIncarnation(now)
   }
 
-  /** Whether a record is our own present one: then we are talking to ourselves. */
+  /**
+   * Returns true if the record is this member's current record, which means that we have connected
+   * to ourselves.
+   */
   isOwn({ id, endpoint, word }: MemberRecord): boolean {
     const { table, self } = this
     const isId = table.find(id, 0, id.length) === self && word === table.word(self)
     return isId && table.sameEndpoint(self, endpoint, 0, endpoint.length)
   }
 
-  /** Opens a sync: the first of three messages, which `Sync` explains. */
+  /**
+   * Creates the first message of a sync. The peer passes it to `syncAnswer`, we pass the peer's
+   * response to `syncClose`, and the peer passes that result to `syncFinish`.
+   */
   syncOffer(joining: boolean): SyncOffer {
     return this.sync.offer(joining)
   }
@@ -452,7 +526,10 @@ export class SwimNode {
     return answer
   }
 
-  /** Merges an answer that does not refuse. Call `schedule` afterwards for the deadline. */
+  /**
+   * Merges the peer's response to an accepted sync offer, and returns the final message. Call
+   * `schedule` afterwards to get the time of the next tick.
+   */
   syncClose(now: number, answer: SyncAnswer): SyncClose {
     const close = this.sync.close(now, answer)
     this.notifyAccused()
@@ -465,13 +542,14 @@ export class SwimNode {
     return this.schedule(now)
   }
 
-  /** Returns when `tick` must be called next, as the inputs do. */
+  /** Returns the time at which `tick` must be called next. */
   schedule(now: number): number {
     const { timers } = this
     if (timers[TIMER.superseded] <= now) this.running = false
     if (!this.running) return (timers[TIMER.expectedTick] = Infinity)
     if (this.hasLeft) {
-      // Nobody gossips to a member that has left, so its view is stale and it must not probe or judge.
+      // A member that has left no longer receives gossip, so its view is stale and it must not
+      // probe others or declare them faulty.
       timers[TIMER.nextProbe] = timers[TIMER.reconnect] = Infinity
       timers[TIMER.lastCall] = timers[TIMER.verdicts] = Infinity
     }
@@ -479,9 +557,10 @@ export class SwimNode {
   }
 
   /**
-   * Reads the memory that the next input will need, and changes nothing. The simulator calls this for
-   * many nodes shortly before their turns, so that the processor loads memory for all of them at once.
-   * The result has no meaning; it keeps the reads from being optimised away.
+   * Prefetches the memory that the next input will need into the CPU cache, without changing
+   * anything. The simulator calls this for many nodes ahead of time so that their cache misses
+   * overlap. The return value is meaningless, and only prevents the reads from being optimised
+   * away.
    */
   warm(): number {
     const { timers, counters, table, lagMonitor: slowness } = this
@@ -490,7 +569,7 @@ export class SwimNode {
     return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
   }
 
-  /** The same for the memory behind that: to be called after `warm`. */
+  /** Prefetches the objects that are one more pointer away. Call this after `warm`. */
   warmInside(): number {
     return this.membership.warm() ^ this.gossip.warm()
   }
@@ -506,65 +585,76 @@ export class SwimNode {
       membership.declareFaulty(now, membership.suspicions.nextMember)
   }
 
-  /** Tells members that a sync reported as suspect or faulty, so that they can refute. */
+  /**
+   * Sends a packet to each member that is queued for notification, so that it can refute being
+   * suspect or faulty.
+   */
   private notifyAccused(): void {
     for (const member of this.accused) {
-      // It may have been forgotten already, if there were too many tombstones.
+      // The member may already have been evicted if there were too many tombstones.
       if (this.table.has(member)) this.sender.rumours(member)
     }
     this.accused.length = 0
   }
 }
 
-/** Options of a `SwimNode`. */
+/** Options for creating a `SwimNode`. */
 export interface SwimNodeOptions {
-  /** A full set of options: see `protocolOptions`. */
+  /** The complete protocol options, as returned by `protocolOptions`. */
   readonly protocol: ProtocolOptions
-  /** The cluster's name. Packets of clusters with other names are dropped. */
+  /** The name of the cluster. Packets from clusters with a different name are dropped. */
   readonly cluster: string
-  /** Unique in the cluster: 1–128 bytes of UTF-8. */
+  /** This member's id, which must be unique in the cluster and 1 to 128 bytes of UTF-8. */
   readonly id: string
-  /** The address and port at which other members reach this one. */
+  /** The address and port at which other members can reach this member. */
   readonly endpoint: Endpoint
-  /** Bytes that all other members see, of any meaning; at most 1,024. */
+  /**
+   * Application-defined metadata of up to 1,024 bytes, which is visible to all members.
+   * @default no metadata
+   */
   readonly meta?: Uint8Array | undefined
   /**
-   * The incarnation to start with, 30 bits: usually the seconds since 2026-01-01 UTC, so that a
-   * restarted process outranks its earlier run.
+   * The initial incarnation, a 30-bit integer. Use the number of seconds since 2026-01-01 UTC, so
+   * that a restarted process supersedes its previous record.
    */
   readonly incarnation: number
-  /** The wall-clock time at which the engine's clock (`now`) is 0, in seconds since 2026-01-01 UTC. */
+  /**
+   * The wall-clock time at which the engine's clock (`now`) is 0, in seconds since 2026-01-01 UTC.
+   */
   readonly epochSeconds: number
-  /** The seed of the engine's random numbers: 64 bits. */
+  /** The 64-bit seed for the engine's random number generator, as two 32-bit integers. */
   readonly seed: readonly [low: number, high: number]
-  /** Gets everything that the engine sends or reports. */
+  /** Receives the engine's outgoing packets and events. */
   readonly outbox: Outbox
   /**
-   * Gives each member id its `MemberIndex`, a small number. Several engines in one process may share a
+   * Assigns a `MemberIndex` to each member id. Several engines in one process may share a
    * directory.
-   * @default a new one
+   * @default a new `Directory`
    */
   readonly directory?: Directory | undefined
   /**
-   * Stores what this node knows about each member; must use the same directory.
+   * Stores the member records. It must use the same directory as the engine.
    * @default a new `DenseTable`
    */
   readonly table?: MemberTable | undefined
   /**
-   * Signs this member's record, and checks the signatures of others.
-   * @default records are not signed: any member can make any claim about any other
+   * Signs this member's record and verifies the records of other members.
+   * @default records are unsigned, so any member can publish updates about any other
    */
   readonly identity?: Identity | undefined
   /**
-   * Records recent events of each member, such as probes and suspicions.
-   * @default nothing is recorded
+   * Records recent events for each member, such as probes and suspicions.
+   * @default no events are recorded
    */
   readonly journal?: Journal | undefined
   /**
-   * The versions of the wire to speak.
-   * @default those of this release
+   * The range of wire protocol versions to support.
+   * @default `WIRE_VERSIONS`
    */
   readonly versions?: WireVersions | undefined
-  /** Totals of a `table` that is already filled, and contains this member too. */
+  /**
+   * The precomputed totals of `table`, if it is already populated. The table must then include this
+   * member.
+   */
   readonly known?: KnownView | undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Internal parts of the engine, exported for the simulator alone: it plants bugs in them, to prove
- * that its checks find such bugs. Not exported from the package.
+ * Internal classes of the engine, which the simulator patches to verify that its checks detect
+ * injected bugs. The package does not export them.
  */
 export { FailureDetector } from './probing/failure-detector.js'
 export { GossipScheduler } from './gossip/gossip-scheduler.js'

@@ -6,42 +6,57 @@ import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { NO_RUMOUR, rumourBudget, RumourQueue, type Rumour } from './rumour-queue.js'
 
-/** Scratch shared by all nodes of this process: the rumours of the packet that is being filled. */
+/**
+ * Scratch space for the rumours that were added to the current packet. All engines in the process
+ * share it.
+ */
 const picked = new Int32Array(MAX_UPDATES)
 
-/** A packet counts as full once this many rumours were too long for the rest of it. */
+/**
+ * A packet is treated as full after this many rumours have failed to fit into the remaining space.
+ */
 const MAX_MISFITS = 4
 
 /**
- * Sends of a confirmation. With 3 it reaches 94 of 100 members in a cluster of any size,
- * since the part s that it misses is e^(−3·(1 − s)).
+ * Number of times each member transmits a confirmation of a suspicion. Three transmissions reach
+ * 94% of a cluster of any size, because the fraction s that is missed satisfies s = e^(−3·(1 − s)).
  */
 const CONFIRM_SENDS = 3
-/** Sends of a suspicion: it reaches 98 of 100 members, and its confirmations reach more. */
+/**
+ * Number of times each member transmits a new suspicion. Four transmissions reach 98% of the
+ * members, and the confirmations that follow reach more.
+ */
 const SUSPECT_SENDS = 4
 
-/** New rumours go out at once, unless more than this many rounds are ahead of `PACE` already. */
+/** Number of gossip rounds that may run ahead of the rate limit set by `PACE`. */
 const BURST = 3
-/** The value of `lost` when all probes are lost. */
+/** Fixed-point scale of the loss estimate. This value represents 100% loss. */
 const LOSS_SCALE = 65_536
-/** The greatest factor by which loss raises a budget. */
+/** Maximum factor by which packet loss can increase the number of retransmissions. */
 const MAX_LOSS_FACTOR = 2
-/** The least time between rounds on average, in gossip intervals. */
+/** Minimum average time between gossip rounds, as a fraction of the gossip interval. */
 const PACE = 0.5
 
 /**
- * Decides which rumours are sent, and when. They are added to packets that are sent anyway. New
- * ones also go out at once, in a round of gossip, and then every gossip interval until each has
- * been sent as often as its budget says. After many deaths news comes faster than rounds may follow
- * each other: then one round carries many rumours.
+ * Decides which rumours (membership updates) are sent, and when.
+ *
+ * Rumours are piggybacked on all outgoing packets. A new rumour also triggers an immediate gossip
+ * round, and rounds repeat every gossip interval until each rumour reaches its retransmit limit.
+ * Rounds are rate-limited, so after a mass failure one round carries many rumours.
  */
 export class GossipScheduler {
   readonly rumours: RumourQueue = new RumourQueue()
   private budget = 0
   private budgetMembers = 0
-  /** The part of probes whose ping or ack was lost, times 2¹⁶: a moving average over about 16 probes. */
+  /**
+   * The fraction of probes whose ping or ack was lost, scaled by 2¹⁶. It is a moving average over
+   * about 16 probes.
+   */
   private lost = 0
-  /** Time at which the next round would be due if all kept the average pace (the GCRA of ITU-T I.371). */
+  /**
+   * The rate limiter's state: when the next round would be due at the average rate (the GCRA
+   * algorithm of ITU-T I.371).
+   */
   private pacedUntil = 0
   private readonly options: ProtocolOptions
   private readonly table: MemberTable
@@ -53,15 +68,16 @@ export class GossipScheduler {
     this.timers = timers
   }
 
-  /** Starts a rumour about a member. With the option `forward` it is sent at once, by the next tick. */
+  /** Queues a rumour about a member. If the `forward` option is enabled, the next tick sends it. */
   spread(now: number, member: MemberIndex, accuser: number): void {
     this.rumours.queue(member, accuser)
     this.scheduleRound(now)
   }
 
   /**
-   * Starts a rumour about a member that has changed. A suspicion is sent less often: a member that
-   * misses it still hears how it ends, and the suspect itself is told with every packet to it.
+   * Queues a rumour about a member whose state has changed. Suspicions are retransmitted less
+   * often, because a member that misses one still learns the outcome, and every packet to the
+   * suspect includes the suspicion anyway.
    */
   spreadChange(
     now: number,
@@ -76,34 +92,40 @@ export class GossipScheduler {
   }
 
   /**
-   * Starts a rumour that confirms a suspicion which is known already. It only shortens the time-out
-   * of the suspicion, so it need not reach all members.
+   * Queues a rumour that confirms an existing suspicion. A confirmation only shortens the suspicion
+   * timeout, so it does not need to reach every member.
    */
   confirm(now: number, member: MemberIndex, accuser: number, liveMembers: number): void {
     this.rumours.queue(member, accuser, this.sendsToSkip(CONFIRM_SENDS, liveMembers))
     this.scheduleRound(now)
   }
 
-  /** How many sends to skip, so that a rumour is sent only `sends` times (more often under loss). */
+  /**
+   * Returns the initial send count that makes a rumour expire after `sends` transmissions, or after
+   * more if packets are being lost.
+   */
   private sendsToSkip(sends: number, liveMembers: number): number {
     if (this.options.rumourBudget !== 'ln') return 0
     return Math.max(0, this.budgetFor(liveMembers) - Math.ceil(sends * this.lossFactor))
   }
 
-  /** Measures loss by a probe whose target is alive; `lost`: the direct ping or its ack was lost. */
+  /**
+   * Updates the packet loss estimate after a successful probe. `lost` is true if the direct ping or
+   * its ack was lost.
+   */
   recordProbe(lost: boolean): void {
     if (!lost && this.lost === 0) return
     this.lost += ((lost ? LOSS_SCALE : 0) - this.lost) >> 4
     this.budgetMembers = 0
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.budget ^ this.rumours.warm()
   }
 
   private scheduleRound(now: number): void {
-    // With a fanout of 0 there are no rounds: rumours only go out with other packets.
+    // A fanout of 0 disables gossip rounds, so rumours are only piggybacked on other packets.
     if (this.options.fanout === 0) return
     const { forward, gossipIntervalMs } = this.options
     const earliest = this.pacedUntil - BURST * PACE * gossipIntervalMs
@@ -111,19 +133,28 @@ export class GossipScheduler {
     this.timers[TIMER.gossip] = Math.min(this.timers[TIMER.gossip], at)
   }
 
-  /** A round has gone out to `peers` members. If there were none, rumours wait for the next newcomer. */
+  /**
+   * Schedules the next round after one was sent to `peers` members. If there were no peers, the
+   * queued rumours wait until a member joins.
+   */
   finishRound(now: number, peers: number): void {
     this.pacedUntil = Math.max(now, this.pacedUntil) + PACE * this.options.gossipIntervalMs
     const idle = this.rumours.size === 0 || peers === 0
     this.timers[TIMER.gossip] = idle ? Infinity : now + this.options.gossipIntervalMs
   }
 
-  /** Adds an update about one member to a packet, out of turn, without counting it as a send. */
+  /**
+   * Adds an update about one member to a packet, bypassing the queue. This does not count as a
+   * retransmission.
+   */
   appendUpdate(writer: PacketWriter, member: MemberIndex, accuser: number): void {
     writer.update(this.table, member, this.rumours.accuserOf(member) || accuser)
   }
 
-  /** Fills the rest of a packet with rumours, except the one about `told`, which is in it already. */
+  /**
+   * Fills the remaining space in a packet with rumours, skipping the rumour about
+   * `alreadyIncluded`.
+   */
   fill(writer: PacketWriter, liveMembers: number, alreadyIncluded: MemberIndex = NO_MEMBER): void {
     const { rumours } = this
     let count = 0
@@ -134,7 +165,8 @@ export class GossipScheduler {
       if (member !== alreadyIncluded) {
         const alone = writer.updates === 0 && !writer.reserved
         const fits = writer.update(this.table, member, rumours.accuser(rumour))
-        // Too long for a packet of its own: counted as sent, or it would stay for ever.
+        // A rumour that does not even fit into an empty packet is counted as sent. Otherwise it
+        // would never leave the queue.
         if (fits || alone) picked[count++] = rumour
         if (!fits) misfits++
       }
@@ -144,7 +176,10 @@ export class GossipScheduler {
     for (let i = 0; i < count; i++) rumours.recordSend(picked[i] as Rumour, budget)
   }
 
-  /** Sends of a rumour. Cached: a logarithm per packet is measurable. */
+  /**
+   * Returns the retransmit limit for rumours. The result is cached because computing a logarithm
+   * for every packet has a measurable cost.
+   */
   private budgetFor(liveMembers: number): number {
     if (this.budgetMembers !== liveMembers) {
       this.budgetMembers = liveMembers
@@ -156,9 +191,9 @@ export class GossipScheduler {
   }
 
   /**
-   * The factor that makes up for loss: 1 / (1 − p), where p is the part of packets that is lost.
-   * The square root is there because `lost` covers a ping and its ack, which both arrive with a
-   * chance of (1 − p)².
+   * The factor 1 / (1 − p) by which retransmissions are increased to compensate for a packet loss
+   * rate of p. The square root is needed because `lost` measures round trips, which succeed with
+   * probability (1 − p)².
    */
   private get lossFactor(): number {
     return Math.min(MAX_LOSS_FACTOR, 1 / Math.sqrt(1 - this.lost / LOSS_SCALE))

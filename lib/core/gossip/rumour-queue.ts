@@ -1,11 +1,16 @@
 import type { MemberIndex } from '../view/directory.js'
 import { MemberHashMap } from '../view/member-hash-map.js'
 
-/** Upper bound of budgets: with 10⁶ members `ln` gives 24, at most doubled for loss, and `swim` 42. */
+/**
+ * Upper bound on the retransmit limit. With a million members, the `swim` formula gives 42, and
+ * `ln` gives 24, which packet loss can double.
+ */
 const MAX_SENDS = 64
 const EMPTY = new Int32Array(0)
 
-/** The offsets of an entry's numbers in the pool. A free entry has the next free one at NEXT. */
+/**
+ * Offsets of the fields within a pool entry. In a free entry, `NEXT` points to the next free entry.
+ */
 const NEXT = 0
 const PREVIOUS = 1
 const MEMBER = 2
@@ -13,34 +18,45 @@ const SENDS = 3
 const ACCUSER = 4
 const ENTRY = 5
 
-/** A rumour's place in the pool: it is valid until that rumour ends. */
+/**
+ * A handle to a queued rumour. It is the rumour's offset in the pool, and is valid until the rumour
+ * is removed.
+ */
 export type Rumour = number & { readonly brand: 'Rumour' }
 export const NO_RUMOUR: Rumour = -1 as Rumour
 
 /**
- * The queue of rumours: at most one per member, so the member table bounds it. A rumour does not
- * store the claim: what is sent is the member's current word, so a newer claim replaces an older one
- * by itself. The least sent rumour goes first, and of those the newest:
+ * The queue of rumours (membership updates) that are waiting to be gossiped.
  *
- *     sends 0:  9 ⇄ 4 ⇄ 7        every rumour is in the list of its send count;
- *     sends 1:  2                a send moves it one list down;
- *     sends 2:  5 ⇄ 1            at the budget it is dropped
+ * The queue holds at most one rumour per member, so the member table bounds its size. An entry only
+ * identifies the member, whose current state is read at send time, so newer updates replace older
+ * ones automatically. The least-sent rumour goes first, and the newest wins a tie:
  *
- * Entries are in a pool, so that memory grows with the rumours in the queue, not with the table.
+ *    sends 0:  9 ⇄ 4 ⇄ 7        There is one linked list for each send count.
+ *    sends 1:  2                Sending a rumour moves it to the next list.
+ *    sends 2:  5 ⇄ 1            At the retransmit limit, it is removed.
+ *
+ * Entries are pooled, so memory use depends on the queue length rather than on the cluster size.
  */
 export class RumourQueue {
   size = 0
   private pool = EMPTY
-  /** The first entry of each list, or −1; then a bit for each list that is not empty. */
+  /**
+   * The first entry of each list, or −1 if the list is empty. The two bitmasks below mark the
+   * non-empty lists.
+   */
   private heads = EMPTY
   private listsLow = 0
   private listsHigh = 0
   private free: number = NO_RUMOUR
   private used = 0
-  /** The second number of a cell is the rumour. */
+  /** Maps each member to the pool offset of its rumour. */
   private readonly index = new MemberHashMap(2)
 
-  /** Queues a rumour, or restarts it, as if sent `sends` times. The accuser is 0 for alive and left. */
+  /**
+   * Queues a rumour about a member, replacing any existing one. `sends` is the initial send count.
+   * `accuser` is 0 if the member is alive or has left.
+   */
   queue(member: MemberIndex, accuser: number, sends = 0): void {
     const known = this.find(member)
     const entry = known === NO_RUMOUR ? this.allocate(member) : known
@@ -50,8 +66,8 @@ export class RumourQueue {
   }
 
   /**
-   * Names another accuser in the rumour about a member, if there is one: the member's word has changed. The
-   * accuser of an earlier word would else be taken for one of this word.
+   * Updates the accuser in the queued rumour about a member, if there is one. Call this when the
+   * member's state changes, so that the previous accuser is not attributed to the new state.
    */
   setAccuser(member: MemberIndex, accuser: number): void {
     const rumour = this.find(member)
@@ -63,13 +79,13 @@ export class RumourQueue {
     if (rumour !== NO_RUMOUR) this.release(rumour)
   }
 
-  /** The rumour about a member, or NO_RUMOUR. */
+  /** Returns the rumour about a member, or `NO_RUMOUR` if none is queued. */
   find(member: MemberIndex): Rumour {
     const at = this.index.find(member)
     return at < 0 ? NO_RUMOUR : (this.index.cells[at + 1] as Rumour)
   }
 
-  /** Counts a send. Once the budget is reached, the rumour is dropped. */
+  /** Counts one transmission, and removes the rumour once it has been sent `budget` times. */
   recordSend(rumour: Rumour, budget: number): void {
     const sends = this.pool[rumour + SENDS] + 1
     if (sends >= budget) return this.release(rumour)
@@ -77,24 +93,24 @@ export class RumourQueue {
     this.link(rumour, sends)
   }
 
-  /** Sends so far of the rumour about a member; −1 if there is none. */
+  /** Returns how often the rumour about a member has been sent, or −1 if none is queued. */
   sendsOf(member: MemberIndex): number {
     const rumour = this.find(member)
     return rumour === NO_RUMOUR ? -1 : this.pool[rumour + SENDS]
   }
 
-  /** The accuser in the rumour about a member; 0 if there is no rumour. */
+  /** Returns the accuser named in the rumour about a member, or 0 if none is queued. */
   accuserOf(member: MemberIndex): number {
     const rumour = this.find(member)
     return rumour === NO_RUMOUR ? 0 : this.accuser(rumour)
   }
 
-  /** The rumour to be sent first, or NO_RUMOUR. */
+  /** Returns the rumour with the highest priority, or `NO_RUMOUR` if the queue is empty. */
   first(): Rumour {
     return this.firstFrom(0)
   }
 
-  /** The rumour to be sent after this one, or NO_RUMOUR. */
+  /** Returns the next rumour in priority order, or `NO_RUMOUR` at the end of the queue. */
   after(rumour: Rumour): Rumour {
     const next = this.pool[rumour + NEXT]
     return next >= 0 ? (next as Rumour) : this.firstFrom(this.pool[rumour + SENDS] + 1)
@@ -108,7 +124,7 @@ export class RumourQueue {
     return this.pool[rumour + ACCUSER]
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.size
   }
@@ -152,7 +168,7 @@ export class RumourQueue {
     }
   }
 
-  /** Flips the bit of a list that has got its first entry, or lost its last. */
+  /** Updates the bitmask when the list for `sends` becomes empty or non-empty. */
   private toggleListBit(sends: number): void {
     if (sends < 32) this.listsLow ^= 1 << sends
     else this.listsHigh ^= 1 << (sends - 32)
@@ -186,10 +202,12 @@ function lowestBit(bits: number): number {
 }
 
 /**
- * Sends of a rumour in a cluster of n members; see `ProtocolOptions.rumourBudget`. With m sends each, a part
- * e⁻ᵐ of the members misses it. So with `ln` any member does with a chance below e⁻¹⁰ from 148 members on,
- * and below (n+1)⁻² before (`gyre sim run rumour-residue`). `memberlist` misses a member now and then, which
- * then takes a sync.
+ * Returns how many times each member retransmits an update in a cluster of `n` members. See
+ * `ProtocolOptions.rumourBudget` for the formulas.
+ *
+ * With `ln`, the probability that any member misses an update is below e⁻¹⁰ for 148 or more
+ * members, and below (n+1)⁻² for fewer (`gyre sim run rumour-residue`). With `memberlist`, a member
+ * occasionally misses an update and has to be repaired by a sync.
  */
 export function rumourBudget(formula: 'ln' | 'swim' | 'memberlist', n: number): number {
   if (formula === 'memberlist') return 4 * Math.ceil(Math.log10(n + 1))

@@ -24,27 +24,36 @@ import type { Identity, SignedRecords } from './signed-records.js'
 import { SuspectNotifier } from './suspect-notifier.js'
 import { Tombstones } from './tombstones.js'
 
-/** Allowance for clock skew and detection time when a restart is distinguished from a refutation. */
+/** Allowance for clock skew and detection time when distinguishing a restart from a refutation. */
 const RESTART_SLACK_SECONDS = 5
 
-/** A claim from gossip, or from our own probe: it is gossiped on. */
+/**
+ * Marks an update that came from gossip or from our own probe. Such updates are gossiped to other
+ * members.
+ */
 export const FROM_GOSSIP = 0
 /**
- * A claim from a sync: not gossiped on, or old news would circulate for ever. The two members' own
- * records count as `HEARD`.
+ * Marks an update that came from a sync. Such updates are not gossiped, because stale updates would
+ * then circulate forever. The records of the two syncing members themselves use `FROM_GOSSIP`.
  */
 export const FROM_SYNC = 1
-/** Source of a claim, which decides whether it is gossiped on. */
+/** Where an update came from, which determines whether it is gossiped to other members. */
 export type UpdateSource = typeof FROM_GOSSIP | typeof FROM_SYNC
 
-/** Totals of a `MemberTable` that is already filled: live members, this one included, and view hash. */
+/**
+ * Precomputed totals for a `MemberTable` that is already populated: the number of live members,
+ * including this one, and the hash of the membership list.
+ */
 export interface KnownView {
   readonly live: number
   readonly viewLow: number
   readonly viewHigh: number
 }
 
-/** Start of a node: its own record, the time, and totals if its table is already filled. */
+/**
+ * The state that an engine starts with: its own record, the wall-clock time and, if its member
+ * table is already populated, that table's totals.
+ */
 export interface InitialState extends InitialRecord {
   readonly epochSeconds: number
   readonly known: KnownView | undefined
@@ -65,14 +74,15 @@ interface MembershipDeps {
 }
 
 /**
- * View of the cluster from this node: the state and incarnation of every member. Every claim about a
- * member, from gossip, sync or our own probes, ends in `become`, the one place where the word of a
- * known member changes:
+ * This node's membership list, which holds the state and incarnation of every member.
  *
- *     merge ── bounds ── find ─┬─ unknown ──► introduce ─┐
- *                              ├─ ourselves ─► OwnRecord ├──► become ──► view hash, liveMembers,
- *     accuse / condemn ────────┴─ outranks ──────────────┘               suspicions, rumours,
- *                                                                        Outbox.changed
+ * Updates from gossip, syncs and our own probes all go through `transition`, which is the only
+ * method that changes the state of another known member:
+ *
+ *    merge ─┬─ about ourselves ──► OwnRecord
+ *           ├─ unknown member ───► addUnknown
+ *           └─ newer state ──┬───► transition ──► view hash, live count, suspicions,
+ *    accuse, declareFaulty ──┘                    rumours, Outbox.changed
  */
 export class Membership {
   readonly self: MemberIndex
@@ -82,9 +92,9 @@ export class Membership {
   readonly view: ViewHash = new ViewHash()
   readonly notifier: SuspectNotifier
   readonly tombstones: Tombstones
-  /** Created when the first faulty or left member comes back. */
+  /** Created lazily, when a faulty member returns for the first time. */
   private flapDamper: FlapDamper | undefined
-  /** Cached time-outs of suspicions, valid while there are `spanMembers` live members. */
+  /** The cached suspicion timeouts, which were computed for `spanMembers` live members. */
   private span: SuspicionSpan | undefined
   private spanMembers = 0
 
@@ -96,7 +106,7 @@ export class Membership {
   private readonly counters: Counters
   private readonly journal: Journal | undefined
   readonly clock: WallClock
-  /** Undefined: records are not signed. */
+  /** Verifies signed member records. It is undefined if the cluster does not use signatures. */
   private readonly signatures: SignedRecords | undefined
 
   constructor(deps: MembershipDeps, record: InitialState) {
@@ -135,14 +145,18 @@ export class Membership {
     }
   }
 
-  /** Live members, ourselves included. */
+  /** The number of live members, including this one. */
   get liveCount(): number {
     return this.liveMembers.size + 1
   }
 
-  /** Merges a claim from the network. Its lengths and formats have been checked already. */
+  /**
+   * Merges an update from the network. The caller must already have validated its lengths and
+   * formats.
+   */
   merge(now: number, update: UpdateView, bytes: Uint8Array, source: UpdateSource): void {
-    // An accused member needs a higher incarnation to refute, and others must accept that one too.
+    // For an accusation, leave room for the higher incarnation that the member needs in order to
+    // refute it.
     const room = W.stateOf(update.word) === W.ALIVE ? 0 : 1
     if (W.incarnationOf(update.word) + room > this.clock.maxIncarnation(now)) {
       this.counters.refusedIncarnation++
@@ -166,12 +180,18 @@ export class Membership {
     }
   }
 
-  /** Whether a claim is signed as it needs to be (see `Proofs`); without identities: always. */
+  /**
+   * Returns true if an update has the required signature, or if the cluster does not use
+   * signatures.
+   */
   isAuthentic(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
     return this.signatures === undefined || this.signatures.isAuthentic(member, update, bytes)
   }
 
-  /** Raises a suspicion after our own probe of a member failed, or confirms the existing one. */
+  /**
+   * Suspects a member after our probe of it has failed. If the member is already suspected, this
+   * confirms the suspicion.
+   */
   accuse(now: number, member: MemberIndex, evidence: Evidence): void {
     const word = this.table.word(member)
     const accuser = accuserOf(this.table.hash(this.self), evidence)
@@ -180,7 +200,10 @@ export class Membership {
     else this.transition(now, member, word | W.SUSPECT, accuser, FROM_GOSSIP)
   }
 
-  /** A ping that we sent for another member went unanswered: confirms the suspicion, if there is one. */
+  /**
+   * Confirms an existing suspicion after an indirect ping, which we sent for another member, has
+   * timed out.
+   */
   confirmUnanswered(
     now: number,
     member: MemberIndex,
@@ -192,7 +215,7 @@ export class Membership {
     if (suspected && this.own.state !== W.LEFT) this.confirm(now, member, accuser, FROM_GOSSIP)
   }
 
-  /** A suspicion has ended without being refuted: declares the member faulty. */
+  /** Declares a member faulty because its suspicion timed out without being refuted. */
   declareFaulty(now: number, member: MemberIndex): void {
     const word = W.wordOf(W.incarnationOf(this.table.word(member)), W.FAULTY)
     const evidence = this.suspicions.isGone(member) ? EVIDENCE.reset : EVIDENCE.silent
@@ -201,10 +224,10 @@ export class Membership {
   }
 
   /**
-   * Handles another member's verdict that this one is faulty. It is believed if we have known of accusers for
-   * a while, a shorter one if its process seems gone: it could have refuted. If not, it may be what the other
-   * side of a partition believes: the accused is told, and has a short time to refute, which further verdicts
-   * do not change.
+   * Handles a peer's report that a member is faulty. We accept the report if we have known of an
+   * accuser long enough for the member to have refuted, and that period is shorter if its process
+   * appears to have exited. Otherwise the report may come from the other side of a partition, so we
+   * notify the member and give it a short grace period. Repeated reports do not extend that period.
    */
   private challenge(
     now: number,
@@ -224,7 +247,10 @@ export class Membership {
     this.suspicions.endBy(member, Math.max(now, startedAt + graceMs))
   }
 
-  /** An operator says that a faulty member will not come back: it counts as one that has left. */
+  /**
+   * Marks a faulty member as having left, at an operator's request. A member that has already left
+   * is removed entirely.
+   */
   retire(now: number, member: MemberIndex, operator?: Pick<Identity, 'prove'>): void {
     if (W.stateOf(this.table.word(member)) === W.LEFT) return this.drop(member)
     const word = W.wordOf(W.incarnationOf(this.table.word(member)), W.LEFT)
@@ -232,14 +258,14 @@ export class Membership {
     this.transition(now, member, word, 0, FROM_GOSSIP)
   }
 
-  /** Forgets members that have been faulty or left for `tombstoneMs`. */
+  /** Removes members that failed or left more than `tombstoneMs` ago. */
   expireTombstones(now: number): void {
     for (const member of this.tombstones.departedBy(now - this.options.tombstoneMs))
       this.drop(member)
     this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return (
       this.self ^
@@ -277,7 +303,7 @@ export class Membership {
     }
   }
 
-  /** Adds a member that we did not know, as alive. */
+  /** Records a newly discovered member as alive. */
   private addAlive(member: MemberIndex, word: W.Word): void {
     this.table.setWord(member, word)
     this.view.add(this.table.hash(member), this.table.hashHigh(member), word)
@@ -286,7 +312,10 @@ export class Membership {
     this.outbox.changed(member, W.ABSENT, W.ALIVE)
   }
 
-  /** Changes the word of another member that we know; nothing else does. (Ours: see `OwnRecord`.) */
+  /**
+   * Changes the state and incarnation of another member, and updates everything that depends on
+   * them. Changes to this member's own state go through `OwnRecord` instead.
+   */
   private transition(
     now: number,
     member: MemberIndex,
@@ -321,7 +350,7 @@ export class Membership {
     if (evicted !== NO_MEMBER) this.drop(evicted)
   }
 
-  /** Updates the count of live members, and the tombstones, after a change of state. */
+  /** Updates the live member count, the tombstones and the flap history after a state change. */
   private updateLiveness(now: number, member: MemberIndex, old: W.Word, word: W.Word): void {
     const [wasLive, live] = [W.isLive(old), W.isLive(word)]
     if (wasLive && !live) {
@@ -341,15 +370,19 @@ export class Membership {
   }
 
   /**
-   * Whether a record belongs to a process that started at about `since` or later. A process starts with the
-   * wall clock as its incarnation, and a refutation adds only one, so an older process lags behind the clock.
+   * Returns true if the record belongs to a process that started around `since` or later. A process
+   * uses the wall-clock time as its first incarnation, and a refutation adds only one, so the
+   * incarnation of an older process lags behind the clock.
    */
   private isNewProcess(word: W.Word, since: number): boolean {
     const seconds = this.clock.maxIncarnation(since) - W.SKEW_SECONDS_MAX
     return W.incarnationOf(word) >= seconds - RESTART_SLACK_SECONDS
   }
 
-  /** Computed again only when the number of live members has changed. */
+  /**
+   * Returns the suspicion timeouts, which are recomputed only when the number of live members
+   * changes.
+   */
   private suspicionSpan(): SuspicionSpan {
     if (this.span === undefined || this.spanMembers !== this.liveCount) {
       this.spanMembers = this.liveCount
@@ -358,7 +391,10 @@ export class Membership {
     return this.span
   }
 
-  /** Counts another accuser of a suspected member, and gossips that if it is news. */
+  /**
+   * Records another accuser of a suspected member, and gossips the confirmation if it adds new
+   * information.
+   */
   private confirm(now: number, member: MemberIndex, accuser: number, source: UpdateSource): void {
     const news = this.suspicions.confirm(member, accuser, now)
     if (news) this.journal?.note(now, NOTE.confirmed, member, accuser)
@@ -366,10 +402,11 @@ export class Membership {
   }
 
   /**
-   * Takes over endpoint and metadata, which belong to an incarnation. Ours are older than the member's
-   * word if an accusation reached us before the alive record of that incarnation. Two endpoints with
-   * the same incarnation mean two processes with one id: the greater endpoint, compared as text, is
-   * kept, and gossiped so that both processes learn of each other.
+   * Merges a member's endpoint and metadata. They are versioned separately from its state, because
+   * an accusation can arrive before the alive record of the same incarnation.
+   *
+   * Two different endpoints for one incarnation mean that two processes share an id. In that case
+   * we keep the endpoint that sorts last, and gossip it so that the processes discover each other.
    */
   private mergeAddress(
     now: number,
@@ -393,7 +430,7 @@ export class Membership {
     this.table.setAddress(member, W.incarnationOf(update.word), update, bytes)
   }
 
-  /** Forgets a member altogether. */
+  /** Removes every trace of a member. */
   private drop(member: MemberIndex): void {
     this.outbox.changed(member, W.stateOf(this.table.word(member)), W.ABSENT)
     this.gossip.rumours.drop(member)

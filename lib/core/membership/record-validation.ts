@@ -5,7 +5,7 @@ import { MAX_META_BYTES } from '../view/member-table.js'
 import { PROOF_BYTES } from './signed-records.js'
 
 /**
- * Checks that an id has 1 to 128 bytes of UTF-8.
+ * Checks that a member id is 1 to 128 bytes of valid UTF-8.
  * @throws GyreError `BAD_ID`
  */
 export function checkId(id: string): void {
@@ -16,8 +16,8 @@ export function checkId(id: string): void {
 }
 
 /**
- * Checks that metadata is short enough: our record must fit into one packet, beside the header, the
- * endpoint and our id, which is in the packet twice.
+ * Checks that the metadata is small enough for this member's record to fit into one packet. The
+ * packet must also hold the header, the endpoint and two copies of the id.
  * @throws GyreError `BAD_OPTION`
  */
 export function checkMeta(meta: Uint8Array, id: string, mtuBytes: number, isSigned: boolean): void {

@@ -17,33 +17,46 @@ import {
   type Word,
 } from '../view/status-word.js'
 
-/** Length of a proof: a public key and a signature made with it. */
+/** Size of a proof in bytes. A proof is a public key followed by a signature. */
 export const PROOF_BYTES = 96
 const NO_PROOF = new Uint8Array(0)
 const SIGNATURE_PREFIX = 'gyre 1 record'
 
-/** Signs with this member's own key, and decides which keys of other members it accepts. */
+/**
+ * Signs this member's record with its private key, and verifies the signatures of other members.
+ */
 export interface Identity {
-  /** Signs `bytes`. The proof is our public key (32 bytes) and the signature (64 bytes). */
+  /**
+   * Signs `bytes` and returns a proof, which is our public key (32 bytes) followed by the signature
+   * (64 bytes).
+   */
   prove(bytes: Uint8Array): Uint8Array
-  /** Whether a proof is valid and its key belongs to `id`: by a list, or as first seen with it. */
+  /**
+   * Returns true if the proof is a valid signature of `bytes` and its key belongs to `id`. The key
+   * is either looked up in a list or trusted on first use.
+   */
   holds(id: Uint8Array, proof: Uint8Array, bytes: Uint8Array): boolean
-  /** Whether a proof is valid and its key is the operator's, who can have members forgotten. */
+  /**
+   * Returns true if the proof is a valid signature of `bytes` by the operator, who is allowed to
+   * remove members.
+   */
   isOperators(proof: Uint8Array, bytes: Uint8Array): boolean
 }
 
-/** The proofs of one member, kept to be passed on with its record. */
+/** A member's signatures, which are stored so that they can be forwarded with its record. */
 interface MemberProofs {
   alive: Uint8Array
-  /** The incarnation that `alive` is for. */
+  /** The incarnation that the `alive` signature covers. */
   incarnation: number
   left: Uint8Array
 }
 
 /**
- * Checks and keeps signed records. Only a member itself can say that it is alive, at which endpoint
- * and with what metadata; that it has left, also the operator. Others can only accuse it, and only of an
- * incarnation that is known.
+ * Verifies and stores the signatures on member records.
+ *
+ * Only a member itself can announce that it is alive, or change its endpoint or metadata. A leave
+ * must be signed by the member or by the operator. Accusations are unsigned, but must refer to an
+ * incarnation that the member has signed.
  */
 export class SignedRecords {
   private readonly table: MemberTable
@@ -53,7 +66,7 @@ export class SignedRecords {
   private readonly stored = new Map<MemberIndex, MemberProofs>()
   private ownWord: Word = -1
   private own: Uint8Array = NO_PROOF
-  /** Whether the last claim had a signature that holds. */
+  /** True if the most recently checked update had a valid signature. */
   private isLastClaimVerified = false
 
   constructor(table: MemberTable, self: MemberIndex, identity: Identity, cluster: string) {
@@ -63,15 +76,21 @@ export class SignedRecords {
     this.cluster = cluster
   }
 
-  /** The proof to send with a member's record in this state; empty: none. */
+  /**
+   * Returns the proof to send with a member's record in the given state, or an empty array if there
+   * is none.
+   */
   of(member: MemberIndex, state: State): Uint8Array {
     if (member === this.self) return this.ownProof()
-    // Every other known member has a proof: without one its record would have been refused.
+    // Every known member has a stored proof, because unsigned records are rejected.
     const stored = this.stored.get(member) as MemberProofs
     return state === LEFT ? stored.left : stored.alive
   }
 
-  /** Whether to accept a claim. `member` is −1 for a member that is not known yet. */
+  /**
+   * Returns true if an update may be accepted. `member` is −1 if the update is about an unknown
+   * member.
+   */
   isAuthentic(member: number, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this
     this.isLastClaimVerified = false
@@ -80,8 +99,8 @@ export class SignedRecords {
     if (state === LEFT || update.endpointLength > 0) {
       return (this.isLastClaimVerified = this.verify(update, bytes))
     }
-    // Accusations are not signed. Those of strangers are ignored elsewhere; of ourselves and of others,
-    // only an incarnation that was signed can be accused.
+    // Accusations are unsigned, so we only check that the accused incarnation was signed.
+    // Accusations of unknown members pass here because the caller ignores them.
     if (member < 0) return true
     const known = member as MemberIndex
     const signed =
@@ -90,8 +109,8 @@ export class SignedRecords {
   }
 
   /**
-   * Keeps the proof of the claim that was checked last, to pass it on; one that was not checked is no
-   * proof.
+   * Stores the proof from the most recently checked update, so that it can be forwarded. Does
+   * nothing unless `isAuthentic` verified that proof.
    */
   storeProof(member: MemberIndex, update: UpdateView, bytes: Uint8Array): void {
     if (!this.isLastClaimVerified || member === this.self) return
@@ -106,7 +125,7 @@ export class SignedRecords {
     }
   }
 
-  /** Has an operator sign that a member has left. */
+  /** Signs a member's leave with the operator's key, and stores the proof. */
   retire(member: MemberIndex, word: Word, operator: Pick<Identity, 'prove'>): void {
     const id = utf8Bytes(this.table.id(member))
     const stored = this.stored.get(member) as MemberProofs
@@ -117,7 +136,10 @@ export class SignedRecords {
     this.stored.delete(member)
   }
 
-  /** Whether a claim would change nothing: then its signature is not checked, which takes 0.1 ms. */
+  /**
+   * Returns true if an update would change nothing. Such updates skip signature verification, which
+   * takes 0.1 ms.
+   */
   private isStale(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this
     if (outranks(update.word, table.word(member))) return false
@@ -133,7 +155,7 @@ export class SignedRecords {
     const { idOffset, idLength, proofOffset } = update
     const id = bytes.subarray(idOffset, idOffset + idLength)
     const left = stateOf(update.word) === LEFT
-    // For suspect and faulty members, the proof is the one that they signed as alive.
+    // A suspect or faulty record carries the signature that the member made while it was alive.
     const word = left ? update.word : wordOf(incarnationOf(update.word), ALIVE)
     const { endpointOffset, endpointLength, metaOffset, metaLength, degraded } = update
     const signedBytes = this.signedBytes(id, word, {
@@ -148,7 +170,10 @@ export class SignedRecords {
     )
   }
 
-  /** Signed again only when our word has changed: endpoint and metadata never change without it. */
+  /**
+   * Returns the proof for our own record. It is cached until our state or incarnation changes,
+   * which is safe because changing the endpoint or metadata always increases the incarnation.
+   */
   private ownProof(): Uint8Array {
     const { table, self } = this
     const word = table.word(self)
@@ -167,7 +192,10 @@ export class SignedRecords {
   }
 }
 
-/** The bytes that are signed: see `proof` in proto/gyre.proto. A leave has no address in them. */
+/**
+ * Builds the bytes that a record's signature covers, as specified for `proof` in proto/gyre.proto.
+ * The endpoint and metadata are omitted for a member that has left.
+ */
 function signedRecordBytes(
   cluster: string,
   id: Uint8Array,
@@ -191,8 +219,8 @@ function signedRecordBytes(
 }
 
 /**
- * The bytes that an operator signs so that all believe that a member has left. They hold for one incarnation:
- * if the member starts again, it is back.
+ * Returns the bytes that an operator must sign to declare that a member has left. The signature
+ * covers only one incarnation, so the member can rejoin by restarting.
  */
 export function leaveText(cluster: string, id: string, incarnation: number): Uint8Array {
   return signedRecordBytes(cluster, utf8Bytes(id), wordOf(incarnation, LEFT), {
@@ -209,18 +237,24 @@ interface Address {
 
 const NO_ADDRESS = { endpoint: NO_PROOF, meta: NO_PROOF }
 
-/** The record that another thread may send for a member while that one is blocked. */
+/**
+ * A member record that is prepared in advance, so that the heartbeat thread can send it while the
+ * main thread is blocked.
+ */
 export interface RecordAhead {
   readonly cluster: string
   readonly id: string
   readonly endpoint: Endpoint
   readonly meta: Uint8Array
-  /** Incarnation above the present one. */
+  /** An incarnation that is higher than the member's current one. */
   readonly incarnation: number
   readonly identity: Identity | undefined
 }
 
-/** Encodes the record of a member that lives, but is degraded: for `PacketWriter.add`. */
+/**
+ * Encodes an update that reports a member as alive but degraded. Pass the result to
+ * `PacketWriter.add`.
+ */
 export function encodeAhead(record: RecordAhead): Uint8Array {
   const { cluster, id, endpoint, meta, incarnation, identity } = record
   const directory = new Directory()

@@ -7,12 +7,12 @@ import type { MemberIndex } from '../view/directory.js'
 import type { LiveMembers } from '../view/live-members.js'
 import type { MemberTable } from '../view/member-table.js'
 
-/** How many members, about, tell one that it is suspected; and how many suspects one member reminds. */
+/** Average number of members that notify a suspect directly. */
 const NOTIFIERS = 4
-/** How many tell it so for the last time. */
+/** Average number of members that send the final notice shortly before a suspicion expires. */
 const FINAL_NOTIFIERS = 32
 const MAX_REMINDERS = 4
-/** How many of our accusations are repeated at a time. */
+/** Maximum number of our own accusations that are gossiped again in one probe period. */
 const MAX_REPEATS = 4
 
 interface SuspectNotifierDeps {
@@ -26,11 +26,12 @@ interface SuspectNotifierDeps {
 }
 
 /**
- * Tells suspects what is said of them, so that they can refute it: their accusers may not reach them. In a
- * large cluster some members do that, by chance.
+ * Notifies suspected members directly so that they can refute the suspicion, because their accusers
+ * may be unable to reach them. In a large cluster, each member does so only with a small
+ * probability, to avoid flooding the suspect.
  */
 export class SuspectNotifier {
-  /** Members that are to be told now. */
+  /** The members that are waiting to be notified. */
   readonly accused: MemberIndex[] = []
   private readonly deps: SuspectNotifierDeps
 
@@ -38,15 +39,18 @@ export class SuspectNotifier {
     this.deps = deps
   }
 
-  /** A member is suspected, or called faulty. `isSure`: it is told in any case. */
+  /**
+   * Queues a notice to a member that is suspected or reported faulty. Unless `isUnconditional` is
+   * true, the notice is sent only if this node is randomly selected as a notifier.
+   */
   enqueue(member: MemberIndex, isUnconditional: boolean): void {
     if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
       this.accused.push(member)
   }
 
   /**
-   * Tells some of the suspects again what is said of them, once a period: contact may have returned
-   * since, and they have no other way to know.
+   * Notifies a few suspects again. This runs once per period, because a suspect that has regained
+   * connectivity has no other way to learn of the suspicion.
    */
   remind(): void {
     const { accused } = this
@@ -57,16 +61,17 @@ export class SuspectNotifier {
     }
   }
 
-  /** Has some of those who suspect a member tell it so for a last time, before its suspicion ends. */
+  /** Gives the suspect whose suspicion is about to expire a last chance to refute it. */
   sendFinalNotice(): void {
     const member = this.deps.suspicions.takeFinalNotice()
     if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
   }
 
   /**
-   * Gossips some of our rumours again where most members are suspected, as after a failure of many, so that
-   * suspicions are confirmed: most accusations were sent to members that are down, and their sends are used
-   * up. Those with evidence that a process is gone are repeated in any case, also for the last few of many.
+   * Gossips some of our own accusations again, so that other members receive them as confirmations.
+   * This is needed when most members are suspected, because the original transmissions probably
+   * went to dead members. Accusations with evidence that the process has exited are always
+   * repeated, which covers the last few suspects of a mass failure.
    */
   repeatAccusations(now: number): void {
     const { suspicions, liveMembers, options, rng, gossip, table, self } = this.deps
@@ -81,10 +86,13 @@ export class SuspectNotifier {
     }
   }
 
-  /** Whether we are one of those who tell a suspect. */
+  /**
+   * Decides at random whether this node notifies the suspect, so that about `notifiers` members do
+   * so in total.
+   */
   private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
     const { options, table, rng } = this.deps
-    // One that is degraded has more than enough to do.
+    // Do not notify a degraded member, because it is already overloaded.
     if (!options.challenge || table.degraded(member)) return false
     const live = this.deps.liveMembers.size + 1
     return live <= notifiers || rng.below(live) < notifiers

@@ -4,23 +4,33 @@ import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { FAULTY, outranks, stateOf, type Word } from '../view/status-word.js'
 
-/** Number of left members, and minimum number of faulty members, that keep their full records. */
+/**
+ * Number of members that have left whose full records stay in the member table. At least as many
+ * faulty members are retained too.
+ */
 const MAX_RECENT = 256
 
 /**
- * Tracks departed members. Recent ones stay in the member table, where healing and rings need them. Older
- * ones move to an archive of ids and words, which rejects replayed records until `tombstoneMs` has passed.
- * Both together hold at most `tombstonesMax` entries.
+ * Tracks members that have failed or left. Recent departures stay in the member table, where
+ * reconnection and rings need them. Older departures move to a compact archive, which rejects
+ * replayed records until `tombstoneMs` has passed. The table and the archive together hold at most
+ * `tombstonesMax` tombstones.
  */
 export class Tombstones {
   /** Faulty members in the table, oldest first. */
   readonly faulty: MemberIndex[] = []
-  /** Number of faulty members that no new member has replaced. These may be behind a partition. */
+  /**
+   * Number of faulty members that have not been replaced by a new member. They may be on the other
+   * side of a partition.
+   */
   missing = 0
   /** Departure times of the members in the table, oldest first. */
   private readonly since = new Map<MemberIndex, number>()
   private readonly archive = new Map<string, { readonly word: Word; readonly since: number }>()
-  /** Rises to the largest cluster size, so that a partition never archives the other side. */
+  /**
+   * Maximum number of faulty members in the table. It grows to the largest cluster size seen, so
+   * that the other side of a partition is never archived.
+   */
   private maxFaulty = MAX_RECENT
   private readonly options: ProtocolOptions
   private readonly table: MemberTable
@@ -49,7 +59,10 @@ export class Tombstones {
     return this.since.get(member) as number
   }
 
-  /** `clusterSize` is the number of live members before this departure. */
+  /**
+   * Records that a member has failed or left. `clusterSize` is the number of live members before
+   * this departure.
+   */
   add(member: MemberIndex, now: number, clusterSize: number): void {
     const { timers, options } = this
     this.maxFaulty = Math.max(this.maxFaulty, clusterSize)
@@ -58,7 +71,7 @@ export class Tombstones {
     if (timers[TIMER.reconnect] === Infinity) timers[TIMER.reconnect] = now + options.reconnectMs
   }
 
-  /** Updates `faulty` after the word of a departed member has changed. */
+  /** Updates the `faulty` list after the state of a departed member has changed. */
   reclassify(member: MemberIndex): void {
     this.unlist(member)
     if (stateOf(this.table.word(member)) !== FAULTY) return
@@ -72,12 +85,17 @@ export class Tombstones {
     if (this.size === 0) this.timers[TIMER.reconnect] = Infinity
   }
 
-  /** A new member is assumed to replace the oldest missing member. */
+  /**
+   * Records that a new member has joined, which is assumed to replace the oldest missing member.
+   */
   noteArrival(): void {
     this.missing = Math.max(0, this.missing - 1)
   }
 
-  /** Applies the limits. Returns the member that must be removed from the table, or `NO_MEMBER`. */
+  /**
+   * Enforces the size limits. Returns a member that the caller must remove from the table, or
+   * `NO_MEMBER` if there is none.
+   */
   evict(): MemberIndex {
     const { archive, faulty, since } = this
     const { table, options } = this
@@ -95,13 +113,19 @@ export class Tombstones {
     return member
   }
 
-  /** Returns the archived word that outranks a claim, or undefined if there is none. */
+  /**
+   * Returns the member's archived state and incarnation if they are newer than `claim`, and
+   * undefined otherwise.
+   */
   findOutranking(id: string, claim: Word): Word | undefined {
     const word = this.archive.get(id)?.word
     return word !== undefined && outranks(word, claim) ? word : undefined
   }
 
-  /** Returns false for a stale claim about an archived member. A newer claim removes the archive entry. */
+  /**
+   * Returns false if an update about an archived member is stale. A newer update removes the member
+   * from the archive.
+   */
   admit(id: string, claim: Word): boolean {
     if (this.findOutranking(id, claim) !== undefined) return false
     this.archive.delete(id)

@@ -3,30 +3,37 @@ import type { MemberIndex } from '../view/directory.js'
 import type { Standing } from '../view/status-word.js'
 
 /**
- * Requests of the engine to the program that runs it. The engine calls these methods synchronously,
- * during a call of `receive`, `tick` or a command. An implementation must not call back into the
- * engine.
+ * The engine's output interface, which the host program implements. The engine calls these methods
+ * synchronously from `receive`, `tick` and its other methods. An implementation must not call back
+ * into the engine.
  */
 export interface Outbox {
-  /** Send a datagram. The bytes are valid only during the call: copy what is needed later. */
+  /**
+   * Sends a datagram. The bytes are valid only during the call, so copy them if you send
+   * asynchronously.
+   */
   send(to: Endpoint, bytes: Uint8Array, length: number): void
   /**
-   * Ping a member over a stream too. Report its answer to `SwimNode.streamAck`, or a stream that could
-   * not be opened to `SwimNode.streamFailed`, with this sequence.
+   * Pings a member over TCP. Report the result by passing `sequence` to `SwimNode.streamAck`, or to
+   * `SwimNode.streamFailed` if the connection could not be established.
    */
   streamPing(member: MemberIndex, sequence: number): void
-  /** Open a sync with a member, when convenient. Never urgent: it may be ignored while another runs. */
+  /**
+   * Starts an anti-entropy sync with a member. The request is not urgent, and may be ignored while
+   * another sync is running.
+   */
   sync(member: MemberIndex): void
   /**
-   * A member's state changed, or (equal states) its incarnation, endpoint or metadata. When `to` is
-   * ABSENT the member is about to be forgotten: its index is valid only during this call.
+   * Called when a member's state changes. If `from` equals `to`, only its incarnation, endpoint or
+   * metadata has changed. If `to` is `ABSENT`, the member is being removed and its index is valid
+   * only during this call.
    */
   changed(member: MemberIndex, from: Standing, to: Standing): void
-  /** A message for the users of the cluster has arrived. The bytes are valid only during the call. */
+  /** Called when an application message arrives. The bytes are valid only during the call. */
   message?(from: MemberIndex, bytes: Uint8Array): void
   /**
-   * Report that another process, at endpoint `by`, has taken this node's id. The engine has stopped for
-   * good.
+   * Called when another process, at endpoint `by`, has taken over this member's id. The engine
+   * stops permanently.
    */
   superseded(by: Endpoint): void
 }

@@ -5,7 +5,10 @@ import { MAX_META_BYTES } from '../view/member-table.js'
 import { ALIVE, stateOf } from '../view/status-word.js'
 import { FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
 
-/** The kinds of packets, by their body; `gossip` has none. */
+/**
+ * The packet types, named after the packet's body. A `gossip` packet has no body and carries only
+ * membership updates.
+ */
 export const PACKET = { gossip: 0, ping: 1, ack: 2, pingReq: 3, nack: 4, message: 5 } as const
 export type PacketKind = (typeof PACKET)[keyof typeof PACKET]
 /** @deprecated Use `PACKET.gossip`. */
@@ -21,7 +24,10 @@ export const NACK: typeof PACKET.nack = PACKET.nack
 /** @deprecated Use `PACKET.message`. */
 export const MESSAGE: typeof PACKET.message = PACKET.message
 
-/** An update of the packet that was read last, as offsets into the packet's bytes. */
+/**
+ * One membership update in the most recently read packet. Variable-length fields are given as
+ * offsets into the packet's bytes.
+ */
 export interface UpdateView {
   word: number
   idOffset: number
@@ -31,16 +37,17 @@ export interface UpdateView {
   metaOffset: number
   metaLength: number
   accuser: number
-  /** 1: the member reports that it is slow. */
+  /** Set to 1 if the member reports that it is running slowly, and to 0 otherwise. */
   degraded: number
   proofOffset: number
   proofLength: number
 }
 
 /**
- * Reads one datagram at a time: checks all of it, keeps offsets into the caller's bytes, allocates
- * nothing, never throws, and takes time in proportion to the length. What it accepts is a subset of
- * what protobuf accepts: well-formed, at most one body, everything in bounds.
+ * Decodes and validates datagrams without allocating or throwing, in time proportional to their
+ * length. Instead of copying fields, it records their offsets in the caller's buffer. It is
+ * stricter than protobuf, because a packet may have only one body and all values must be within
+ * their limits.
  */
 export class PacketReader {
   label = 0
@@ -55,21 +62,33 @@ export class PacketReader {
   budgetMs = 0
   messageOffset = 0
   messageLength = 0
-  /** Receiver of a message: the hash of its id, and the lowest incarnation that may take it. */
+  /**
+   * The hash of the intended receiver's id. The next field is the receiver's incarnation as known
+   * to the sender.
+   */
   receiver = 0
   receiverIncarnation = 0
-  /** Reused for each packet: only the first `updateCount` are valid. */
+  /**
+   * The packet's updates. The objects are reused for every packet, and only the first `updateCount`
+   * are valid.
+   */
   readonly updates: UpdateView[] = Array.from({ length: MAX_UPDATES }, emptyUpdate)
   updateCount = 0
-  /** Updates left out because a value is out of bounds. The other updates of the packet still count. */
+  /**
+   * Number of updates that were skipped because of an invalid value. The packet's other updates are
+   * still used.
+   */
   updatesRefused = 0
   private bytes: Uint8Array = NO_BYTES
   private at = 0
   private bodies = 0
-  /** True after any error in the packet, until the next packet. */
+  /** Set by any decoding error, and cleared when the next packet is read. */
   private isMalformed = false
 
-  /** Reads and checks a datagram. False: it is malformed, and nothing of it may be used. */
+  /**
+   * Decodes and validates a datagram. Returns false if it is malformed, in which case none of the
+   * fields may be used.
+   */
   read(bytes: Uint8Array, length: number): boolean {
     this.reset(bytes)
     if (length > MAX_DATAGRAM_BYTES) return false
@@ -201,7 +220,7 @@ export class PacketReader {
     }
   }
 
-  /** Skips a field that this version does not know. Groups (wire types 3 and 4) are refused. */
+  /** Skips an unknown field. Protobuf groups (wire types 3 and 4) are rejected. */
   private skip(tag: number, end: number): void {
     const type = tag & 7
     if (tag >>> 3 === 0) this.isMalformed = true
@@ -212,7 +231,7 @@ export class PacketReader {
     else this.isMalformed = true
   }
 
-  /** The tag of the next field: at most five bytes and 32 bits, while other numbers may be longer. */
+  /** Reads a field tag. Unlike other varints, a tag is limited to five bytes and 32 bits. */
   private tag(end: number): number {
     const start = this.at
     const tag = this.varint(end)
@@ -221,7 +240,9 @@ export class PacketReader {
     return tag
   }
 
-  /** Reads up to ten bytes, of which 32 bits count, as protobuf has it for uint32. */
+  /**
+   * Reads a varint of up to ten bytes and keeps its low 32 bits, as protobuf specifies for uint32.
+   */
   private varint(end: number): number {
     let value = 0
     for (let shift = 0; shift < 70; shift += 7) {
@@ -246,7 +267,10 @@ export class PacketReader {
     if (this.at > end) this.isMalformed = true
   }
 
-  /** The length of what follows. If it reaches beyond `end`, the packet is broken, and this is 0. */
+  /**
+   * Reads a length prefix. If the length extends past `end`, this marks the packet as malformed and
+   * returns 0.
+   */
   private length(end: number): number {
     const length = this.varint(end)
     if (length >= 0 && length <= end - this.at) return length
@@ -267,7 +291,10 @@ function isValidId(bytes: Uint8Array, offset: number, length: number): boolean {
   return length >= 1 && length <= MAX_ID_BYTES && utf8Valid(bytes, offset, length)
 }
 
-/** Whether an update is within its bounds. It may come from a datagram or from a stream. */
+/**
+ * Returns true if an update's id, endpoint and metadata are valid. It applies to updates from both
+ * UDP and TCP.
+ */
 export function isValidUpdate(update: UpdateView, bytes: Uint8Array): boolean {
   if (!isValidId(bytes, update.idOffset, update.idLength)) return false
   if (update.metaLength > MAX_META_BYTES || update.endpointLength > ENDPOINT_BYTES_MAX) return false
@@ -275,7 +302,7 @@ export function isValidUpdate(update: UpdateView, bytes: Uint8Array): boolean {
   return isValidEndpoint(bytes, update.endpointOffset, update.endpointLength)
 }
 
-/** An update to be filled in: all offsets and lengths are 0. */
+/** Creates an update with all fields set to 0. */
 export function emptyUpdate(): UpdateView {
   return {
     word: 0,

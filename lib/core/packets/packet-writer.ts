@@ -4,30 +4,33 @@ import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/status-word.js'
 import { EVIDENCE_BITS, FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
 
-/** Header that all packets of one sender share, and their length. */
+/** The header fields and the size limit that apply to all packets from one sender. */
 export interface PacketHeader {
   readonly label: number
   readonly from: string
-  /** Updates are added until the packet has this length. */
+  /** Maximum packet size in bytes. Updates are added until this limit is reached. */
   readonly mtuBytes: number
 }
 
-/** Length of the receiver that `message` adds to the message itself. */
+/** Size of the fields that identify the receiver of an application message. */
 export const RECEIVER_BYTES = 10
 
 /**
- * Writes one datagram at a time into its own buffer: a `Packet` of proto/gyre.proto, byte for byte
- * as protobufjs would write it, ten times as fast and without allocating: collecting garbage is a pause, and
- * pauses look like death. test/oracle/codec.test.ts compares both codecs.
+ * Encodes datagrams into a reusable buffer, in the `Packet` format of proto/gyre.proto.
  *
- *     begin(…) → at most one of ping, ack, pingReq, nack → update(…)* → bytes[0 … length)
- *     begin(…) → reserve(…) ─────────────────────────────→ update(…)* → message(…) → the same
+ * The output is identical to that of protobufjs, which test/oracle/codec.test.ts verifies. This
+ * writer is ten times as fast and does not allocate, which matters because a garbage collection
+ * pause can make a member look dead. Call the methods in one of these orders, and then send the
+ * first `length` bytes of `bytes`:
+ *
+ *    begin → at most one of ping, ack, pingReq, nack → update (any number of times)
+ *    begin → reserve → update (any number of times) → message
  */
 export class PacketWriter {
   readonly bytes: Uint8Array
   length = 0
   updates = 0
-  /** Whether a part of the packet is reserved for a message. */
+  /** True if space in the packet is reserved for an application message. */
   reserved = false
   private prefixFrom = ''
   private prefixLabel = 0
@@ -39,7 +42,10 @@ export class PacketWriter {
     this.bytes = new Uint8Array(bytesMax)
   }
 
-  /** Starts a packet. Label and sender stay encoded: they are nearly always the same. */
+  /**
+   * Starts a new packet. The encoded label and sender are reused from the previous packet if they
+   * are unchanged.
+   */
   begin(header: PacketHeader, viewLow: number, viewHigh: number): void {
     const { label, from } = header
     this.mtuBytes = header.mtuBytes
@@ -78,20 +84,26 @@ export class PacketWriter {
     this.number(FIELD.sequence, sequence)
   }
 
-  /** Names the receiver by the hash of its id, in a packet whose body does not name it. */
+  /**
+   * Adds the hash of the receiver's id, for packet types whose body does not identify the receiver.
+   */
   addressTo(receiver: number): void {
     this.fixed32(FIELD.packetReceiver, receiver)
   }
 
-  /** Keeps room for a message of `messageBytes`, so that updates do not fill the packet. */
+  /**
+   * Reserves space for an application message of `messageBytes`, so that updates cannot fill the
+   * whole packet.
+   */
   reserve(messageBytes: number): void {
     this.mtuBytes -= bytesBytes(messageBytes) + RECEIVER_BYTES
     this.reserved = true
   }
 
   /**
-   * The last thing in a packet, for which room was reserved. `receiver`: the hash of the id of the only
-   * member that takes it, if its present run has begun with `incarnation` or a lower one.
+   * Appends the application message. Call `reserve()` first, and write nothing afterwards. To
+   * prevent replays, only the member whose id hashes to `receiver` accepts the message, and only if
+   * that member has not restarted since `incarnation`.
    */
   message(bytes: Uint8Array, receiver: number, incarnation: number): void {
     this.raw(FIELD.packetMessage, bytes)
@@ -100,8 +112,9 @@ export class PacketWriter {
   }
 
   /**
-   * Adds what the table holds about a member: if alive, with its endpoint and metadata; if suspect, with the
-   * accuser, or who declared it faulty by evidence. False, and nothing written, if it does not fit.
+   * Appends an update with a member's current state. An alive member's update includes its endpoint
+   * and metadata. The accuser is included for a suspect, and for a faulty member if the accuser has
+   * evidence. Returns false, without writing anything, if the update does not fit.
    */
   update(table: MemberTable, member: MemberIndex, accuser: number): boolean {
     const word = table.word(member)
@@ -131,7 +144,7 @@ export class PacketWriter {
     return true
   }
 
-  /** Adds an update that is encoded already, if it fits: see `encodeAhead`. */
+  /** Appends an update that was encoded by `encodeAhead`, if it fits. */
   add(update: Uint8Array): void {
     if (this.updates === MAX_UPDATES || this.length + update.length > this.mtuBytes) return
     this.bytes.set(update, this.length)
@@ -139,7 +152,7 @@ export class PacketWriter {
     this.updates++
   }
 
-  /** Encodes label and sender at the start of the buffer, where later packets find them unchanged. */
+  /** Encodes the label and sender at the start of the buffer, where later packets reuse them. */
   private writePrefix(label: number, from: string): void {
     this.length = 0
     this.fixed32(FIELD.packetLabel, label)
@@ -202,12 +215,18 @@ function varintBytes(value: number): number {
   return Math.max(1, Math.ceil((32 - Math.clz32(value)) / 7))
 }
 
-/** Bytes that a number field takes with its tag; 0 for the default value, which is left out. */
+/**
+ * Returns the encoded size of a numeric field including its tag, or 0 for the value 0, which
+ * protobuf omits.
+ */
 function numberBytes(value: number): number {
   return value === 0 ? 0 : 1 + varintBytes(value)
 }
 
-/** Bytes that a field with `length` bytes takes, with its tag and length; 0 if empty: it is left out. */
+/**
+ * Returns the encoded size of a length-delimited field including its tag, or 0 for an empty field,
+ * which protobuf omits.
+ */
 function bytesBytes(length: number): number {
   return length === 0 ? 0 : 1 + varintBytes(length) + length
 }

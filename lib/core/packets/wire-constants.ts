@@ -1,24 +1,27 @@
 import { hash32String } from '../../base/hash.js'
 
-/** Versions of the wire (proto/gyre.proto), from the lowest to the highest: see docs/reference/compatibility.md. */
+/** An inclusive range of wire protocol versions. See docs/reference/compatibility.md. */
 export interface WireVersions {
   readonly least: number
   readonly most: number
 }
 
-/** Versions of the wire that this release speaks. */
+/** The wire protocol versions that this release supports. */
 export const WIRE_VERSIONS: WireVersions = { least: 1, most: 1 }
 
-/** The most updates that a packet may have. */
+/** Maximum number of membership updates in one packet. */
 export const MAX_UPDATES = 127
 
-/** The longest datagram that can arrive: the most that UDP over IPv4 can carry. */
+/** Maximum payload of a UDP datagram over IPv4, in bytes. */
 export const MAX_DATAGRAM_BYTES = 65_507
 
-/** The bits of an accuser's name that hold its evidence: see `EVIDENCE`. */
+/** Mask for the two low bits of an `accuser` field, which hold an `EVIDENCE` value. */
 export const EVIDENCE_BITS = 3
 
-/** Tags, that is field number << 3 | wire type, of proto/gyre.proto. All fit in one byte. */
+/**
+ * Protobuf tags from proto/gyre.proto, each computed as `field number << 3 | wire type`. Every tag
+ * fits into one byte.
+ */
 export const FIELD = {
   packetLabel: 13,
   packetFrom: 18,
@@ -44,8 +47,12 @@ export const FIELD = {
   proof: 58,
 } as const
 
-/** The label of a cluster name. Packets carry it, so that clusters that share addresses stay apart. */
+/**
+ * Hashes a cluster name into the label that every packet carries. The label keeps clusters apart
+ * when they reuse each other's addresses.
+ */
 export function labelOf(cluster: string): number {
-  // Never 0: a 0 is left out of the packet, and a packet without a label belongs to no cluster.
+  // The label must not be 0, because protobuf omits zero values and packets without a label are
+  // dropped.
   return hash32String(`gyre1:${cluster}`, 0) | 1
 }

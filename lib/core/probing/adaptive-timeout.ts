@@ -1,25 +1,31 @@
 import type { ProtocolOptions } from '../options/protocol-options.js'
 
-// The time-out of direct pings adapts to the round trips of late. A node keeps only the longest recent one,
-// in 1/256 ms.
+// The timeout for direct pings adapts to recent round-trip times. Each node tracks only a decaying
+// maximum of those times, in units of 1/256 ms.
 
-/** The adaptive time-out is at least a third of `probeTimeoutMs`. */
+/** The adaptive timeout is at least a third of `probeTimeoutMs`. */
 const MIN_TIMEOUT_DIVISOR = 3
-/** The adaptive time-out is three times the longest recent round trip. */
+/** The adaptive timeout is three times the longest recent round trip. */
 const RTT_MULTIPLIER = 3
 const RTT_SCALE = 256
 
-/** The longest round trip before any was measured. */
+/** Returns the round-trip estimate to use before the first measurement. */
 export function initialMaxRtt({ probeTimeoutMs }: ProtocolOptions): number {
   return Math.ceil(probeTimeoutMs) * RTT_SCALE
 }
 
-/** The longest one after another measurement: it shrinks by 1/32 each time. */
+/**
+ * Updates the maximum round-trip time with a new measurement. The previous maximum decays by 1/32
+ * each time.
+ */
 export function nextMaxRtt(maxRtt: number, rttMs: number): number {
   return Math.max(Math.ceil(rttMs) * RTT_SCALE, maxRtt - (maxRtt >> 5))
 }
 
-/** `hurried`: the target's host is expected to refuse a stream, so it is not us who are slow. */
+/**
+ * Returns the timeout for a direct ping. In fast mode, which follows a refused connection, we
+ * expect more dead processes and use the minimum timeout.
+ */
 export function pingTimeoutMs(
   { probeTimeoutMs, adaptiveTimeout }: ProtocolOptions,
   maxRtt: number,

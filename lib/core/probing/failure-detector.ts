@@ -18,15 +18,22 @@ import type { PacketSender } from './packet-sender.js'
 import { ProbePairing } from './probe-pairing.js'
 import { RelaySelection } from './relay-selection.js'
 
-/** See `answerMs`: a part of `probeTimeoutMs`. */
+/**
+ * After a TCP connection is refused, we wait `probeTimeoutMs` divided by this number for the UDP
+ * ack.
+ */
 const ACK_GRACE_DIVISOR = 15
 
 /**
- * How much longer relays have, in gossip intervals, if the stream to the target was reset, as by a firewall.
+ * Extra time for indirect pings, in gossip intervals, if our connection to the target was reset. A
+ * firewall may have caused the reset.
  */
 const RESET_INTERVALS = 3
 
-/** See `refusals`: the hurry ends at the first answer after two of them, at the fourth in a row at last. */
+/**
+ * Number of refused connections that one ack cancels out. Together with `MAX_REFUSALS`, this makes
+ * fast mode end after at most four consecutive acks.
+ */
 const ACK_WEIGHT = 2
 const MAX_REFUSALS = 8
 
@@ -50,60 +57,69 @@ interface FailureDetectorDeps {
 }
 
 /**
- * The failure detector of SWIM with Lifeguard's local health: tests one member per period. While all is
- * well, it waits for that one's ping every other time: see `Pairing`.
+ * The SWIM failure detector, extended with Lifeguard's local health score. It probes one member per
+ * period:
  *
- *     period starts   ping ────────────────► target
- *     + time-out      ping-req ─► k relays ─► target      and a ping over a stream
- *     + budget        no ack at all: accuse, and charge our health for every missing nack
- * period ends the next one, each once a pass; at once if the target's host has refused the stream
+ *    period starts          ping the target directly
+ *    ping times out         ask k relays to ping the target, and ping it over TCP
+ *    relay budget expires   suspect the target, and raise our health score for each missing nack
+ *    period ends            probe the next member (earlier if the target refused the connection)
+ *
+ * In a healthy cluster, members probe in pairs and take turns sending the ping. See `ProbePairing`.
  */
 export class FailureDetector implements ProbeView {
-  /** Local health: 0 well … 8 worst. */
+  /** The local health score, from 0 (healthy) to 8 (very slow). */
   health = 0
   private stage: typeof IDLE | typeof DIRECT | typeof INDIRECT = IDLE
   target: MemberIndex = NO_MEMBER
-  /** The target's incarnation when the probe began. */
+  /** The target's incarnation when the probe started. */
   private incarnation = 0
   private sequence = 0
-  /** The sequence numbers of the pending ping, and of the ping-reqs to the relays. */
+  /** The sequence numbers of the current probe's direct ping and of its ping-reqs. */
   directSequence = 0
   relaySequence = 0
   private readonly relays = new RelaySelection()
-  /** The relay that has reached a member for us last; `NO_MEMBER`: none has. */
+  /** The relay that most recently reached a target for us, or `NO_MEMBER` if there is none. */
   private preferredRelay: MemberIndex = NO_MEMBER
-  /** Whether a late tick has been charged already: that is done at most once per period. */
+  /** True if lag has already raised the health score in this period. */
   private isLagCounted = false
   /**
-   * Whether the host of the last target refused its stream: other processes may have ended with that
-   * one. Until probes are answered again, the next one follows at once, with a ping over a stream from the
-   * start.
+   * True after a target's host has refused a TCP connection, which suggests that other processes
+   * may have exited too. Until members respond again, probes run back to back and start with a TCP
+   * ping as well as a UDP ping.
    */
   private isFastMode = false
   /**
-   * Refusals since the hurry began, less `ANSWER_WEIGHT` for each answer. Where most processes have ended,
-   * the hurry goes on past the few that answer.
+   * Number of refused connections in fast mode, minus `ACK_WEIGHT` for each ack. This keeps fast
+   * mode active past the few survivors of a mass failure.
    */
   private refusals = 0
-  /** Evidence from the stream ping of this probe so far. */
+  /** What the current probe's TCP ping has revealed about the target so far. */
   private observed: Evidence = EVIDENCE.silent
   private sentAt = 0
-  /** The longest recent round trip: see round-trips.ts. */
+  /** The longest recent round-trip time, in units of 1/256 ms. */
   private maxRtt: number
-  /** Created when the first watched stream ends. */
+  /** Created lazily, when a watch connection closes for the first time. */
   private closedWatches: ClosedWatches | undefined
-  /** See `detoured`. An index that is used again keeps its count until that member's first probe. */
+  /**
+   * For each member, the number of consecutive probes that succeeded only via a relay or TCP. If a
+   * member index is reused, the new member inherits the count until its first probe.
+   */
   private readonly indirectAcks = new Map<MemberIndex, number>()
   /**
-   * Members whose last probe was answered only over TCP. A refused connection proves nothing about them,
-   * because a restarting proxy looks the same and no datagram could refute the accusation.
+   * Members whose last probe succeeded only over TCP. A refused connection proves nothing about
+   * them, because a restarting proxy looks the same and they could not refute the accusation over
+   * UDP.
    */
   private readonly tcpOnly = new Set<MemberIndex>()
   private readonly order: ProbeOrder
   private readonly pairing: ProbePairing
-  /** The member whose turn is next; NO_MEMBER: not chosen yet. */
+  /** The member to probe next, or `NO_MEMBER` if none has been chosen yet. */
   private partner: MemberIndex = NO_MEMBER
-  /** Whether `partner` is to ping us: if it does not, we ping it. */
+  /**
+   * True if `partner` is expected to ping us in this period. We ping it only if its ping does not
+   * arrive.
+   */
   private awaitsPartner = false
   private readonly gossip: GossipScheduler
 
@@ -140,32 +156,45 @@ export class FailureDetector implements ProbeView {
     return this.stage !== IDLE
   }
 
-  /** The first period starts at a random time, so that members do not probe in step. */
+  /**
+   * Schedules the first probe at a random time, so that members do not all probe simultaneously.
+   */
   start(now: number): void {
     this.timers[TIMER.nextProbe] = now + this.rng.below(this.options.periodMs)
   }
 
-  /** The next sequence number. Relayed pings use the same counter, so numbers never collide. */
+  /**
+   * Returns the next sequence number. Relayed pings use the same counter, so their numbers never
+   * collide with ours.
+   */
   nextSequence(): number {
-    // 1 … 2³¹ − 1: 0 means "none" wherever a sequence is stored.
+    // Sequence numbers run from 1 to 2³¹ − 1, because 0 is reserved to mean "none".
     this.sequence = (this.sequence % 0x7fffffff) + 1
     return this.sequence
   }
 
-  /** Makes local health worse by one since this process was slow, at most once per period. */
+  /**
+   * Raises the local health score because this process was slow. The score rises at most once per
+   * period.
+   */
   recordLag(): void {
     this.counters.lateTicks++
     if (!this.isLagCounted) this.adjustHealth(1)
     this.isLagCounted = true
   }
 
-  /** Ends the pending probe without accusing: after a stall, we may have missed the answer. */
+  /**
+   * Cancels the current probe without suspecting its target, for example because this process
+   * stalled and may have missed the ack.
+   */
   cancelProbe(): void {
     this.stage = IDLE
     this.timers[TIMER.probeStage] = Infinity
   }
 
-  /** A watched stream has ended without a goodbye: its member is probed next, as soon as possible. */
+  /**
+   * Handles the unexpected close of a watch connection by probing that member as soon as possible.
+   */
   watchClosed(now: number, member: MemberIndex, isFinished: boolean): void {
     const word = this.table.word(member)
     if (!isLive(word) || this.options.watches === 0) return
@@ -177,8 +206,9 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * The evidence for an accusation: `seen` from a stream ping, raised from `refused` to `reset` if the system
-   * of that incarnation has also ended a watched stream in order.
+   * Returns the evidence to attach to an accusation, given the result of a TCP ping. A refused
+   * connection is upgraded to `reset` if the same process also closed our watch connection cleanly
+   * (FIN).
    */
   evidenceOf(observed: Evidence, member: MemberIndex, incarnation: number): Evidence {
     if (observed !== EVIDENCE.refused) return observed
@@ -186,7 +216,10 @@ export class FailureDetector implements ProbeView {
     return this.closedWatches?.hasFinished(member, incarnation) ? EVIDENCE.reset : EVIDENCE.refused
   }
 
-  /** Does what is due: ends a stage of the pending probe, or starts the next probe. */
+  /**
+   * Advances the current probe if its stage has timed out, and starts the next probe when it is
+   * due.
+   */
   tick(now: number): void {
     const { own } = this.membership
     if (own.pendingRefutations > 0) {
@@ -202,8 +235,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Takes in an ack. True if it answers the pending probe: its sequence fits, and it comes from the
-   * target or from a relay that was asked.
+   * Handles an ack. Returns true if the ack completes the current probe, which requires a matching
+   * sequence number from the target or from one of the selected relays.
    */
   ack(now: number, sequence: number, from: MemberIndex): boolean {
     if (this.stage === IDLE) return false
@@ -219,14 +252,19 @@ export class FailureDetector implements ProbeView {
     return true
   }
 
-  /** A ping has come from a member. If it was that one's turn to ping us, neither needs another. */
+  /**
+   * Handles a ping from a member. If it comes from our partner for this period, it has tested both
+   * of us, so we skip our own ping.
+   */
   pinged(now: number, from: MemberIndex): void {
     if (!this.awaitsPartner || from !== this.partner || !this.isSteady) return
     this.partner = NO_MEMBER
     this.scheduleNext(now)
   }
 
-  /** The ping over a stream was answered. False: it was not this probe's. */
+  /**
+   * Handles the ack to a TCP ping. Returns false if the ack does not belong to the current probe.
+   */
   streamAck(now: number, sequence: number): boolean {
     if (this.stage === IDLE || sequence !== this.directSequence) return false
     this.tcpOnly.add(this.target)
@@ -234,12 +272,16 @@ export class FailureDetector implements ProbeView {
     return true
   }
 
-  /** The target's host refuses streams, or does not answer. False: it was not this probe's. */
+  /**
+   * Handles a TCP ping whose connection was refused or timed out. Returns false if the ping does
+   * not belong to the current probe.
+   */
   streamFailed(now: number, sequence: number, observed: Evidence): boolean {
     if (this.stage === IDLE || sequence !== this.directSequence) return false
     this.observed = observed
     if (observed === EVIDENCE.refused && (this.isFastMode || this.hasFinished)) {
-      // A live process would have answered the ping about when its host has answered the stream.
+      // Shorten the wait, because a live process would have acked the UDP ping at about the time
+      // its host refused the connection.
       this.timers[TIMER.probeStage] = Math.min(this.timers[TIMER.probeStage], now + this.ackGraceMs)
     }
     const note = observed === EVIDENCE.unheard ? NOTE.streamUnanswered : NOTE.streamsRefused
@@ -247,7 +289,10 @@ export class FailureDetector implements ProbeView {
     return true
   }
 
-  /** A relay reports that the target has not answered it. False: no such nack was awaited. */
+  /**
+   * Handles a relay's report that the target did not respond. Returns false if no nack was expected
+   * from that member.
+   */
   nack(now: number, sequence: number, from: MemberIndex): boolean {
     if (this.stage !== INDIRECT || sequence !== this.relaySequence) return false
     if (!this.relays.nack(from)) return false
@@ -256,18 +301,21 @@ export class FailureDetector implements ProbeView {
     return true
   }
 
-  /** See `ProbeView`. */
+  /**
+   * Returns the number of consecutive probes of a member that succeeded only via a relay or TCP.
+   */
   detoured(member: MemberIndex): number {
     return this.indirectAcks.get(member) ?? 0
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.health ^ this.directSequence ^ this.maxRtt ^ this.order.warm()
   }
 
   private probe(now: number): void {
-    // The quiet path touches as little memory as it can.
+    // Check the timer first, so that the common case without suspicions touches as little memory as
+    // possible.
     if (this.timers[TIMER.suspicion] < Infinity) {
       this.membership.notifier.remind()
       this.membership.notifier.repeatAccusations(now)
@@ -292,7 +340,10 @@ export class FailureDetector implements ProbeView {
     }
   }
 
-  /** The next live member whose watched stream has ended; without one, the next in the usual order. */
+  /**
+   * Returns the next live member whose watch connection has closed, or the next regular probe
+   * target if there is none.
+   */
   private nextClosedWatch(): MemberIndex {
     const closedWatches = this.closedWatches as ClosedWatches
     while (closedWatches.waiting) {
@@ -315,7 +366,10 @@ export class FailureDetector implements ProbeView {
     }
   }
 
-  /** Has some other members ping the target within `budgetMs`; if it is accused then, they confirm that. */
+  /**
+   * Asks a few relays to ping the target within `budgetMs`. Relays that get no ack confirm our
+   * suspicion later.
+   */
   private requestPings(now: number, budgetMs: number): void {
     const { relays } = this
     const { liveMembers } = this.membership
@@ -329,19 +383,26 @@ export class FailureDetector implements ProbeView {
     }
   }
 
-  /** Whether to ask the relay again that has reached a member for us: perhaps it alone joins two halves. */
+  /**
+   * Returns true if the relay that last succeeded should be added to the selection. It may be the
+   * only member that can reach both sides of a partial partition.
+   */
   private shouldReuseRelay(relays: RelaySelection): boolean {
     const { preferredRelay: helper, table } = this
     if (helper === NO_MEMBER || helper === this.target || relays.size === 0) return false
     return table.has(helper) && isLive(table.word(helper)) && !relays.has(helper)
   }
 
-  /** Ends an unanswered probe: accuses the target if that is still valid (see `isStillThere`). */
+  /**
+   * Finishes a probe that received no ack. The target is accused unless it has refuted, restarted
+   * or departed in the meantime.
+   */
   private failProbe(now: number): void {
     const wasRelayed = this.stage === INDIRECT
     if (wasRelayed) this.counters.probesFailed++
     this.cancelProbe()
-    // An answer in time, though a refusal: we are not slow, and relays that are silent may have ended too.
+    // A refused connection is still a timely response, so it does not raise our health score.
+    // Relays that sent no nack may simply have exited too.
     const isValid = this.isTargetUnchanged()
     const others = this.membership.liveMembers.size > 1
     if (isValid) {
@@ -352,39 +413,52 @@ export class FailureDetector implements ProbeView {
     if (!isValid) return
     if (this.observed !== EVIDENCE.refused) this.adjustHealth(this.relays.missingNacks())
     this.journal?.note(now, NOTE.noAnswer, this.target, 0)
-    // Where a firewall can have reset the stream, it counts after more time, and if there are third members.
+    // A firewall can also reset a connection. A reset therefore counts as evidence only after the
+    // relays have had extra time, and only if the cluster has more than two members.
     const isFirst = stateOf(this.table.word(this.target)) !== SUSPECT
     const evidence = this.evidenceOf(this.observed, this.target, this.incarnation)
     const isRaised = wasRelayed && others && this.wasReset && evidence === EVIDENCE.refused
     this.membership.accuse(now, this.target, isRaised ? EVIDENCE.reset : evidence)
-    // Others who watch the target may not have seen its end, as when it has just joined.
+    // Ask relays to check as well, because the target's other watchers may have missed the crash,
+    // for example if it had only just joined.
     if (isFirst && !wasRelayed && this.hasFinished) this.requestPings(now, this.ackGraceMs)
   }
 
-  /** How long an answer to a ping may take once the target's host has refused a stream. */
+  /**
+   * How long to keep waiting for a UDP ack after the target's host has refused a TCP connection.
+   */
   private get ackGraceMs(): number {
     return Math.ceil(this.options.probeTimeoutMs / ACK_GRACE_DIVISOR) * this.scale
   }
 
-  /** Whether the target's host has ended our watched stream in order, as it does for a killed process. */
+  /**
+   * True if the target's host closed our watch connection cleanly (FIN), as it does when the
+   * process is killed.
+   */
   private get hasFinished(): boolean {
     return this.closedWatches?.hasFinished(this.target, this.incarnation) === true
   }
 
-  /** Whether our watched stream to the target has ended in another way, as by the reset of a firewall. */
+  /**
+   * True if our watch connection to the target closed without a FIN, for example because a firewall
+   * reset it.
+   */
   private get wasReset(): boolean {
     return !this.hasFinished && this.closedWatches?.has(this.target, this.incarnation) === true
   }
 
-  /** Whether the target is still live in the incarnation that we probed; if not, the result is void. */
+  /**
+   * Returns true if the target is still live and has the incarnation that we probed. Otherwise the
+   * result of the probe is obsolete.
+   */
   private isTargetUnchanged(): boolean {
     const word = this.table.word(this.target)
     return isLive(word) && incarnationOf(word) === this.incarnation
   }
 
   /**
-   * The target is alive. `elsewhere`: the answer came through a relay or a stream, so a datagram
-   * between the target and us counts as lost.
+   * Finishes a successful probe. `isIndirect` is true if the ack came via a relay or over TCP, in
+   * which case the direct ping is counted as lost.
    */
   private succeed(now: number, isIndirect: boolean): void {
     if (isIndirect) {
@@ -408,7 +482,10 @@ export class FailureDetector implements ProbeView {
     this.health = Math.min(this.options.healthMax, healthAfter(this.health, points))
   }
 
-  /** Time-outs and the period are multiplied by this: 1 … 9. */
+  /**
+   * The factor, from 1 to 9, by which the local health score stretches the probe period and
+   * timeouts.
+   */
   private get scale(): number {
     return this.health + 1
   }
@@ -429,8 +506,9 @@ export class FailureDetector implements ProbeView {
     const { partner, table } = this
     const isPlanned = partner !== NO_MEMBER && isLive(table.word(partner))
     this.awaitsPartner = false
-    // Several got no answer: perhaps we are cut off. The sooner all others are tried, the sooner we know,
-    // and take no work from the first that seems to be dead. Suspects keep their turns.
+    // Several probes have failed, so we may be the isolated member. Probe unsuspected members first
+    // to find out quickly, before we take over work from members that only seem dead. Suspects keep
+    // their place in the order.
     if (this.health > 1 && !(isPlanned && stateOf(table.word(partner)) === ALIVE)) {
       const untried = this.order.nextAlive()
       if (untried !== NO_MEMBER) return untried
@@ -440,8 +518,9 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Sets time and target of the next probe. While all is well, one ping tests both of a pair: see `Pairing`.
-   * Each member is tested as often as if all pinged in each period, but more evenly.
+   * Chooses the time and target of the next probe. In a healthy cluster, members are paired so that
+   * one ping tests both partners. Each member is then tested as often as without pairing, but at
+   * more even intervals.
    */
   private scheduleNext(now: number): void {
     const { timers, options, pairing } = this
@@ -463,7 +542,7 @@ export class FailureDetector implements ProbeView {
     else if (isCalm || pairing.at < now + waitMs) timers[TIMER.nextProbe] = pairing.at
   }
 
-  /** Whether nothing tells that a member may be gone, or that this process is slow. */
+  /** True if there is no sign that a member has failed or that this process is slow. */
   private get isSteady(): boolean {
     const isQuiet =
       this.timers[TIMER.suspicion] === Infinity && this.closedWatches?.waiting !== true
@@ -471,21 +550,24 @@ export class FailureDetector implements ProbeView {
   }
 }
 
-/** The least number of others with which members probe in pairs. Of three, one would rest too often. */
+/**
+ * Minimum number of other live members for probing in pairs. In a cluster of three, each member
+ * would be left unpaired too often.
+ */
 const MIN_PEERS_FOR_PAIRING = 3
 
 export const MAX_HEALTH = 8
 
 /**
- * Local health (Lifeguard §IV.A): how likely it is that this process itself is slow. 0 is well, 8 is
- * worst; the probe period and its time-outs are multiplied by health + 1, so that a slow process
- * accuses its peers slowly.
+ * Applies a change to the local health score (Lifeguard §IV.A), which ranges from 0 (healthy) to 8
+ * (very slow). The probe period and timeouts are multiplied by the score plus one, so that a slow
+ * process is also slow to accuse its peers. These events change the score:
  *
- *     probe answered                  −1
- *     probe failed, nacks missing     +1 for each missing nack
- *     probe failed, no relay asked    +1
- *     had to refute an accusation     +1
- *     a tick came late                +1, at most once per period
+ *    probe succeeded                  −1
+ *    probe failed, nacks missing      +1 for each missing nack
+ *    probe failed, no relays asked    +1
+ *    we refuted an accusation         +1
+ *    a tick ran late                  +1, at most once per period
  */
 export function healthAfter(points: number, change: number): number {
   return Math.min(MAX_HEALTH, Math.max(0, points + change))

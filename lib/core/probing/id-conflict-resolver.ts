@@ -5,7 +5,9 @@ import type { Outbox } from '../packets/outbox.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import type { PacketSender } from './packet-sender.js'
 
-/** Pings that a rival leaves unanswered before the claim counts as false. */
+/**
+ * Number of unanswered pings after which we conclude that the conflicting process does not exist.
+ */
 const MAX_ATTEMPTS = 4
 
 interface IdConflictResolverDeps {
@@ -18,11 +20,12 @@ interface IdConflictResolverDeps {
 }
 
 /**
- * Asks a process that is said to have our id, before we give way to it: a claim can be forged, or about a
- * process that is gone. If nothing answers there, we outbid the claim.
+ * Verifies a report that another process (the rival) is using our id. The report may be forged or
+ * out of date, so we ping the rival before shutting down in its favour. If it does not respond, we
+ * override its record with a higher incarnation.
  */
 export class IdConflictResolver {
-  /** Sequence number of our pings to the rival; 0: there are none. */
+  /** The sequence number of our pings to the rival, or 0 if no check is in progress. */
   private sequence = 0
   private attempts = 0
   private readonly deps: IdConflictResolverDeps
@@ -31,7 +34,10 @@ export class IdConflictResolver {
     this.deps = deps
   }
 
-  /** Pings the rival again, or outbids it. Call this when `DUE.rival` is due. */
+  /**
+   * Pings the rival again, or overrides its record after the last attempt. Call this when
+   * `TIMER.rival` expires.
+   */
   tick(now: number): void {
     const { timers, own, options, rng, sender } = this.deps
     if (this.attempts === MAX_ATTEMPTS) {
@@ -45,7 +51,10 @@ export class IdConflictResolver {
     if (own.rival !== undefined) sender.pingRival(own.rival.endpoint, this.sequence)
   }
 
-  /** A process with our id has answered a ping. Returns whether it was one of ours to a rival. */
+  /**
+   * Handles an ack from a process with our id. If it matches our ping to the rival, this stops the
+   * engine and returns true.
+   */
   ack(now: number, sequence: number): boolean {
     const { rival } = this.deps.own
     if (rival === undefined || sequence >>> 0 !== this.sequence) return false
@@ -55,7 +64,10 @@ export class IdConflictResolver {
     return true
   }
 
-  /** Whether a ping to our id is our own: the address that was claimed leads back to us. */
+  /**
+   * Returns true if we sent this ping ourselves, which happens when the rival's address is another
+   * address of this process.
+   */
   isOurs(sequence: number): boolean {
     return sequence >>> 0 === this.sequence
   }

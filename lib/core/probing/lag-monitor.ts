@@ -4,29 +4,37 @@ import { TIMER, type Timers } from '../time/timers.js'
 import { ALIVE } from '../view/status-word.js'
 import type { FailureDetector } from './failure-detector.js'
 
-/** A delay longer than a tenth of `probeTimeoutMs` counts as slow. */
+/** A delay is treated as lag if it exceeds `probeTimeoutMs` divided by this number. */
 const LAG_DIVISOR = 10
-/** Periods without a delay, after which a member with bad health is cut off rather than slow. */
+/**
+ * After this many periods without lag, a bad health score is attributed to the network rather than
+ * to this process.
+ */
 const RECOVERY_PERIODS = 20
-/** Local health from which on a `degraded` member is well again. */
+/** The local health score at or below which the `degraded` flag is cleared. */
 const HEALTHY = 1
 /**
- * Every change of the `degraded` mark is gossiped to all members, which adds to an overload. A mark that
- * returns within this many periods of its removal is therefore kept for at least as many periods.
+ * Every change of the `degraded` flag is gossiped to all members, which makes an overload worse. If
+ * the flag is set again within this many periods of being cleared, it therefore stays set for at
+ * least as many periods.
  */
 const HOLD_PERIODS = 240
-/** Earlier than any time on the clock of the engine. */
+/** A timestamp that is earlier than any time on the engine's clock. */
 const NEVER = -(2 ** 30)
 
 /**
- * Notices that this process is slow, by late ticks and delays of the event loop. Then its local health
- * gets worse, its verdicts wait, and its record is marked as `degraded`.
+ * Detects that this process is running slowly, from late ticks and event loop delays. It responds
+ * by raising the local health score, postponing decisions that other members are faulty, and
+ * flagging this member as `degraded`.
  */
 export class LagMonitor {
-  /** Whether our record is marked as `degraded`, and when a tick or the event loop was last late. */
+  /** True while this member is flagged as `degraded`. */
   private degraded = false
   private lateAt = NEVER
-  /** When the mark last changed, and whether it was set soon after its removal. */
+  /**
+   * When the `degraded` flag last changed. `isRecurring` is true if it was set again soon after
+   * being cleared.
+   */
   private changedAt = NEVER
   private isRecurring = false
   private readonly options: ProtocolOptions
@@ -42,30 +50,33 @@ export class LagMonitor {
   }
 
   /**
-   * A tick came `lateMs` late. If that is longer than `probeTimeoutMs`, we may have missed answers:
-   * the pending probe is dropped, and no member is declared faulty for one period.
+   * Handles a tick that ran `lateMs` late. If the delay exceeds `probeTimeoutMs`, we may have
+   * missed acks, so the current probe is cancelled and no member is declared faulty for one period.
    */
   ticked(now: number, lateMs: number): void {
     this.delayed(now, lateMs)
     if (lateMs <= this.options.probeTimeoutMs) return
     this.detector.cancelProbe()
-    // First we must hear the news that we missed.
+    // Allow time to receive any refutations that we missed during the stall.
     this.timers[TIMER.verdicts] = now + this.options.periodMs
   }
 
-  /** Takes in that this process could not run for `delayMs`. */
+  /** Records that this process was blocked for `delayMs`. */
   delayed(now: number, delayMs: number): void {
     if (delayMs * LAG_DIVISOR <= this.options.probeTimeoutMs) return
     this.lateAt = now
     this.detector.recordLag()
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.lateAt
   }
 
-  /** Marks our record as `degraded`, or removes the mark, so that others see whether we are slow. */
+  /**
+   * Sets or clears this member's `degraded` flag, which tells other members that it is running
+   * slowly.
+   */
   updateDegraded(now: number): void {
     const { health } = this.detector
     const { degradedHealth, periodMs } = this.options

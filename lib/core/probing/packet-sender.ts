@@ -9,13 +9,19 @@ import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, incarnationOf, stateOf } from '../view/status-word.js'
 
-/** Shared by all engines of a process: the outbox is done with a packet before the next one begins. */
+/**
+ * All engines in the process share one writer. This is safe because the outbox finishes with each
+ * packet before the next is started.
+ */
 const sharedWriter = new PacketWriter()
 
-/** Bytes of the tag and the length before a message. */
+/** Size of the tag and length prefix that precede an application message. */
 const MESSAGE_HEAD_BYTES = 4
 
-/** Where the pings of a member have come from while it advertised another address. */
+/**
+ * The source address of a member's pings, together with the different address that the member
+ * advertised at the time.
+ */
 interface PingSource {
   readonly endpoint: Endpoint
   readonly advertised: Endpoint
@@ -33,9 +39,11 @@ interface PacketSenderDeps {
 }
 
 /**
- * Composes and sends datagrams: header, body, then rumours up to `mtuBytes`. A receiver that is not
- * alive in our view is told that first (Lifeguard's buddy system), so that it can refute. An unknown
- * sender gets only the bare answer, shorter than an ordinary ping.
+ * Builds and sends datagrams, and fills their spare space with rumours up to `mtuBytes`.
+ *
+ * If the receiver is suspected or considered dead, that update goes first so that the receiver can
+ * refute it (Lifeguard's buddy system). An unknown sender gets a bare ack, which is smaller than a
+ * ping and so cannot be used for traffic amplification.
  */
 export class PacketSender implements PacketHeader {
   private readonly writer = sharedWriter
@@ -48,7 +56,10 @@ export class PacketSender implements PacketHeader {
   private readonly gossip: GossipScheduler
   private readonly outbox: Outbox
   private readonly counters: Counters
-  /** Members whose pings come from another address than they advertise, which may be wrong. */
+  /**
+   * Members whose pings come from an address other than the advertised one, which may therefore be
+   * wrong.
+   */
   private readonly sources = new Map<MemberIndex, PingSource>()
 
   constructor(deps: PacketSenderDeps) {
@@ -69,14 +80,17 @@ export class PacketSender implements PacketHeader {
     this.fillAndSend(this.table.endpoint(to), to)
   }
 
-  /** Asks a process that is said to have our own id. */
+  /** Pings another process that reportedly uses our id. */
   pingRival(to: Endpoint, sequence: number): void {
     this.begin()
     this.writer.ping(sequence, this.from)
     this.send(to)
   }
 
-  /** A ping that is hardly expected to arrive: rumours would be wasted on it. */
+  /**
+   * Sends a ping without piggybacked rumours. Use this when the target is probably dead, to avoid
+   * wasting retransmissions.
+   */
   pingWithoutRumours(to: MemberIndex, sequence: number): void {
     this.begin()
     this.writer.ping(sequence, this.table.id(to))
@@ -85,8 +99,8 @@ export class PacketSender implements PacketHeader {
   }
 
   /**
-   * Answers the address that the ping came from. If the member's record has another endpoint, it is
-   * told so: it may be another process of that id.
+   * Sends an ack to the ping's source address. If we know the member under a different address, the
+   * ack includes that record, because two processes may be using the same id.
    */
   ack(to: Endpoint, receiver: MemberIndex, sequence: number): void {
     this.begin()
@@ -119,25 +133,31 @@ export class PacketSender implements PacketHeader {
     this.fillAndSend(to, NO_MEMBER)
   }
 
-  /** Sends rumours in a packet of their own. */
+  /** Sends a gossip packet, which contains only rumours. */
   rumours(to: MemberIndex): void {
-    // Without our view hash: while rumours spread, views differ anyway. Pings and acks carry it.
+    // Omit the membership hash, because the hashes differ anyway while rumours are spreading. Pings
+    // and acks still carry it.
     this.writer.begin(this, 0, 0)
     this.writer.addressTo(this.table.hash(to))
     this.fillAndSend(this.table.endpoint(to), to)
   }
 
-  /** Whether the next packet is to carry our own record, since its receiver has accused us. */
+  /**
+   * True if the next packet must include our own record, to refute an accusation from its receiver.
+   */
   refuting = false
 
-  /** Sends our own record to a member that has accused us: the rumour of it may not come there. */
+  /**
+   * Sends our own record directly to a member that has accused us, because gossip may not reach
+   * that member.
+   */
   refute(to: MemberIndex): void {
     this.writer.begin(this, 0, 0)
     this.gossip.appendUpdate(this.writer, this.membership.self, 0)
     this.send(this.table.endpoint(to))
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.label ^ this.mtuBytes ^ this.from.charCodeAt(0)
   }
@@ -147,7 +167,7 @@ export class PacketSender implements PacketHeader {
     this.writer.begin(this, view.low, view.high)
   }
 
-  /** Sends a message of the cluster's users; the room left in the datagram is filled with rumours. */
+  /** Sends an application message, and fills the rest of the datagram with rumours. */
   message(to: MemberIndex, bytes: Uint8Array): void {
     this.begin()
     this.writer.reserve(bytes.length)
@@ -156,7 +176,7 @@ export class PacketSender implements PacketHeader {
     this.send(this.table.endpoint(to))
   }
 
-  /** The longest message that fits into a datagram, in bytes. */
+  /** Maximum size of an application message that fits into one datagram, in bytes. */
   get messageBytesMax(): number {
     this.begin()
     return this.mtuBytes - this.writer.length - MESSAGE_HEAD_BYTES - RECEIVER_BYTES
@@ -167,7 +187,7 @@ export class PacketSender implements PacketHeader {
     this.send(to)
   }
 
-  /** Adds news to the packet: first what concerns its receiver, then rumours. */
+  /** Adds membership updates to the packet, starting with the updates that concern the receiver. */
   private fill(receiver: MemberIndex): void {
     const isNotAlive = this.appendPriorityUpdates(receiver)
     if (this.gossip.rumours.size > 0) {
@@ -176,8 +196,8 @@ export class PacketSender implements PacketHeader {
   }
 
   /**
-   * Adds our own record, if we are refuting; and if the receiver is not alive in our view, that news.
-   * Returns whether that is so.
+   * Adds our own record if we are refuting an accusation, and the receiver's record if we do not
+   * consider it alive. Returns true if the receiver's record was added.
    */
   private appendPriorityUpdates(receiver: MemberIndex): boolean {
     if (this.refuting) this.gossip.appendUpdate(this.writer, this.membership.self, 0)

@@ -4,15 +4,21 @@ import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'
 
-/** Factor of the hash in a key of `Circle`; the rest is the member's index. */
+/** A sort key is the member's id hash multiplied by this constant, plus the member's index. */
 const HASH_UNIT = 2 ** 21
 
-/** The live members of one view, in the order of their id hashes: members with equal views agree on it. */
+/**
+ * The live members sorted by the hashes of their ids. Nodes with the same membership list compute
+ * the same order.
+ */
 class HashOrderedMembers {
   size = 0
   private low = 0
   private high = 0
-  /** Hash and index of each member as one number, so that they are sorted without allocating. */
+  /**
+   * Each key packs a member's hash and index into one number, so that the members can be sorted
+   * without allocating.
+   */
   private keys = new Float64Array(0)
 
   isOf({ low, high }: ViewHash): boolean {
@@ -31,7 +37,7 @@ class HashOrderedMembers {
     this.keys.subarray(0, this.size).sort()
   }
 
-  /** The place of a member that is on the circle. */
+  /** Finds the position of a live member by binary search. */
   positionOf(table: MemberTable, member: MemberIndex): number {
     const key = keyOf(table, member)
     let low = 0
@@ -53,26 +59,32 @@ function keyOf(table: MemberTable, member: MemberIndex): number {
   return (table.hash(member) >>> 0) * HASH_UNIT + member
 }
 
-/** Circles that are kept for each directory: while news spreads, the engines of a simulation differ. */
+/**
+ * Number of sorted member lists cached per directory. Simulated engines share a directory, and
+ * their lists differ while updates are spreading.
+ */
 const MAX_CIRCLES = 4
 const circlesOf = new WeakMap<Directory, HashOrderedMembers[]>()
 
 /**
- * Pairs the members that hold the same view, anew in each period, so that one ping tests both of a pair:
+ * Pairs up the members in each probe period, so that a single ping tests both partners. Members
+ * with the same membership list compute the same pairs, using a round-robin tournament over the
+ * members sorted by id hash:
  *
- *     place on the circle of id hashes   0  1  2  3  4  5
- *     period 3                           0–3   1–2   4–5       place p meets 3 − p (mod 5),
- *     period 4                           0–4   1–3   2–5       and the last one who would meet itself
+ *    positions   0  1  2  3  4  5
+ *    period 3    0–3   1–2   4–5      Position p is paired with (period − p) mod 5. The position
+ *    period 4    0–4   1–3   2–5      that would be paired with itself gets the last member.
  *
- * So each member meets every other once before it meets one again. Periods begin by the wall clock; pairs
- * meet at different times in the first half of each. Where the number of members is odd, one of them rests.
+ * Each member is paired with every other member once before any pair repeats. Periods are aligned
+ * to the wall clock, and the pings are spread over the first half of each period. If the number of
+ * members is odd, one member sits out each period.
  */
 export class ProbePairing {
-  /** The member that we meet next. */
+  /** Our partner for the next paired probe. */
   partner: MemberIndex = NO_MEMBER
-  /** Whether it is on us to ping. The two take turns at that. */
+  /** True if we send the ping, and false if the partner does. The two partners alternate. */
   isOurTurn = true
-  /** Time of the meeting. */
+  /** When the next paired probe is due. */
   at = 0
   private period = 0
   private readonly periodMs: number
@@ -86,17 +98,21 @@ export class ProbePairing {
     circlesOf.set(deps.directory, this.circles)
   }
 
-  /** Finds the first meeting after `now`. `live`: the number of live members, this one included. */
+  /**
+   * Computes the first paired probe after `now`. `live` is the number of live members, including
+   * this one.
+   */
   next(now: number, live: number): void {
     const { periodMs } = this
     const { table, self, clock } = this.deps
     const wallMs = clock.wallMs(now)
     const current = Math.floor(wallMs / periodMs)
-    // A clock that was set back by more than a period begins anew.
+    // If the wall clock was set back by more than one period, restart from the current period.
     const isKnown = this.period <= current + 1
     this.period = isKnown ? Math.max(this.period + 1, current) : current
     const circle = this.circle(live)
-    // The rounds of a tournament: where the number is even, the last on the circle meets who would rest.
+    // With an even number of members, the last member is paired with whichever member would
+    // otherwise sit out.
     const last = circle.size % 2 === 0 ? circle.size - 1 : -1
     const rounds = last === -1 ? circle.size : last
     const place = circle.positionOf(table, self)
@@ -105,7 +121,8 @@ export class ProbePairing {
       const resting = (round * ((rounds + 1) / 2)) % rounds
       let other = place === last ? resting : (round - place + rounds) % rounds
       if (place === resting) other = last
-      // Each member's time moves little from one period to the next, so its meetings are evenly spaced.
+      // A member's offset within the period changes only slightly between periods, so its probes
+      // are evenly spaced.
       const apart = place === last ? 0 : (2 * place - round + rounds) % rounds
       const lateMs = Math.floor((Math.min(apart, rounds - apart) * periodMs) / rounds)
       this.at = now + this.period * periodMs - wallMs + lateMs

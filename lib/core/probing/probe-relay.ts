@@ -12,12 +12,14 @@ import type { FailureDetector } from './failure-detector.js'
 import type { PacketSender } from './packet-sender.js'
 import { RelayedProbePool, type RelayedProbe } from './relayed-probe-pool.js'
 
-/** A relay sends its nack after this part of the budget given by the requester. */
+/**
+ * A relay sends a nack once this fraction of the requester's time budget has passed without an ack.
+ */
 const NACK_FRACTION = 0.8
 
-/** A ping-req: another member asks us to ping `target` for it. */
+/** A ping-req, in which another member asks us to ping `target` on its behalf. */
 export interface RelayRequest {
-  /** The address that the request came from, and the member that sent it. */
+  /** The source address of the request. */
   readonly from: Endpoint
   readonly requester: MemberIndex
   readonly requesterSequence: number
@@ -38,14 +40,16 @@ interface ProbeRelayDeps {
 }
 
 /**
- * Pings members for others that got no answer themselves:
+ * Performs SWIM's indirect pings on behalf of members whose direct ping has timed out:
  *
- *     requester ── ping-req ──► us ── ping ──► target
- *           ◄──── ack ─────    ◄── ack ───             or, at 80 % of the budget, a nack
- *           ◄─ confirmation ──                         if it is then accused, and still silent
+ *    requester ── ping-req ──► relay ── ping ──► target
+ *              ◄──── ack ─────       ◄── ack ───
+ *
+ * If no ack arrives within 80% of the time budget, the relay sends a nack. If the target is then
+ * suspected and still has not responded, the relay confirms the suspicion.
  */
 export class ProbeRelay {
-  /** Created with the first ping-req. */
+  /** Created lazily, when the first ping-req arrives. */
   private probes: RelayedProbePool | undefined
   private readonly deps: ProbeRelayDeps
 
@@ -53,7 +57,10 @@ export class ProbeRelay {
     this.deps = deps
   }
 
-  /** Pings the target with this sequence number, and remembers whom to answer. Only for members. */
+  /**
+   * Pings the target of a ping-req, and remembers where to forward the ack. Requests from unknown
+   * senders are dropped.
+   */
   relay(now: number, request: RelayRequest, sequence: number): void {
     const { from, requester, requesterSequence, target } = request
     const { options, self, counters, table, sender } = this.deps
@@ -74,7 +81,8 @@ export class ProbeRelay {
     relayed.requesterSequence = requesterSequence
     relayed.observed = EVIDENCE.silent
     relayed.nackAt = now + Math.ceil(budgetMs * NACK_FRACTION)
-    // Late enough for the requester's accusation to arrive, and for our stream ping to end.
+    // Keep the probe open long enough for the requester's accusation to arrive and for our TCP ping
+    // to finish.
     relayed.endsAt = Math.max(
       now + budgetMs + options.gossipIntervalMs,
       relayed.nackAt + options.relayBudgetMs,
@@ -84,22 +92,22 @@ export class ProbeRelay {
     sender.ping(target, sequence)
   }
 
-  /** An ack that is not for our own probe may be the answer to one that we relayed. */
+  /** Forwards an ack to the requester if it matches one of our relayed pings. */
   forwardAck(sequence: number, from: MemberIndex): void {
     this.ackRequester(this.probes?.close(sequence, from))
   }
 
   /**
-   * Sends the nacks that are due. When a relayed probe ends without an answer and its target is
-   * suspected by then, confirms that suspicion, since our own ping went unanswered too. To be called
-   * only when something is due.
+   * Sends any nacks that are due, and expires relayed probes. If the target of an expired probe is
+   * suspected, this confirms the suspicion, because our ping failed too. Call this only when
+   * `TIMER.relayed` has expired.
    */
   tick(now: number): void {
     const probes = this.probes as RelayedProbePool
     const { options, sender, table, outbox, detector, membership } = this.deps
     for (let due = probes.due(now); due !== undefined; due = probes.due(now)) {
       sender.nack(due.requester, due.requesterSequence)
-      // It may have been forgotten meanwhile.
+      // The target may have been removed from the table since the probe started.
       const seeks = this.seeksEvidence && table.has(due.target)
       if (seeks) outbox.streamPing(due.target, due.sequence)
     }
@@ -111,7 +119,7 @@ export class ProbeRelay {
     this.updateTimer()
   }
 
-  /** The target has answered our stream ping: sends the requester an ack. */
+  /** Handles the target's ack to our TCP ping by sending an ack to the requester. */
   streamAck(sequence: number): void {
     this.ackRequester(this.probes?.answered(sequence))
   }
@@ -120,7 +128,10 @@ export class ProbeRelay {
     this.probes?.streamFailed(sequence, seen)
   }
 
-  /** Whether to ping a silent target over a stream too, to learn whether its host is alive. */
+  /**
+   * True if an unresponsive target should also be pinged over TCP, to find out whether its host is
+   * up.
+   */
   private get seeksEvidence(): boolean {
     const { streamPing, evidenceMult, unheardMult } = this.deps.options
     return streamPing && (evidenceMult > 0 || unheardMult > 0)

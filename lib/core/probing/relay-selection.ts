@@ -1,13 +1,16 @@
 import type { MemberIndex } from '../view/directory.js'
 
-/** The members that were asked to ping a target for us, and which of them had no answer either. */
+/**
+ * Tracks the members that were asked to ping the current probe's target, and which of them have
+ * sent a nack.
+ */
 export class RelaySelection {
   size = 0
   private readonly members: MemberIndex[] = []
-  /** 1 for each relay, at the same index, that has answered with a nack. */
+  /** Parallel to `members`. An element is 1 if that relay has sent a nack. */
   private readonly nacked: number[] = []
 
-  /** Forgets the last ones, and takes the first `count` of these. */
+  /** Replaces the selection with the first `count` members of `picked`. */
   choose(picked: Int32Array, count: number): void {
     this.size = count
     for (let i = 0; i < count; i++) {
@@ -29,7 +32,9 @@ export class RelaySelection {
     return false
   }
 
-  /** Notes a nack. False: none was awaited from this member. */
+  /**
+   * Records a nack. Returns false if the sender is not a selected relay or has already sent one.
+   */
   nack(from: MemberIndex): boolean {
     for (let i = 0; i < this.size; i++) {
       if (this.members[i] !== from || this.nacked[i] === 1) continue
@@ -39,7 +44,10 @@ export class RelaySelection {
     return false
   }
 
-  /** Points that a failed probe adds to local health: 1 per missing nack, or 1 if no relay was asked. */
+  /**
+   * Returns the penalty that a failed probe adds to the local health score: one point per missing
+   * nack, or one point if there were no relays.
+   */
   missingNacks(): number {
     if (this.size === 0) return 1
     let missing = this.size

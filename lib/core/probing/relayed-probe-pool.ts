@@ -2,35 +2,35 @@ import type { Endpoint } from '../../base/endpoint.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 
-/** Maximum number of probes relayed at one time; further ping-reqs are dropped, and counted. */
+/** Maximum number of concurrent relayed probes. Additional ping-reqs are counted and dropped. */
 const MAX_RELAYED_PROBES = 128
 
-/** A probe that we do for another member. */
+/** An indirect ping that this node is performing for another member. */
 export interface RelayedProbe {
-  /** The sequence number of our ping; 0: this entry is free. */
+  /** The sequence number of our ping, or 0 if this pool entry is free. */
   sequence: number
   target: MemberIndex
-  /** The target's incarnation when we were asked. */
+  /** The target's incarnation when the ping-req arrived. */
   incarnation: number
   requester: Endpoint
   requesterSequence: number
-  /** Time at which a nack is due; Infinity once it has gone. */
+  /** When to send a nack, or Infinity if it has been sent. */
   nackAt: number
-  /** Evidence from our stream ping to the target. */
+  /** What our TCP ping has revealed about the target. */
   observed: Evidence
-  /**
-   * Time at which the probe ends without an answer: late enough for the requester's accusation to have
-   * arrived.
-   */
+  /** When the probe expires. This is late enough for the requester's accusation to have arrived. */
   endsAt: number
 }
 
-/** The probes that this node relays: a small pool, searched in order, as it is nearly always empty. */
+/**
+ * A pool of the indirect pings that this node is performing for other members. It is almost always
+ * empty, so linear search is fast enough.
+ */
 export class RelayedProbePool {
   private readonly pool: RelayedProbe[] = []
   private active = 0
 
-  /** An entry for a new probe; undefined if there are too many already. */
+  /** Allocates an entry for a new probe. Returns undefined if the pool is full. */
   open(now: number): RelayedProbe | undefined {
     let entry = this.pool.find((relayed) => relayed.sequence === 0)
     if (entry === undefined) {
@@ -51,31 +51,31 @@ export class RelayedProbePool {
     return entry
   }
 
-  /** The probe that this ack answers, if any; it is closed. */
+  /** Removes and returns the probe that matches a UDP ack, if there is one. */
   close(sequence: number, target: MemberIndex): RelayedProbe | undefined {
     if (this.active === 0) return undefined
     return this.release((entry) => entry.sequence === sequence && entry.target === target)
   }
 
-  /** The probe whose target has answered this ping over a stream; it is closed. */
+  /** Removes and returns the probe that matches a TCP ack, if there is one. */
   answered(sequence: number): RelayedProbe | undefined {
     return this.release((entry) => entry.sequence === sequence)
   }
 
-  /** The stream for this ping could not be opened. */
+  /** Records why the TCP connection for a probe could not be established. */
   streamFailed(sequence: number, seen: Evidence): void {
     const entry = this.pool.find((relayed) => relayed.sequence === sequence)
     if (entry !== undefined) entry.observed = seen
   }
 
-  /** The next probe whose nack is due; its nack is then taken as sent. */
+  /** Returns a probe whose nack is due, if there is one, and marks the nack as sent. */
   due(now: number): RelayedProbe | undefined {
     const entry = this.pool.find(({ sequence, nackAt }) => sequence !== 0 && nackAt <= now)
     if (entry !== undefined) entry.nackAt = Infinity
     return entry
   }
 
-  /** The next probe that has ended without an ack; it is closed. */
+  /** Removes and returns a probe that has expired without an ack, if there is one. */
   ended(now: number): RelayedProbe | undefined {
     return this.release(({ sequence, endsAt }) => sequence !== 0 && endsAt <= now)
   }
@@ -89,7 +89,7 @@ export class RelayedProbePool {
     return next
   }
 
-  /** Closes the first probe that is meant, if any. */
+  /** Removes and returns the first matching probe, if there is one. */
   private release(matches: (entry: RelayedProbe) => boolean): RelayedProbe | undefined {
     const entry = this.pool.find(matches)
     if (entry === undefined) return undefined

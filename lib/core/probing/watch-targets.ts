@@ -3,9 +3,9 @@ import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 
 /**
- * The members that `self` keeps a stream open to, which ends at once when their process is killed: the
- * next `count` live members on the circle of id hashes. So, where all have the same view, each member
- * is watched by the same number of others.
+ * Returns the members to which `self` should keep an idle TCP connection in order to detect crashes
+ * immediately. They are the next `count` live members in circular order of id hash, so every member
+ * has the same number of watchers once the membership has converged.
  */
 export function watchedBy(table: MemberTable, self: MemberIndex, count: number): MemberIndex[] {
   const nearest: MemberIndex[] = []

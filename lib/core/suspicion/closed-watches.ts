@@ -1,14 +1,17 @@
 import type { MemberIndex } from '../view/directory.js'
 
 /**
- * The members whose watched stream has ended without a goodbye. That is the strongest sign that a
- * process is gone, but no proof, since middleboxes end streams too. So the member is probed at
- * once.
+ * Tracks members whose idle watch connection has closed unexpectedly. This strongly suggests a
+ * crash, but is not proof, because firewalls and proxies close connections too. These members are
+ * therefore probed immediately.
  */
 export class ClosedWatches {
-  /** The incarnations of these members, and whether their system has ended the stream in order. */
+  /**
+   * Each member's incarnation when its connection closed, and whether the connection was closed
+   * cleanly (FIN).
+   */
   private readonly ended = new Map<MemberIndex, { incarnation: number; isFinished: boolean }>()
-  /** Members still to be probed for it. */
+  /** The members that are still waiting to be probed. */
   private readonly urgent: MemberIndex[] = []
 
   get waiting(): boolean {
@@ -20,7 +23,7 @@ export class ClosedWatches {
     if (!this.urgent.includes(member)) this.urgent.push(member)
   }
 
-  /** Takes the next member to be probed. There must be one: see `waiting`. */
+  /** Dequeues the next member to probe. Call this only if `waiting` is true. */
   next(): MemberIndex {
     return this.urgent.shift() as MemberIndex
   }
@@ -29,12 +32,15 @@ export class ClosedWatches {
     return this.ended.get(member)?.incarnation === incarnation
   }
 
-  /** Whether the stream was ended in order, which no firewall does. */
+  /**
+   * Returns true if the connection was closed cleanly (FIN). A firewall would have reset it
+   * instead.
+   */
   hasFinished(member: MemberIndex, incarnation: number): boolean {
     return this.has(member, incarnation) && this.ended.get(member)?.isFinished === true
   }
 
-  /** Forgets the ended stream of a member that has answered, or is no longer live. */
+  /** Forgets the closed connection of a member that has since responded or is no longer live. */
   clear(member: MemberIndex): void {
     this.ended.delete(member)
   }

@@ -1,17 +1,22 @@
 import { EVIDENCE_BITS } from '../packets/wire-constants.js'
 
 /**
- * Evidence of an accuser about its target, besides that it did not answer. It is sent in the two lowest
- * bits of the accuser's name, so it takes no extra byte.
+ * What an accuser learned from trying to connect to an unresponsive member over TCP. The value is
+ * packed into the two low bits of an update's `accuser` field, so it takes no extra space.
  */
 export const EVIDENCE = {
-  /** No answer came, and no more is known: the host accepted a stream, or nothing is known about the host. */
+  /**
+   * The member did not respond, and either its host accepted the connection or nothing is known
+   * about the host.
+   */
   silent: 0,
-  /** The target's host is up, but refuses streams to the target's port. */
+  /** The member's host is up, but refuses connections to the member's port. */
   refused: 1,
-  /** Streams are refused, and one to the target that was open has ended without a goodbye. */
+  /**
+   * The host refuses connections, and an existing connection to the member has closed unexpectedly.
+   */
   reset: 2,
-  /** The target's host does not answer either: a stream was neither opened nor refused. */
+  /** The host did not respond either, so the connection attempt timed out. */
   unheard: 3,
 } as const
 export type Evidence = (typeof EVIDENCE)[keyof typeof EVIDENCE]
@@ -20,10 +25,13 @@ export const REFUSED: typeof EVIDENCE.refused = EVIDENCE.refused
 /** @deprecated Use `EVIDENCE.unheard`. */
 export const UNHEARD: typeof EVIDENCE.unheard = EVIDENCE.unheard
 
-/** Time-out for a host to open or refuse a stream, as a part of `relayBudgetMs`; then: `unheard`. */
+/**
+ * The connect timeout for a TCP ping, as a fraction of `relayBudgetMs`. A timeout is reported as
+ * `EVIDENCE.unheard`.
+ */
 export const CONNECT_PART = 0.8
 
-/** How an accuser is named in an update: by the hash of its id, with its evidence. */
+/** Builds the `accuser` field of an update from the hash of the accuser's id and its evidence. */
 export function accuserOf(hash: number, evidence: Evidence): number {
   return (hash & ~EVIDENCE_BITS) | evidence
 }
@@ -32,12 +40,12 @@ export function evidenceOf(accuser: number): number {
   return accuser & EVIDENCE_BITS
 }
 
-/** Whether evidence says that the process is gone, while its host is up. */
+/** Returns true if the evidence shows that the process has exited while its host is still up. */
 export function indicatesProcessExit(evidence: number): boolean {
   return evidence === EVIDENCE.refused || evidence === EVIDENCE.reset
 }
 
-/** Whether two names are of the same accuser, whatever evidence they carry. */
+/** Returns true if two `accuser` fields refer to the same member, ignoring their evidence bits. */
 export function isSameAccuser(one: number, other: number): boolean {
   return ((one ^ other) & ~EVIDENCE_BITS) === 0
 }

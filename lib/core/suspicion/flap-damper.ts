@@ -1,7 +1,10 @@
 import type { MemberIndex } from '../view/directory.js'
 import type { SuspicionSpan } from './suspicion-timeout.js'
 
-/** A member is flapping if it came back this often, each time within `WINDOW_MS` of the last. */
+/**
+ * A member is considered to be flapping after this many returns, each within `WINDOW_MS` of the
+ * previous one.
+ */
 const MIN_FLAPS = 2
 const WINDOW_MS = 600_000
 const MAX_STRETCH = 8
@@ -12,29 +15,37 @@ interface Flapping {
 }
 
 /**
- * Dampens flapping: a member on a bad link is declared faulty and comes back, again and again, and
- * each time its work moves away and back. From the second return within ten minutes on, its
- * suspicions last 4 times as long, then 8 times, until it has not been suspected for ten minutes.
- * Evidence that the process is gone still ends such a suspicion early; that its host is silent does
+ * Dampens flapping, in which a member on an unreliable link is repeatedly declared faulty and
+ * returns, moving its work back and forth each time.
+ *
+ * After a second return within ten minutes, the member's suspicion timeout is 4 times as long, and
+ * after a third it is 8 times as long. It returns to normal after ten minutes without suspicion.
+ * Evidence that the process has exited still shortens the timeout, but an unresponsive host does
  * not.
  */
 export class FlapDamper {
   private readonly members = new Map<MemberIndex, Flapping>()
 
-  /** A faulty member is alive again. */
+  /** Records that a faulty member has become alive again. */
   recordReturn(now: number, member: MemberIndex): void {
     const known = this.members.get(member)
     const recent = known !== undefined && now - known.at < WINDOW_MS
     this.members.set(member, { count: recent ? known.count + 1 : 1, at: now })
   }
 
-  /** A suspicion of the member is over: its ten minutes without suspicion start anew. */
+  /**
+   * Records the end of a suspicion, which restarts the ten minutes that the member must go without
+   * being suspected.
+   */
   recordSuspicionEnd(now: number, member: MemberIndex): void {
     const known = this.members.get(member)
     if (known !== undefined && now - known.at < WINDOW_MS) known.at = now
   }
 
-  /** The span of a member's suspicion that starts now: longer than `span` if the member is flapping. */
+  /**
+   * Returns the timeouts for a new suspicion of a member. They are longer than `span` if the member
+   * is flapping.
+   */
   stretch(span: SuspicionSpan, now: number, member: MemberIndex): SuspicionSpan {
     const known = this.members.get(member)
     if (known === undefined || known.count < MIN_FLAPS) return span

@@ -1,25 +1,40 @@
-/** Bounds of one suspicion's time-out. */
+/** The parameters that determine how long a suspicion lasts. */
 export interface SuspicionSpan {
   readonly minMs: number
   readonly maxMs: number
-  /** Confirmations that bring it down to the minimum; 0: it is at the minimum from the start. */
+  /**
+   * Number of confirmations that reduce the timeout to `minMs`. If it is 0, the timeout is always
+   * `minMs`.
+   */
   readonly confirmations: number
-  /** The shortest time-out once enough accusers have evidence that the process is gone. */
+  /** The timeout that applies once enough accusers have evidence that the process has exited. */
   readonly evidenceMs: number
-  /** The shortest time-out once enough accusers, and all so far, have heard nothing from its host. */
+  /**
+   * The timeout that applies once there are enough accusers and none of them could reach the
+   * suspect's host.
+   */
   readonly unheardMs: number
-  /** How many accusers are enough for `evidenceMs` and `unheardMs`; 0: neither ever applies. */
+  /**
+   * Number of accusers required for `evidenceMs` or `unheardMs` to apply. If it is 0, neither
+   * applies.
+   */
   readonly evidenceNeeded: number
 }
 
-/** How many accusers with evidence end a suspicion early; fewer in a cluster of three. */
+/**
+ * Number of accusers with evidence that are needed to shorten a suspicion. Clusters of three or
+ * fewer members need fewer.
+ */
 const EVIDENCE_NEEDED = 3
-/** How much longer the evidence of the only accuser takes. */
+/**
+ * Factor by which the evidence timeout is longer in a two-member cluster, where there is only one
+ * accuser.
+ */
 const PAIR_MULT = 3
 
 /**
- * Lifeguard §IV.B: the time-out of a suspicion with `confirmed` of K independent confirmations:
- * max(min, max − (max − min)·ln(C+1)/ln(K+1)), in whole milliseconds.
+ * Returns the suspicion timeout in whole milliseconds after C = `confirmed` of K independent
+ * confirmations. The formula is max(min, max − (max − min)·ln(C+1)/ln(K+1)), from Lifeguard §IV.B.
  */
 export function suspicionTimeoutMs(
   span: Pick<SuspicionSpan, 'minMs' | 'maxMs' | 'confirmations'>,
@@ -31,7 +46,10 @@ export function suspicionTimeoutMs(
   return Math.ceil(Math.max(minMs, maxMs - (maxMs - minMs) * part))
 }
 
-/** The span of a suspicion among n members. With too few to confirm it, no confirmation is awaited. */
+/**
+ * Computes the suspicion timeouts for a cluster of `n` live members. If the cluster is too small to
+ * supply enough confirmations, the minimum timeout applies from the start.
+ */
 export function suspicionSpan(
   options: {
     readonly periodMs: number
@@ -51,7 +69,7 @@ export function suspicionSpan(
     minMs,
     maxMs: minMs * options.suspicionMaxMult,
     confirmations: n - 2 < options.confirmations ? 0 : options.confirmations,
-    // Among two members no third one can confirm the evidence: there it takes longer.
+    // In a two-member cluster, nobody can confirm the evidence, so we wait longer.
     evidenceMs:
       evidenceMult === 0 ? Infinity : evidenceMult * gossipIntervalMs * (isPair ? PAIR_MULT : 1),
     unheardMs: unheardMult === 0 || isPair ? Infinity : unheardMult * periodMs,

@@ -7,25 +7,33 @@ import { EVIDENCE, evidenceOf, indicatesProcessExit, isSameAccuser } from './evi
 import { suspicionTimeoutMs, type SuspicionSpan } from './suspicion-timeout.js'
 
 /**
- * The offsets in a suspicion's cell: its entry, how many accusers are known, how many confirmations
- * are awaited (K), and the accusers by the hashes of their ids: the first accuser, then those who
- * confirmed.
+ * Offsets within a suspicion's cell in the hash map. A cell holds the suspicion's heap entry, the
+ * number of known accusers, the number of confirmations expected, and the id hashes of the accusers
+ * in order of arrival.
  */
 const ENTRY = 1
 const KNOWN = 2
 const AWAITED = 3
 const ACCUSERS = 4
 const MAX_ACCUSERS = 9
-/** How many accusers with evidence end the suspicion early; 0: evidence does not count. */
+/**
+ * Offset of the number of accusers with evidence that are needed to shorten the suspicion. If that
+ * number is 0, evidence is ignored.
+ */
 const NEEDED = 13
-/** Whether the suspect has been told for the last time. */
+/** Offset of the flag that is set once the suspect has been sent its final notice. */
 const NOTIFIED = 14
-/** Whether enough accusers have evidence that the process is gone. */
+/**
+ * Offset of the flag that is set once enough accusers have evidence that the process has exited.
+ */
 const GONE = 15
 const CELL = 16
-/** Round trips that a suspicion lasts at least if it has a last call: shorter ones have evidence. */
+/**
+ * A final notice is sent only for suspicions that last at least this many round trips. Shorter
+ * suspicions are already backed by evidence.
+ */
 const MIN_ROUND_TRIPS_FOR_NOTICE = 4
-/** The offsets in its entry in `DeadlineHeap`. */
+/** Offsets of the fields within a suspicion's `DeadlineHeap` entry. */
 const START = PAYLOAD
 const MIN_MS = PAYLOAD + 1
 const MAX_MS = PAYLOAD + 2
@@ -33,7 +41,7 @@ const MEMBER = PAYLOAD + 3
 const EVIDENCE_MS = PAYLOAD + 4
 const UNHEARD_MS = PAYLOAD + 5
 
-/** The object that `of` returns, reused for each call. */
+/** The result object of `of`, which is reused to avoid allocating. */
 const view = {
   startedAt: 0,
   deadline: 0,
@@ -43,15 +51,20 @@ const view = {
 }
 
 /**
- * The suspicions of one node: at most one per member, in a heap by deadline. Confirmations from
- * distinct accusers move a deadline earlier, never later; the first accuser does not count as one.
- * After many deaths many accusations arrive, and each looks up its suspicion: so all that it needs
- * is in one cache line.
+ * Tracks which members this node suspects, and when each suspicion expires.
+ *
+ * There is at most one suspicion per member. Each confirmation from a new accuser can move the
+ * deadline earlier, but never later, and the first accuser is not a confirmation. A mass failure
+ * causes a flood of accusations, so the data needed to process one is packed into a single cache
+ * line.
  */
 export class SuspicionTracker {
   private readonly index = new MemberHashMap(CELL)
   private readonly deadlines = new DeadlineHeap()
-  /** The time of the present confirmation. */
+  /**
+   * The time of the confirmation that is being processed. A deadline is never moved to before this
+   * time.
+   */
   private now = 0
   private readonly timers: Timers
   private readonly roundTripMs: number
@@ -67,17 +80,17 @@ export class SuspicionTracker {
     return this.deadlines.size
   }
 
-  /** Time at which the next suspicion ends; Infinity if there is none. */
+  /** When the next suspicion expires, or Infinity if no member is suspected. */
   get nextDeadline(): number {
     return this.timers[TIMER.suspicion]
   }
 
-  /** The member whose suspicion ends next. */
+  /** The member whose suspicion expires next. */
   get nextMember(): MemberIndex {
     return this.memberAt(0)
   }
 
-  /** The member of the suspicion at `place`, 0 … size − 1, in no particular order. */
+  /** Returns the suspected member at a position from 0 to `size` − 1. The order is unspecified. */
   memberAt(place: number): MemberIndex {
     const { deadlines } = this
     return deadlines.entries[deadlines.entryAt(place) + MEMBER] as MemberIndex
@@ -88,7 +101,10 @@ export class SuspicionTracker {
     return this.memberAt(place)
   }
 
-  /** The suspicion of a member, if any. The object is reused: read it before the next call. */
+  /**
+   * Returns the suspicion of a member, or undefined if it is not suspected. The next call
+   * overwrites the returned object.
+   */
   of(member: MemberIndex): SuspicionView | undefined {
     const at = this.index.find(member)
     if (at < 0) return undefined
@@ -103,13 +119,16 @@ export class SuspicionTracker {
     return view
   }
 
-  /** The first accuser of a member; 0: it is not suspected, or the accuser is not known. */
+  /**
+   * Returns the first accuser of a member, or 0 if the member is not suspected or the accuser is
+   * unknown.
+   */
   accuserOf(member: MemberIndex): number {
     const at = this.index.find(member)
     return at < 0 ? 0 : this.index.cells[at + ACCUSERS]
   }
 
-  /** Starts a suspicion, in place of the one that stands, if any. */
+  /** Starts suspecting a member, replacing any existing suspicion of that member. */
   start(now: number, member: MemberIndex, accuser: number, span: SuspicionSpan): void {
     this.stop(member)
     const entry = this.deadlines.add(now + suspicionTimeoutMs(span, 0))
@@ -129,12 +148,15 @@ export class SuspicionTracker {
     entries[entry + EVIDENCE_MS] = span.evidenceMs
     entries[entry + UNHEARD_MS] = span.unheardMs
     entries[entry + MEMBER] = member
-    // Among two members, the only accuser's evidence is enough.
+    // In a two-member cluster, the evidence of the first accuser is sufficient.
     if (span.evidenceNeeded === 1) this.applyEvidence(at)
     this.updateTimers()
   }
 
-  /** A suspect that is to be told now that it is accused: its suspicion ends a round trip later, at most. */
+  /**
+   * Returns the suspect whose suspicion expires next, and records that it has been sent its final
+   * notice.
+   */
   takeFinalNotice(): MemberIndex {
     const member = this.nextMember
     this.index.cells[this.index.find(member) + NOTIFIED] = 1
@@ -151,20 +173,24 @@ export class SuspicionTracker {
   }
 
   /**
-   * Adds an accuser. True: it was news, either a new accuser that still counts, or new evidence. The
-   * suspicion may end by that, but not before `now`. If it should have ended long ago, that news was held
-   * up, and the suspect's answer may have been too: it gets one more round trip.
+   * Adds an accuser to a suspicion. Returns true if the accuser is new and still matters, or if it
+   * brings new evidence.
+   *
+   * This can move the deadline earlier, but not before `now`. If the new deadline would be far in
+   * the past, the confirmation was delayed and the refutation may have been too, so the suspect
+   * gets one more round trip.
    */
   confirm(member: MemberIndex, accuser: number, now: number = 0): boolean {
     this.now = now
     const at = this.index.find(member)
-    // A sync does not name the accuser: 0 confirms nothing, and the first name that comes replaces it.
+    // A suspicion learned through a sync has no accuser (0), so it is not a confirmation. The first
+    // known accuser replaces the 0.
     if (at < 0 || accuser === 0) return false
     const { cells } = this.index
     const known = cells[at + KNOWN]
     if (cells[at + ACCUSERS] === 0) cells[at + ACCUSERS] = accuser
     if (this.isKnown(at, known, accuser)) return this.upgradeEvidence(at, accuser)
-    // Once enough accusers have confirmed, further ones matter only with evidence.
+    // Once there are enough confirmations, additional accusers matter only if they have evidence.
     const wanted = evidenceOf(accuser) === EVIDENCE.silent ? cells[at + AWAITED] : this.wanted(at)
     if (known > wanted) return false
     cells[at + ACCUSERS + known] = accuser
@@ -174,7 +200,10 @@ export class SuspicionTracker {
     return true
   }
 
-  /** The name under which a member with this hash accuses a suspect, with its evidence; 0: it does not. */
+  /**
+   * Returns the accusation, including its evidence bits, that the member with id hash `hash` has
+   * made against a suspect. Returns 0 if there is none.
+   */
   accusationBy(member: MemberIndex, hash: number): number {
     const at = this.index.find(member)
     const { cells } = this.index
@@ -184,14 +213,15 @@ export class SuspicionTracker {
     return 0
   }
 
-  /** Whether a suspicion has ended, or will, by evidence that the member's process is gone. */
+  /** Returns true if enough accusers have evidence that the suspect's process has exited. */
   isGone(member: MemberIndex): boolean {
     return this.index.cells[this.index.find(member) + GONE] === 1
   }
 
   /**
-   * How long a suspect has to refute, at least, a verdict by `accuser`: a short time if this one, or another
-   * that we know, has seen a stream to it end; else Infinity.
+   * Returns the shortened time that a suspect has to refute being declared faulty by `accuser`. It
+   * applies if that accuser or another known accuser saw a connection to the suspect close.
+   * Otherwise this returns Infinity.
    */
   evidenceMsOf(member: MemberIndex, accuser: number): number {
     const at = this.index.find(member)
@@ -204,12 +234,12 @@ export class SuspicionTracker {
     return isReset ? this.deadlines.entries[cells[at + ENTRY] + EVIDENCE_MS] : Infinity
   }
 
-  /** Time at which the suspicion of a member began. */
+  /** Returns the time at which the suspicion of a member started. */
   startOf(member: MemberIndex): number {
     return this.deadlines.entries[this.index.cells[this.index.find(member) + ENTRY] + START]
   }
 
-  /** Has the suspicion of a member end at `deadline`, unless it ends sooner. */
+  /** Ensures that the suspicion of a member expires no later than `deadline`. */
   endBy(member: MemberIndex, deadline: number): void {
     const entry = this.index.cells[this.index.find(member) + ENTRY]
     const { entries } = this.deadlines
@@ -218,7 +248,7 @@ export class SuspicionTracker {
     this.advance(entry, deadline)
   }
 
-  /** How many accusers with evidence there may be besides the first one. */
+  /** Returns how many accusers with evidence are recorded in addition to the first accuser. */
   private wanted(at: number): number {
     const { cells } = this.index
     return Math.max(cells[at + AWAITED], cells[at + NEEDED] - 1)
@@ -232,7 +262,10 @@ export class SuspicionTracker {
     return false
   }
 
-  /** Takes over new evidence of a known accuser. False: it has none that says more. */
+  /**
+   * Replaces the evidence of a known accuser with stronger evidence. Returns false if the new
+   * evidence is not stronger.
+   */
   private upgradeEvidence(at: number, accuser: number): boolean {
     const { cells } = this.index
     for (let i = at + ACCUSERS; i < at + ACCUSERS + cells[at + KNOWN]; i++) {
@@ -247,9 +280,9 @@ export class SuspicionTracker {
   }
 
   /**
-   * Enough accusers with evidence end a suspicion early. The process is gone: its host refused
-   * their streams, and one of them saw an open stream end. Or not a single accuser has heard from it:
-   * its host is gone, or refuses all of them.
+   * Shortens a suspicion if enough accusers have evidence, which can happen in two ways. Either the
+   * process has exited, because its host refuses connections and one accuser saw an open connection
+   * close, or no accuser can connect at all, because the host is down or refuses all of them.
    */
   private applyEvidence(at: number): void {
     const { cells } = this.index
@@ -282,7 +315,7 @@ export class SuspicionTracker {
     this.advance(entry, entries[entry + START] + suspicionTimeoutMs(span, confirmed))
   }
 
-  /** Moves a deadline earlier, never later. */
+  /** Moves a deadline earlier if possible. It never postpones a deadline. */
   private advance(entry: number, wanted: number): void {
     const late = wanted < this.now - this.roundTripMs
     const deadline = late ? this.now + this.roundTripMs : Math.max(wanted, this.now)

@@ -23,12 +23,18 @@ import type {
   SyncRefusal,
 } from './sync-messages.js'
 
-/** A message takes records, or whole buckets of them, until they exceed this length on the wire. */
+/**
+ * Target size of one sync message. Records, or whole buckets of records, are added until this size
+ * is exceeded.
+ */
 const PAGE_BYTES = 1_048_576
-/** Length of the tags, lengths and numbers in a record. */
+/** Encoded size of the tags, length prefixes and numeric fields of one record. */
 const RECORD_BYTES = 24
 
-/** Holds the record being merged; shared by all nodes of a process, as merging is never re-entered. */
+/**
+ * Scratch buffer for the record being merged. All engines in the process share it, which is safe
+ * because merging is never re-entered.
+ */
 const scratch = new Uint8Array(MAX_ID_BYTES + ENDPOINT_BYTES_MAX + MAX_META_BYTES + PROOF_BYTES)
 const NO_BYTES = new Uint8Array(0)
 const view = emptyUpdate()
@@ -45,17 +51,22 @@ interface AntiEntropyDeps {
 }
 
 /**
- * Anti-entropy: two members compare the hashes of their buckets and exchange the records of those that
- * differ, in three messages over a stream. A process joins with the same three messages; it sends its
- * own record only in the last one, when it already knows the cluster.
+ * Reconciles the membership lists of two members over TCP. Members are grouped into buckets by id
+ * hash, and only the records in buckets with different hashes are exchanged:
  *
- *     opener                               answerer
- *     offer():    my bucket hashes   ──►   answer():  compares
- *     close():    merges             ◄──   records of the differing buckets
- *                 what you lack, me  ──►   finish():  merges
+ *    initiator                                    responder
+ *    offer()   ── bucket hashes ───────────────►  answer()
+ *    close()   ◄─ records in differing buckets ─
+ *              ── missing records, own record ─►  finish()
+ *
+ * A new process joins with the same three messages. The responder adds it only after the last
+ * message, by which time the new process knows the whole cluster.
  */
 export class AntiEntropy {
-  /** The random number of the founder of this cluster; 0: none is known yet. */
+  /**
+   * The cluster id, which is a random number chosen by the cluster's founder. It is 0 while
+   * unknown.
+   */
   genesis = 0
   private readonly deps: AntiEntropyDeps
 
@@ -63,7 +74,7 @@ export class AntiEntropy {
     this.deps = deps
   }
 
-  /** The first message. `joining`: we are not a member yet. */
+  /** Creates the first message of a sync. `joining` is true if this process is not yet a member. */
   offer(joining: boolean): SyncOffer {
     const { counters, self, table, label, cluster, versions } = this.deps
     counters.syncsOpened++
@@ -75,12 +86,16 @@ export class AntiEntropy {
       from: this.record(self),
       joining,
       genesis: this.genesis,
-      // All zero while a joiner knows only itself: it wants every record, above all any about its id.
+      // A new process sends all-zero hashes so that it receives every live record, including any
+      // older record with its own id.
       buckets: joining && table.size === 1 ? new Uint8Array(8 * BUCKETS) : bucketHashes(table),
     }
   }
 
-  /** The second message: refuses the offer, or returns the records of the buckets that differ. */
+  /**
+   * Creates the second message, which either rejects the offer or contains the records in the
+   * buckets that differ.
+   */
   answer(now: number, offer: SyncOffer): SyncAnswer {
     const refused = this.refusalOf(now, offer)
     const { counters, self, table } = this.deps
@@ -96,7 +111,10 @@ export class AntiEntropy {
     return { refusal: '', reason: '', ...ours, differing, records, more }
   }
 
-  /** The third message: merges the answer and returns what the answerer lacks. Not for refusals. */
+  /**
+   * Merges the peer's records and creates the third message, which contains the records that the
+   * peer lacks. Do not call this for a rejected offer.
+   */
   close(now: number, answer: SyncAnswer): SyncClose {
     const known = new Map<MemberIndex, Word>()
     for (const record of answer.records) {
@@ -105,7 +123,7 @@ export class AntiEntropy {
     }
     this.merge(now, answer.from, FROM_GOSSIP)
     const { membership, self, table } = this.deps
-    // A joiner shows itself only once it knows all others.
+    // A joining process withholds its own record until it has received the last page of members.
     if (answer.more && !membership.own.announced) return { records: [] }
     const missing = this.membersIn(answer.differing).filter(
       (member) => member !== self && known.get(member) !== table.word(member),
@@ -120,7 +138,10 @@ export class AntiEntropy {
     return { records: [...records, this.record(self)] }
   }
 
-  /** Merges the third message. Its last record, the opener's own, is news and is gossiped on. */
+  /**
+   * Merges the third message. Its last record is the initiator's own, and is the only one that we
+   * gossip.
+   */
   finish(now: number, close: SyncClose): void {
     const last = close.records.length - 1
     close.records.forEach((record, i) =>
@@ -128,7 +149,7 @@ export class AntiEntropy {
     )
   }
 
-  /** A member's record, as a sync sends it. */
+  /** Returns a member's record in the format used by syncs. */
   record(member: MemberIndex): MemberRecord {
     const { table } = this.deps
     const endpoint = new Uint8Array(table.endpointLength(member))
@@ -140,7 +161,7 @@ export class AntiEntropy {
     return { word, id, endpoint, meta: table.meta(member), accuser: 0, degraded, proof }
   }
 
-  /** Merges one record. One that breaks a bound is counted and ignored. */
+  /** Merges one record. An invalid record is counted and ignored. */
   merge(now: number, record: MemberRecord, source: UpdateSource): void {
     const update = viewOf(record)
     if (update === undefined) this.deps.counters.refusedBounds++
@@ -148,8 +169,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Returns a verdict for each live record that an archived tombstone outranks, so that a running member
-   * can refute it. The state is always `faulty`, because `left` would need a signature.
+   * Returns a `faulty` record for each live record that is older than an archived tombstone, so
+   * that a member that is still running can refute it. The state is never `left`, because that
+   * would need a signature.
    */
   private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
     const { tombstones } = this.deps.membership
@@ -168,14 +190,19 @@ export class AntiEntropy {
     return this.deps.membership.isAuthentic(this.find(record), update, scratch)
   }
 
-  /** Whether members with this genesis must be refused, since theirs is another cluster. */
+  /**
+   * Returns true if a peer with this cluster id belongs to another cluster and must be rejected.
+   */
   isForeign(genesis: number): boolean {
     const known = genesis !== 0 && this.genesis !== 0
     const { foreignGenesis } = this.deps.options
     return foreignGenesis === 'refuse' && known && genesis !== this.genesis
   }
 
-  /** Checks an offer. Returns why it is refused, as a code and a sentence; undefined: it is accepted. */
+  /**
+   * Validates an offer. Returns an error code and a message if it must be rejected, and undefined
+   * otherwise.
+   */
   private refusalOf(now: number, offer: SyncOffer): readonly [SyncRefusal, string] | undefined {
     const { membership, table, label, cluster, versions } = this.deps
     const { least, most } = versions
@@ -214,8 +241,8 @@ export class AntiEntropy {
   }
 
   /**
-   * The records of the first buckets, up to a full page, in the order of the table. Clears the bits
-   * of the buckets that are left for the next page.
+   * Returns up to one page of records from the buckets that are set in the bitmap, in table order.
+   * It clears the bits of any buckets that are deferred to the next page.
    */
   private page(buckets: Uint8Array): { records: MemberRecord[]; more: boolean } {
     const all = this.membersIn(buckets).map((member) => {
@@ -234,7 +261,7 @@ export class AntiEntropy {
     return { records: page.map(({ record }) => record), more }
   }
 
-  /** The known members whose buckets have their bit set. */
+  /** Returns the members whose buckets are set in the bitmap. */
   private membersIn(buckets: Uint8Array): MemberIndex[] {
     const members: MemberIndex[] = []
     const { table } = this.deps
@@ -248,8 +275,8 @@ export class AntiEntropy {
 }
 
 /**
- * Copies a record into `scratch`, in the form of a datagram's update: offsets into bytes. Undefined: the
- * record breaks a bound.
+ * Copies a record into `scratch` and returns it as an `UpdateView`, so that it can be merged like
+ * an update from a datagram. Returns undefined if the record is invalid.
  */
 function viewOf(record: MemberRecord): UpdateView | undefined {
   if (!fits(record)) return undefined
@@ -271,7 +298,7 @@ function viewOf(record: MemberRecord): UpdateView | undefined {
   return isValidUpdate(view, scratch) ? view : undefined
 }
 
-/** Whether the record fits into `scratch`. */
+/** Returns true if the record fits into `scratch`. */
 function fits({ id, endpoint, meta, proof }: MemberRecord): boolean {
   const address = endpoint.length <= ENDPOINT_BYTES_MAX && meta.length <= MAX_META_BYTES
   return address && id.length <= MAX_ID_BYTES && proof.length <= PROOF_BYTES
@@ -281,7 +308,7 @@ function bytesOf({ id, endpoint, meta, proof }: MemberRecord): number {
   return id.length + endpoint.length + meta.length + proof.length + RECORD_BYTES
 }
 
-/** Compares the hashes of buckets: one bit per bucket, 1 if its eight bytes differ. */
+/** Compares two arrays of 8-byte bucket hashes, and returns a bitmap of the buckets that differ. */
 function differingBuckets(ours: Uint8Array, theirs: Uint8Array): Uint8Array {
   const bits = new Uint8Array(BUCKETS >> 3)
   for (let i = 0; i < ours.length; i++) {

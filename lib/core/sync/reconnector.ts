@@ -4,7 +4,7 @@ import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { TIMER, type Timers } from '../time/timers.js'
 
-/** A member that is cut off tries again after this part of `reconnectMs`. */
+/** On the minority side of a partition, the reconnect interval is multiplied by this factor. */
 const MINORITY_INTERVAL_FACTOR = 0.25
 
 interface ReconnectorDeps {
@@ -15,7 +15,10 @@ interface ReconnectorDeps {
   readonly rng: Rng
 }
 
-/** Tries to reach faulty members again from time to time, by a sync, so that partitions heal. */
+/**
+ * Periodically tries to sync with faulty members, so that the cluster recovers when a network
+ * partition heals.
+ */
 export class Reconnector {
   private isTurnOfReplaced = false
   private readonly deps: ReconnectorDeps
@@ -25,9 +28,9 @@ export class Reconnector {
   }
 
   /**
-   * Tries one missing member per interval, and one replaced member halfway through the interval, so that old
-   * failures do not delay healing. The smaller side of a partition misses more members than it has, and tries
-   * four times as often.
+   * Makes one reconnection attempt. Each interval has one attempt for a missing member and, halfway
+   * through, one for a member that was probably replaced, so that old failures do not delay
+   * recovery. The minority side of a partition tries four times as often.
    */
   attempt(now: number): void {
     const { timers, membership, options } = this.deps
@@ -44,8 +47,9 @@ export class Reconnector {
   }
 
   /**
-   * Syncs with one of the `count` faulty members before the position `end`, preferring recent failures. The
-   * probability is `count` / live members, so that the cluster's total rate does not depend on its size.
+   * Syncs with one of the `count` faulty members before position `end`, preferring recent failures.
+   * It does so with a probability of `count` divided by the number of live members, so that the
+   * cluster-wide rate is independent of the cluster size.
    */
   private attemptAmong(end: number, count: number): void {
     const { membership, outbox, rng } = this.deps

@@ -1,8 +1,8 @@
 import type { Word } from '../view/status-word.js'
 
-// The three messages of a sync: offer, answer and close. `Sync` shows how they follow each other.
+// A sync consists of three messages: offer, answer and close. `AntiEntropy` describes the exchange.
 
-/** A member's record as it travels in a stream: `Update` of proto/gyre.proto. */
+/** A member's record as it is sent over TCP. See `Update` in proto/gyre.proto. */
 export interface MemberRecord {
   readonly word: Word
   readonly id: Uint8Array
@@ -10,25 +10,28 @@ export interface MemberRecord {
   readonly meta: Uint8Array
   readonly accuser: number
   readonly degraded: boolean
-  /** The member's public key and its signature; empty without identities. */
+  /** The member's public key and signature. It is empty if the cluster does not use signatures. */
   readonly proof: Uint8Array
 }
 
-/** `SyncOffer` of proto/gyre.proto: who we are, and the hashes of our view. */
+/**
+ * The first message of a sync, which identifies the sender and contains the hashes of its
+ * membership list.
+ */
 export interface SyncOffer {
   readonly label: number
-  /** The lowest and the highest version of the wire that the sender speaks. */
+  /** The lowest wire protocol version that the sender supports. `versionMost` is the highest. */
   readonly version: number
   readonly versionMost: number
   readonly cluster: string
   readonly from: MemberRecord
   readonly joining: boolean
   readonly buckets: Uint8Array
-  /** The genesis of its cluster (see `SwimNode.genesis`); 0: none yet. */
+  /** The sender's cluster id, or 0 if it does not have one yet. */
   readonly genesis: number
 }
 
-/** Code of the reason why a sync was refused. */
+/** The reason why a sync offer was rejected. */
 export type SyncRefusal =
   | 'CLUSTER_MISMATCH'
   | 'VERSION_MISMATCH'
@@ -38,20 +41,28 @@ export type SyncRefusal =
   | 'BAD_IDENTITY'
   | 'BAD_REQUEST'
 
-/** `SyncAnswer` of proto/gyre.proto: a refusal, or the records that differ. */
+/**
+ * The second message of a sync, which either rejects the offer or contains the records that differ.
+ */
 export interface SyncAnswer {
-  /** A `SyncRefusal`, or empty. */
+  /** A `SyncRefusal` code, or an empty string if the offer was accepted. */
   readonly refusal: string
   readonly reason: string
   readonly from: MemberRecord
   readonly differing: Uint8Array
   readonly records: readonly MemberRecord[]
-  /** Whether more buckets differ than `differing` names: the opener should ask again. */
+  /**
+   * True if not all differing buckets fit into this page, in which case the initiator should send
+   * another offer.
+   */
   readonly more: boolean
   readonly genesis: number
 }
 
-/** `SyncClose` of proto/gyre.proto: the records that the answerer lacks, the opener's own last. */
+/**
+ * The third message of a sync. It contains the records that the responder lacks, followed by the
+ * initiator's own record.
+ */
 export interface SyncClose {
   readonly records: readonly MemberRecord[]
 }

@@ -4,62 +4,71 @@ import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
 import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1
-/** Pairs of views that are remembered: a cluster that has more parts than this hardly ever agrees. */
+/**
+ * Number of distinct hash mismatches that are remembered. If the cluster has more distinct views
+ * than this, peers rarely agree with us, which triggers a sync anyway.
+ */
 const MAX_PAIRS = 8
-/** A difference of views counts for so long after the last meeting with the peer, in milliseconds. */
+/** How long a mismatch is still reported after it was last observed, in milliseconds. */
 const DIFFERENCE_TTL_MS = 60_000
 
-/** Our own side of a comparison. */
+/** The local values that a comparison needs. */
 interface OwnView {
   readonly liveCount: number
   readonly view: Pick<ViewHash, 'low'>
 }
 
-/** A peer whose view differs from ours, though neither changes any more. */
+/** Describes a peer whose membership list differs from ours, although neither list is changing. */
 export interface Difference {
   readonly member: MemberIndex
-  /** Time since which the two views have met, unchanged. */
+  /** When this mismatch was first observed. */
   readonly since: number
-  /** Time at which they met last. */
+  /** When this mismatch was last observed. */
   readonly until: number
 }
 
 /**
- * Compares the view hashes that peers send with ours; equal hashes mean equal views. Views that differ
- * for longer than a rumour takes to spread have lost one, and are repaired by a sync. That is so when,
- * for that long,
- * - no peer has agreed with us, or
- * - the same two views, a peer's and ours, have kept meeting: only this rule finds parts of a cluster
- *   that each agree among themselves.
+ * Decides when to sync, by comparing the membership hashes in incoming packets with our own. If a
+ * mismatch lasts longer than gossip needs to spread an update, an update must have been lost. A
+ * sync is triggered if, for that long, either
+ * - no peer has had the same hash as ours, or
+ * - the same pair of different hashes has kept recurring. Only this rule detects groups of members
+ *   that agree internally but not with each other.
  */
 export class ViewComparator {
-  /** Time since which no peer has agreed with us; NEVER while the last one did. */
+  /** When the current run of mismatches started, or `NEVER` if the last peer agreed with us. */
   private unequalSince = NEVER
   private syncNotBefore = 0
-  /** Views that have differed from ours, each with ours at the time: their hashes, mixed. */
+  /**
+   * Recent mismatches, each stored as a combination of the peer's hash and our hash at the time.
+   */
   private readonly pairs = new Int32Array(MAX_PAIRS)
-  /** Time at which each pair met first. */
+  /** When each mismatch in `pairs` was first observed. */
   private readonly firstSeenAt = new Float64Array(MAX_PAIRS)
-  /** The pair that makes room for the next new one. */
+  /** Index of the entry in `pairs` that is overwritten next. */
   private oldest = 0
   private readonly options: ProtocolOptions
-  /** Whether a peer has told us its view. */
+  /** True once we have compared our hash with at least one peer's. */
   private compared = false
-  /** The last peer with another view, the times at which that met ours first and last, and our view then. */
+  /**
+   * The most recent mismatch: the peer, when it was first and last observed, and our own hash at
+   * the time.
+   */
   private readonly last = { peer: NO_MEMBER, since: 0, until: 0, own: 0 }
 
   constructor(options: ProtocolOptions) {
     this.options = options
   }
 
-  /** Whether the last peer that we heard from has the same view as we do. */
+  /** True if the peer that we last heard from has the same membership list as this member. */
   get agreed(): boolean {
     return this.compared && this.unequalSince === NEVER
   }
 
   /**
-   * The last difference with a peer, if it was late and our view is still the same. News that is on its way
-   * makes short ones; one that lasts is not mended by syncs. Undefined: there is none.
+   * Returns the last mismatch with a peer if it is recent and our list has not changed since, and
+   * undefined otherwise. Short mismatches are normal while updates spread, but a lasting one means
+   * that syncs cannot repair it.
    */
   difference(now: number, { view }: Pick<OwnView, 'view'>): Difference | undefined {
     const { peer: member, since, until, own } = this.last
@@ -68,8 +77,8 @@ export class ViewComparator {
   }
 
   /**
-   * Takes in a comparison with a peer: `pair` is 0 if the two view hashes are equal, else a mix of
-   * both. Returns whether to sync with this peer now.
+   * Records a comparison with a peer, and returns true if we should sync with that peer now. `pair`
+   * is 0 if the two hashes are equal, and otherwise a combination of both.
    */
   observe(now: number, pair: number, cluster: OwnView, peer: MemberIndex): boolean {
     const { last } = this
@@ -101,7 +110,9 @@ export class ViewComparator {
     return now
   }
 
-  /** Time for which the source of a rumour keeps sending it, plus two rounds of gossip. */
+  /**
+   * Returns how long a member keeps retransmitting an update, plus a margin of two gossip rounds.
+   */
   private rumourLifeMs(liveMembers: number): number {
     const { rumourBudget: formula, fanout, gossipIntervalMs } = this.options
     return (

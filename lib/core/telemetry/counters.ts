@@ -4,51 +4,65 @@ const NO_EVENTS = {
   datagramsReceived: 0,
   bytesReceived: 0,
   probes: 0,
-  /** Dropped whole: not a well-formed packet, over 65,507 bytes, or more than 127 updates. */
+  /**
+   * Packets dropped because they were malformed, larger than 65,507 bytes, or had more than 127
+   * updates.
+   */
   droppedMalformed: 0,
-  /** Dropped whole: of another cluster name or wire version. */
+  /** Packets dropped because they had a different cluster name or wire protocol version. */
   droppedLabel: 0,
-  /** Dropped whole: our own id as its sender. */
+  /** Packets dropped because their sender had this member's own id. */
   droppedReflected: 0,
-  /** Pings that name another member, dropped whole; ping-reqs for this node or an unknown member. */
+  /**
+   * Packets dropped because they were addressed to another member, and ping-reqs whose target was
+   * this member or an unknown member.
+   */
   droppedTarget: 0,
-  /** Ping-reqs not relayed: from an unknown member, or while too many are relayed already. */
+  /**
+   * Ping-reqs dropped because their sender was unknown or too many relayed probes were in flight.
+   */
   droppedRelay: 0,
-  /** Acks and nacks that match no pending probe: late, duplicate or forged. */
+  /** Acks and nacks that matched no pending probe because they were late, duplicated or forged. */
   staleAnswers: 0,
-  /** Users' messages whose sender is not a live member. */
+  /**
+   * Application messages dropped because the sender was not a live member or they were addressed to
+   * another process.
+   */
   droppedMessages: 0,
-  /** Updates refused alone: an id, endpoint or metadata out of bounds. */
+  /** Updates rejected because of an invalid id, endpoint or metadata. */
   refusedBounds: 0,
-  /** Updates refused alone: an incarnation more than a day ahead of our clock. */
+  /** Updates rejected because their incarnation was more than a day ahead of the local clock. */
   refusedIncarnation: 0,
-  /** Updates refused alone: the table is full (`membersMax`). */
+  /** Updates rejected because the member table was full (see `membersMax`). */
   refusedFull: 0,
-  /** Updates refused alone: without a valid signature of the member that they are about. */
+  /** Updates rejected because they lacked a valid signature from the member that they describe. */
   refusedSignature: 0,
-  /** Probes that still had no answer when the relays' time was over. */
+  /** Probes that received no ack, either directly or via a relay. */
   probesFailed: 0,
-  /** Probes that were answered over a relay or a stream, not directly. */
+  /** Probes that succeeded only via a relay or over TCP. */
   probesRelayed: 0,
-  /** Probes of this node that failed, and raised or confirmed a suspicion. */
+  /** Failed probes that made this member raise or confirm a suspicion. */
   accusations: 0,
-  /** Accusations of this node that it refuted. */
+  /** Accusations against this member that it has refuted. */
   refutations: 0,
-  /** Members that this node itself declared faulty. */
+  /** Number of times that this member declared another member faulty. */
   verdicts: 0,
   syncsOpened: 0,
   syncsAnswered: 0,
-  /** Streams from others whose first message cannot be read, or is of a later wire version. */
+  /**
+   * Incoming TCP connections whose first message was malformed or used a newer wire protocol
+   * version.
+   */
   streamsUnread: 0,
-  /** Watched streams that ended without a goodbye. */
+  /** Idle watch connections to other members that closed unexpectedly. */
   resets: 0,
-  /** Late ticks and delays of the event loop, by more than a tenth of `probeTimeoutMs`. */
+  /** Ticks and event loop iterations that were late by more than a tenth of `probeTimeoutMs`. */
   lateTicks: 0,
 }
 
 /**
- * Counts of events since the start, which only rise. Bad input from the
- * network is never logged, only counted here, by reason.
+ * Cumulative event counts since the engine started. Invalid network input is counted here by
+ * reason, and is never logged.
  */
 export type Counters = typeof NO_EVENTS
 

@@ -1,45 +1,69 @@
 import type { MemberIndex } from '../view/directory.js'
 
-/** A suspicion that has not ended. Times are on the engine's clock, in milliseconds. */
+/** An active suspicion. Times are in milliseconds on the engine's clock. */
 export interface SuspicionView {
   readonly startedAt: number
-  /** Time at which the member is declared faulty, unless it refutes. It only ever moves earlier. */
+  /**
+   * When the member will be declared faulty unless it refutes the suspicion. The deadline can only
+   * move earlier.
+   */
   readonly deadline: number
-  /** The shortest time that it can last, in milliseconds. */
+  /** The minimum duration of the suspicion, in milliseconds. */
   readonly minMs: number
-  /** The first accuser, then those who confirmed, as updates name them. The first `known` are valid. */
+  /**
+   * The id hashes of the first accuser and of the members that confirmed the suspicion, with their
+   * evidence bits. Only the first `known` elements are valid.
+   */
   readonly accusers: Int32Array
   readonly known: number
 }
 
-/** The probe that a node does for itself, not as a relay. */
+/**
+ * The state of this node's own probe. It does not cover pings that the node relays for other
+ * members.
+ */
 export interface ProbeView {
-  /** Whether a probe is pending; the other fields are those of the last one. */
+  /** True while a probe is in flight. Otherwise, the other fields describe the previous probe. */
   readonly pending: boolean
   readonly target: MemberIndex
-  /** The sequence of the direct ping, and the one given to the relays. */
+  /**
+   * The sequence number of the direct ping. `relaySequence` is the sequence number of the
+   * ping-reqs.
+   */
   readonly directSequence: number
   readonly relaySequence: number
   isRelay(member: MemberIndex): boolean
-  /** Probes in a row that a member has answered over a relay or a stream only. */
+  /**
+   * Returns the number of consecutive probes of a member that succeeded only via a relay or TCP.
+   */
   detoured(member: MemberIndex): number
 }
 
-/** Suspicions, the probe and rumours of a node, for monitoring and checks. Read only. */
+/**
+ * A read-only view of an engine's suspicions, current probe and gossip queue, for monitoring and
+ * tests.
+ */
 export interface Inside {
   readonly suspicions: {
     readonly size: number
-    /** The member of the suspicion at `place`, 0 … size − 1, in no particular order. */
+    /**
+     * Returns the suspected member at a position from 0 to `size` − 1. The order is unspecified.
+     */
     memberAt(place: number): MemberIndex
     /** @deprecated Use `memberAt`. */
     slotAt(place: number): MemberIndex
-    /** The suspicion of a member, if any. The object is reused: read it before the next call. */
+    /**
+     * Returns the suspicion of a member, or undefined if it is not suspected. The next call
+     * overwrites the returned object.
+     */
     of(member: MemberIndex): SuspicionView | undefined
   }
   readonly probe: ProbeView
   readonly rumours: {
     readonly size: number
-    /** Sends so far of the rumour about this member; −1: there is none. */
+    /**
+     * Returns how often the queued update about a member has been sent, or −1 if none is queued.
+     */
     sendsOf(member: MemberIndex): number
     accuserOf(member: MemberIndex): number
   }

@@ -1,15 +1,21 @@
-/** Values of a histogram, as plain numbers. */
+/** A snapshot of a histogram. */
 export interface HistogramView {
   readonly count: number
   readonly sum: number
   readonly max: number
-  /** How many values were at most `bound`, in ascending order. The last pair counts all values. */
+  /**
+   * Cumulative bucket counts in ascending order. Each pair gives the number of values less than or
+   * equal to `bound`, and the last pair includes all values.
+   */
   readonly atMost: readonly (readonly [bound: number, count: number])[]
 }
 
 const BUCKETS = 24
 
-/** Counts values in buckets up to 0, 1, 2, 4 … 2²²; the last one takes all larger values too. */
+/**
+ * A histogram with the bucket bounds 0, 1, 2, 4 and so on up to 2²². Larger values go into the last
+ * bucket.
+ */
 export class Histogram {
   private readonly counts = new Float64Array(BUCKETS)
   private count = 0
@@ -18,7 +24,7 @@ export class Histogram {
 
   add(value: number): void {
     const whole = Math.max(0, Math.ceil(value))
-    // 0 | 1 | 2 | 3, 4 | 5 … 8 | …
+    // The buckets hold 0, 1, 2, 3 to 4, 5 to 8, and so on.
     const bucket = whole < 2 ? whole : 33 - Math.clz32(whole - 1)
     this.counts[Math.min(BUCKETS - 1, bucket)]++
     this.count++

@@ -3,7 +3,7 @@ import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/status-word.js
 import type { SuspicionView } from './engine-views.js'
 import { Histogram } from './histogram.js'
 
-/** Notes about a member, in words. A note's number is its index here. */
+/** The names of the event types that a `Journal` records, indexed by event code. */
 export const NOTES = [
   'probed',
   'answered',
@@ -23,7 +23,7 @@ export const NOTES = [
 ] as const
 export type NoteName = (typeof NOTES)[number]
 
-/** The numbers of the notes, in the order of `NOTES`. */
+/** The numeric event codes, which are indexes into `NOTES`. */
 export const NOTE = {
   probed: 0,
   answered: 1,
@@ -43,26 +43,29 @@ export const NOTE = {
 } as const
 
 export interface Note {
-  /** Time on the engine's clock, in milliseconds. */
+  /** When the event happened, in milliseconds on the engine's clock. */
   readonly at: number
   readonly what: NoteName
-  /** Depends on `what`: the relay's `MemberIndex`, the accuser's name in updates, or the round trip in ms. */
+  /**
+   * Depending on `what`, this is the relay's `MemberIndex`, the accuser's id hash, or the
+   * round-trip time in milliseconds.
+   */
   readonly detail: number
 }
 
-/** Numbers of one note: kind, member, detail. */
+/** Number of integers stored per event: its type, member and detail. */
 const SIZE = 3
 
 /**
- * Keeps the last notes about all members in a ring buffer of `capacity`, for `cluster.explain`, and
- * histograms, for metrics. An engine without a journal records neither.
+ * Records the last `capacity` protocol events in a circular buffer for `cluster.explain`, and
+ * maintains histograms for metrics. An engine without a journal records neither.
  */
 export class Journal {
-  /** Round trips of direct probes. */
+  /** Round-trip times of direct pings. */
   readonly roundTripMs: Histogram = new Histogram()
-  /** How late ticks came. */
+  /** The delay between each tick's scheduled time and its actual time. */
   readonly lateMs: Histogram = new Histogram()
-  /** Durations of suspicions, however they ended. */
+  /** Durations of suspicions, whether they were refuted or expired. */
   readonly suspicionMs: Histogram = new Histogram()
   private readonly times: Float64Array
   private readonly notes: Int32Array
@@ -73,7 +76,10 @@ export class Journal {
     this.notes = new Int32Array(SIZE * capacity)
   }
 
-  /** Adds a note, in place of the oldest one when the ring is full. `kind` is one of `NOTE`. */
+  /**
+   * Records an event, overwriting the oldest one if the buffer is full. `kind` is a value of
+   * `NOTE`.
+   */
   note(now: number, kind: number, member: MemberIndex, detail: number): void {
     const place = this.written++ % this.times.length
     this.times[place] = now
@@ -82,18 +88,23 @@ export class Journal {
     this.notes[SIZE * place + 2] = detail
   }
 
-  /** Notes a member's change of state. `accuser` is its name in updates; 0: none. */
+  /** Records a member's state change. `accuser` is the accuser's id hash, or 0 if there is none. */
   changed(now: number, member: MemberIndex, from: State, to: State, accuser: number): void {
     const kind = noteOf(from, to)
     if (kind !== undefined) this.note(now, kind, member, accuser)
   }
 
-  /** Measures how long a suspicion lasted; undefined: there was none. */
+  /**
+   * Records the duration of a suspicion that has just ended. Does nothing if `suspicion` is
+   * undefined.
+   */
   endSuspicion(now: number, suspicion: SuspicionView | undefined): void {
     if (suspicion !== undefined) this.suspicionMs.add(now - suspicion.startedAt)
   }
 
-  /** The last round trip to each member that the ring still has, in milliseconds. */
+  /**
+   * Returns the latest round-trip time to each member that is still in the buffer, in milliseconds.
+   */
   roundTrips(): Map<MemberIndex, number> {
     const { length } = this.times
     const found = new Map<MemberIndex, number>()
@@ -105,7 +116,7 @@ export class Journal {
     return found
   }
 
-  /** The notes about a member that are still in the ring, the oldest first. */
+  /** Returns the buffered events about a member, oldest first. */
   about(member: MemberIndex): Note[] {
     const { length } = this.times
     const found: Note[] = []
@@ -119,7 +130,7 @@ export class Journal {
   }
 }
 
-/** The note for a member's change of state; undefined: none. */
+/** Returns the event code for a state change, or undefined if the change is not recorded. */
 function noteOf(from: State, to: State): number | undefined {
   if (to === SUSPECT) return NOTE.suspected
   if (to === FAULTY) return NOTE.declaredFaulty

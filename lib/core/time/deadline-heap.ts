@@ -1,11 +1,11 @@
 import { assert } from '../../base/error.js'
 
 /**
- * The offsets in an entry, which never moves; those from `OWN` on are its owner's. A free entry has the next
- * free one at `DEADLINE`.
+ * Offsets of the fields within an entry. The fields from `PAYLOAD` onwards belong to the caller. In
+ * a free entry, `DEADLINE` points to the next free entry.
  */
 export const DEADLINE = 0
-/** Place in the heap. */
+/** Offset of the entry's current position in the heap. */
 const POSITION = 1
 export const PAYLOAD = 2
 const ENTRY_SIZE = 8
@@ -13,7 +13,10 @@ const ENTRY_SIZE = 8
 const NONE = -1
 const NO_ENTRIES = new Float64Array(0)
 
-/** Entries of a few numbers in a binary heap by deadline, the earliest one first. */
+/**
+ * A binary min-heap ordered by deadline. Entries are fixed-size records in a typed array, and each
+ * is identified by its offset, which never changes.
+ */
 export class DeadlineHeap {
   entries: Float64Array = NO_ENTRIES
   private free = NONE
@@ -24,17 +27,20 @@ export class DeadlineHeap {
     return this.heap.length
   }
 
-  /** The earliest deadline; Infinity: there is none. */
+  /** The earliest deadline, or Infinity if the heap is empty. */
   get next(): number {
     return this.heap.length === 0 ? Infinity : this.at(0)
   }
 
-  /** The entry at a place of the heap, 0 … size − 1; 0 has the earliest deadline. */
+  /**
+   * Returns the entry at a heap position from 0 to `size` − 1. Position 0 has the earliest
+   * deadline.
+   */
   entryAt(place: number): number {
     return this.heap[place]
   }
 
-  /** Adds an entry, whose own numbers are still to be set. */
+  /** Adds an entry and returns its offset. The caller must initialise the payload fields. */
   add(deadline: number): number {
     const entry = this.allocate()
     this.entries[entry + DEADLINE] = deadline
@@ -54,7 +60,10 @@ export class DeadlineHeap {
     this.free = entry
   }
 
-  /** Moves a deadline earlier. False: it is not later than that. */
+  /**
+   * Moves an entry's deadline earlier. Returns false, and changes nothing, if the new deadline is
+   * not earlier.
+   */
   advance(entry: number, deadline: number): boolean {
     const { entries } = this
     if (deadline >= entries[entry + DEADLINE]) return false
@@ -85,7 +94,7 @@ export class DeadlineHeap {
     this.heap[place] = entry
   }
 
-  /** Puts an entry into the heap at a place, or as far above it as its deadline demands. */
+  /** Places an entry at position `from`, and then moves it up until the heap order is restored. */
   private siftUp(entry: number, from: number): void {
     const deadline = this.entries[entry + DEADLINE]
     let place = from

@@ -1,35 +1,43 @@
-/** The deadlines of a node, by their index in the timers. */
+/** The engine's timers. Each value is an index into the `Timers` array of deadlines. */
 export const TIMER = {
-  /** The pending stage of the probe ends; Infinity while there is none. */
+  /** When the current stage of the probe times out, or Infinity if no probe is in flight. */
   probeStage: 0,
-  /** The next probe starts. */
+  /** When the next probe starts. */
   nextProbe: 1,
-  /** A nack is due, or a relayed probe ends. */
+  /** When the next nack is due or the next relayed probe expires. */
   relayed: 2,
-  /** A suspicion ends. */
+  /** When the next suspicion expires. */
   suspicion: 3,
-  /** A round of gossip. */
+  /** When the next gossip round is due. */
   gossip: 4,
-  /** A faulty member is tried again. */
+  /** When to try reconnecting to a faulty member. */
   reconnect: 5,
-  /** Tombstones are looked through. */
+  /** When to scan for expired tombstones. */
   forget: 6,
-  /** The deadline that the last input returned: how late a tick comes is measured against it. */
+  /** When the caller was asked to call `tick`. It is used to measure how late the tick runs. */
   expectedTick: 7,
-  /** Time before which no member is declared faulty; −Infinity: there is no such limit. */
+  /**
+   * No member is declared faulty before this time. It is −Infinity if there is no such restriction.
+   */
   verdicts: 8,
-  /** Time at which another process took our id, and this node stopped; Infinity: none has. */
+  /**
+   * When another process took over our id and stopped this engine, or Infinity if that has not
+   * happened.
+   */
   superseded: 9,
-  /** A suspect is told once more that it is accused, shortly before its suspicion ends. */
+  /** When to send a suspect its final notice, shortly before its suspicion expires. */
   lastCall: 10,
-  /** A process that is said to have our id is asked, or has not answered; Infinity: there is none. */
+  /**
+   * When to ping, or give up on, another process that reportedly uses our id. It is Infinity if
+   * there is no conflict.
+   */
   rival: 11,
 } as const
 
 /**
- * The deadlines of a node, absolute, in milliseconds, indexed by `DUE`; Infinity: none. They are in one
- * small array, because all are read after each input, and because V8 boxes a field that holds a double:
- * each write would allocate.
+ * The engine's absolute deadlines in milliseconds, indexed by `TIMER`. Infinity means that a timer
+ * is not set. They share one typed array because all of them are read after every input, and
+ * because V8 would allocate on each write of a double to an object field.
  */
 export type Timers = Float64Array
 
@@ -39,13 +47,15 @@ export function createTimers(): Timers {
   return timers
 }
 
-/** Returns when a running node has something to do next. */
+/** Returns the time at which a running engine next has work to do. */
 export function nextDeadline(timers: Timers, now: number): number {
-  // A probe outlasts its period if our health got worse meanwhile: then the next one waits for it.
+  // If our health score worsens during a probe, the probe can outlast its period. The next probe
+  // then waits for it to finish.
   const probeAt =
     timers[TIMER.probeStage] === Infinity ? timers[TIMER.nextProbe] : timers[TIMER.probeStage]
   const verdictAt = Math.max(timers[TIMER.suspicion], timers[TIMER.verdicts])
-  // It may have been due before: a confirmation can end a suspicion at any time.
+  // The final notice may already be overdue, because a confirmation can shorten a suspicion at any
+  // time.
   const callAt = Math.max(timers[TIMER.lastCall], now)
   const probing = Math.min(probeAt, timers[TIMER.relayed], verdictAt, callAt)
   const spreading = Math.min(timers[TIMER.gossip], timers[TIMER.reconnect], timers[TIMER.forget])

@@ -1,16 +1,23 @@
 import { MAX_INCARNATION, SKEW_SECONDS_MAX } from '../view/status-word.js'
 
-/** The wall clock in milliseconds is told modulo this, about 12 days, so that it stays within int32. */
+/**
+ * Wall-clock milliseconds are reduced modulo this value, which is about 12 days, so that they fit
+ * into an int32.
+ */
 const WALL_MODULUS_MS = 2 ** 30
 
 /**
- * Knows the wall-clock time by the engine's clock: to refuse incarnations too far in the future, and to begin
- * periods together with others.
+ * Derives the wall-clock time from the engine's monotonic clock. The engine uses it to reject
+ * incarnations that are too far in the future, and to align its probe periods with those of other
+ * members.
  */
 export class WallClock {
-  /** Seconds since 2026-01-01 UTC when the engine's clock stood at 0. */
+  /** The wall-clock time at which the engine's clock was 0, in seconds since 2026-01-01 UTC. */
   private epochSeconds: number
-  /** The wall clock, modulo `WALL_MS`, when the engine's clock stood at 0. */
+  /**
+   * The wall-clock time at which the engine's clock was 0, in milliseconds modulo
+   * `WALL_MODULUS_MS`.
+   */
   private offsetMs = 0
 
   constructor(epochSeconds: number) {
@@ -18,18 +25,21 @@ export class WallClock {
     this.align(0, epochSeconds)
   }
 
-  /** The wall clock in milliseconds, modulo `WALL_MS`. It follows a clock that is set. */
+  /**
+   * Returns the wall-clock time in milliseconds, modulo `WALL_MODULUS_MS`. It follows clock
+   * adjustments in both directions.
+   */
   wallMs(now: number): number {
     return (now + this.offsetMs) % WALL_MODULUS_MS
   }
 
-  /** The greatest incarnation that is accepted at this time. */
+  /** Returns the highest incarnation that is accepted at time `now`. */
   maxIncarnation(now: number): number {
     const seconds = this.epochSeconds + Math.floor(now / 1_000) + SKEW_SECONDS_MAX
     return Math.min(MAX_INCARNATION - 1, seconds)
   }
 
-  /** Takes the current wall-clock time. The ceiling only rises: a clock that was set back is ignored. */
+  /** Sets the current wall-clock time. Setting the clock back does not lower `maxIncarnation`. */
   set(now: number, epochSeconds: number): void {
     const seconds = Math.floor(epochSeconds) - Math.floor(now / 1_000)
     this.epochSeconds = Math.max(this.epochSeconds, seconds)

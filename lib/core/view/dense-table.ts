@@ -6,7 +6,10 @@ import type { Word } from './status-word.js'
 
 const NO_META = new Uint8Array(0)
 
-/** A struct of arrays over the members of a directory: 27 bytes each. */
+/**
+ * The default `MemberTable`. It stores each field in a typed array indexed by member, which takes
+ * 27 bytes per member.
+ */
 export class DenseTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound = 0
@@ -16,9 +19,9 @@ export class DenseTable implements MemberTable {
   private addressIncarnations = new Int32Array(16)
   private endpointBytes = new Uint8Array(16 * ENDPOINT_BYTES_MAX)
   private endpointLengths = new Uint8Array(16)
-  /** Members that report that they are slow. */
+  /** The members that report that they are running slowly. */
   private readonly degradedMembers = new Set<MemberIndex>()
-  /** Metadata that is not empty. */
+  /** The metadata of each member that has any. */
   private readonly metas = new Map<MemberIndex, Uint8Array>()
   private readonly directory: Directory
   private readonly sizeMax: number

@@ -2,21 +2,27 @@ import { readEndpoint, type Endpoint } from '../../base/endpoint.js'
 import { hash32 } from '../../base/hash.js'
 import { sameBytes, utf8Equals, utf8Length, utf8Read, utf8Write } from '../../base/utf8.js'
 
-/** A member's index in this process's tables. Never sent; reused once the member is forgotten. */
+/**
+ * A member's index in the member table. Indexes are local to one process, and are reused after a
+ * member is removed.
+ */
 export type MemberIndex = number & { readonly brand: 'MemberIndex' }
-/** Stands for no member. */
+/** The `MemberIndex` value that means "no member". */
 export const NO_MEMBER: MemberIndex = -1 as MemberIndex
 
 /** @deprecated Use `NO_MEMBER`. */
 export const NO_SLOT: MemberIndex = NO_MEMBER
 
-/** The seeds of the two hashes of an id (proto/gyre.proto). */
+/** The seeds for the two hashes of a member id, as specified in proto/gyre.proto. */
 const ID_SEED = 0x67797265
 const ID_SEED_HIGH = 0x72696e67
 
 export const MAX_ID_BYTES = 128
 
-/** A cell of the index: member + 1, the lower hash, the length, and as much of the id as there is room. */
+/**
+ * Layout of a hash table cell: the member index plus one, the id's low hash, the id's length, and
+ * the first bytes of the id.
+ */
 const CELL = 8
 const HASH = 1
 const LENGTH = 2
@@ -24,35 +30,38 @@ const TEXT = 3
 const TEXT_BYTES = 4 * (CELL - TEXT)
 
 /**
- * Maps ids to indexes in the member table, and back. An id in a packet is looked up by its bytes, without
- * decoding them.
+ * Maps member ids to member indexes and back. An id in a packet is looked up directly by its bytes,
+ * without decoding it:
  *
- *     id bytes ── hash32 ──► cell [member + 1, hash, length, id …] ──► member ──► id, hashes
+ *    id bytes ── hash32 ──► cell [member + 1, hash, length, id …] ──► member ──► id, hashes
  *
- * An id of up to 20 bytes is compared within its cell, so that a look-up reads one cache line; each
- * packet takes one or more look-ups. Open addressing; a cell whose first number is 0 is empty.
+ * The hash table uses open addressing, and a cell that starts with 0 is empty. Ids of up to 20
+ * bytes are stored inline, so that the lookups for each packet usually read only one cache line
+ * each.
  *
- * The content is the same for all nodes, so the engines of a simulation share one directory. A shared
- * directory never forgets a member, since another engine may still know it.
+ * All engines in a simulation share one directory. A shared directory never removes a member,
+ * because another engine may still refer to it.
  */
 export class Directory {
-  /** Indexes in use are below this; a freed one in between has no id. */
+  /** All indexes in use are below this value. Some indexes below it may be free. */
   bound = 0
   readonly shared: boolean
   private capacity = 16
   private readonly free: MemberIndex[] = []
   private readonly ids: (string | undefined)[] = []
   private readonly endpoints: (KnownEndpoint | undefined)[] = []
-  /** Hashes of each member's id, low and high side by side. */
+  /** The low and high hashes of each member's id, interleaved. */
   private hashes = new Int32Array(32)
-  /** A power of two cells, at most three quarters full. */
+  /**
+   * The hash table. Its number of cells is a power of two, and at most three quarters are occupied.
+   */
   private index = new Int32Array(32 * CELL)
 
   constructor(shared = false) {
     this.shared = shared
   }
 
-  /** The member with an id, by its bytes; NO_MEMBER if it is not known. */
+  /** Looks up a member by the UTF-8 bytes of its id. Returns `NO_MEMBER` if the id is unknown. */
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex {
     const hash = hash32(bytes, offset, length, ID_SEED)
     const { index } = this
@@ -72,7 +81,7 @@ export class Directory {
     return utf8Equals(this.id((this.index[at] - 1) as MemberIndex), bytes, offset, length)
   }
 
-  /** The member with an id, by its text; NO_MEMBER if it is not known, or not a valid id. */
+  /** Looks up a member by its id. Returns `NO_MEMBER` if the id is unknown or invalid. */
   findId(id: string): MemberIndex {
     const length = utf8Length(id)
     if (length < 1 || length > MAX_ID_BYTES) return NO_MEMBER
@@ -80,7 +89,10 @@ export class Directory {
     return this.find(scratch, 0, length)
   }
 
-  /** The member with an id, by its valid bytes; a new index if the id is not known yet. */
+  /**
+   * Returns the index for an id, assigning a new index if the id is unknown. The bytes must be a
+   * valid id.
+   */
   enter(bytes: Uint8Array, offset: number, length: number): MemberIndex {
     const known = this.find(bytes, offset, length)
     if (known !== NO_MEMBER) return known
@@ -92,12 +104,12 @@ export class Directory {
     return member
   }
 
-  /** Enters an id by its valid text. */
+  /** Works like `enter`, but takes the id as a string. */
   enterId(id: string): MemberIndex {
     return this.enter(scratch, 0, utf8Write(id, scratch, 0))
   }
 
-  /** Gives a member another id, before any engine has used it. */
+  /** Changes the id of a member. This is only allowed before any engine has used the member. */
   rename(member: MemberIndex, id: string): void {
     const length = utf8Write(id, scratch, 0)
     this.unindex(member)
@@ -105,7 +117,7 @@ export class Directory {
     this.insert(member, scratch, 0, length)
   }
 
-  /** Forgets an id, unless the directory is shared. */
+  /** Removes an id and frees its index. Does nothing if the directory is shared. */
   leave(member: MemberIndex): void {
     if (this.shared) return
     this.unindex(member)
@@ -114,14 +126,14 @@ export class Directory {
   }
 
   /**
-   * The text of a member's endpoint, which is given in wire form. The last one of each member is cached,
-   * since the same endpoint is asked for again and again.
+   * Decodes a member's endpoint from its wire format. The last result for each member is cached,
+   * because endpoints rarely change.
    */
   endpoint(member: MemberIndex, bytes: Uint8Array, offset: number, length: number): Endpoint {
     return this.knownEndpoint(member, bytes, offset, length).text
   }
 
-  /** Returns the same as `endpoint`, and a copy of the bytes. */
+  /** Works like `endpoint`, but also returns a copy of the encoded bytes. */
   knownEndpoint(
     member: MemberIndex,
     bytes: Uint8Array,
@@ -138,7 +150,10 @@ export class Directory {
     return this.ids[member] as string
   }
 
-  /** The lower hash of the id. Updates also name accusers by it. */
+  /**
+   * Returns the low hash of the member's id, which also identifies the member as an accuser in
+   * updates.
+   */
   hash(member: MemberIndex): number {
     return this.hashes[2 * member]
   }
@@ -147,7 +162,10 @@ export class Directory {
     return this.hashes[2 * member + 1]
   }
 
-  /** Reads the cell where the look-up of this id starts, ahead of time. See `SwimNode.warm`. */
+  /**
+   * Prefetches the member's hash table cell into the CPU cache for the simulator. See
+   * `SwimNode.warm`.
+   */
   warm(member: MemberIndex): number {
     return this.index[homeOf(this.hashes[2 * member], this.index.length - 1)]
   }
@@ -186,7 +204,10 @@ export class Directory {
     }
   }
 
-  /** Removes a member's cell. Later cells of its chain move up, so that no look-up ends at the hole. */
+  /**
+   * Removes a member's cell, and shifts the following cells back so that lookups do not stop at the
+   * gap.
+   */
   private unindex(member: MemberIndex): void {
     const { index } = this
     const mask = index.length - 1
@@ -202,12 +223,14 @@ export class Directory {
   }
 }
 
-/** The place where the look-up of an id with this hash starts in the index. */
+/** Returns the offset in the hash table at which the lookup for a hash starts. */
 function homeOf(hash: number, mask: number): number {
   return Math.imul(hash, CELL) & mask
 }
 
-/** Four bytes of an id as one number; zeros behind its end. */
+/**
+ * Reads four bytes of an id as a little-endian integer, padding with zeros past the end of the id.
+ */
 function wordAt(bytes: Uint8Array, offset: number, from: number, length: number): number {
   const at = offset + from
   const rest = length - from
@@ -219,7 +242,7 @@ function wordAt(bytes: Uint8Array, offset: number, from: number, length: number)
   return word
 }
 
-/** An endpoint in wire form and as text. */
+/** An endpoint in both its wire format and its string form. */
 export interface KnownEndpoint {
   readonly bytes: Uint8Array
   readonly text: Endpoint

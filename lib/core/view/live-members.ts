@@ -3,18 +3,21 @@ import { NO_MEMBER, type MemberIndex } from './directory.js'
 import type { MemberTable } from './member-table.js'
 import { isLive } from './status-word.js'
 
-/** The largest sample. */
+/** Maximum number of members in one sample. */
 export const MAX_SAMPLE_SIZE = 16
-/** Draws without a hit, after which the whole table is scanned instead. */
+/** Number of failed random draws after which the whole table is scanned instead. */
 const MAX_DRAWS = 32
 
-/** Scratch shared by all nodes of this process; valid until the next `sample`. */
+/** Holds the result of `sample` until the next call. All engines in the process share it. */
 const picked = new Int32Array(MAX_SAMPLE_SIZE)
 
 /**
- * The live members other than this node: their number, and random samples of them, for relays,
- * probes and gossip. A sample draws indexes until one is a live member's, since lists of live members would
- * take n² memory in a simulation of n nodes. Where few members are live, the table is scanned instead.
+ * Counts the live members other than this one, and draws random samples of them for probes, relays
+ * and gossip.
+ *
+ * It draws random table indexes until it hits a live member, because keeping a list per node would
+ * need O(n²) memory in a simulation of n nodes. If few members are live, it scans the table
+ * instead.
  */
 export class LiveMembers {
   size = 0
@@ -28,8 +31,8 @@ export class LiveMembers {
   }
 
   /**
-   * Draws up to `k` ≤ 16 distinct members into `picked`, each with the same chance, never `except`.
-   * Returns how many: fewer than `k` in a small cluster.
+   * Draws up to `k` distinct members uniformly at random into `picked`, excluding `except`. `k`
+   * must not exceed 16. Returns the number drawn, which is less than `k` in a small cluster.
    */
   sample(k: number, rng: Rng, except: MemberIndex = NO_MEMBER): number {
     const excepted = except !== NO_MEMBER && this.isMember(except) ? 1 : 0
@@ -43,7 +46,7 @@ export class LiveMembers {
       const member = rng.below(this.table.bound)
       if (this.isEligible(member, found, except)) return member
     }
-    // Reservoir sampling (Vitter): each eligible member is chosen with the same chance.
+    // Fall back to reservoir sampling, which picks each eligible member with equal probability.
     let chosen = 0
     let seen = 0
     for (let member = 0; member < this.table.bound; member++) {

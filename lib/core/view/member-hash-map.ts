@@ -3,22 +3,31 @@ import { fmix32 } from '../../base/hash.js'
 const EMPTY = new Int32Array(0)
 
 /**
- * A hash table from a member to a cell of numbers: open addressing in one small array, so that a look-up
- * touches one cache line. Its memory grows with the members in it, not with the member table.
+ * A hash map from a member index to a fixed-size cell of integers. It uses open addressing in one
+ * typed array, so a lookup usually touches one cache line, and its size depends on the number of
+ * entries rather than on the cluster size.
  *
- *     cells   [member + 1, …]  [0, …]  [member + 1, …]  [0, …]      0: empty; at most half full
+ *    cells   [member + 1, …]  [0, …]  [member + 1, …]  [0, …]
+ *
+ * A cell that starts with 0 is empty, and at most half of the cells are occupied.
  */
 export class MemberHashMap {
   size = 0
   cells: Int32Array = EMPTY
-  /** Numbers in a cell, a power of two: the first is member + 1, the others are the user's. */
+  /**
+   * Number of integers per cell, which must be a power of two. The first holds the member index
+   * plus one, and the rest belong to the caller.
+   */
   private readonly stride: number
 
   constructor(stride: number) {
     this.stride = stride
   }
 
-  /** The place where a member's cell begins, valid until the next `add` or `remove`; −1: it has none. */
+  /**
+   * Returns the offset of a member's cell, or −1 if it has none. The offset is valid until the next
+   * `add` or `remove`.
+   */
   find(member: number): number {
     if (this.size === 0) return -1
     const { cells, stride } = this
@@ -29,14 +38,20 @@ export class MemberHashMap {
     return -1
   }
 
-  /** Adds a cell for a member that has none; returns where it begins. The user's numbers are undefined. */
+  /**
+   * Adds a cell for a member that is not in the map, and returns its offset. The caller must
+   * initialise the cell's values.
+   */
   add(member: number): number {
     if (2 * this.stride * this.size >= this.cells.length) this.grow()
     this.size++
     return this.take(member)
   }
 
-  /** Removes the cell that begins at `at`. Later ones move up, so that no look-up ends at the hole. */
+  /**
+   * Removes the cell at offset `at`, and shifts the following cells back so that lookups do not
+   * stop at the gap.
+   */
   remove(at: number): void {
     const { cells, stride } = this
     const mask = cells.length - 1
@@ -71,7 +86,7 @@ export class MemberHashMap {
   }
 }
 
-/** The place where the look-up of a member starts in `cells`. */
+/** Returns the offset in `cells` at which the lookup for a member starts. */
 function homeOf(member: number, stride: number, mask: number): number {
   return Math.imul(fmix32(member), stride) & mask
 }

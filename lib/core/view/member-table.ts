@@ -4,60 +4,83 @@ import type { State, Word } from './status-word.js'
 
 export const MAX_META_BYTES = 1_024
 
-/** Stands for a member that is not known. No real word equals it: no incarnation gets that high. */
+/**
+ * The status word of an unknown member. It cannot collide with a real value, because no accepted
+ * incarnation is that high.
+ */
 export const NO_WORD: Word = -1
 
-/** Offsets of an endpoint and metadata in the bytes of a packet. */
+/** The location of a member's endpoint and metadata within the bytes of a packet. */
 export interface AddressView {
   readonly endpointOffset: number
   readonly endpointLength: number
   readonly metaOffset: number
   readonly metaLength: number
-  /** 1: the member reports that it is slow. */
+  /** Set to 1 if the member reports that it is running slowly, and to 0 otherwise. */
   readonly degraded: number
 }
 
 /**
- * Knowledge of one node about each member, by `MemberIndex`. Only `Membership` and `OwnRecord` set words.
- * Production uses `DenseTable`. The simulator has its own table, in which many nodes share what they
- * agree on.
+ * Stores one node's record of each member, indexed by `MemberIndex`. Only `Membership` and
+ * `OwnRecord` may change a member's state. Production uses `DenseTable`, while the simulator has an
+ * implementation in which nodes share identical records.
  */
 export interface MemberTable {
-  /** Indexes in use are below this; not every one below it is in use. */
+  /** All indexes in use are below this value. Some indexes below it may be free. */
   readonly bound: number
-  /** Members known. */
+  /** The number of members in the table, including tombstones. */
   readonly size: number
-  /** Whether there is no room for another member. */
+  /** True if the table has no room for another member. */
   readonly full: boolean
-  /** The index of a member, by the bytes or the text of its id; NO_MEMBER if it is not known. */
+  /**
+   * Looks up a member by the UTF-8 bytes of its id. Returns `NO_MEMBER` if the member is unknown.
+   */
   find(bytes: Uint8Array, offset: number, length: number): MemberIndex
   findId(id: string): MemberIndex
-  /** Adds a member by its index in the directory. Until set, its word is 0, and it has no address. */
+  /**
+   * Adds a member under the index that the directory assigned to it. Initially, its status word is
+   * 0 and it has no address.
+   */
   add(member: MemberIndex): void
-  /** Forgets a member; its index may be used again. */
+  /** Removes a member, after which its index may be reused. */
   remove(member: MemberIndex): void
-  /** Whether the index is in use. */
+  /** Returns true if the index belongs to a member in this table. */
   has(member: number): member is MemberIndex
   id(member: MemberIndex): string
-  /** The lower and the higher hash of the id. */
+  /** Returns the low hash of the member's id. `hashHigh` returns the high hash. */
   hash(member: MemberIndex): number
   hashHigh(member: MemberIndex): number
-  /** NO_WORD if the index is not in use. */
+  /**
+   * Returns the member's status word, which packs its incarnation and state, or `NO_WORD` if the
+   * index is not in use.
+   */
   word(member: MemberIndex): Word
   setWord(member: MemberIndex, word: Word): void
   endpoint(member: MemberIndex): Endpoint
   endpointLength(member: MemberIndex): number
-  /** Copies the endpoint's wire form to `out`; returns the position after it. */
+  /**
+   * Copies the member's encoded endpoint into `out` at offset `at`. Returns the offset after the
+   * last byte written.
+   */
   copyEndpoint(member: MemberIndex, out: Uint8Array, at: number): number
   sameEndpoint(member: MemberIndex, bytes: Uint8Array, offset: number, length: number): boolean
   meta(member: MemberIndex): Uint8Array
-  /** Whether the member reports that it is slow. */
+  /** Returns true if the member reports that it is running slowly. */
   degraded(member: MemberIndex): boolean
-  /** The members' signatures of their own records; undefined: records are not signed. */
+  /**
+   * Provides each member's signature of its own record. It is undefined if the cluster does not use
+   * signatures.
+   */
   proofs?: { of(member: MemberIndex, state: State): Uint8Array } | undefined
-  /** The incarnation that its endpoint and metadata belong to; −1: none yet. */
+  /**
+   * Returns the incarnation in which the member's endpoint and metadata were published, or −1 if
+   * they are not set yet.
+   */
   addressIncarnation(member: MemberIndex): number
-  /** Copies endpoint and metadata out of `bytes`, where `address` says that they are; and `degraded`. */
+  /**
+   * Sets a member's endpoint, metadata and `degraded` flag. `address` gives the location of the
+   * endpoint and metadata in `bytes`.
+   */
   setAddress(
     member: MemberIndex,
     incarnation: number,
@@ -66,7 +89,10 @@ export interface MemberTable {
   ): void
 }
 
-/** Sets an address that is not in the bytes of a packet. */
+/**
+ * Sets a member's endpoint, metadata and `degraded` flag from plain values rather than from a
+ * packet.
+ */
 export function setAddress(
   table: MemberTable,
   member: MemberIndex,

@@ -1,10 +1,12 @@
 import { fmix32 } from '../../base/hash.js'
 
 /**
- * A keyed pseudo-random permutation of 0 … size − 1 in O(1) memory: a four-round Feistel network
- * over the next even power of two, applied again until the result is below `size` (cycle walking:
- * Black and Rogaway, CT-RSA 2002). It gives the order of probes and gossip; a shuffled list per
- * node would take n² memory in a simulation of n nodes.
+ * A keyed pseudo-random permutation of the integers from 0 to `size` − 1, in constant memory. It
+ * determines the order of probes and gossip, because a shuffled list per node would need O(n²)
+ * memory in a simulation of n nodes.
+ *
+ * It applies a four-round Feistel network repeatedly until the result is below `size` (cycle
+ * walking, from Black and Rogaway, CT-RSA 2002).
  */
 export class Permutation {
   size = 0
@@ -12,16 +14,17 @@ export class Permutation {
   private halfBits = 1
   private mask = 1
 
-  /** Sets size and key; each key gives another order. */
+  /** Selects a permutation of the given size. Each key produces a different order. */
   reset(size: number, key: number): void {
     this.size = size
     this.key = key
-    // The network permutes at most 4 × size values, so `at` needs at most 4 steps on average.
+    // The Feistel network permutes at most 4 × `size` values, so `at` needs at most four iterations
+    // on average.
     this.halfBits = Math.max(1, (32 - Math.clz32(Math.max(1, size - 1)) + 1) >> 1)
     this.mask = (1 << this.halfBits) - 1
   }
 
-  /** The element at a position below `size`. */
+  /** Returns the element at `position`, which must be less than `size`. */
   at(position: number): number {
     let value = position
     do value = this.shuffle(value)

@@ -4,27 +4,37 @@ import type { MemberTable } from './member-table.js'
 import { Permutation } from './permutation.js'
 import { ALIVE, isLive, stateOf } from './status-word.js'
 
-/** Shared by all nodes: size and key are set before each use, and are all that an order consists of. */
+/**
+ * All engines share one permutation. This is safe because its only state is its size and key, which
+ * are set before each use.
+ */
 const order = new Permutation()
 
 /**
- * Goes through the live members in random order, each once a pass. The order is one of indexes in the table,
- * not of positions in a list of live members: so a death during a pass does not shift the others. A
- * member that joins at a new index during a pass does not wait for the next one. One that gets the index of a
- * forgotten member has that one's turn: if it is over, the next pass reaches it.
+ * Iterates over the live members in random order, visiting each member once per pass.
+ *
+ * It permutes table indexes rather than a list of live members, so a failure during a pass does not
+ * shift the remaining members. A member that joins with a new index is visited in the current pass.
+ * A member that reuses an index takes over that index's turn, or waits for the next pass if the
+ * turn has passed.
  */
 export class ProbeOrder {
-  /** Indexes in the current order. Those from `size` to `bound` joined later, and have had their turn. */
+  /**
+   * Number of indexes in the current permutation. Indexes from `size` up to `bound` were added
+   * during this pass and have already been visited.
+   */
   private size = 0
   private bound = 0
   private key = 0
   private position = 0
-  /** Bits of the members that have had their turn in this pass; kept only where turns are shuffled. */
+  /** A bitmap of the members visited in this pass. It is only maintained if `shuffled` is true. */
   private visited = new Int32Array(0)
   private readonly table: MemberTable
   private readonly self: MemberIndex
   private readonly rng: Rng
-  /** True: each pass has a new order. False: only a table that has grown gets a new one. */
+  /**
+   * If true, every pass uses a new order. If false, the order changes only when the table grows.
+   */
   private readonly shuffled: boolean
 
   constructor(table: MemberTable, self: MemberIndex, rng: Rng, shuffled: boolean) {
@@ -35,12 +45,14 @@ export class ProbeOrder {
   }
 
   /**
-   * The next live member: `wished`, a live one, unless that has had its turn in this pass. There must be
-   * one besides this node.
+   * Returns `preferred` if it has not been visited in this pass, and otherwise the next live
+   * member. `preferred` must be live if it is given, and there must be at least one other live
+   * member.
    */
   next(preferred: MemberIndex = NO_MEMBER): MemberIndex {
     const { table, self } = this
-    // With more newcomers than members in the order, a new order that includes them begins.
+    // Start a new pass if the table has outgrown the current order, so that new members are
+    // included.
     const grown = this.shuffled ? table.bound - this.bound > this.size : this.size !== table.bound
     if (grown) this.startPass()
     if (preferred !== NO_MEMBER && this.visit(preferred)) return preferred
@@ -58,7 +70,10 @@ export class ProbeOrder {
     }
   }
 
-  /** The next member in this pass that nobody suspects; `NO_MEMBER`: all have had their turn. */
+  /**
+   * Returns the next unsuspected member in this pass, or `NO_MEMBER` if all of them have been
+   * visited.
+   */
   nextAlive(): MemberIndex {
     const { table, self } = this
     order.reset(this.size, this.key)
@@ -70,7 +85,7 @@ export class ProbeOrder {
     return NO_MEMBER
   }
 
-  /** Notes a member's turn. False: it has had one in this pass. */
+  /** Marks a member as visited. Returns false if it was already visited in this pass. */
   private visit(member: MemberIndex): boolean {
     if (!this.shuffled) return true
     if (member >> 5 >= this.visited.length) this.growVisited()
@@ -85,7 +100,7 @@ export class ProbeOrder {
     this.visited = more
   }
 
-  /** See `SwimNode.warm`. */
+  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
   warm(): number {
     return this.size
   }
@@ -93,7 +108,8 @@ export class ProbeOrder {
   private step(): number {
     const left = this.size - this.position
     const joined = this.table.bound - this.bound
-    // A newcomer gets a random place among the remaining ones, as if it had been in the order.
+    // Give each new member a random position among the remaining members, as if it had been part of
+    // the permutation.
     const chosen = joined > 0 && this.rng.below(left + joined) < joined
     return chosen ? this.bound++ : order.at(this.position++)
   }

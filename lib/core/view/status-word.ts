@@ -1,8 +1,10 @@
 /**
- * A member's incarnation and state in one number: `incarnation << 2 | state`. Of two claims about a
- * member the one with the greater word holds, so one unsigned comparison decides. Kept as int32,
- * since V8 would box values of 2³¹ and more; the sign bit comes into use in the year 2043, hence
- * the unsigned comparison.
+ * A status word, which packs a member's incarnation and state into one integer as `incarnation << 2
+ * | state`.
+ *
+ * When two updates about a member conflict, the greater status word wins. Values are stored as
+ * int32 because V8 allocates for larger numbers. They must be compared as unsigned, because
+ * incarnations reach the sign bit in 2043.
  */
 export type Word = number
 
@@ -10,17 +12,23 @@ export const ALIVE = 0
 export const SUSPECT = 1
 export const FAULTY = 2
 export const LEFT = 3
-/** State of a member that is not known yet, or has been forgotten; never on the wire. */
+/**
+ * The pseudo-state of a member that is not yet known or has been removed. It is never sent over the
+ * network.
+ */
 export const ABSENT = 4
 
 export type State = typeof ALIVE | typeof SUSPECT | typeof FAULTY | typeof LEFT
 export type Standing = State | typeof ABSENT
 
 export const STATE_NAMES = ['alive', 'suspect', 'faulty', 'left', 'absent'] as const
-/** `alive` and `suspect` members are live; `faulty` and `left` ones are tombstones. */
+/**
+ * The name of a member state. `alive` and `suspect` members are live, while `faulty` and `left`
+ * members are kept only as tombstones.
+ */
 export type StateName = (typeof STATE_NAMES)[State]
 
-/** The greatest incarnation: 30 bits. */
+/** The highest possible incarnation, which is limited to 30 bits. */
 export const MAX_INCARNATION: number = 2 ** 30 - 1
 
 export function wordOf(incarnation: number, state: State): Word {
@@ -35,15 +43,24 @@ export function incarnationOf(word: Word): number {
   return word >>> 2
 }
 
-/** The merge rule: the greater word holds. Commutative, associative and idempotent, as any maximum. */
+/**
+ * Returns true if the status word `word` overrides `other`. Merging always keeps the maximum, so
+ * the order and duplication of updates do not matter.
+ */
 export function outranks(word: Word, other: Word): boolean {
   return word >>> 0 > other >>> 0
 }
 
-/** Alive or suspect: still a member, still probed, and still the owner of its slots. */
+/**
+ * Returns true if the member is alive or suspect. Live members are still probed and keep their
+ * slots.
+ */
 export function isLive(word: Word): boolean {
   return (word & 2) === 0
 }
 
-/** How far ahead of our wall clock an incarnation may be: a day. */
+/**
+ * Maximum amount by which an incarnation may be ahead of the local wall clock, in seconds (one
+ * day).
+ */
 export const SKEW_SECONDS_MAX = 86_400

@@ -5,29 +5,32 @@ import { isLive, type Word } from './status-word.js'
 export const BUCKETS = 256
 
 /**
- * A 64-bit hash of the whole view, kept up to date in O(1) per change: two wrapping sums over the
- * live members. Tombstones are left out, so that members which forget them at different times
- * still agree. The formula is in proto/gyre.proto.
+ * A 64-bit hash of the membership list, which is updated in constant time on each change. It
+ * consists of two wrapping sums over the live members, as specified in proto/gyre.proto. Tombstones
+ * are excluded, so that nodes that expire them at different times still agree.
  */
 export class ViewHash {
   low = 0
   high = 0
 
-  /** A member with these id hashes enters the view with this word; tombstones add nothing. */
+  /**
+   * Adds a member to the hash, given its id hashes and its packed incarnation and state. Members
+   * that are not live are ignored.
+   */
   add(idLow: number, idHigh: number, word: Word): void {
     if (!isLive(word)) return
     this.low = (this.low + lowOf(idLow, word)) | 0
     this.high = (this.high + highOf(idHigh, word)) | 0
   }
 
-  /** The opposite of `add`. */
+  /** Removes a member that was previously added with the same arguments. */
   subtract(idLow: number, idHigh: number, word: Word): void {
     if (!isLive(word)) return
     this.low = (this.low - lowOf(idLow, word)) | 0
     this.high = (this.high - highOf(idHigh, word)) | 0
   }
 
-  /** A member's word changes. */
+  /** Updates the hash after a member's incarnation or state has changed. */
   replace(idLow: number, idHigh: number, old: Word, word: Word): void {
     this.subtract(idLow, idHigh, old)
     this.add(idLow, idHigh, word)
@@ -35,8 +38,8 @@ export class ViewHash {
 }
 
 /**
- * The same sums for each bucket of ids, low and high alternating, eight bytes per bucket. A sync
- * compares them. Computed on demand, since a sync reads the whole table anyway.
+ * Computes the membership hash separately for each bucket of ids, as eight bytes per bucket, for
+ * comparison during a sync. The hashes are not cached, because a sync reads the whole table anyway.
  */
 export function bucketHashes(table: MemberTable): Uint8Array {
   const sums = new Int32Array(2 * BUCKETS)
@@ -53,7 +56,7 @@ export function bucketHashes(table: MemberTable): Uint8Array {
   return bytes
 }
 
-/** The bucket of an id, by its lower hash. */
+/** Returns the bucket that an id belongs to, given the id's low hash. */
 export function bucketOf(idLow: number): number {
   return idLow >>> 24
 }
