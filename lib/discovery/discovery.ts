@@ -4,43 +4,52 @@ import type { Endpoint } from '../base/endpoint.js'
 import { GyreError, errorMessage } from '../base/error.js'
 
 /**
- * Finds addresses of members to join over. Asked at every attempt to join, and at intervals afterwards,
- * so that parts of a cluster that lost each other meet again.
+ * A source of seed addresses. gyre queries it on every join attempt and periodically afterwards, so
+ * that the sides of a partitioned cluster find each other again.
+ *
+ * @example
+ * const registry: Discovery = {
+ *   find: async () => ({ endpoints: await listInstances(), failures: [] }),
+ * }
+ * await joinCluster({ seeds: [registry] })
  */
 export interface Discovery {
   /**
-   * The endpoints to try now. Put what cannot be found out into `failures` instead of rejecting: the
-   * other endpoints are used all the same.
+   * Returns the endpoints to contact now. If only part of the lookup fails, report the error in
+   * `failures` instead of rejecting, so that the remaining endpoints are still used.
    */
   find(): Promise<Found>
   /**
-   * Calls `changed` whenever the endpoints may have changed; returns a function that stops this.
-   * Optional, since `find` is called at intervals anyway.
+   * Calls `changed` whenever the endpoints may have changed, and returns a function that stops
+   * watching. This method is optional, because `find` is also called periodically.
    */
   watch?(changed: () => void): () => void
   /**
-   * Called before the first `find`, with the address at which others reach this member: for sources where
-   * members enter themselves. Returns a function that takes that back. Optional.
+   * Registers this member's advertised address, for sources in which members list themselves. It is
+   * called before the first `find`, and returns a function that removes the registration.
    */
   announce?(self: Endpoint): () => void
 }
 
-/** Endpoints that a `Discovery` has found, and the failures of sources. */
+/** The result of a seed lookup: the endpoints that were found, and any errors that occurred. */
 export interface Found {
   readonly endpoints: readonly Endpoint[]
   readonly failures: readonly GyreError[]
 }
 
-/** Time-out of a source; then it counts as a failure, until it does answer. */
+/** Timeout of a lookup. A source that exceeds it is reported as failed until it responds. */
 const LOOKUP_TIMEOUT_MS = 10_000
-/** Time-out of further sources once one has found something. */
+/** How long to wait for the remaining sources after one source has found an endpoint. */
 const STRAGGLER_WAIT_MS = 300
-/** Turns in which sources without a look-up answer. */
+/**
+ * Number of microtask turns to wait for sources that need no I/O, before falling back to timers.
+ */
 const MAX_MICROTASK_TURNS = 20
 
 /**
- * Several sources as one. None holds up the others: once one has found something, those that take longer
- * count at the next `find`. `names`: what each is called in failures.
+ * Combines several discovery sources into one. A slow source does not block the others: once any
+ * source has found an endpoint, late results are left for the next `find`. `names` identifies the
+ * sources in error messages.
  */
 export function combineSources(
   sources: readonly Discovery[],
@@ -77,8 +86,8 @@ export function combineSources(
 }
 
 /**
- * Resolves when all have answered, a while after the first endpoints were found, or when it takes too
- * long.
+ * Resolves when all lookups have finished, shortly after the first endpoints are found, or when the
+ * lookup timeout expires, whichever comes first.
  */
 function waitForLookups(
   sources: readonly DiscoverySource[],
@@ -98,7 +107,10 @@ function waitForLookups(
   })
 }
 
-/** A source that is asked once at a time. */
+/**
+ * Wraps a discovery source so that at most one lookup is in flight, and collects the source's
+ * errors.
+ */
 class DiscoverySource {
   private readonly source: Discovery
   private readonly name: string
@@ -106,7 +118,7 @@ class DiscoverySource {
   /** Start of the lookup that is in flight, by `performance.now()`. */
   private startedAt = 0
   private found: Found = EMPTY_RESULT
-  /** Failures since the last `take`. */
+  /** Errors collected since the last call of `takeResult`. */
   private failures: readonly GyreError[] = []
 
   constructor({ source }: { readonly source: Discovery }, { name }: { readonly name: string }) {
@@ -114,7 +126,7 @@ class DiscoverySource {
     this.source = source
   }
 
-  /** Whether it has not answered yet. */
+  /** Whether a lookup is in flight. */
   get isPending(): boolean {
     return this.pending !== undefined
   }
@@ -127,12 +139,16 @@ class DiscoverySource {
     return (this.pending ??= this.lookUp())
   }
 
-  /** The endpoints found the last time, and the failures since the last `take`. */
+  /**
+   * Returns the endpoints of the last finished lookup, and the errors collected since the previous
+   * call.
+   */
   takeResult(): Found {
     const { failures } = this
     this.failures = []
     const { endpoints } = this.found
-    // Earlier endpoints bridge a slow lookup, but must not hide one that hangs.
+    // The previous endpoints cover for a slow lookup, but a lookup that hangs must still be
+    // reported.
     const isBridged = endpoints.length > 0 && performance.now() - this.startedAt < LOOKUP_TIMEOUT_MS
     if (!this.isPending || isBridged) return { endpoints, failures }
     const silent = new GyreError('SEEDS_UNREADABLE', `${this.name} has not answered yet`)
@@ -148,8 +164,9 @@ class DiscoverySource {
   }
 
   /**
-   * Starts something that returns a function to stop it, or a promise of that function. Errors of either
-   * become failures of the source, so that they cannot interrupt a join or a shutdown.
+   * Calls `start`, which returns a stop function or a promise of one. Errors from starting or
+   * stopping are recorded as failures of this source, so that they cannot interrupt a join or a
+   * shutdown.
    */
   private subscribe(start: () => Stop | PromiseLike<Stop>): () => void {
     const record = (cause: unknown): undefined =>
@@ -167,7 +184,9 @@ class DiscoverySource {
     return () => void stop().catch(record)
   }
 
-  /** A user's source may reject: the others are used all the same. */
+  /**
+   * Runs one lookup. A rejection is recorded as a failure, so that the other sources remain usable.
+   */
   private async lookUp(): Promise<void> {
     this.startedAt = performance.now()
     try {

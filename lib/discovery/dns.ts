@@ -6,26 +6,29 @@ import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../base
 import { GyreError, describeSystemError } from '../base/error.js'
 import type { Discovery, Found } from './discovery.js'
 
-/** The port of a seed that has none: that of all our documents. */
+/** The port used for a seed that does not specify one. */
 const DEFAULT_PORT = 7_946
 
-/** Adds the usual port to a host without one. */
+/** Appends the default port to a host name or IP address that has no port. */
 export function withDefaultPort(seed: string): string {
   if (isIP(seed) === 6) return `[${seed}]:${DEFAULT_PORT}`
   const isHost = isIP(seed) === 4 || (/^[a-z0-9_.-]+$/i.test(seed) && /[a-z]/i.test(seed))
   return isHost || /^\[.*\]$/.test(seed) ? `${seed}:${DEFAULT_PORT}` : seed
 }
 
-/** A host and a port, as people write them. */
+/** The host and port of a seed, before name resolution. */
 export interface Host {
-  /** An ip address or a name. */
+  /** An IP address or a host name. */
   readonly host: string
   readonly port: number
-  /** The line of a file in which it is. */
+  /** The file and line from which the seed was read, for error messages. */
   readonly location?: string
 }
 
-/** Reads `host:port`. @throws GyreError `BAD_ENDPOINT` */
+/**
+ * Parses a seed of the form `host:port`.
+ * @throws GyreError `BAD_ENDPOINT`
+ */
 export function parseHost(text: string): Host {
   const [, name, digits] = /^([a-z0-9_](?:[a-z0-9_.-]*[a-z0-9_])?\.?):(\d{1,5})$/i.exec(text) ?? []
   const port = Number(digits)
@@ -36,12 +39,18 @@ export function parseHost(text: string): Host {
   throw new GyreError('BAD_ENDPOINT', `expected a seed with a port, got ${JSON.stringify(text)}`)
 }
 
-/** Seeds from a fixed list. A name is resolved for each `find`, and gives all of its addresses. */
+/**
+ * Creates a discovery source for a fixed list of hosts. Every `find` resolves each name to all of
+ * its addresses.
+ */
 export function staticSeeds(list: readonly Host[]): Discovery {
   return { find: () => resolveAll(list) }
 }
 
-/** Resolves hosts to all their IPv4 and IPv6 addresses; names without any are reported as failures. */
+/**
+ * Resolves hosts to all of their IPv4 and IPv6 addresses. A name without an address is reported as
+ * a failure.
+ */
 export async function resolveAll(list: readonly Host[]): Promise<Found> {
   const found = await Promise.allSettled(list.map(resolve))
   const endpoints = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
@@ -54,17 +63,19 @@ async function resolve({ host, port, location: place }: Host): Promise<Endpoint[
   try {
     return (await resolveHost(host)).map((address) => endpointOf(address, port))
   } catch (cause) {
-    // What is in a file may be a secret that was named by mistake.
+    // For a seed from a file, report its location instead of its text, in case the file contains a
+    // secret.
     throw unresolvedError(place ?? `${host}:${port}`, cause)
   }
 }
 
-/** Time that the system has to resolve a name before the name servers are asked directly. */
+/** How long to wait for the system resolver before also querying the DNS servers directly. */
 const SYSTEM_RESOLVER_WAIT_MS = 1_000
 
 /**
- * Asks the system, which knows hosts files and search lists. It resolves only two names at a time, so two
- * that no name server answers would hold up all others: after a second, the name servers are asked as well.
+ * Resolves a host name with the system resolver, which honours hosts files and search domains. The
+ * system resolver handles only two names at a time, so two hanging lookups would block all others.
+ * After one second, this function therefore also queries the DNS servers directly.
  */
 export async function resolveHost(
   host: string,
@@ -81,7 +92,7 @@ export async function resolveHost(
       const resolver = new ResolverClass(RESOLVER_OPTIONS)
       const all = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
       const found = all.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
-      // Without an answer the system has the last word.
+      // If the direct query finds nothing, keep waiting for the system resolver.
       return found.length > 0 ? found : system
     },
   )
@@ -94,12 +105,12 @@ function unresolvedError(seed: string, cause: unknown): GyreError {
 }
 
 const NO_SERVICE = 'there is no such service'
-/** Time-out of a name server, and how often it is asked. */
+/** Timeout and number of attempts for direct DNS queries. */
 const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 }
 
 /**
- * Seeds from DNS service records (RFC 2782), each with a host and a port; looked up for each `find`.
- * @throws GyreError `BAD_ENDPOINT` for an invalid domain name
+ * Creates a discovery source that looks up DNS SRV records (RFC 2782) on every `find`.
+ * @throws GyreError `BAD_ENDPOINT` if the domain name is invalid
  */
 export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver): Discovery {
   if (!/^[a-z0-9_](?:[a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(name)) {
@@ -108,9 +119,11 @@ export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver
   return {
     async find(): Promise<Found> {
       try {
-        // A new one asks the name servers of this moment: a process may have started before the network.
+        // Create a resolver for each lookup, so that it uses the current DNS servers even if the
+        // process started before the network was configured.
         const records = await new ResolverClass(RESOLVER_OPTIONS).resolveSrv(name)
-        // A target of `.` says that there is no such service: RFC 2782. Node gives it as an empty name.
+        // A target of `.` means that the service is not available (RFC 2782). Node reports that
+        // target as an empty name.
         const services = records.filter(({ name: host, port }) => /[^.]/.test(host) && port > 0)
         if (services.length === 0)
           throw Object.assign(new Error('no service'), { code: NO_SERVICE })

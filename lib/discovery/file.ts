@@ -7,14 +7,15 @@ import { decodeTextFile } from '../base/utf8.js'
 import type { Discovery, Found } from './discovery.js'
 import { type Host, parseHost, resolveAll, withDefaultPort } from './dns.js'
 
-/** Debounce: changes of the file that come within this time count as one. */
+/** File changes that occur within this time of each other are reported as one change. */
 const DEBOUNCE_MS = 50
 
 /**
- * Seeds from a file: `host:port`, or a host alone, for port 7946; one a line, or several with spaces or
- * commas between them. Comments begin with #.
- * The file is watched, and read anew for each `find`. If it cannot be read, or a line is not a seed, that
- * is reported as a failure; the other lines are used.
+ * Creates a discovery source that reads seeds from a file. Each seed is `host:port`, or just a host
+ * for port 7946. Seeds are separated by line breaks, spaces or commas, and `#` starts a comment.
+ *
+ * The file is watched for changes and is read again on every `find`. An unreadable file or an
+ * invalid line is reported as a failure, and the valid lines are still used.
  */
 export function fileSeeds(path: string): Discovery {
   return {
@@ -39,7 +40,7 @@ export function fileSeeds(path: string): Discovery {
         if (name !== basename(path) && name !== CONFIG_MAP_LINK) return
         clearTimeout(timer)
         timer = setTimeout(() => {
-          // What was watched may have been replaced as a whole.
+          // Restart the watchers, because a watched folder may itself have been replaced.
           startWatching()
           changed()
         }, DEBOUNCE_MS)
@@ -48,11 +49,12 @@ export function fileSeeds(path: string): Discovery {
         for (const watcher of watchers) watcher.close()
         watchers = foldersToWatch(path).flatMap((folder) => {
           try {
-            // A change below a short name of Windows (SHORT~1) would end the process: libuv, issue 5010.
+            // Resolve the real path, because a change under a Windows short name (SHORT~1) would
+            // crash the process (libuv issue 5010).
             const whole = realpathSync.native(folder)
             return [watch(whole, { persistent: false }, onChange).on('error', () => {})]
           } catch {
-            // If there is no such directory there is no file either, and `find` reports that.
+            // If the folder does not exist, neither does the file, and `find` reports that.
             return []
           }
         })
@@ -67,14 +69,15 @@ export function fileSeeds(path: string): Discovery {
 }
 
 /**
- * A link in the root of a ConfigMap's volume, which Kubernetes replaces with each change: all files lie
- * behind it.
+ * The symbolic link in the root of a Kubernetes ConfigMap volume. All files are reached through
+ * this link, and Kubernetes replaces it on every update.
  */
 const CONFIG_MAP_LINK = '..data'
 
 /**
- * Finds the folders to watch for changes of a file: its own, since a watch on the file itself would end when
- * the file is replaced, and those above it as far as the volume of a ConfigMap.
+ * Returns the folders to watch for changes to a file: its own folder and, if the file is in a
+ * ConfigMap volume, the root of that volume. A watch on the file itself would stop working when the
+ * file is replaced.
  */
 function foldersToWatch(path: string): string[] {
   const folders = [dirname(path)]
@@ -94,7 +97,7 @@ function parse(path: string, text: string): [Host[], GyreError[]] {
       try {
         found.push({ ...parseHost(withDefaultPort(seed)), location: place })
       } catch {
-        // Not the line itself: it may be another file, with a key in it.
+        // Do not quote the line, because the user may have passed a key file by mistake.
         errors.push(new GyreError('BAD_ENDPOINT', `${place}: expected host:port`))
       }
     }

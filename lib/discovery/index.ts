@@ -9,14 +9,14 @@ export { combineSources, type Discovery, type Found } from './discovery.js'
 export { withDefaultPort } from './dns.js'
 
 /**
- * A seed: `host:port`, `file:PATH`, `srv:NAME`, `k8s:SERVICE:PORT`, `mdns:NAME`, or a `Discovery` of your
- * own: see docs/guides/discovery.md.
+ * Specifies where to find other members: `host:port`, `file:PATH`, `srv:NAME`, `k8s:SERVICE:PORT`,
+ * `mdns:NAME`, or your own `Discovery` object. See docs/guides/discovery.md.
  */
 export type Seed = string | Discovery
 
 /**
- * Combines seeds of all kinds into one source.
- * @throws GyreError `BAD_ENDPOINT` for text that is none of these
+ * Combines seeds of any kind into one discovery source.
+ * @throws GyreError `BAD_ENDPOINT` if a string is not a valid seed
  */
 export function seedsOf(seeds: readonly Seed[]): Discovery {
   const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed) : seed))

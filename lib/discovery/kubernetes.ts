@@ -7,21 +7,23 @@ import { GyreError } from '../base/error.js'
 import { printable } from '../base/printable.js'
 import type { Discovery, Found } from './discovery.js'
 
-/** Folder with a pod's access to the API of its cluster. */
+/** The folder in which Kubernetes mounts a pod's API credentials. */
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 const REQUEST_TIMEOUT_MS = 5_000
 const MAX_REASON_CHARS = 300
 
-/** Fields that are read of an EndpointSlice (discovery.k8s.io/v1). */
+/** The fields of an EndpointSlice (discovery.k8s.io/v1) that gyre reads. */
 interface EndpointSlice {
   readonly endpoints?: readonly { readonly addresses: readonly string[] }[] | null
 }
 
 /**
- * The pods behind a service of Kubernetes, by its API: also those that are not ready yet, which DNS leaves
- * out by default. The pod's service account needs the right to list `endpointslices`.
- * @param service `SERVICE:PORT` or `NAMESPACE/SERVICE:PORT`; by default the pod's own namespace
- * @param account the folder with the pod's token, certificate and namespace
+ * Creates a discovery source that lists the pods of a service through the Kubernetes API. Unlike
+ * DNS, it includes pods that are not ready yet. The pod's service account needs permission to list
+ * `endpointslices`.
+ * @param service `SERVICE:PORT` or `NAMESPACE/SERVICE:PORT`. The namespace defaults to that of the
+ * pod.
+ * @param account The folder that contains the pod's token, certificate and namespace.
  * @throws GyreError `BAD_ENDPOINT`
  */
 export function kubernetesSeeds(service: string, account: string = SERVICE_ACCOUNT_DIR): Discovery {
@@ -60,11 +62,11 @@ export function kubernetesSeeds(service: string, account: string = SERVICE_ACCOU
 async function fetchSlices(path: string, account: string): Promise<readonly EndpointSlice[]> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env
   const [token, ca] = await Promise.all([
-    // Read each time, since Kubernetes replaces it about once an hour.
+    // Read the token for every request, because Kubernetes rotates it about once an hour.
     readFile(`${account}/token`, 'utf8'),
     readFile(`${account}/ca.crt`),
   ])
-  // It takes as long to load as half of gyre, and few need it.
+  // Import `node:https` lazily, because it is slow to load and most users never need it.
   const { request } = await import('node:https')
   const headers = { authorization: `Bearer ${token.trim()}`, accept: 'application/json' }
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
@@ -77,7 +79,10 @@ async function fetchSlices(path: string, account: string): Promise<readonly Endp
   return (JSON.parse(body) as { readonly items: readonly EndpointSlice[] }).items
 }
 
-/** Finds the reason in the API's answer (a `Status`), such as that the pod may not list endpointslices. */
+/**
+ * Extracts the message from a Kubernetes error response (a `Status` object), such as a missing
+ * permission.
+ */
 function reasonOf(body: string): string {
   const [, message] = /"message":\s*"((?:[^"\\]|\\.)*)"/.exec(body) ?? []
   return printable((message ?? body).slice(0, MAX_REASON_CHARS))

@@ -6,13 +6,17 @@ import { endpointOf, splitEndpoint, type Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
 import type { Discovery, Found } from './discovery.js'
 
-/** Time-out of the members of the network. */
+/** How long to collect responses after sending a multicast query. */
 const RESPONSE_WINDOW_MS = 300
 const TTL_SECONDS = 10
-/** Addresses that are taken from one look-up: anybody on the network can answer. */
+/**
+ * Maximum number of endpoints accepted from one lookup, because any host on the network can
+ * respond.
+ */
 const MAX_ENDPOINTS = 100
 
-// The part of the package multicast-dns that we use: it has no types.
+// The multicast-dns package has no type declarations, so these types describe the part that gyre
+// uses.
 
 interface MdnsRecord {
   readonly name: string
@@ -42,10 +46,11 @@ type MulticastDns = (options: {
 }) => Multicast
 
 /**
- * Members in one local network, which ask each other for their addresses by multicast DNS (RFC 6762): each
- * answers for the service `NAME._gyre._udp.local`. Needs the package multicast-dns, an optional peer of gyre.
- * @param load for tests: finds the package
- * @throws GyreError `BAD_ENDPOINT` if `name` is not a valid label of a domain name
+ * Creates a discovery source that finds members on the local network by multicast DNS (RFC 6762).
+ * Each member responds to queries for `NAME._gyre._udp.local`. This requires the optional peer
+ * dependency multicast-dns.
+ * @param load Loads the package. Tests replace it.
+ * @throws GyreError `BAD_ENDPOINT` if `name` is not a valid DNS label
  */
 export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage): Discovery {
   if (!/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) {
@@ -71,7 +76,7 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
       try {
         announced = open(load, splitEndpoint(self).ip)
       } catch {
-        // `find` tells why.
+        // Ignore the error here, because the next `find` fails in the same way and reports it.
         return () => {}
       }
       const multicast = announced
@@ -86,7 +91,10 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
   }
 }
 
-/** Asks the network of this address if this machine has it, else the network that the system chooses. */
+/**
+ * Opens a multicast socket on the interface that has the address `ip`, or on the default interface
+ * otherwise.
+ */
 function open(load: () => MulticastDns, ip: string = ''): Multicast {
   const own = Object.values(networkInterfaces()).flat()
   const isOurs = own.some((one) => one?.address === ip && one.family === 'IPv4')
@@ -94,7 +102,8 @@ function open(load: () => MulticastDns, ip: string = ''): Multicast {
     bind: '0.0.0.0',
     interface: isOurs ? ip : ip === '::1' ? '127.0.0.1' : undefined,
   })
-  // What fails is told by `query`; packets of others that cannot be read are ignored.
+  // Ignore these events, because `query` reports send errors and malformed packets from other hosts
+  // are harmless.
   return multicast.on('error', () => {}).on('warning', () => {})
 }
 

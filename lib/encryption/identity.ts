@@ -10,23 +10,26 @@ import { OptionError } from '../base/error.js'
 
 const SEED_BYTES = 32
 const KEY_BYTES = 32
-/** Header before the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410). */
+/** The PKCS #8 header that precedes the 32 bytes of an Ed25519 private key (RFC 8410). */
 const PKCS8_HEADER = Buffer.from('302e020100300506032b657004220420', 'hex')
-/** The most of them that a snapshot keeps. */
+/** Maximum number of pinned public keys that are persisted in the snapshot file. */
 const MAX_PERSISTED_PINS = 10_000
-/** The most ids whose first seen key is remembered. */
+/** Maximum number of pinned public keys that are kept in memory. */
 const MAX_PINS = 131_072
 
-/** Public keys in base64, by the member's id. */
+/** Maps member ids to their base64-encoded public keys. */
 export type TrustedKeys = Readonly<Record<string, string>>
 
-/** A key that was seen with an id; `key` once a signature was checked with it. */
+/**
+ * The public key pinned for a member id. The parsed `key` is cached after the first signature
+ * check.
+ */
 interface PinnedKey {
   readonly text: string
   readonly key?: KeyObject
 }
 
-/** A new identity for a member: 32 random bytes in base64, to be kept secret. */
+/** Generates a secret for the `identity` option: 32 random bytes, encoded in base64. */
 export function newIdentity(): string {
   return randomBytes(SEED_BYTES).toString('base64')
 }
@@ -34,23 +37,29 @@ export function newIdentity(): string {
 interface IdentityOptions {
   readonly secret: string
   readonly trusted?: TrustedKeys | undefined
-  /** The public key of who can have members forgotten. */
+  /** The public key of the operator, who is allowed to remove members from the cluster. */
   readonly operator?: string | undefined
 }
 
 /**
- * A member's own Ed25519 key, and the check of other members' signatures: their keys must be those in
- * the list `trusted`, or without a list the first ones seen with their ids.
+ * Signs with this member's Ed25519 key and verifies the signatures of other members. A member's
+ * public key must match the `trusted` list. Without such a list, the first key seen for each id is
+ * pinned (trust on first use).
  */
 export class SigningIdentity {
   private readonly key: KeyObject
   private readonly publicKeyBytes: Buffer
   private trusted: ReadonlyMap<string, string> | undefined
-  /** The public key of who can have members forgotten, in base64. */
+  /**
+   * The base64-encoded public key of the operator, who is allowed to remove members from the
+   * cluster.
+   */
   readonly operator: string | undefined
   private readonly pinned = new Map<string, PinnedKey>()
 
-  /** @throws GyreError `BAD_OPTION`, without the secret in its message */
+  /**
+   * @throws GyreError `BAD_OPTION` if a key is malformed. The message never contains the secret.
+   */
   constructor({ secret, trusted, operator }: IdentityOptions) {
     const der = Buffer.concat([PKCS8_HEADER, decodeKey('identity', secret)])
     this.key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
@@ -60,7 +69,10 @@ export class SigningIdentity {
     if (operator !== undefined) this.operator = decodeKey('operator', operator).toString('base64')
   }
 
-  /** Believes only these keys from now on. @throws GyreError `BAD_OPTION` */
+  /**
+   * Replaces the list of trusted public keys.
+   * @throws GyreError `BAD_OPTION`
+   */
   trust(trusted: TrustedKeys): void {
     const keys = Object.entries(trusted).map(([id, key]): [string, string] => {
       return [id, decodeKey(`trusted ${id}`, key).toString('base64')]
@@ -68,7 +80,10 @@ export class SigningIdentity {
     this.trusted = new Map(keys)
   }
 
-  /** Without a list: the keys that were seen, to be known after a restart too. */
+  /**
+   * The pinned public keys to persist across restarts. The result is empty if a `trusted` list is
+   * in use.
+   */
   get pins(): TrustedKeys {
     if (this.trusted !== undefined) return {}
     return Object.fromEntries(
@@ -76,17 +91,19 @@ export class SigningIdentity {
     )
   }
 
-  /** Takes keys for seen. */
+  /** Pins public keys, such as those restored from the snapshot file. */
   pin(keys: TrustedKeys): void {
     for (const [id, text] of Object.entries(keys)) this.pinned.set(id, { text })
   }
 
-  /** Whether the member's key, as it was seen, is the one that is believed now. */
+  /** Whether the key last seen for a member is still trusted. */
   isTrusted(id: string): boolean {
     return this.trusted === undefined || this.trusted.get(id) === (this.pinned.get(id)?.text ?? '')
   }
 
-  /** The public key in base64, for the option `trusted` of the other members. */
+  /**
+   * This member's base64-encoded public key, which other members list in their `trusted` option.
+   */
   get publicKey(): string {
     return this.publicKeyBytes.toString('base64')
   }

@@ -10,30 +10,36 @@ import {
 } from '../files/replace-file.js'
 
 export const KEY_BYTES = 32
-/** Keys held at one time: more than a rotation needs. */
+/** Maximum number of keys in a keyring, which is more than a key rotation needs. */
 const MAX_KEYS = 8
 
-/** A key of a cluster, and the 8 hexadecimal digits by which people and packets name it. */
+/**
+ * A cluster encryption key. Its `id` is 8 hexadecimal digits and identifies the key in packets and
+ * to operators.
+ */
 export interface Key {
   readonly id: string
   readonly bytes: Buffer
-  /** The key of the marks on datagrams: see `Datagrams`. */
+  /**
+   * The key for the short MAC (the mark) that lets `DatagramCipher` drop junk without decrypting
+   * it.
+   */
   readonly markKey: readonly [number, number]
 }
 
-/** A new key for a cluster: 32 random bytes in base64. */
+/** Generates an encryption key for the `keys` option: 32 random bytes, encoded in base64. */
 export function newKey(): string {
   return randomBytes(KEY_BYTES).toString('base64')
 }
 
 /**
- * Reads a key: 32 bytes, or their base64.
- * @throws GyreError `BAD_OPTION`, without the key in its message
+ * Parses an encryption key that is given as 32 bytes or as their base64 encoding.
+ * @throws GyreError `BAD_OPTION` if the key is malformed. The message never contains the key.
  */
 export function parseKey(given: string | Uint8Array): Key {
   const text = typeof given === 'string' ? given.trim() : undefined
   const bytes = Buffer.from(text === undefined ? bytesOf(given) : Buffer.from(text, 'base64'))
-  // Other tools write - and _ for + and /.
+  // Also accept base64url, which uses - and _ instead of + and /.
   const plain = text?.replaceAll('-', '+').replaceAll('_', '/')
   const exact = text === undefined || bytes.toString('base64') === plain
   if (bytes.length !== KEY_BYTES || !exact) {
@@ -55,15 +61,18 @@ function bytesOf(given: unknown): Uint8Array {
 }
 
 /**
- * The keys of one member. It encrypts with the key in use, and decrypts with any of its keys. So the
- * keys of a running cluster can be changed while all members go on understanding each other.
+ * Holds a member's encryption keys. The member encrypts with the active key and decrypts with any
+ * installed key, so keys can be rotated without interrupting a running cluster.
  */
 export class Keyring {
   private keys: ReadonlyMap<string, Key> = new Map()
   private activeKey: Key
-  /** Keeps the keys of each change, the one in use first, before the change counts. */
+  /**
+   * Persists the new list of keys, active key first. `update` waits for this before it applies a
+   * change.
+   */
   persist: (keys: readonly Key[]) => Promise<void> = async () => {}
-  /** Called after each change of the keys, or of the one in use. */
+  /** Called after a key is installed, removed or made active. */
   onChange: () => void = () => {}
 
   constructor(keys: readonly Key[]) {
@@ -71,17 +80,17 @@ export class Keyring {
     for (const key of keys) this.install(key)
   }
 
-  /** The key that we encrypt with. */
+  /** The key that is used for encryption. */
   get active(): Key {
     return this.activeKey
   }
 
-  /** Keys, the one in use first. */
+  /** All installed keys, with the active key first. */
   get all(): readonly Key[] {
     return [this.activeKey, ...[...this.keys.values()].filter((key) => key !== this.activeKey)]
   }
 
-  /** The ids of all keys. */
+  /** The ids of all installed keys. */
   get ids(): readonly string[] {
     return [...this.keys.keys()]
   }
@@ -91,8 +100,8 @@ export class Keyring {
   }
 
   /**
-   * Makes a change once it is kept. One at a time.
-   * @throws GyreError as `step`, and `KEYRING_UNWRITABLE`: the keys stay as they are
+   * Persists a change to the keys and then applies it. Calls must not overlap.
+   * @throws GyreError `KEYRING_UNWRITABLE`, or whatever `step` throws. The keys are then unchanged.
    */
   async update(step: (keys: Keyring) => void): Promise<void> {
     const altered = new Keyring(this.all)
@@ -102,7 +111,10 @@ export class Keyring {
     step(this)
   }
 
-  /** Adds a key to decrypt with. @throws GyreError `BAD_OPTION` over 8 keys */
+  /**
+   * Adds a key for decryption.
+   * @throws GyreError `BAD_OPTION` if 8 keys are already installed
+   */
   install(key: Key): void {
     if (this.keys.has(key.id)) return
     if (this.keys.size === MAX_KEYS) {
@@ -111,7 +123,10 @@ export class Keyring {
     this.change([...this.keys.values(), key])
   }
 
-  /** Encrypts with this key from now on. @throws GyreError `BAD_OPTION` if it is not installed */
+  /**
+   * Makes an installed key the active encryption key.
+   * @throws GyreError `BAD_OPTION` if the key is not installed
+   */
   use(id: string): void {
     const key = this.keys.get(id)
     if (key === undefined) throw new OptionError('keys', `no key ${id} is installed`)
@@ -120,14 +135,20 @@ export class Keyring {
     this.onChange()
   }
 
-  /** Removes all keys but this one. @throws GyreError `BAD_OPTION` if another one is in use */
+  /**
+   * Removes all keys except the given one.
+   * @throws GyreError `BAD_OPTION` if a different key is active
+   */
   keepOnly(id: string): void {
     if (id !== this.activeKey.id)
       throw new OptionError('keys', `${this.activeKey.id} is in use, not ${id}`)
     if (this.keys.size > 1) this.change([this.activeKey])
   }
 
-  /** Forgets a key. @throws GyreError `BAD_OPTION` if it is in use */
+  /**
+   * Removes a key.
+   * @throws GyreError `BAD_OPTION` if the key is active
+   */
   remove(id: string): void {
     if (id === this.activeKey.id) throw new OptionError('keys', `${id} is in use`)
     if (this.keys.has(id)) this.change([...this.keys.values()].filter((key) => key.id !== id))
@@ -139,15 +160,17 @@ export class Keyring {
   }
 }
 
-/** The lines of a file of keys, without comments, which begin with #; empty ones do not count. */
+/**
+ * Splits the text of a key file into lines, dropping blank lines and comments that start with `#`.
+ */
 export function keyLines(text: string): string[] {
   return text.split('\n').flatMap((line) => line.replace(/#.*/, '').trim() || [])
 }
 
 /**
- * Reads the keys that a member has kept, the one in use first. Undefined: there is no such file yet, or an
- * empty one to be mounted.
- * @throws GyreError `BAD_OPTION` if all users can read the file, or if it holds something else
+ * Reads the keys from a keyring file, active key first. Returns undefined if the file does not
+ * exist or is empty, as it is when it was created only to be mounted into a container.
+ * @throws GyreError `BAD_OPTION` if the file is world-readable or does not contain valid keys
  */
 export function readKeyring(path: string): readonly Key[] | undefined {
   try {
@@ -170,19 +193,22 @@ function readKeys(path: string): readonly Key[] | undefined {
   return keys
 }
 
-/** Has only us read a file again: Kubernetes lets a volume's group read all files in it, at each mount. */
+/**
+ * Restores mode 600 on a group-readable keyring file, and throws if that is not possible.
+ * Kubernetes makes every file in a volume group-readable each time that it mounts the volume.
+ */
 function restrictPermissions(path: string, found: Stats, mode: string): void {
   try {
     if (found.isFile() && mode.endsWith('0')) return chmodSync(path, 0o600)
   } catch {
-    // It is the file of another user.
+    // The file belongs to another user, so fall through to the error below.
   }
   throw bad(`other users may read ${path} (mode ${mode}): chmod 600 it`)
 }
 
 /**
- * Writes keys, the one in use first. Whenever the process ends, the file has either these or those before.
- * The process stands still meanwhile, so this is for its start alone.
+ * Atomically replaces a keyring file, with the active key first. This function blocks the event
+ * loop, so use it only during startup.
  * @throws GyreError `KEYRING_UNWRITABLE`
  */
 export function writeKeyring(path: string, keys: readonly Key[]): void {
@@ -193,15 +219,15 @@ export function writeKeyring(path: string, keys: readonly Key[]): void {
   }
 }
 
-/** Time for a disk to write a keyring. */
+/** Timeout for writing a keyring file. */
 const WRITE_TIMEOUT_MS = 2_000
 
-/** Writes the keys of a running member: one change at a time, and each within 2 s. */
+/** Persists the keys of a running member. Writes run one at a time, and each has a timeout. */
 export class KeyringFile {
   private readonly path: string
   private readonly writeTimeoutMs: number
   private writes: Promise<unknown> = Promise.resolve()
-  /** The keys that the member holds. */
+  /** The keys that were last persisted successfully, which are the keys that the member uses. */
   private persisted: readonly Key[]
 
   constructor(
@@ -213,13 +239,17 @@ export class KeyringFile {
     this.writeTimeoutMs = options.writeTimeoutMs ?? WRITE_TIMEOUT_MS
   }
 
-  /** Resolves once the keys outlast a loss of power. @throws GyreError `KEYRING_UNWRITABLE` */
+  /**
+   * Writes the keys, and resolves once they are durable.
+   * @throws GyreError `KEYRING_UNWRITABLE`
+   */
   async persist(keys: readonly Key[]): Promise<void> {
     try {
       await withWriteTimeout(this.writeTimeoutMs, this.write(keys))
       this.persisted = keys
     } catch (cause) {
-      // Perhaps the file will have the refused keys yet: it gets those that count after that.
+      // A write that timed out may still complete, so queue another write that restores the
+      // previous keys.
       this.write(this.persisted).catch(() => {})
       throw unwritableError(this.path, cause)
     }

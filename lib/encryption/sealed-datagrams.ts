@@ -8,14 +8,18 @@ const TAG_BYTES = 16
 const NONCE_BYTES = 12
 const MAX_COUNT = 2 ** 48
 
-/** Derives a key for one purpose (HKDF-SHA256, RFC 5869). The cluster's own key encrypts nothing. */
+/**
+ * Derives a key for one purpose with HKDF-SHA256 (RFC 5869). The cluster key itself is never used
+ * to encrypt.
+ */
 export function deriveKey(key: Buffer, salt: Uint8Array, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', key, salt, `gyre 1 ${purpose}`, 32))
 }
 
 /**
- * The nonce of message number `count`. Each key has one sender, so no nonce comes twice with a key; with the
- * time in it, in seconds, not even after a machine was put back to an earlier state.
+ * Returns the nonce for message number `count`. Each derived key has a single sender, so a nonce is
+ * never reused. Including the time in seconds keeps that true even after a virtual machine is
+ * restored from a snapshot.
  */
 export function nonceOf(count: number, seconds: number = 0): Buffer {
   assert(Number.isInteger(count) && count < MAX_COUNT, 'a count of 48 bits', count)
@@ -25,15 +29,18 @@ export function nonceOf(count: number, seconds: number = 0): Buffer {
   return nonce
 }
 
-/** Key, nonce and context that a message is encrypted with. */
+/** The key, nonce and additional authenticated data for one message. */
 interface CipherParams {
   readonly key: Buffer
   readonly nonce: Buffer
-  /** Bytes that both sides know, and that are authenticated too. */
+  /** Additional authenticated data (AAD), which both sides know and which is not encrypted. */
   readonly context: Uint8Array
 }
 
-/** Encrypts `text` with AES-256-GCM. Returns `head` as it is, the encrypted text and its tag. */
+/**
+ * Encrypts a message with AES-256-GCM. Returns the unencrypted `head`, followed by the ciphertext
+ * and the tag.
+ */
 export function encrypt(
   { key, nonce, context }: CipherParams,
   head: Uint8Array,
@@ -45,8 +52,8 @@ export function encrypt(
 }
 
 /**
- * Decrypts what `seal` returned; the head in front has `headBytes` bytes. Undefined if the key is
- * wrong or a single bit was changed.
+ * Decrypts the output of `encrypt`, skipping a header of `headBytes` bytes. Returns undefined if
+ * the key is wrong or the message was modified.
  */
 export function decrypt(
   { key, nonce, context }: CipherParams,
@@ -68,19 +75,21 @@ export function decrypt(
 }
 
 /**
- * An encrypted datagram, by bytes:
+ * The byte layout of an encrypted datagram:
  *
  *     0      1        2 … 5    6 … 13   14 … 19    20 … 23   24 … 27   28 …
- *     0x00   version  key id   salt     counter    time      mark      sealed packet, tag
+ *     0x00   version  key id   salt     counter    time      mark      ciphertext, tag
  *
- * No unencrypted packet begins with 0. The sender draws the salt once in each run of its process, and when
- * its clock jumps. The cluster's key and the salt give the key of that run, counter and time the nonce. The
- * time is in seconds since 2026-01-01 UTC: datagrams more than half a day old are dropped, so that a
- * recording cannot bring back members that others have forgotten.
+ * A plaintext packet never starts with 0. The sender picks a random salt when its process starts
+ * and whenever its clock jumps. The session key is derived from the cluster key and the salt, and
+ * the nonce consists of the counter and the time. The time is in seconds since 2026-01-01 UTC.
+ * Datagrams older than 12 hours are dropped, so that replayed traffic cannot bring back members
+ * that the cluster has forgotten.
  *
- * The mark is a short hash over the head and the tag, which only members can make. By it junk is dropped for
- * less than it costs to receive it. A recorded packet that is changed and sent again has a counter that is
- * used up.
+ * The mark is a short keyed hash of the header and the tag, which only members can compute. It lets
+ * the receiver drop junk far more cheaply than by decrypting it. A captured datagram whose
+ * ciphertext was altered still has a valid mark, but it is dropped just as cheaply because its
+ * counter has already been used.
  */
 const ENCRYPTED_MARKER = 0
 const VERSION = 1
@@ -91,20 +100,26 @@ const TIME_OFFSET = 20
 const MARK_OFFSET = 24
 const HEADER_BYTES = 28
 /**
- * The most by which a datagram's time may differ from our clock: half a day, which is
+ * Maximum difference between a datagram's timestamp and the local clock. It is 12 hours, which is
  * half the default of `tombstoneMs`.
  */
 const MAX_AGE_SECONDS = 43_200
-/** A clock that moves by more from one datagram to the next has jumped, or the member was silent. */
+/**
+ * A gap this long between two sent datagrams is treated as a clock jump, although the member may
+ * just have been idle.
+ */
 const CLOCK_JUMP_SECONDS = 60
-/** Bytes that sealing adds to a datagram. */
+/** Number of bytes that encryption adds to a datagram. */
 export const ENCRYPTION_OVERHEAD_BYTES: number = HEADER_BYTES + TAG_BYTES
-/** Senders whose keys and counters are kept, one for each run of a process. The oldest goes first. */
+/**
+ * Maximum number of senders whose session key and replay window are cached. Each process instance
+ * counts as one sender, and the oldest is evicted first.
+ */
 const MAX_SENDERS = 131_072
 
-/** Reasons to drop a datagram. */
+/** The reason why a datagram was dropped. */
 export type DropReason = 'unsealed' | 'key' | 'replay' | 'damaged'
-/** The decrypted packet, or why the datagram was dropped. */
+/** The decrypted packet, or the reason why the datagram was dropped. */
 export type DecryptResult = Uint8Array | DropReason
 
 interface SenderKey {
@@ -112,19 +127,26 @@ interface SenderKey {
   readonly window: ReplayWindow
 }
 
-/** Gives random numbers and the time. */
+/** The randomness and the clock that encryption depends on. */
 export interface CipherRuntime {
-  /** 32 random bits. They must give a salt that this cluster has never seen, or nonces would repeat. */
+  /**
+   * Returns 32 random bits. Salts are made from these and must never repeat within a cluster, or
+   * nonces would be reused.
+   */
   random(): number
-  /** Seconds since 2026-01-01 UTC by the wall clock. */
+  /** Returns the wall-clock time in seconds since 2026-01-01 UTC. */
   epochSeconds(): number
 }
 
-/** Encrypts (seals) the datagrams of one member, and decrypts (opens) those of the others. */
+/**
+ * Encrypts a member's outgoing datagrams, and decrypts incoming datagrams while rejecting replays.
+ */
 export class DatagramCipher {
   private readonly keyring: Keyring
   private readonly head = Buffer.alloc(HEADER_BYTES)
-  /** The head without its mark, and the cluster's name. */
+  /**
+   * The additional authenticated data: the header without its mark, followed by the cluster name.
+   */
   private readonly context: Buffer
   private readonly words = new Int32Array((MARK_OFFSET + TAG_BYTES) / 4)
   private used: Key | undefined
@@ -132,7 +154,7 @@ export class DatagramCipher {
   private counter = 0
   private seconds = -CLOCK_JUMP_SECONDS
   private readonly world: CipherRuntime
-  /** Keys of other senders, by key id and salt. */
+  /** The session key and replay window of each sender, indexed by key id and salt. */
   private readonly senders = new Map<string, SenderKey>()
 
   constructor(
@@ -164,7 +186,8 @@ export class DatagramCipher {
     const encrypted = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     if (encrypted[0] !== ENCRYPTED_MARKER || encrypted[1] !== VERSION) return 'unsealed'
     if (encrypted.length < ENCRYPTION_OVERHEAD_BYTES) return 'key'
-    // A removed key opens nothing any more, not even for senders whose derived key we still remember.
+    // Check the keyring first, so that a removed key stops working even for senders whose session
+    // key is cached.
     const key = this.keyring.find(encrypted.toString('hex', KEY_ID_OFFSET, SALT_OFFSET))
     if (key === undefined || encrypted.readInt32LE(MARK_OFFSET) !== this.markOf(key, encrypted))
       return 'key'
@@ -179,25 +202,32 @@ export class DatagramCipher {
     const params = { key: sender.key, nonce: nonceOf(counter, seconds), context: this.context }
     const plaintext = decrypt(params, HEADER_BYTES, encrypted)
     if (plaintext === undefined) return 'key'
-    // Remember the sender only now that its datagram has proved that it holds a cluster key.
+    // Cache the sender only after its datagram has proved that it holds a cluster key.
     if (known === undefined) this.remember(from, sender)
     sender.window.accept(counter)
     return plaintext
   }
 
-  /** Encrypts a datagram for a peer. */
+  /**
+   * Encrypts a datagram for a specific peer. `MixedModeDatagramCipher` overrides this to allow
+   * plaintext.
+   */
   encryptFor(_to: string, plaintext: Uint8Array): Buffer {
     return this.encrypt(plaintext)
   }
 
-  /** Decrypts a datagram that has come from a peer. */
+  /**
+   * Decrypts a datagram from a specific peer. `MixedModeDatagramCipher` overrides this to allow
+   * plaintext.
+   */
   decryptFrom(_from: string, bytes: Uint8Array): DecryptResult {
     return this.decrypt(bytes)
   }
 
   /**
-   * Has the head name the key in use, and a salt of this run. A machine that is put back to an earlier state
-   * would count from there again: it notices by its clock, and begins anew.
+   * Updates the key id and the salt in the header, and returns the active key. A virtual machine
+   * that is restored from a snapshot would reuse its counters, so a jump of the clock causes a new
+   * salt to be picked.
    */
   private keyFor(seconds: number): Key {
     const { head, keyring } = this
@@ -235,23 +265,27 @@ export class DatagramCipher {
 }
 
 /**
- * Field 100 of a packet, with 32 bits: the id of the sender's key. Readers of packets skip fields that they
- * do not know.
+ * The protobuf tag of field 100, a 32-bit field that carries the sender's key id in a plaintext
+ * packet. Members that do not know this field skip it.
  */
 const KEY_FIELD = Buffer.of(0xa5, 0x06)
 const KEY_FIELD_BYTES = 6
-/** Peers of which it is remembered whether they have keys. */
+/** Maximum number of peers for which the cipher remembers whether they have keys. */
 const MAX_PEERS = 65_536
-/** For so long after a peer without keys was met, others may have none either. */
+/**
+ * After a peer without keys is seen, unknown peers are sent plaintext for this long, because they
+ * may lack keys too.
+ */
 const PLAINTEXT_PEER_SECONDS = 60
 
 /**
- * The datagrams of a member with keys whose cluster is only being given them, so that others have none yet.
- * Each peer shows what it can read:
+ * The datagram cipher that is used while encryption is being rolled out and some members have no
+ * keys yet. The format that is sent to a peer depends on what was last received from that peer:
  *
- *     an encrypted datagram                    it has keys: ours are encrypted, too
- *     a clear one that ends with a key's id    it has keys, and does not know yet that we do
- *     any other clear one                      it has none: ours are clear, and end with our key's id
+ *     received                              the peer                       sent
+ *     an encrypted datagram                 has keys                       encrypted
+ *     plaintext that ends with a key id     has keys, but thinks we do not encrypted
+ *     any other plaintext                   has no keys                    plaintext with our key id
  */
 export class MixedModeDatagramCipher extends DatagramCipher {
   private readonly keys: Keyring
@@ -260,7 +294,10 @@ export class MixedModeDatagramCipher extends DatagramCipher {
   private readonly peers = new Map<string, boolean>()
   private plaintextPeerSeenAt = -Infinity
 
-  /** `checksums`: clear datagrams have one, as those of `CheckedTransport`. */
+  /**
+   * If `checksums` is true, plaintext datagrams carry the same checksum that `CheckedTransport`
+   * adds.
+   */
   constructor(
     parts: { readonly keyring: Keyring; readonly world: CipherRuntime },
     { cluster, checksums }: { readonly cluster: string; readonly checksums: boolean },
@@ -295,7 +332,7 @@ export class MixedModeDatagramCipher extends DatagramCipher {
     return hasKeys ? plaintext.subarray(0, -KEY_FIELD_BYTES) : plaintext
   }
 
-  /** Notes whether a peer has keys. */
+  /** Records whether a peer has encryption keys. */
   recordPeer(peer: string, hasKeys: boolean): void {
     if (!hasKeys) this.plaintextPeerSeenAt = this.clock.epochSeconds()
     if (this.peers.size === MAX_PEERS) this.peers.clear()
@@ -304,8 +341,8 @@ export class MixedModeDatagramCipher extends DatagramCipher {
 }
 
 /**
- * HalfSipHash-2-4 with 32 bits (Aumasson and Bernstein, https://github.com/veorq/SipHash), over whole words:
- * a short number that only who has the key can work out. It costs a hundredth of what AES-GCM does.
+ * Computes HalfSipHash-2-4 with a 32-bit output over whole words (Aumasson and Bernstein,
+ * https://github.com/veorq/SipHash). This keyed hash costs about one hundredth as much as AES-GCM.
  */
 export function halfSipHash(key: readonly [number, number], words: Int32Array): number {
   state[0] = key[0]
@@ -313,7 +350,7 @@ export function halfSipHash(key: readonly [number, number], words: Int32Array): 
   state[2] = key[0] ^ 0x6c796765
   state[3] = key[1] ^ 0x74656462
   for (let i = 0; i < words.length; i++) absorb(words[i])
-  // The length in bytes, in the upper 8 bits.
+  // The final block holds the message length in bytes in its upper 8 bits.
   absorb(words.length << 26)
   state[2] ^= 0xff
   rounds(4)
@@ -352,15 +389,24 @@ function rotated(word: number, by: number): number {
   return (word << by) | (word >>> (32 - by))
 }
 
-/** A counter that is this far behind the newest one, or further, is refused. */
+/**
+ * Size of the replay window. A counter that is at least this far behind the newest counter is
+ * rejected.
+ */
 export const WINDOW_SIZE = 1_024
 
-/** Detects replays: accepts each counter of one sender once (RFC 4303, appendix A2). */
+/**
+ * A sliding window that detects replays by accepting each counter of a sender only once (RFC 4303,
+ * appendix A2).
+ */
 export class ReplayWindow {
   private newest = -1
   private readonly seen = new Uint32Array(WINDOW_SIZE >> 5)
 
-  /** Accepts a counter. False: it was accepted before, or is too old to tell. */
+  /**
+   * Records a counter. Returns false if the counter was already accepted or is too old to be
+   * checked.
+   */
   accept(counter: number): boolean {
     if (!this.isNew(counter)) return false
     if (counter > this.newest) this.advance(counter)
@@ -369,7 +415,7 @@ export class ReplayWindow {
     return true
   }
 
-  /** Whether `take` would accept a counter. */
+  /** Whether `accept` would return true for this counter. */
   isNew(counter: number): boolean {
     if (counter > this.newest) return true
     const place = counter % WINDOW_SIZE

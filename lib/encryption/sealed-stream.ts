@@ -3,54 +3,60 @@ import { deriveKey, type DropReason, nonceOf, decrypt, encrypt } from './sealed-
 import type { Key, Keyring } from './keyring.js'
 
 /**
- * The frames of an encrypted stream:
+ * The frame formats of an encrypted connection:
  *
- *     0x00  key id (4)  salt (16)  sealed message, tag      the first frame of each side
- *     0x01  sealed message, tag                             the others
+ *     0x00  key id (4)  salt (16)  ciphertext, tag      the first frame in each direction
+ *     0x01  ciphertext, tag                             every later frame
  */
 const HELLO = 0
 const MORE = 1
 const SALT_BYTES = 16
 const HELLO_BYTES = 5 + SALT_BYTES
 
-/** A way to talk with a peer that has no keys. */
+/** Callbacks for falling back to plaintext with a peer that has no keys. */
 export interface PlaintextFallback {
-  /** Opens the stream again: the peer has closed the first one, which it could not read. */
+  /** Opens a new connection, because the peer closes the first one when it cannot read it. */
   readonly again?: () => Promise<Stream>
-  /** Called once it is known whether the peer has keys. */
+  /** Called as soon as it is known whether the peer has keys. */
   readonly met?: (hasKeys: boolean) => void
 }
 
-/** Collaborators of a stream, from the member that it belongs to. */
+/** The dependencies of an `EncryptedStream`, which the member's transport provides. */
 export interface EncryptedStreamDeps {
   readonly inner: Stream
   readonly keyring: Keyring
-  /** The cluster's name. */
+  /** The cluster name, which is authenticated with every message. */
   readonly clusterName: Buffer
   readonly random: () => number
-  /** Called for each frame that could not be decrypted, to count it. */
+  /** Called for each frame that is dropped, so that the transport can count it. */
   readonly onDropped: (why: DropReason) => void
-  /** Whether no stream with this salt has been opened to us before. */
+  /**
+   * Records the salt of an inbound connection. Returns false if the salt was seen before, which
+   * indicates a replay.
+   */
   readonly recordSalt: (salt: string) => boolean
-  /** Undefined: a peer without keys is refused. */
+  /** Allows plaintext connections. If this is undefined, peers without keys are rejected. */
   readonly fallback?: PlaintextFallback | undefined
 }
 
 /**
- * A stream whose messages are encrypted. The opener's first message is under a key made with its own
- * salt; the answer and everything after it are under keys made with the salts of both sides. So no
- * answer and no later message can be replayed in another stream. A recorded first message can be, but
- * the attacker cannot read the answer and gets no further.
+ * Encrypts the messages of a connection. The initiator's first message uses a key derived from the
+ * initiator's salt. The response and all later messages use keys derived from both sides' salts, so
+ * they cannot be replayed on another connection. A captured first message can be replayed, but the
+ * attacker can neither read the response nor continue.
  *
- * With `clear`, the first answer may be a refusal for want of keys: then all is said again, unencrypted, on a
- * new stream.
+ * If a plaintext fallback is configured and the peer responds that it has no keys, the initiator
+ * opens a new connection and resends its messages in plaintext.
  */
 export class EncryptedStream implements Stream {
   private readonly parts: EncryptedStreamDeps
   private inner: Stream
   private isClosed = false
   private readonly isInitiator: boolean
-  /** Messages of the opener that have no answer yet; only with `clear`. */
+  /**
+   * Messages sent before the first response, which are kept in case they must be resent in
+   * plaintext.
+   */
   private unanswered: Uint8Array[] = []
   isClear = false
   private key: Key | undefined
@@ -60,7 +66,10 @@ export class EncryptedStream implements Stream {
   private received = 0
   private readonly waiting: Uint8Array[] = []
 
-  /** `keyId` is the key to use on a stream that we opened; undefined on one that was opened to us. */
+  /**
+   * `keyId` selects the key for an outbound connection. It is undefined for an inbound connection,
+   * where the peer selects the key.
+   */
   constructor(parts: EncryptedStreamDeps, { keyId }: { readonly keyId: string | undefined }) {
     this.parts = parts
     this.inner = parts.inner
@@ -68,7 +77,10 @@ export class EncryptedStream implements Stream {
     if (keyId !== undefined) this.key = parts.keyring.find(keyId)
   }
 
-  /** The opener's second message waits for the first answer: its key needs the salt in there. */
+  /**
+   * Sends a message. The initiator's later messages are queued until the first response arrives,
+   * because their key depends on the responder's salt.
+   */
   send(message: Uint8Array): void {
     if (this.isClear) return this.inner.send(message)
     if (this.parts.fallback?.again && this.received === 0) this.unanswered.push(message)
@@ -97,7 +109,8 @@ export class EncryptedStream implements Stream {
     const { inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
-    // Only refusals come unencrypted, since the side that is refused has no key to read anything else.
+    // A refusal is the only frame that is sent in plaintext, because the two sides have no key in
+    // common.
     const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
       return refusedUs.reason === REASONS[NOT_SEALED] && clear?.again
@@ -164,7 +177,10 @@ export class EncryptedStream implements Stream {
     this.inner.close()
   }
 
-  /** Whether this is the opening of a stream that was opened before: somebody plays what was recorded. */
+  /**
+   * Whether this inbound connection starts with a salt that was seen before, which means that it is
+   * being replayed.
+   */
   private isReplay(): boolean {
     if (this.isInitiator || this.received > 1) return false
     return !this.parts.recordSalt((this.theirSalt as Buffer).toString('latin1'))
@@ -188,8 +204,8 @@ export class EncryptedStream implements Stream {
   }
 
   /**
-   * The key for message number `count` of the opener or of the answering side; undefined while a
-   * salt that it needs has not come.
+   * Derives the key for message number `count` in the given direction. Returns undefined if a
+   * required salt has not arrived yet.
    */
   private keyForMessage(key: Key, fromInitiator: boolean, count: number): Buffer | undefined {
     const [initiatorSalt, responderSalt] = this.isInitiator
@@ -209,7 +225,10 @@ export class EncryptedStream implements Stream {
   }
 }
 
-/** The first byte of a refusal: an unencrypted frame for two sides without a common key. */
+/**
+ * The first byte of a refusal, which is a plaintext frame sent when the two sides have no key in
+ * common.
+ */
 const REFUSED = 2
 
 const UNKNOWN_KEY = 1
@@ -228,23 +247,26 @@ function refusal(reason: number): Uint8Array {
   return Uint8Array.of(REFUSED, reason)
 }
 
-/** Reason why the other side refused an encrypted stream: a code, and a sentence for people. */
+/**
+ * The reason why a peer refused a connection because of its keys, as a code and as a human-readable
+ * message.
+ */
 export interface KeyRefusal {
   readonly reason: string
   readonly message: string
 }
 
-/** Reads a refusal; undefined if the frame is something else. */
+/** Parses a refusal frame. Returns undefined if the frame is not a refusal. */
 export function readRefusal(frame: Uint8Array): KeyRefusal | undefined {
   const reason = REASONS[frame[1]]
   if (frame.length !== 2 || frame[0] !== REFUSED || !reason) return undefined
   return { reason, message: MESSAGES[frame[1]] }
 }
 
-/** Whether the first frame of a stream is encrypted, so that its sender has keys. */
+/** Whether the first frame of a connection is encrypted, which shows that its sender has keys. */
 export function isEncryptedFrame(frame: Uint8Array): boolean {
   return frame[0] === 0
 }
 
-/** The answer of a member without keys to an encrypted first frame. */
+/** The refusal that a member without keys sends in response to an encrypted first frame. */
 export const NO_KEYS_REFUSAL: Uint8Array = refusal(NOT_SEALED)

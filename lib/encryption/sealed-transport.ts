@@ -9,7 +9,7 @@ import {
 import type { Keyring } from './keyring.js'
 import { type PlaintextFallback, EncryptedStream } from './sealed-stream.js'
 
-/** Salts of streams that are remembered. */
+/** Maximum number of connection salts that are remembered for replay detection. */
 const MAX_SALTS = 65_536
 
 interface SealingParts {
@@ -19,26 +19,26 @@ interface SealingParts {
 }
 
 interface SealingOptions {
-  /** The cluster's name. */
+  /** The cluster name, which is authenticated with every message. */
   readonly cluster: string
   /**
-   * Also talks with peers that have no keys, unencrypted; `checksums` as for `MixedDatagrams`. Left out: only
-   * with those that have some.
+   * If set, the transport also communicates in plaintext with peers that have no keys. `checksums`
+   * specifies whether plaintext datagrams carry a checksum.
    */
   readonly mixed?: { readonly checksums: boolean } | undefined
 }
 
 /**
- * Encrypts everything that goes over another transport, with AES-256-GCM and the cluster's keys. The
- * cluster's name is authenticated with each message, so clusters with the same key stay apart. What
- * cannot be decrypted is counted and dropped.
+ * Wraps a transport and encrypts all of its traffic with AES-256-GCM. The cluster name is
+ * authenticated with every message, so two clusters stay separate even if they share a key. Traffic
+ * that cannot be decrypted is counted and dropped.
  */
 export class EncryptedTransport implements Transport {
   readonly failures: TransportFailures
   private readonly parts: SealingParts
   private readonly name: Buffer
   private readonly cipher: DatagramCipher
-  /** Undefined: peers without keys are refused. */
+  /** The cipher for mixed mode, or undefined if peers without keys are rejected. */
   private readonly mixed: MixedModeDatagramCipher | undefined
   private readonly salts = new SaltReplayCache(MAX_SALTS)
 
@@ -73,7 +73,8 @@ export class EncryptedTransport implements Transport {
   async connect(to: Endpoint, timeoutMs: number, keyId?: string): Promise<Stream> {
     const { inner, keyring } = this.parts
     const stream = await inner.connect(to, timeoutMs)
-    // Who names a key wants an encrypted stream: it may carry another key.
+    // Never fall back to plaintext if the caller specified a key, because the connection may be
+    // used to transfer a new key.
     if (keyId !== undefined || this.mixed === undefined) {
       return this.sealed(stream, keyId ?? keyring.active.id)
     }
@@ -102,7 +103,10 @@ export class EncryptedTransport implements Transport {
     return this.parts.inner.close()
   }
 
-  /** `keyId` is the key for a stream that we open; undefined for one that was opened to us. */
+  /**
+   * Wraps a connection in encryption. `keyId` selects the key for an outbound connection and is
+   * undefined for an inbound one.
+   */
   private sealed(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
     const { name } = this
     const { keyring, world } = this.parts
@@ -131,17 +135,23 @@ export class EncryptedTransport implements Transport {
   }
 }
 
-/** Salts of streams that were opened to us: this many of the latest are remembered. */
+/**
+ * Remembers the salts of the most recent inbound connections, in order to detect replayed
+ * handshakes.
+ */
 export class SaltReplayCache {
   private readonly capacity: number
-  /** Oldest first. */
+  /** The remembered salts, oldest first. */
   private readonly known = new Set<string>()
 
   constructor(capacity: number) {
     this.capacity = capacity
   }
 
-  /** Remembers the salt of a stream. False: it has come before, so the opening was recorded. */
+  /**
+   * Records the salt of a connection. Returns false if the salt was seen before, which indicates a
+   * replay.
+   */
   record(salt: string): boolean {
     if (this.known.has(salt)) return false
     this.known.add(salt)

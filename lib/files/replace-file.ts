@@ -12,26 +12,32 @@ import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import timers from 'node:timers'
 
-// All that gyre keeps is written here. A rename outlasts a loss of power only once its folder has been
-// synced: ext4 may take 5 s for that.
+// Atomic, durable file replacement, which gyre uses for everything that it persists. A rename is
+// durable only after its folder has been synced, and ext4 can take 5 seconds to do that by itself.
 //
-//   write FILE.new → sync it → rename it to FILE → sync the folder
-//
+//   normal case          write FILE.new → sync it → rename it to FILE → sync the folder
 //   FILE is a mount      sync the folder → overwrite FILE → sync it → remove FILE.new
-//   the disk is full     remove FILE.new → overwrite FILE → sync it, if FILE is one block and need not grow
+//   the disk is full     remove FILE.new → overwrite FILE → sync it (only if FILE is one block and does not grow)
 
-/** Only we may read the files: some hold keys. */
+/** The files are readable only by their owner, because some of them contain keys. */
 const WRITE_OPTIONS = { mode: 0o600, flush: true } as const
 
-/** Taken before a simulation replaces them: disks are real, also where the time is not. */
+/**
+ * The real timers, captured before a simulation can replace them. Disk I/O takes real time even
+ * when the clock is simulated.
+ */
 const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = timers
 
-/** Size of a file that can be overwritten on a full disk. Disks write one block as a whole, or not at all. */
+/**
+ * Maximum size of a file that can be overwritten safely on a full disk, because a disk writes a
+ * single block atomically.
+ */
 export const BLOCK_BYTES = 4_096
 
 /**
- * Codes of systems and users that cannot open or sync a folder. Any other one, such as `EIO`, is a failure.
- * PostgreSQL's `fsync_fname` has the same list without `EPERM`, as Node translates the answer of Windows.
+ * Error codes which mean that the platform or the user cannot open or sync a folder. Any other
+ * code, such as `EIO`, is a real failure. PostgreSQL's `fsync_fname` ignores the same codes, except
+ * for `EPERM`, which is how Node reports the Windows error.
  */
 const SYNC_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   'EACCES',
@@ -41,12 +47,18 @@ const SYNC_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   'EPERM',
 ])
 
-/** Codes of a disk without room: of its own, and for its user. */
+/** Error codes which mean that the disk is full or the user's quota is exceeded. */
 const DISK_FULL_CODES: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT'])
 
-/** System calls that a write is made of. Each has ended when it returns, or returns a promise. */
+/**
+ * The file system operations needed to replace a file. Each one either completes synchronously or
+ * returns a promise.
+ */
 interface FileOperations {
-  /** Writes and syncs a file: a new one (`wx`), or one that stays where it lies on the disk (`r+`). */
+  /**
+   * Writes and syncs a file. The flag `wx` creates a new file, and `r+` overwrites an existing file
+   * in place.
+   */
   write(path: string, content: string | Uint8Array, flag: 'wx' | 'r+'): unknown
   rename(from: string, to: string): unknown
   remove(path: string): unknown
@@ -84,9 +96,10 @@ const SYNC_OPERATIONS: FileOperations = {
 }
 
 /**
- * Replaces a file as a whole. After a kill or a loss of power `readReplaced` finds the old text or the new
- * one; once this has resolved, the new one. Not to be called again for the same file before that.
- * @throws Error with the system's `code`; the file may have the new text
+ * Replaces the contents of a file atomically. After a crash or a power failure, `readReplaced`
+ * finds either the old or the new text, and once the promise has resolved it finds the new text.
+ * Calls for the same file must not overlap.
+ * @throws Error with the system's error `code`. The file may contain the new text nevertheless.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const steps = replaceSteps(ASYNC_OPERATIONS, path, text)
@@ -94,13 +107,17 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     try {
       step = steps.next(await step.value)
     } catch (error) {
-      // If the steps themselves have thrown it, they have ended, and throw it once more.
+      // If the error came from the generator itself, the generator has finished and simply rethrows
+      // it.
       step = steps.throw(error)
     }
   }
 }
 
-/** Resolves as a write does. @throws Error with the `code` of the write, or `no answer within … ms` */
+/**
+ * Applies a timeout to a write.
+ * @throws Error from the write, or an error whose `code` describes the timeout
+ */
 export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_resolve, reject) => {
@@ -115,8 +132,8 @@ export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Prom
 }
 
 /**
- * Replaces a file as `replaceFile` does, for small files that change seldom: it holds up the process
- * until all is on the disk.
+ * The synchronous version of `replaceFile`. It blocks the event loop until the data is on disk, so
+ * use it only for small files that rarely change.
  */
 export function replaceFileSync(path: string, text: string): void {
   const steps = replaceSteps(SYNC_OPERATIONS, path, text)
@@ -124,8 +141,8 @@ export function replaceFileSync(path: string, text: string): void {
 }
 
 /**
- * Reads a file that is replaced by `replaceFile`. If that was interrupted while it overwrote the file, the
- * copy beside it takes its place. `read` throws for a file that is not whole.
+ * Reads a file that was written by `replaceFile`. If an in-place overwrite was interrupted, the
+ * file is restored from its temporary copy. `read` must throw if a file is incomplete.
  */
 export function readReplaced<T>(path: string, read: (path: string) => T): T {
   const tempPath = `${path}.new`
@@ -150,7 +167,7 @@ function* replaceSteps(
 ): Generator<unknown, void> {
   const tempPath = `${path}.new`
   try {
-    // A kill may have left one, half-written.
+    // A crash may have left a partially written temporary file.
     yield calls.remove(tempPath)
     yield calls.write(tempPath, text, 'wx')
     yield* renameOver(calls, tempPath, path)
@@ -163,7 +180,8 @@ function* replaceSteps(
     const content = Buffer.from(text)
     const size = (yield calls.sizeOf(path)) as number
     if (!isMount && (size > BLOCK_BYTES || size < content.length)) throw error
-    // Blanks for what is left of the old text: a file that is cut afterwards could be found too long.
+    // Pad the new text with spaces instead of truncating the file, because a crash before the
+    // truncation would leave the end of the old text in place.
     const blanks = Buffer.alloc(Math.max(0, size - content.length), ' ')
     yield calls.write(path, Buffer.concat([content, blanks]), 'r+')
     yield calls.remove(tempPath)
@@ -173,11 +191,11 @@ function* replaceSteps(
 }
 
 /**
- * Codes with which Windows refuses to rename over a file that another process has open, such as a virus
- * scanner or an indexer. That lasts a moment.
+ * Error codes with which Windows rejects a rename while another process, such as a virus scanner or
+ * an indexer, briefly has the target file open.
  */
 const FILE_LOCKED_CODES: ReadonlySet<string | undefined> = new Set(['EACCES', 'EBUSY', 'EPERM'])
-/** Upper bound on that moment, and the pause between two tries. */
+/** How long to retry the rename of a locked file, and the delay between attempts. */
 const [LOCK_TIMEOUT_MS, RETRY_DELAY_MS] = [1_000, 50]
 
 function* renameOver(

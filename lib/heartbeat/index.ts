@@ -22,14 +22,15 @@ import type {
 
 export type { BlockedStage } from './thread-messages.js'
 
-/** Interval between two attempts to start the thread again. */
+/** Minimum time between attempts to restart the thread. */
 const RESTART_DELAY_MS = 1_000
 
 /**
- * Keeps a member alive for the others while its event loop is blocked. Its UDP socket is in a thread of its
- * own, which hands on all that comes, and answers pings when the member does not. After `hangMs` it stops
- * doing so: then the others notice that the process is blocked, and take over its work. It passes on no news,
- * and relays no probes: other members make up for that.
+ * Prevents a member from being declared faulty while its event loop is blocked. The member's UDP
+ * socket lives in a worker thread, which forwards all datagrams to the main thread and responds to
+ * pings when the main thread does not. After `hangMs` the thread stops responding, so that other
+ * members detect the hang and take over the work. The thread neither gossips nor relays probes,
+ * because other members compensate for that.
  */
 export class HeartbeatThread {
   private readonly hangMs: number
@@ -40,19 +41,20 @@ export class HeartbeatThread {
     this.hangMs = hangMs
   }
 
-  /** Binds as `bindUdp` does. */
+  /** Binds a transport like `bindUdp`, but with the UDP socket in the heartbeat thread. */
   bind(endpoint: Endpoint): Promise<Transport> {
     return bindUdp(endpoint, (ip, port) => this.open(ip, port))
   }
 
-  /** Tells it for whom it answers, and with which keys. */
+  /** Gives the thread the member's id and keys, which it needs in order to respond to pings. */
   setIdentity(member: MemberIdentity): void {
     this.socket?.configure({ member })
   }
 
   /**
-   * Tells it what to say of the member when that is blocked for long, the shortest time first. `told` is
-   * called with the incarnation of a record that others have got.
+   * Sets the membership updates that the thread announces when the main thread stays blocked, in
+   * order of increasing delay. `told` is called with the incarnation of each update that the thread
+   * has announced.
    */
   foretell(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
     this.onAnnounced = onAnnounced
@@ -75,13 +77,16 @@ export class HeartbeatThread {
   }
 }
 
-/** A UDP socket whose system calls are made by the deputy. If its thread dies, another one takes over. */
+/** A UDP socket that runs in the heartbeat thread. The thread is restarted if it exits. */
 class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   private readonly of: Omit<ThreadOptions, 'taken'>
   private worker!: Worker
-  /** How many datagrams of this thread we have dealt with. */
+  /** Shared counter of the datagrams from the current thread that the main thread has processed. */
   private taken!: Int32Array
-  /** The last order of each kind that a new thread needs too. */
+  /**
+   * The latest configuration command of each kind. These commands are sent again after the thread
+   * restarts.
+   */
   private readonly replayedCommands = new Map<string, ThreadCommand>()
   private outgoing: ThreadDatagram[] = []
   private done: ((error?: Error) => void)[] = []
@@ -93,8 +98,8 @@ class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   }
 
   /**
-   * Resolves once the deputy has bound the socket.
-   * @throws GyreError `BAD_OPTION` if the thread does not start; or the system's error
+   * Starts the thread, and resolves once it has bound the socket.
+   * @throws GyreError `BAD_OPTION` if the thread cannot start, or the system error if binding fails
    */
   async start(): Promise<void> {
     this.taken = new Int32Array(new SharedArrayBuffer(4))
@@ -112,7 +117,9 @@ class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
     for (const configure of this.replayedCommands.values()) this.post(configure)
   }
 
-  /** Gives an order that holds until the next one of its kind. */
+  /**
+   * Sends a configuration command, which stays in effect until the next command of the same kind.
+   */
   configure(configure: ThreadCommand): void {
     this.replayedCommands.set(Object.keys(configure)[0], configure)
     this.post(configure)
@@ -123,7 +130,10 @@ class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
     this.worker.postMessage(configure)
   }
 
-  /** `livedMs`: if the thread has not lived for long, the next one may not either. */
+  /**
+   * Restarts the thread. If the previous thread lived only briefly (`livedMs`), this waits first to
+   * avoid a tight crash loop.
+   */
   private async restart(livedMs: number): Promise<void> {
     await sleep(Math.max(0, RESTART_DELAY_MS - livedMs), undefined, { ref: false })
     while (!this.closed) {
@@ -134,7 +144,10 @@ class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
     }
   }
 
-  /** Sends a datagram. All of one turn go to the deputy together. */
+  /**
+   * Queues a datagram. Datagrams that are sent in the same tick are passed to the thread as one
+   * batch.
+   */
   send(
     buffer: Uint8Array,
     _offset: number,
@@ -173,9 +186,10 @@ class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
 }
 
 function spawnWorker(workerData: ThreadOptions): Worker {
-  // It has none of the flags and preloaded modules of the main program, save what runs gyre's own tests.
+  // Do not pass on the main program's flags and preloaded modules, except for the loader that
+  // gyre's own tests need.
   const execArgv = process.execArgv.filter((flag) => flag.includes('test/typescript.mjs'))
-  // It only passes on datagrams: a small heap keeps the process small.
+  // The thread only forwards datagrams, so a small heap is enough and saves memory.
   const resourceLimits = { maxYoungGenerationSizeMb: 2, maxOldGenerationSizeMb: 64 }
   const options = { workerData, resourceLimits, execArgv, env: {} }
   return new Worker(new URL('./thread.js', import.meta.url), options)

@@ -9,10 +9,13 @@ import {
 import { withChecksum, withoutChecksum } from '../transport/index.js'
 import type { MemberIdentity } from './thread-messages.js'
 
-/** The answer goes where the ping came from, so one name stands for every peer. */
+/**
+ * A placeholder for the peer's address. One value is enough for all peers, because each ack is sent
+ * immediately to the source of the ping.
+ */
 const ANY_PEER = ''
 
-/** Answers pings as the member itself would. */
+/** Responds to pings on behalf of the member while the main thread is blocked. */
 export class PingResponder {
   private readonly member: MemberIdentity
   private readonly reader = new PacketReader()
@@ -30,8 +33,9 @@ export class PingResponder {
   }
 
   /**
-   * The answer to a datagram; undefined: it is not a ping for this member. `news`: what to say of the member,
-   * given the incarnation under which the sender accuses it, or −1.
+   * Returns the ack for a datagram, or undefined if the datagram is not a ping for this member.
+   * `selectUpdate` chooses a membership update to piggyback on the ack. It receives the incarnation
+   * at which the sender suspects the member, or -1 if there is no suspicion.
    */
   respondTo(
     datagram: Uint8Array,
@@ -51,7 +55,10 @@ export class PingResponder {
     return this.encode(writer.bytes.subarray(0, writer.length))
   }
 
-  /** The incarnation under which the packet that was read accuses the member; −1: it does not. */
+  /**
+   * Returns the incarnation at which the last packet reports this member as not alive, or -1 if the
+   * packet has no such update.
+   */
   private findSuspicion(bytes: Uint8Array): number {
     const { updates, updateCount } = this.reader
     const own = updates.slice(0, updateCount).find(({ idOffset, idLength, word }) => {

@@ -1,48 +1,58 @@
-// What the main thread and its deputy tell each other.
+// The messages that the main thread and the heartbeat thread exchange.
 
-/** A datagram on its way between the two: its bytes, and the other side's address. */
+/** A datagram passed between the threads, together with the address of the remote peer. */
 export type ThreadDatagram = readonly [bytes: Uint8Array, ip: string, port: number]
 
-/** Start data of the deputy's thread. */
+/** The `workerData` with which the heartbeat thread is started. */
 export interface ThreadOptions {
   readonly ip: string
   readonly port: number
   readonly hangMs: number
-  /** How many of the datagrams that came the main thread has dealt with. */
+  /** Shared counter of the received datagrams that the main thread has processed. */
   readonly taken: Int32Array
 }
 
-/** Identity of the member, so that the deputy can answer for it. */
+/** The information that the heartbeat thread needs in order to respond on the member's behalf. */
 export interface MemberIdentity {
   readonly id: string
   readonly label: number
-  /** The cluster's name and keys, the one in use first; no keys: it does not encrypt. */
+  /**
+   * The cluster name, followed by the encryption keys with the active key first. If there are no
+   * keys, traffic is not encrypted.
+   */
   readonly cluster: string
   readonly keys: readonly Uint8Array[]
-  /** Whether it talks with members that have no keys, too. */
+  /** Whether the member also communicates in plaintext with members that have no keys. */
   readonly isMixed?: boolean
 }
 
-/** Records that the deputy can send for the member once that has been blocked for `afterMs`. */
+/**
+ * A membership update that the heartbeat thread may announce once the main thread has been blocked
+ * for `afterMs`.
+ */
 export interface BlockedStage {
   readonly afterMs: number
-  /** The same record under several incarnations: each accusation takes a higher one. Ascending. */
+  /**
+   * The same update, encoded in advance for ascending incarnations, because refuting each suspicion
+   * requires a higher incarnation.
+   */
   readonly records: readonly {
     readonly incarnation: number
-    /** An update of a packet. */
+    /** The encoded update, ready to be appended to a packet. */
     readonly update: Uint8Array
   }[]
 }
 
-/** Message from the main thread. */
+/** A message from the main thread to the heartbeat thread. */
 export type ThreadCommand =
   | { readonly send: readonly ThreadDatagram[] }
   | { readonly member: MemberIdentity }
   | { readonly stages: readonly BlockedStage[] }
 
 /**
- * Message from the deputy. `told`: the incarnation of a record that others have got. `failed`: how many
- * datagrams the system has refused to send.
+ * A message from the heartbeat thread to the main thread. `told` is the incarnation of an update
+ * that the thread has announced, and `failed` is the number of datagrams that the OS failed to
+ * send.
  */
 export type ThreadReport =
   | { readonly came: readonly ThreadDatagram[] }
@@ -51,21 +61,27 @@ export type ThreadReport =
   | { readonly bound: true }
   | { readonly refused: string }
 
-/** Chooses the record that the deputy sends for its member: when that is blocked for long, or accused. */
+/**
+ * Chooses the membership update that the heartbeat thread announces when its member is suspected or
+ * has been blocked for a long time.
+ */
 export class SelfUpdateSelector {
   private stages: readonly BlockedStage[] = []
-  /** The incarnation that was told last; 0: none. */
+  /** The incarnation that was announced last, or 0 if nothing has been announced. */
   announcedIncarnation = 0
 
-  /** The first stage has the member's present traits, and is told only against accusations. */
+  /**
+   * Replaces the stages. The first stage has the member's current metadata and is announced only to
+   * refute a suspicion.
+   */
   setStages(stages: readonly BlockedStage[]): void {
     this.stages = stages
     this.announcedIncarnation = 0
   }
 
   /**
-   * The record to send once the member is blocked for `stillMs`, as an update of a packet; undefined: none is
-   * needed. `accused`: the incarnation under which the member is accused; −1: it is not.
+   * Returns the encoded update to announce after the member has been blocked for `blockedMs`, or
+   * undefined if no update is needed. `suspectedIncarnation` is -1 if the member is not suspected.
    */
   select(blockedMs: number, suspectedIncarnation: number): Uint8Array | undefined {
     const at = this.stages.findLastIndex(({ afterMs }) => afterMs <= blockedMs)

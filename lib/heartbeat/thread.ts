@@ -11,13 +11,16 @@ import {
 } from './thread-messages.js'
 import { MainThreadWatchdog } from './watchdog.js'
 
-// The thread that has the member's UDP socket. It hands all that comes to the main thread; while that is
-// blocked, it answers pings itself. With 8 of 48 members blocked for 5 of every 8 seconds, none was
-// declared dead in a minute, against 640 times without it (`npm run bench -- hanging`). The engine stays
-// outside, since rings and messages read the members all the time. The thread costs 10 MB, and 5 ms of
-// CPU a second at rest, so it is an option.
+// Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every
+// datagram to the main thread, and responds to pings itself while the main thread is blocked. In a
+// benchmark with 8 of 48 members blocked for 5 of every 8 seconds, it reduced false failure
+// detections from 640 per minute to none (`npm run bench -- hanging`).
+//
+// The protocol engine stays in the main thread, because rings and messaging read the member list
+// constantly. The thread is optional because it costs 10 MB of memory and, when idle, 5 ms of CPU
+// time per second.
 
-/** Time-out of the main thread for a ping; then the deputy answers. */
+/** How long the main thread has to process a ping before this thread responds instead. */
 const GRACE_MS = 25
 
 const { ip, port, hangMs, taken } = workerData as ThreadOptions
@@ -53,7 +56,8 @@ main.on('message', (order: ThreadCommand) => {
     responder = new PingResponder({ world: systemRuntime }, order.member)
   } else if ('stages' in order) {
     selfUpdates.setStages(order.stages)
-    // It gives up its rings first.
+    // Keep responding until the last stage, so that the member can give up its slots before it is
+    // declared faulty.
     watchdog.minHangMs = order.stages.at(-1)?.afterMs ?? 0
   } else for (const datagram of order.send) send(datagram)
 })
@@ -89,7 +93,8 @@ function respond([bytes, address, source]: ThreadDatagram): void {
 }
 
 function send([bytes, address, target]: ThreadDatagram): void {
-  // Who forges a source can name port 0. Node throws for that, which would end this thread.
+  // A forged datagram can have source port 0. Sending to that port throws, which would terminate
+  // this thread.
   if (target === 0) return
   socket.send(bytes, target, address, (error) => {
     if (error === null || error === undefined) return

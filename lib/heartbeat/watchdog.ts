@@ -1,19 +1,28 @@
 import type { ThreadDatagram } from './thread-messages.js'
 
-/** Datagrams that wait for the main thread at one time: as the system's own buffer, it has an end. */
+/**
+ * Maximum number of datagrams that may wait for the main thread, analogous to a socket's receive
+ * buffer.
+ */
 const MAX_PENDING = 8_192
 
 interface WatchdogOptions {
-  /** Time-out of the main thread for a datagram. */
+  /** How long the main thread has to process a datagram before the datagram is overdue. */
   readonly graceMs: number
-  /** Time without any datagram dealt with, after which the main thread counts as dead. */
+  /** How long the main thread may process no datagrams before it is considered dead. */
   readonly hangMs: number
 }
 
-/** Knows which datagrams the main thread has not dealt with in time. */
+/**
+ * Tracks the datagrams that were forwarded to the main thread, and detects when the main thread is
+ * blocked.
+ */
 export class MainThreadWatchdog {
   private readonly options: WatchdogOptions
-  /** Lower bound of the time after which the main thread counts as dead, beside `hangMs`. */
+  /**
+   * The main thread is not considered dead before it has been blocked for this long, even if
+   * `hangMs` is shorter.
+   */
   minHangMs = 0
   private readonly taken: () => number
   private readonly pending: {
@@ -22,45 +31,48 @@ export class MainThreadWatchdog {
     readonly datagram: ThreadDatagram
   }[] = []
   private forwardedCount = 0
-  /** Time since which the main thread has dealt with nothing that came. */
+  /** The time since which the main thread has left all forwarded datagrams unprocessed. */
   private blockedSinceMs = 0
   private lastProcessed = 0
 
-  /** `taken`: how many datagrams the main thread has dealt with. */
+  /** `taken` returns the number of datagrams that the main thread has processed. */
   constructor({ taken }: { readonly taken: () => number }, options: WatchdogOptions) {
     this.taken = taken
     this.options = options
   }
 
-  /** Whether there is anything to wait for. */
+  /** Whether any forwarded datagram may still become overdue. */
   get hasPending(): boolean {
     return this.pending.length > 0
   }
 
-  /** Whether the main thread has so much before it that nothing more is handed on. */
+  /** Whether the main thread's backlog is so large that no more datagrams should be forwarded. */
   get isFull(): boolean {
     return ((this.forwardedCount - this.taken()) | 0) >= MAX_PENDING
   }
 
-  /** Whether it has dealt with nothing for `hangMs`, and counts as dead. */
+  /** Whether the main thread has been blocked for so long that it is considered dead. */
   isDead(nowMs: number): boolean {
     return this.blockedMs(nowMs) > Math.max(this.options.hangMs, this.minHangMs)
   }
 
-  /** Time for which the main thread has dealt with nothing. */
+  /** Returns how long the main thread has been blocked, in milliseconds. */
   blockedMs(nowMs: number): number {
     this.refresh(nowMs)
     return nowMs - this.blockedSinceMs
   }
 
-  /** A datagram is handed on to the main thread. */
+  /** Records a datagram that is being forwarded to the main thread. */
   add(nowMs: number, datagram: ThreadDatagram): void {
     this.refresh(nowMs)
     this.forwardedCount = (this.forwardedCount + 1) | 0
     this.pending.push({ number: this.forwardedCount, atMs: nowMs, datagram })
   }
 
-  /** Takes out what the main thread has let wait for too long, unless it counts as dead. */
+  /**
+   * Removes and returns the datagrams that the main thread has not processed in time. Returns none
+   * if the main thread is considered dead.
+   */
   takeOverdue(nowMs: number): ThreadDatagram[] {
     const isDead = this.isDead(nowMs)
     const late: ThreadDatagram[] = []
@@ -74,7 +86,7 @@ export class MainThreadWatchdog {
     const taken = this.taken()
     if (taken !== this.lastProcessed || taken === this.forwardedCount) this.blockedSinceMs = nowMs
     this.lastProcessed = taken
-    // Numbers go round after 2^32.
+    // Compare by signed difference, because the counters wrap around at 2^32.
     while (this.pending.length > 0 && ((taken - this.pending[0].number) | 0) >= 0)
       this.pending.shift()
   }

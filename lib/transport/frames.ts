@@ -1,25 +1,31 @@
-/** The longest message on a stream. */
+/** Maximum size of a message on a connection. */
 export const MAX_MESSAGE_BYTES: number = 16 * 1_024 * 1_024
 
-/** The longest first message on a stream that was opened to us: its sender is still unknown. */
+/**
+ * Maximum size of the first message on an inbound connection. It is small because the sender is not
+ * yet known.
+ */
 export const MAX_FIRST_MESSAGE_BYTES: number = 64 * 1_024
 
-/** Bytes in front of each message: its length, 32 bits big-endian. */
+/** Size of the big-endian length prefix that precedes each message. */
 export const LENGTH_PREFIX_BYTES = 4
 
-/** A message with its length in front. */
+/** Returns a copy of the message with a 4-byte big-endian length prefix. */
 export function frame(message: Uint8Array): Buffer {
   return frameAll([message], LENGTH_PREFIX_BYTES + message.length)
 }
 
-/** The length of a message, as it stands in front of it. */
+/** Returns the length prefix for a message. */
 export function lengthPrefix(message: Uint8Array): Buffer {
   const head = Buffer.allocUnsafe(LENGTH_PREFIX_BYTES)
   head.writeUInt32BE(message.length)
   return head
 }
 
-/** Puts messages behind each other, each with its length in front. `bytes`: how many that makes. */
+/**
+ * Concatenates messages, each with its length prefix. `bytes` is the total size including the
+ * prefixes.
+ */
 export function frameAll(messages: readonly Uint8Array[], bytes: number): Buffer {
   const all = Buffer.allocUnsafe(bytes)
   let at = 0
@@ -32,29 +38,32 @@ export function frameAll(messages: readonly Uint8Array[], bytes: number): Buffer
 }
 
 /**
- * Cuts a stream of bytes into messages. Pieces are joined only once a message is complete, so a peer
- * that merely announces a large one makes us allocate nothing.
+ * Splits a byte stream into length-prefixed messages. Chunks are concatenated only when a message
+ * is complete, so a peer cannot cause a large allocation merely by announcing a large message.
  */
 export class FrameReader {
   private pieces: Buffer[] = []
-  /** Offset of the next message in the first piece. */
+  /** Offset of the next message in the first chunk. */
   private at = 0
-  /** Bytes from there on. */
+  /** Number of received bytes that have not been consumed yet. */
   private bufferedBytes = 0
-  /** The longest message that is accepted next. */
+  /** Maximum size of the next message. */
   private maxBytes: number
 
   constructor(firstMessageBytesMax: number = MAX_MESSAGE_BYTES) {
     this.maxBytes = firstMessageBytesMax
   }
 
-  /** Adds received bytes. */
+  /** Appends a chunk of received bytes. */
   push(piece: Buffer): void {
     this.pieces.push(piece)
     this.bufferedBytes += piece.length
   }
 
-  /** The next complete message; undefined if it has not all come yet, null if it is too long. */
+  /**
+   * Returns the next complete message, undefined if more bytes are needed, or null if the message
+   * exceeds the size limit.
+   */
   next(): Uint8Array | undefined | null {
     if (this.bufferedBytes < LENGTH_PREFIX_BYTES) return undefined
     if (this.pieces[0].length - this.at < LENGTH_PREFIX_BYTES) this.join()

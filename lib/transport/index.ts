@@ -1,4 +1,7 @@
-/** `gyre/transport`: parts for a transport of your own, the option `transport` of `joinCluster`. */
+/**
+ * `gyre/transport` provides the interfaces and helpers for writing a custom transport, which you
+ * pass to `joinCluster` as the `transport` option.
+ */
 export type { Endpoint } from '../base/endpoint.js'
 export { frame, FrameReader } from './frames.js'
 export { Arrivals, Networks, noFailures, StreamRefused, StreamUnanswered } from './transport.js'

@@ -5,41 +5,48 @@ import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './fram
 import { Arrivals, type Stream } from './transport.js'
 
 /**
- * Time-out of a peer to close its side after the system has taken the last that we sent. Some megabytes can
- * still be on their way to a slow reader, and would be lost.
+ * How long the peer has to close its side after the kernel has accepted our last write. Several
+ * megabytes may still be in flight to a slow reader, and destroying the socket earlier would lose
+ * them.
  */
 const CLOSE_MS = 5_000
-/** Time without traffic after which the system sends keep-alives, which detect broken streams. */
+/** Idle time after which the kernel sends TCP keep-alive probes to detect a broken connection. */
 const KEEP_ALIVE_MS = 60_000
-/** Time-out of a peer for all that we sent before we closed. */
+/** How long the peer has to read the remaining data after the connection is closed locally. */
 const DRAIN_MS = 30_000
 
-/** Bytes that a peer may leave untaken before we wait for it; and before we give it up. */
+/**
+ * Senders wait when the write buffer exceeds the first limit, and the connection is destroyed when
+ * it exceeds the second.
+ */
 const HIGH_WATER_BYTES = 1_024 * 1_024
 const MAX_BUFFERED_BYTES = 128 * 1_024 * 1_024
 /**
- * Messages that are sent in one turn of the event loop are written together, up to about this many bytes:
- * each write costs some microseconds. With 32 KiB, the two sides of 128 small calls would take turns, and
- * answer half as many a second (`npm run bench -- forward`).
+ * Messages sent in the same event loop turn are batched into writes of about this size, because
+ * each write costs several microseconds. Larger batches are slower: with 32 KiB and 128 concurrent
+ * small requests, the two sides work in turns and throughput halves (`npm run bench -- forward`).
  */
 const BATCH_BYTES = 8 * 1_024
 
-/** Messages of at least this many bytes are written as they are: a copy would cost more than a write. */
+/**
+ * Messages of at least this size are written without batching, because copying them would cost more
+ * than an extra write.
+ */
 const LARGE_MESSAGE_BYTES = 16 * 1_024
 
-/** A `Stream` over one TCP connection. */
+/** Implements `Stream` over a TCP connection, using length-prefixed messages. */
 export class TcpStream implements Stream {
   private readonly socket: Socket
   private readonly reader: FrameReader
   private readonly arrivals = new Arrivals()
   private closed = false
-  /** Messages that are written next, and their length with frames. */
+  /** The messages waiting for the next write, and their total size including length prefixes. */
   private batch: Uint8Array[] = []
   private batchBytes = 0
-  /** Resolves once the peer has taken most of it: the same for all who wait. */
+  /** A promise, shared by all waiting senders, that resolves when the write buffer has drained. */
   private draining: Promise<void> | undefined
   private finishing: Promise<void> | undefined
-  /** How many messages have come; and when the last bytes have. */
+  /** The number of messages received, and the time at which data last arrived. */
   receivedCount = 0
   lastReceivedAt: number = performance.now()
   inUse = false
@@ -59,7 +66,8 @@ export class TcpStream implements Stream {
       this.arrivals.end()
     })
     socket.on('close', () => this.arrivals.end())
-    // A waiting `receive` returns undefined; the error itself is of no use to its caller.
+    // A pending `receive` resolves to undefined, because its caller has no use for the specific
+    // error.
     socket.on('error', () => this.arrivals.end())
   }
 
@@ -122,7 +130,7 @@ export class TcpStream implements Stream {
 
   receive(timeoutMs: number): Promise<Uint8Array | undefined> {
     const message = this.arrivals.take(timeoutMs)
-    // Read on only once all messages were taken, so that a peer cannot fill our memory.
+    // Resume reading only when the queue is empty, so that a fast peer cannot exhaust our memory.
     if (this.arrivals.size === 0) this.socket.resume()
     return message
   }
@@ -131,7 +139,10 @@ export class TcpStream implements Stream {
     void this.finish()
   }
 
-  /** Closes, and resolves once the system has all that was sent, or the stream has broken. */
+  /**
+   * Closes the connection gracefully. Resolves once all data has been handed to the kernel or the
+   * connection has failed.
+   */
   finish(): Promise<void> {
     return (this.finishing ??= this.end())
   }
@@ -141,8 +152,8 @@ export class TcpStream implements Stream {
     this.write()
     this.closed = true
     this.arrivals.clear()
-    // Discard what still comes. Cut off a peer that does not take what we sent within `DRAIN_MS`, or
-    // does not close its side within `CLOSE_MS` after that.
+    // Discard any further incoming data. Destroy the socket if the peer does not read our data
+    // within `DRAIN_MS`, or does not close its side within `CLOSE_MS` after that.
     const cut = (): void => void socket.destroy()
     const drainTimer = setTimeout(cut, DRAIN_MS).unref()
     return new Promise<void>((resolve) => {
@@ -159,7 +170,7 @@ export class TcpStream implements Stream {
     })
   }
 
-  /** Closes at once. */
+  /** Closes the connection immediately and discards unsent data. */
   destroy(): void {
     this.socket.destroy()
   }
@@ -177,17 +188,18 @@ export class TcpStream implements Stream {
   }
 }
 
-/** Streams that others have opened to us, at one time. */
+/** Maximum number of concurrent inbound connections. */
 const MAX_INBOUND_CONNECTIONS = 1_024
-/** Time-out of a stream's first message. */
+/** An inbound connection is closed if its first message does not arrive within this time. */
 const FIRST_MESSAGE_MS = 1_000
 
 /**
- * Gives places to streams that others open. No member can hold them all: a silent stream is closed
- * soon, and when all places are taken, a new stream replaces the one that is needed least.
+ * Limits the number of inbound connections so that no single peer can occupy all of them.
+ * Connections that send nothing are closed quickly, and at the limit a new connection evicts the
+ * least valuable one.
  */
 export class InboundConnectionLimiter {
-  /** Oldest first. */
+  /** The remote address of each open connection, oldest connection first. */
   private readonly streams = new Map<TcpStream, string>()
   private readonly capacity: number
 
@@ -195,7 +207,10 @@ export class InboundConnectionLimiter {
     this.capacity = capacity
   }
 
-  /** A stream has been opened. Returns how many were ended for it. */
+  /**
+   * Registers a new inbound connection. Returns the number of connections that were evicted to make
+   * room for it.
+   */
   admit(stream: TcpStream, socket: Socket): number {
     const address = String(socket.remoteAddress)
     const timer = setTimeout(() => {
@@ -212,9 +227,10 @@ export class InboundConnectionLimiter {
   }
 
   /**
-   * The stream that is to make room: one that has said nothing, then one that has said a single thing (which
-   * may have been recorded, and played again), then one that is not in use, then any. Of these one from the
-   * address with the most streams, and the one that has been silent for longest.
+   * Picks the connection to evict. In order of preference, that is one that has sent nothing, one
+   * that has sent a single message (which could be a replay), one that is idle, or any other. Ties
+   * go to the address with the most connections, and then to the connection that has been silent
+   * for longest.
    */
   private pickVictim(): TcpStream {
     const counts = new Map<string, number>()

@@ -4,73 +4,105 @@ import { BlockList, isIP } from 'node:net'
 import { badOption } from '../base/error.js'
 import { crc32 } from 'node:zlib'
 
-/** How bytes travel between members. UDP and TCP in production, virtual in the simulator. */
+/**
+ * Carries datagrams and connections between members. The default transport uses UDP and TCP, and
+ * the simulator provides a virtual one.
+ */
 export interface Transport {
-  /** The address that it is bound to, with the real port where the system chose it. */
+  /** The bound address. If port 0 was requested, this contains the port that the OS assigned. */
   readonly endpoint: Endpoint
-  /** Hands all datagrams and streams that come in to this receiver from now on. */
+  /** Starts delivering incoming datagrams and connections to `receiver`. */
   start(receiver: Receiver): void
-  /** Sends a datagram, best effort. The bytes are copied before the call returns. Never throws. */
+  /**
+   * Sends a datagram on a best-effort basis. This method must copy the bytes before it returns, and
+   * must never throw.
+   */
   send(to: Endpoint, bytes: Uint8Array, length: number): void
   /**
-   * Opens a stream. Rejects if it is not open within `timeoutMs`: with `StreamRefused`
-   * if the host answers but nothing listens on the port, with `StreamUnanswered` if
-   * the host itself does not answer.
-   * @param keyId with keys: the id of the key to encrypt with, by default the one in use.
+   * Opens a connection, and rejects if that fails or takes longer than `timeoutMs`. The error is
+   * `StreamRefused` if the host responds but nothing listens on the port, and `StreamUnanswered` if
+   * the host does not respond.
+   * @param keyId The id of the encryption key to use, if encryption is enabled. It defaults to the
+   * active key.
    */
   connect(to: Endpoint, timeoutMs: number, keyId?: string): Promise<Stream>
-  /** Closes all streams, each once what was sent has gone out, and takes no new ones. */
+  /**
+   * Stops accepting connections, and closes each open connection after its pending data has been
+   * sent.
+   */
   closeStreams?(): Promise<void>
-  /** Ends everything: sockets, streams, pending connects. May be called twice. */
+  /**
+   * Closes all sockets and connections, and cancels pending connection attempts. It is safe to call
+   * this more than once.
+   */
   close(): Promise<void>
-  /** Drops what comes from addresses outside these networks, from now on. */
+  /** Starts dropping all traffic from addresses outside the given networks. */
   admitOnly?(networks: Networks): void
   /** Registers a listener that stops the member when another process has taken this transport's address. */
   onSuperseded?(listener: (reason: string) => void): void
-  /** Ids of the keys, that of the one in use first; only with keys. */
+  /**
+   * The ids of the encryption keys, active key first. Only encrypting transports have this
+   * property.
+   */
   readonly keyIds?: readonly string[]
-  /** Encrypts with this key from now on; only with keys. */
+  /** Makes the given key the active encryption key. Only encrypting transports have this method. */
   useKey?(id: string): void
-  /** Counts of dropped datagrams, refused streams, and errors that the system reported. */
+  /** Counters for dropped datagrams, refused connections and socket errors. */
   readonly failures: TransportFailures
 }
 
-/** The host answers, but nothing listens on the port: a live member would. */
+/**
+ * The connection was refused. The host is up but nothing listens on the port, so the member is not
+ * running there.
+ */
 export class StreamRefused extends Error {}
 
 /**
- * Error of a stream to a host that does not answer at all. If only the process was blocked, its host
- * would still accept streams.
+ * The host did not respond to a connection attempt. This does not happen when only the process is
+ * blocked, because its kernel still accepts connections.
  */
 export class StreamUnanswered extends Error {}
 
 export interface TransportFailures {
-  /** Datagrams not sent because too many were waiting for the system. */
+  /** Datagrams that were not sent because too many sends were pending. */
   sendsDropped: number
-  /** Datagrams that the system refused. */
+  /** Datagrams that the OS failed to send. */
   sendsFailed: number
-  /** Errors on the sockets themselves. */
+  /** Errors emitted by the UDP socket or the TCP server. */
   socketErrors: number
-  /** Streams refused because too many were open, in either direction, or because we had closed. */
+  /**
+   * Connections that were refused because too many were open in either direction, or because the
+   * transport was closed.
+   */
   streamsRefused: number
-  /** Streams that could not be opened because no file descriptor was left (EMFILE, ENFILE). */
+  /**
+   * Connections that could not be opened because no file descriptor was available (EMFILE or
+   * ENFILE).
+   */
   streamsUnopened: number
-  /** Unencrypted datagrams and streams, dropped where there are keys. */
+  /** Plaintext datagrams and connections that were dropped because encryption is required. */
   droppedUnsealed: number
-  /** Datagrams and streams that none of our keys opens, or that were changed on the way. */
+  /**
+   * Datagrams and connections that were dropped because no installed key decrypts them, or because
+   * they were modified in transit.
+   */
   droppedKey: number
   /**
-   * Datagrams that had come before, came 1,024 or more datagrams late, or whose time is
-   * more than half a day from ours.
+   * Datagrams dropped as possible replays: duplicates, datagrams that arrived at least 1,024
+   * positions late, and datagrams whose timestamp differs from the local clock by more than 12
+   * hours.
    */
   droppedReplay: number
-  /** Without keys: datagrams that were changed on the way, or have no checksum. */
+  /** Plaintext datagrams that were dropped because their checksum was wrong or missing. */
   droppedDamaged: number
-  /** Datagrams and streams from addresses outside the option `networks`. */
+  /**
+   * Datagrams and connections that were dropped because their source address is outside the
+   * `networks` option.
+   */
   droppedNetwork: number
 }
 
-/** Counts that are all 0. */
+/** Returns a new set of failure counters, all set to zero. */
 export function noFailures(): TransportFailures {
   return {
     sendsDropped: 0,
@@ -87,61 +119,80 @@ export function noFailures(): TransportFailures {
 }
 
 export interface Receiver {
-  /** A datagram has come. The bytes are valid only during the call. */
+  /** Handles an incoming datagram. The bytes are valid only during the call. */
   datagram(from: Endpoint, bytes: Uint8Array): void
-  /** Takes a stream that another process has opened to us. The receiver has to close it. */
+  /** Handles an inbound connection. The receiver is responsible for closing it. */
   stream(stream: Stream): void
 }
 
-/** An ordered, reliable exchange of messages of at most 16 MiB. */
+/**
+ * A connection between two members that delivers messages of up to 16 MiB reliably and in order.
+ */
 export interface Stream {
-  /** The bytes must not change afterwards: they may be written later. */
+  /**
+   * Sends a message. Do not modify the bytes afterwards, because they may be written
+   * asynchronously.
+   */
   send(message: Uint8Array): void
   /**
-   * The next message; undefined if the stream ended or broke, or none came within
-   * `timeoutMs`. Infinity: no limit.
+   * Resolves to the next message, or to undefined if the connection closes, fails or stays silent
+   * for `timeoutMs`. Pass Infinity to wait without a timeout.
    */
   receive(timeoutMs: number): Promise<Uint8Array | undefined>
   /**
-   * Resolves once the peer has taken all but the last megabyte of what was sent, or the stream has ended.
-   * Undefined: that is so already. Left out where nothing piles up.
+   * Provides backpressure. Returns a promise that resolves when at most 1 MiB remains buffered or
+   * the connection has closed, or undefined if there is no need to wait. A transport that does not
+   * buffer can omit this method.
    */
   taken?(): Promise<void> | undefined
-  /** IP address of the other side, where the transport knows it. */
+  /** The peer's IP address, if the transport knows it. */
   readonly peerIp?: string | undefined
   /**
-   * Whether the peer's system has ended it in order (a FIN), as it does unasked when it kills the process.
-   * False or left out: it is open, or broken, as by the reset (RST) of a firewall.
+   * True if the peer closed the connection cleanly (FIN), which its kernel also does when the
+   * process is killed. False or undefined if the connection is still open or was broken, for
+   * example by a reset (RST) from a firewall.
    */
   readonly isFinished?: boolean
-  /** Whether work waits for it: set by who serves it. If there are too many streams, others end first. */
+  /**
+   * Set by the code that serves the connection while requests depend on it. When there are too many
+   * connections, those that are not in use are closed first.
+   */
   inUse?: boolean
-  /** Whether it is unencrypted though we have keys, so that nothing proves who is at the other end. */
+  /**
+   * True if the connection is in plaintext although this member has keys, which means that the peer
+   * is not authenticated.
+   */
   readonly isClear?: boolean
-  /** Closes once what was sent has gone out. May be called twice. */
+  /**
+   * Closes the connection after its pending data has been sent. It is safe to call this more than
+   * once.
+   */
   close(): void
 }
 
-/** The received messages of a stream. At most one reader at a time waits for the next one. */
+/**
+ * A queue of the messages received on a connection, for implementing `Stream.receive`. Only one
+ * reader may wait at a time.
+ */
 export class Arrivals {
   private readonly messages: Uint8Array[] = []
   private waiting: ((message: Uint8Array | undefined) => void) | undefined
   private ended = false
 
-  /** Messages that were not taken yet. */
+  /** Number of queued messages. */
   get size(): number {
     return this.messages.length
   }
 
-  /** Hands a message to the waiting reader, or keeps it for the next one. */
+  /** Delivers a message to the waiting reader, or queues it if no reader is waiting. */
   put(message: Uint8Array): void {
     if (this.waiting !== undefined) this.waiting(message)
     else this.messages.push(message)
   }
 
   /**
-   * The next message; undefined if none comes within `timeoutMs` or the stream
-   * ends. Infinity: no limit.
+   * Resolves to the next message, or to undefined if the connection closes or `timeoutMs` passes
+   * first. Pass Infinity to wait without a timeout.
    */
   take(timeoutMs: number): Promise<Uint8Array | undefined> {
     const ready = this.messages.shift()
@@ -158,33 +209,37 @@ export class Arrivals {
     })
   }
 
-  /** Discards the messages that were not taken. */
+  /** Discards all queued messages. */
   clear(): void {
     this.messages.length = 0
   }
 
-  /** The stream has ended: a waiting reader gets undefined. */
+  /** Marks the connection as closed. A waiting reader receives undefined. */
   end(): void {
     this.ended = true
     this.waiting?.(undefined)
   }
 }
 
-/** Addresses whose answer is remembered. */
+/** Maximum number of addresses for which the result of the check is cached. */
 const MAX_CACHED_ADDRESSES = 65_536
 
-/** A list of networks, and whether addresses are in one of them. */
+/** An allowlist of IP networks. */
 export class Networks {
   private readonly list = new BlockList()
   private readonly known = new Map<string, boolean>()
 
-  /** @param networks such as `10.0.0.0/8`, `fd00::/8` or `192.0.2.7`. @throws GyreError `BAD_OPTION` */
+  /**
+   * @param networks CIDR ranges or single addresses, such as `10.0.0.0/8`, `fd00::/8` or
+   * `192.0.2.7`.
+   * @throws GyreError `BAD_OPTION` if an entry is invalid
+   */
   constructor(networks: readonly string[]) {
     const list: readonly unknown[] = Array.isArray(networks) ? networks : [networks]
     for (const network of list) this.add(network)
   }
 
-  /** Whether an address, as sockets give it, is in one of the networks. */
+  /** Whether an IP address (without brackets or a port) belongs to one of the networks. */
   has(address: string): boolean {
     const known = this.known.get(address)
     if (known !== undefined) return known
@@ -210,10 +265,10 @@ export class Networks {
 const CHECKSUM_BYTES = 4
 
 /**
- * Adds a checksum (CRC-32, as in Ethernet and gzip) to the datagrams of another transport, and drops
- * those that were damaged. UDP's own sum misses what is changed behind it, by a bad network card or a
- * tunnel, and a single wrong bit in a member's address would end that member. For datagrams that are not
- * encrypted: the others have a tag that says more.
+ * Wraps a transport, appends a CRC-32 checksum to each datagram, and drops corrupted datagrams. The
+ * UDP checksum does not catch corruption caused by a faulty network card or a tunnel, and a single
+ * flipped bit in a member's address could make that member shut down. Encrypted datagrams do not
+ * need this checksum, because their authentication tag is stronger.
  */
 export class CheckedTransport implements Transport {
   readonly failures: TransportFailures
@@ -257,7 +312,7 @@ export class CheckedTransport implements Transport {
   }
 }
 
-/** A copy of a datagram, with its checksum behind it. */
+/** Returns a copy of a datagram with its checksum appended. */
 export function withChecksum(bytes: Uint8Array): Buffer {
   const all = Buffer.allocUnsafe(bytes.length + CHECKSUM_BYTES)
   all.set(bytes)
@@ -265,7 +320,10 @@ export function withChecksum(bytes: Uint8Array): Buffer {
   return all
 }
 
-/** A datagram without its checksum; undefined: it was damaged, or has none. */
+/**
+ * Verifies and strips the checksum of a datagram. Returns undefined if the checksum is wrong or
+ * missing.
+ */
 export function withoutChecksum(bytes: Uint8Array): Uint8Array | undefined {
   const end = bytes.length - CHECKSUM_BYTES
   if (end < 0) return undefined

@@ -17,28 +17,30 @@ import {
   noFailures,
 } from './transport.js'
 
-/** Streams that we open ourselves, at one time; more are refused. */
+/** Maximum number of concurrent outbound connections. Further attempts are rejected. */
 const MAX_OUTBOUND_CONNECTIONS = 1_024
 /**
- * Error codes that mean that the host did not answer, perhaps because a router on the way had no route
- * to it. `ENETUNREACH` is not among them: then our own machine has no route.
+ * Error codes which mean that the host did not respond, possibly because a router had no route to
+ * it. `ENETUNREACH` is excluded because it means that the local machine has no route.
  */
 const UNANSWERED: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'EHOSTDOWN'])
-/** Error codes that mean that the process, or the system, has no file descriptor left. */
+/** Error codes which mean that the process or the OS has run out of file descriptors. */
 const NO_DESCRIPTOR: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE'])
-/** Parsed endpoints kept for sending. */
+/** Maximum number of parsed endpoints that are cached for sending. */
 const MAX_CACHED_ENDPOINTS = 65_536
 /**
- * Ports tried where the system chooses: one that is free for TCP may be taken for UDP, or kept by Windows for
- * Hyper-V, WSL or Docker (EACCES).
+ * Number of attempts to bind when the OS chooses the port. A port that is free for TCP may be in
+ * use for UDP, or Windows may have reserved it for Hyper-V, WSL or Docker (EACCES).
  */
 const PORT_ATTEMPTS = 16
 
-/** Methods that are needed of a UDP socket. */
+/** The part of a UDP socket's interface that the transport uses. */
 export interface DatagramSocket {
   on(event: 'message', listener: (bytes: Uint8Array, from: RemoteInfo) => void): unknown
   on(event: 'error', listener: (error: Error) => void): unknown
-  /** `failed`: how many sends were refused after their `done` was called. */
+  /**
+   * Reports the number of sends that failed after their `done` callback had already been called.
+   */
   on(event: 'failed', listener: (count: number) => void): unknown
   send(
     buffer: Uint8Array,
@@ -51,7 +53,7 @@ export interface DatagramSocket {
   close(): Promise<void>
 }
 
-/** The UDP and TCP sockets, on one port. */
+/** A UDP socket and a TCP server that are bound to the same port. */
 export interface Sockets {
   readonly socket: DatagramSocket
   readonly server: Server
@@ -59,8 +61,9 @@ export interface Sockets {
 }
 
 /**
- * Binds a transport with datagrams over UDP and streams over TCP, both on one port. With port 0 the
- * system chooses a port that is free for TCP; if it is taken for UDP, another one is tried.
+ * Creates the default transport, which uses one port for both UDP datagrams and TCP connections.
+ * With port 0, the OS picks a free TCP port, and another port is tried if that one is in use for
+ * UDP.
  * @throws GyreError `BIND_FAILED`
  */
 export async function bindUdp(
@@ -82,7 +85,7 @@ export async function bindUdp(
   }
 }
 
-/** A server for streams. */
+/** Starts a TCP server, which rejects connections until the transport is started. */
 export async function openServer(
   ip: string,
   port: number,
@@ -91,7 +94,10 @@ export async function openServer(
   return { server, port: await listen(server, ip, port) }
 }
 
-/** A connection that comes before anything could serve it would stay open for good. */
+/**
+ * Closes a connection that arrives before the transport has started, because nothing else would
+ * ever close it.
+ */
 function refuse(socket: Socket): void {
   socket.on('error', () => {}).destroy()
 }
@@ -106,7 +112,7 @@ async function openSockets(ip: string, port: number): Promise<Sockets> {
   }
 }
 
-/** A socket of `node:dgram`, which ends by a promise. */
+/** Adapts a `node:dgram` socket to the `DatagramSocket` interface. */
 class NodeUdpSocket implements DatagramSocket {
   readonly socket: DgramSocket
   private readonly promised: SocketAsPromised
@@ -138,7 +144,7 @@ class UdpTransport implements Transport {
   private readonly targets = new ParsedEndpointCache(MAX_CACHED_ENDPOINTS)
   private readonly streams = new Set<TcpStream>()
   private readonly limiter = new InboundConnectionLimiter()
-  /** Open streams that we opened ourselves. */
+  /** Number of open outbound connections. */
   private opened = 0
   private closing: Promise<void> | undefined
   private networks: Networks | undefined
@@ -155,7 +161,7 @@ class UdpTransport implements Transport {
 
   start(receiver: Receiver): void {
     this.socket.on('message', (bytes, from) => {
-      // Drop datagrams from port 0: they cannot be answered, since sending there throws.
+      // Drop datagrams from port 0, because sending a response to that port would throw.
       if (from.port > 0 && this.admits(from.address)) receiver.datagram(sourceOf(from), bytes)
     })
     this.server.off('connection', refuse).on('connection', (socket) => {
@@ -200,8 +206,9 @@ class UdpTransport implements Transport {
       this.opened++
       socket.once('close', () => void this.opened--)
       let code = 'ETIMEDOUT'
-      // If our own process was blocked, the answer may wait to be read: `setImmediate` lets that happen
-      // first.
+      // If this process was blocked, the connection may already be established but not yet
+      // reported. `setImmediate` lets the event loop process that I/O before the timeout takes
+      // effect.
       const end = (): void => void (socket.connecting && socket.destroy())
       const timer = setTimeout(() => setImmediate(end), timeoutMs)
       socket.once('connect', () => {
@@ -247,7 +254,7 @@ class UdpTransport implements Transport {
   }
 }
 
-/** The error for a stream that could not be opened, by the system's error code. */
+/** Converts the system error code of a failed connection attempt into an error. */
 function connectError(to: Endpoint, code: string): Error {
   if (code === 'ECONNREFUSED') return new StreamRefused(`${to} refuses streams`)
   if (UNANSWERED.has(code)) return new StreamUnanswered(`${to} does not answer`)
@@ -268,7 +275,8 @@ async function bindSocket(address: string, port: number): Promise<DatagramSocket
   const options: SocketOptions = {
     type: address.includes(':') ? 'udp6' : 'udp4',
     ipv6Only: address.includes(':'),
-    // Targets are always ip addresses: answering at once saves each send a turn of the event loop.
+    // Destinations are always IP addresses. Skipping the DNS lookup saves one event loop turn per
+    // send.
     lookup: (host, _options, answer) => answer(null, host, host.includes(':') ? 6 : 4),
   }
   const socket = DgramAsPromised.createSocket(options)
@@ -282,8 +290,8 @@ async function bindSocket(address: string, port: number): Promise<DatagramSocket
 }
 
 /**
- * The sender's endpoint. The system gives addresses in canonical form already; the zone of an IPv6
- * address is cut off, since it means nothing on other machines.
+ * Returns the endpoint of a datagram's sender. The OS already reports addresses in canonical form.
+ * The zone of an IPv6 address is removed because it has no meaning on other machines.
  */
 function sourceOf({ family, address, port }: RemoteInfo): Endpoint {
   const ip = family === 'IPv4' ? address : `[${address.replace(/%.*/, '')}]`
@@ -306,20 +314,23 @@ const RESERVED_BY_WINDOWS =
   " excludedportrange protocol=udp'"
 
 /**
- * Datagrams that may wait for the system at one time. Bounds the pool's memory, to 1.4 MB with
- * datagrams of up to 1,400 bytes.
+ * Maximum number of pending sends. This limits the buffer pool to 1.4 MB when datagrams have at
+ * most 1,400 bytes.
  */
 const MAX_PENDING_SENDS = 1_024
 
 /**
- * Buffers for datagrams on their way out. A buffer belongs to the system from `send` until its
- * callback: reusing it earlier would change what goes on the wire.
+ * A pool of buffers for outgoing datagrams. A buffer must not be reused between `send` and its
+ * callback, or the data on the wire could change.
  */
 export class SendBufferPool {
   private readonly free: Buffer[] = []
   private out = 0
 
-  /** A buffer that begins with a copy of the bytes; undefined while too many are in use. */
+  /**
+   * Returns a pooled buffer that starts with a copy of the bytes, or undefined if too many buffers
+   * are in use.
+   */
   take(bytes: Uint8Array, length: number): Buffer | undefined {
     if (this.out === MAX_PENDING_SENDS) return undefined
     this.out++
@@ -339,15 +350,15 @@ function newBuffer(length: number): Buffer {
   return Buffer.allocUnsafeSlow(Math.max(1_400, length))
 }
 
-/** An endpoint as the sockets want it. */
+/** An endpoint split into the IP address and the port that the socket API expects. */
 interface Target {
   readonly ip: string
   readonly port: number
 }
 
 /**
- * Keeps endpoints split into ip and port, since the same ones are sent to again and
- * again. Emptied when it holds `most`.
+ * Caches parsed endpoints, because a member sends to the same peers repeatedly. The cache is
+ * cleared when it is full.
  */
 export class ParsedEndpointCache {
   private readonly known = new Map<Endpoint, Target>()
