@@ -1,27 +1,37 @@
-/** The part of a member's record that the baseline reads. */
+/** The fields of a member that `QuorumBaseline` reads. */
 interface BaselineMember {
   readonly state: 'alive' | 'suspect' | 'faulty' | 'left'
   readonly part: 'in' | 'leaving' | 'out'
 }
 
 /**
- * The members against which a minority is judged: the live members of a ring, and the dead members that
- * may be on the other side of a partition.
+ * The set of members against which a member decides whether it is in a minority: the live members
+ * of a ring, plus the faulty members that may be on the other side of a partition.
  *
- * A dead member is dropped only while this member sees more than half of the baseline, so the smaller side
- * of a partition remains a minority. The member list alone does not prove that, because failures are detected
- * one at a time and an isolated member would shrink its baseline step by step. Either of these is proof:
+ * A faulty member is removed only while this member can reach more than half of the baseline, so
+ * the smaller side of a partition remains a minority. The member list alone does not prove that,
+ * because failures are detected one at a time and an isolated member would shrink its baseline step
+ * by step. Either of these conditions is accepted as proof:
  *
- * - More than half of the baseline has sent a message since the death. In a small ring, the gossip about the
- *   takeover provides these messages, so the baseline keeps up with a crash loop.
+ * - More than half of the baseline has sent a message since the failure. In a small ring, the gossip about
+ *   the takeover provides these messages, so the baseline keeps up with a crash loop.
  * - `retainMs` has passed, more than half of the baseline is alive, and no member is suspect.
  */
 export class QuorumBaseline {
-  /** Bounded by the member list, because an id that is missing from the list is dropped. */
+  /**
+   * The ids in the baseline. The set cannot outgrow the member list, because ids that leave the
+   * list are removed.
+   */
   readonly ids: Set<string> = new Set()
-  /** When each dead member's death was noticed, oldest first. Infinity until `prune` has seen it. */
+  /**
+   * The time at which each failure was noticed, oldest first. The value is Infinity until `prune`
+   * next runs.
+   */
   private readonly diedAt = new Map<string, number>()
-  /** When each live member of the baseline last sent a message. Recorded only while a member is dead. */
+  /**
+   * The time of the last message from each live member. It is recorded only while the baseline
+   * contains a faulty member.
+   */
   private readonly heardAt = new Map<string, number>()
   private isHealthy = false
   private readonly retainMs: number
@@ -51,7 +61,10 @@ export class QuorumBaseline {
     if (this.diedAt.size > 0 && this.ids.has(id) && !this.diedAt.has(id)) this.heardAt.set(id, now)
   }
 
-  /** Drops the dead members that are due, and returns whether there were any. */
+  /**
+   * Removes the faulty members that no longer need to be counted. Returns true if any member was
+   * removed.
+   */
   prune(now: number, self: string): boolean {
     const { size } = this.ids
     this.recordMessage(now, self)

@@ -1,4 +1,13 @@
-/** Ownership of the slots of a ring: terms, claims, hand-offs, leases and voters. Pure. */
+/**
+ * The ownership protocol, which decides which member may act for each slot by means of claims,
+ * terms, handoffs, leases and voters. It is a pure state machine without timers or I/O.
+ *
+ * Three folders deal with rings:
+ *
+ * - lib/ring computes the placement: which member should own each slot.
+ * - lib/ownership (this folder) decides which member does own each slot at the moment.
+ * - lib/cluster/rings is the user-facing API, and drives this protocol with real timers and messages.
+ */
 export { LeaseGrantTable } from './leases/lease-grants.js'
 export { type Claim } from './model/claims.js'
 export { MAX_SLOTS_IN_FLIGHT } from './handoff/handoff-sender.js'

@@ -3,65 +3,71 @@ import type { Ring, RingMember } from '../ring/index.js'
 import { QuorumBaseline } from './baseline.js'
 import type { RingView } from './model/host.js'
 
-/** A member as a ring knows it. */
+/** A cluster member together with its participation in one ring. */
 export interface Participant extends RingMember {
   readonly state: 'alive' | 'suspect' | 'faulty' | 'left'
   /**
-   * `in`: takes part in the ring; `leaving`: still hands off its slots; `out`: has not opened the ring.
+   * `in` means that the member participates in the ring, `leaving` that it is still handing off its
+   * slots, and `out` that it does not have the ring open.
    */
   readonly part: 'in' | 'leaving' | 'out'
   /** When the member opened the ring, in seconds since 1970. */
   readonly since?: number | undefined
 }
 
-/** The options of a `RingMembers`. */
 export interface RingMembersOptions {
   /** Whether suspect members keep their place in the ring. */
   readonly suspectOwns: boolean
   /**
-   * How long to wait for a slot's owner that we do not know to have opened the ring, in milliseconds:
-   * claims may arrive before the news of their holder. And after one that has left: it has handed off its
-   * slots, and the claims of their new owners may still be on their way. An heir has the same time to take a
-   * slot.
+   * A grace period in milliseconds, which applies in three cases. A slot's owner that is not yet
+   * known to have opened the ring is not treated as gone, because its claims may arrive before its
+   * metadata. The slots of a member that has left are not taken over, because the claims of their
+   * new owners may still be in flight. Finally, a successor has this long to take over a slot.
    */
   readonly graceMs: number
 }
 
-/** How long the baseline retains a dead member, as a multiple of `graceMs`. */
+/** How long the quorum baseline retains a faulty member, as a multiple of `graceMs`. */
 const RETAIN_GRACES = 5
 /** How long the time of an owner's departure is retained, as a multiple of `graceMs`. */
 const DEPARTURE_GRACES = 30
 
-/** The members that take part in a ring, and the owner and heir that the placement gives each slot. */
+/**
+ * Tracks the members that participate in a ring, and uses the placement to find each slot's target
+ * owner and successor.
+ */
 export class RingMembers implements RingView {
   participants: readonly string[] = []
   leaving: readonly string[] = []
   alone = true
   /**
-   * A 64-bit hash, in hexadecimal, over the participants with their weights, zones and hosts. Members
-   * with equal hashes compute the same owners.
+   * A 64-bit hexadecimal hash of the participants and their weights, zones and hosts. Members with
+   * equal hashes compute the same placement.
    */
   hash = ''
   /**
-   * Whether we see too few members: at most half of the voters, or, without voters, less than half of
-   * the baseline.
+   * Whether this member sees too few members: at most half of the voters or, in a ring without
+   * voters, less than half of the quorum baseline.
    */
   minority = false
   /**
-   * As `minority`, but suspects do not count as seen. So it comes sooner, and sometimes for nothing: after a
-   * partition, members are suspected by those who could not reach them.
+   * Like `minority`, but suspect members count as unreachable. It becomes true sooner but can be a
+   * false alarm, because suspicions from the other side still spread after a partition has healed.
    */
   cutOff = false
   private voters: readonly (readonly string[])[] = []
-  /** Whether the placement is being computed; until it is done, slots have no heirs. */
+  /** Whether the placement is being recomputed. Slots have no successor until that has finished. */
   private changing = false
   private readonly ring: Ring
   private readonly options: RingMembersOptions
   private readonly baselineMembers: QuorumBaseline
   private known = new Map<string, Participant>()
-  /** When we first found that a slot's owner does not take part in the ring, by its id. */
+  /**
+   * For each slot owner that does not participate in the ring, the time at which that was first
+   * noticed.
+   */
   private readonly missingSince = new Map<string, number>()
-  /** Since when a slot's owner counts as gone, by its id. */
+  /** For each departed slot owner, the time since which it has been treated as gone. */
   private readonly goneSince = new Map<string, number>()
 
   constructor({ ring }: { readonly ring: Ring }, options: RingMembersOptions) {
@@ -74,15 +80,15 @@ export class RingMembers implements RingView {
     return this.baselineMembers.ids
   }
 
-  /** Records a message from another member, as evidence for the baseline. */
+  /** Records a message from another member, which shows that the member is reachable. */
   recordMessage(now: number, id: string): void {
     this.baselineMembers.recordMessage(now, id)
   }
 
-  /** Drops the records of departed members when they are due. Call it regularly. */
+  /** Removes the expired records of departed members. Call this periodically. */
   prune(now: number, self: string): void {
     if (this.baselineMembers.prune(now, self)) this.count()
-    // An owner that still has claims after this time is noted again by `isGone`.
+    // If an owner still has claims after this time, `isGone` records it again.
     const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs
     for (const [id, since] of this.missingSince) {
       if (since > expiredAt) break
@@ -91,7 +97,10 @@ export class RingMembers implements RingView {
     }
   }
 
-  /** Replaces the members, in slices as `Ring.updating`; the answers change with the last slice. */
+  /**
+   * Replaces the members incrementally, like `Ring.updating`. The view changes only when the
+   * generator finishes.
+   */
   *change(members: readonly Participant[]): Generator<void, void> {
     const { suspectOwns } = this.options
     const eligible = members.filter(({ part, state }) => {
@@ -119,7 +128,10 @@ export class RingMembers implements RingView {
     this.count()
   }
 
-  /** Takes lists of voters: we must see more than half of each. If there are none, the baseline counts. */
+  /**
+   * Sets the voter lists, of which this member must see more than half each. Without lists, the
+   * quorum baseline is used instead.
+   */
   setVoters(voters: readonly (readonly string[])[]): void {
     this.voters = voters
     this.count()
@@ -129,14 +141,20 @@ export class RingMembers implements RingView {
     return this.ring.ownerOfSlot(slot)
   }
 
-  /** The first replica of `gone`; the slot's target once the replica had `graceMs` to take the slot. */
+  /**
+   * Returns the first replica of the departed owner `gone`. If that replica has not taken the slot
+   * within `graceMs`, returns the slot's target owner instead.
+   */
   successor(now: number, slot: number, gone: string): string | undefined {
     if (this.changing) return undefined
     if (this.isOverdue(now, gone)) return this.target(slot)
     return this.ring.heirOfSlot(slot, this.known.get(gone))
   }
 
-  /** Whether a member has been gone for `graceMs`, so that its heirs should have taken its slots. */
+  /**
+   * Whether a member has been gone for `graceMs`, by which time its successors should have taken
+   * its slots.
+   */
   isOverdue(now: number, gone: string): boolean {
     return now - (this.goneSince.get(gone) ?? now) >= this.options.graceMs
   }
@@ -171,7 +189,9 @@ export class RingMembers implements RingView {
     return since < (this.known.get(than)?.since ?? -Infinity)
   }
 
-  /** Live members of the ring, for people: `1 of 3 voters`, or `2 of 5 members`. */
+  /**
+   * A description of the live members for messages, such as `1 of 3 voters` or `2 of 5 members`.
+   */
   get liveSummary(): string {
     const [{ live, all }] = this.counts(isLive).toSorted((one, other) => {
       return one.live / one.all - other.live / other.all
@@ -189,7 +209,10 @@ export class RingMembers implements RingView {
     return this.counts(counts).some(({ live, all }) => (isVote ? 2 * live <= all : 2 * live < all))
   }
 
-  /** The members that count as live, among those that matter: of each list of voters, or of the baseline. */
+  /**
+   * Counts the live members and all members in each voter list, or in the quorum baseline if there
+   * are no voters.
+   */
   private counts(
     counts: (state: Participant['state']) => boolean,
   ): { readonly live: number; readonly all: number }[] {
@@ -206,7 +229,9 @@ function isLive(state: Participant['state']): boolean {
   return state === 'alive' || state === 'suspect'
 }
 
-/** The sum over all members of two hashes of each. */
+/**
+ * Computes an order-independent 64-bit hash of the members by summing two 32-bit hashes of each.
+ */
 function hashOf(members: readonly RingMember[]): string {
   let [low, high] = [0, 0]
   for (const { id, weight = 1, zone = '', host = '' } of members) {
@@ -217,10 +242,12 @@ function hashOf(members: readonly RingMember[]): string {
   return [high, low].map((part) => (part >>> 0).toString(16).padStart(8, '0')).join('')
 }
 
-/** Most ids for which a time is noted; then the ones noted first are dropped. */
+/**
+ * Maximum number of departed members whose times are tracked. The oldest entries are evicted first.
+ */
 const MAX_TRACKED_IDS = 65_536
 
-/** The time noted for an id; notes `now` if there is none yet. */
+/** Returns the time recorded for an id, first recording `now` if there is none. */
 function recordFirstTime(times: Map<string, number>, id: string, now: number): number {
   const since = times.get(id) ?? now
   times.set(id, since)

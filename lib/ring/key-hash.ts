@@ -3,19 +3,21 @@ import { fmix32, hash32, scramble } from '../base/hash.js'
 import { utf8Length, utf8Write } from '../base/utf8.js'
 
 /**
- * A key that the ring maps to a slot: text, bytes, or a safe integer. Text hashes as its UTF-8 bytes, so
- * `'a'` and `Uint8Array.of(97)` are the same key; the number 7 and the text `'7'` are different ones.
+ * A routing key, which the ring maps to a slot. Strings are hashed as UTF-8, so `'a'` and
+ * `Uint8Array.of(97)` are the same key. Numbers must be safe integers, and `7` is a different key
+ * from `'7'`.
  */
 export type RingKey = string | Uint8Array | number
 
-/** The longest text or bytes that can be a key. */
+/** Maximum size of a routing key in bytes. */
 export const MAX_KEY_BYTES = 65_535
 
 /**
- * The hash of a key, as int32: MurmurHash3 x86 32 with seed 0 over the text's UTF-8, over the
- * bytes, or over the integer as eight bytes, two's complement, little-endian. The same on every
- * platform; test/ring/ring.test.ts has vectors.
- * @throws GyreError `BAD_KEY` for anything else, for text with lone surrogates, and for over 65,535 bytes.
+ * Hashes a routing key to a signed 32-bit integer, with the same result on every platform. The hash
+ * is MurmurHash3 (x86, 32-bit, seed 0). Strings are hashed as UTF-8, and integers as eight bytes in
+ * little-endian two's complement.
+ * @throws GyreError `BAD_KEY` if the key has another type, contains a lone surrogate or exceeds
+ * 65,535 bytes
  */
 export function hashKey(key: RingKey): number {
   if (typeof key === 'number') return hashInteger(key)
@@ -27,8 +29,8 @@ export function hashKey(key: RingKey): number {
 }
 
 /**
- * Hashes ASCII text four characters at a time, without encoding it. Starts over with the UTF-8 bytes if
- * a character was not ASCII.
+ * Hashes an ASCII string four characters at a time without encoding it. If the string turns out to
+ * contain other characters, it is hashed again as UTF-8.
  */
 function hashText(text: string): number {
   const { length } = text
@@ -82,14 +84,15 @@ function mixIn(hash: number, block: number): number {
 }
 
 /**
- * Makes an integer whose `hashKey` is this hash: a key in the same slot of every ring, for callers that know
- * only the hash of a key. Each step of the hash can be undone.
+ * Inverts `hashKey` by returning an integer key that has the given hash. The key maps to the same
+ * slot as the original key in every ring, which helps callers that know only the hash.
  */
 export function keyOfHash(hash: number): number {
   let h = unshift(hash, 16)
   h = unshift(Math.imul(h, inverse(0xc2b2ae35)), 13)
   h = unshift(Math.imul(h, inverse(0x85ebca6b)), 16) ^ 8
-  // The upper half of the integer is 0, the lower half is what is left in the end.
+  // The upper 32 bits of the key are chosen to be 0, so undoing both mixing steps leaves the
+  // scrambled lower 32 bits.
   h = unmix(unmix(h))
   h = Math.imul(h, inverse(0x1b873593))
   return Math.imul((h >>> 15) | (h << 17), inverse(0xcc9e2d51)) >>> 0
@@ -102,13 +105,13 @@ function unshift(value: number, bits: number): number {
   return h
 }
 
-/** Undoes the mixing after each block. */
+/** Inverts the mixing step that MurmurHash3 applies after each block. */
 function unmix(value: number): number {
   const h = Math.imul(value - 0xe6546b64, inverse(5))
   return (h >>> 13) | (h << 19)
 }
 
-/** The number that undoes a multiplication by an odd one, modulo 2³²: by Newton's method. */
+/** Returns the multiplicative inverse of an odd number modulo 2³², using Newton's method. */
 function inverse(odd: number): number {
   let x = odd
   for (let bits = 3; bits < 32; bits *= 2) x = Math.imul(x, 2 - Math.imul(odd, x))

@@ -1,9 +1,9 @@
 import { type Contender, type Handle, NO_HANDLE, type Ranking } from './score.js'
 
 /**
- * The most slots that each contender may own, by handle: ⌈loadBound · weight / Σ weights · slots⌉, at
- * most all. Weights are summed in the order of ids, so that every member gets the same floating-point
- * result.
+ * Returns the maximum number of slots that each member may own, indexed by handle: ⌈loadBound ·
+ * weight / Σ weights · slots⌉, capped at the number of slots. The weights are summed in id order so
+ * that every member gets the same floating-point result.
  */
 export function capacities(
   contenders: readonly (Contender | undefined)[],
@@ -23,18 +23,22 @@ export function capacities(
 }
 
 /**
- * Assigns each slot to one contender, none beyond its capacity: deferred acceptance (Gale and Shapley
- * 1962). Each slot proposes to its contenders, best first. A contender with too many slots keeps the
- * cheapest and rejects the others. The result does not depend on the order of the proposals.
+ * Assigns each slot to a member without exceeding any member's capacity, using deferred acceptance
+ * (Gale and Shapley, 1962). Each slot proposes to the members in ranking order, and a member that
+ * is over capacity keeps its lowest-cost slots and rejects the rest. The result does not depend on
+ * the order of the proposals.
  */
 export class BoundedLoadMatcher {
   readonly owners: Uint16Array
   private readonly ranking: Pick<Ranking, 'size' | 'at' | 'costOf'>
   private readonly slots: number
   private readonly limits: Int32Array
-  /** The rank that each slot has reached in its list of contenders. */
+  /** For each slot, the rank of the member to which it has most recently proposed. */
   private readonly proposed: Uint16Array
-  /** The slots of each contender as a linked list: `heads[handle]`, then `next[slot]`; −1 ends it. */
+  /**
+   * The slots of each member form a linked list that starts at `heads[handle]`, continues through
+   * `next[slot]` and ends with -1.
+   */
   private readonly next: Int32Array
   private readonly heads: Int32Array
   private readonly counts: Int32Array
@@ -54,7 +58,7 @@ export class BoundedLoadMatcher {
     this.counts = new Int32Array(limits.length)
   }
 
-  /** Computes the owners, and yields after about `slice` slots of work each time. */
+  /** Computes the owner of every slot, yielding after roughly every `slice` slots of work. */
   *run(slice: number): Generator<void, Uint16Array> {
     if (this.ranking.size === 0) return this.owners
     for (let from = 0; from < this.slots; from += slice) {
@@ -62,7 +66,7 @@ export class BoundedLoadMatcher {
       yield
     }
     let work = 0
-    // Iterating a `Set` also visits elements that are added meanwhile.
+    // Iterating over a `Set` also visits the elements that are added during the iteration.
     for (const handle of this.overloaded) {
       this.overloaded.delete(handle)
       for (const slot of this.reject(handle, this.limits[handle])) this.propose(slot)
@@ -74,7 +78,10 @@ export class BoundedLoadMatcher {
     return this.owners
   }
 
-  /** Stands by itself, so that it is compiled soon: it would not be as a loop of `run`. */
+  /**
+   * This loop is a separate method because V8 optimises it much sooner here than inside the `run`
+   * generator.
+   */
   private proposeAll(from: number, to: number): void {
     for (let slot = from; slot < to; slot++) this.propose(slot)
   }
@@ -88,8 +95,8 @@ export class BoundedLoadMatcher {
   }
 
   /**
-   * Takes all but the `limit` cheapest slots from a contender. Returns them; each goes on to its next
-   * rank.
+   * Removes all but the `limit` lowest-cost slots from a member. Returns the removed slots, each
+   * advanced to its next rank.
    */
   private reject(handle: Handle, limit: number): number[] {
     const held: { slot: number; cost: number }[] = []

@@ -3,43 +3,48 @@ import { resolveOptions, type OptionSpecs } from '../base/option-validation.js'
 import { utf8Length } from '../base/utf8.js'
 
 /**
- * Options of a `Ring`. Members that use the same options and see the same members agree on all owners.
+ * The options of a `Ring`. Rings with the same options and the same members agree on the owner of
+ * every slot.
  */
 export interface RingOptions {
   /**
-   * Into how many equal parts the key space is cut. Must be the same on every member.
-   * Range 1…65,536, a power of two. Use 64 for each member that you expect: then the smallest share is
-   * four fifths of the mean. With 10 it is one fifth.
+   * The number of equal parts (shards) into which the key space is divided. It must be a power of
+   * two from 1 to 65,536, and must be the same on every member. Allow about 64 slots per expected
+   * member, so that the least loaded member gets about 80% of the mean load. With 10 slots per
+   * member, it gets only about 20%.
    * @default 1,024
    */
   readonly slots?: number | undefined
   /**
-   * How many distinct members `owners` returns for a slot, the first owner included. Range 1…8. They are
-   * in distinct zones if there are enough, otherwise on distinct hosts.
+   * The number of distinct members that `owners` returns for a slot, including the primary owner,
+   * from 1 to 8. Replicas are placed in distinct zones if possible, and otherwise on distinct
+   * hosts.
    * @default 1
    */
   readonly replicas?: number | undefined
   /**
-   * No member is first owner of more than ⌈loadBound · weight / Σ weights · slots⌉ slots. Range 1…100,
-   * or Infinity: no bound. Lowering it: more even shares, but a change of members moves more slots than
-   * necessary.
+   * Limits each member to this multiple of its fair share, that is, to ⌈loadBound · weight / Σ
+   * weights · slots⌉ slots. It ranges from 1 to 100, and Infinity removes the limit. A lower value
+   * balances the load more evenly, but moves more slots when the membership changes.
    * @default 1.25
    */
   readonly loadBound?: number | undefined
   /**
-   * Text that enters the hashes: rings with different seeds place the same members differently.
+   * A string that is mixed into the placement hashes. Rings with different seeds place the same
+   * members differently.
    * @default ''
    */
   readonly seed?: string | undefined
   /**
-   * How slots rank members: `rendezvous` (highest weighted score; the most even) or `vnodes` (points on
-   * a circle, like ketama, but not compatible with it byte for byte).
+   * The placement algorithm. `rendezvous` uses weighted rendezvous hashing and balances the load
+   * most evenly. `vnodes` uses virtual nodes on a circle, like ketama, but does not produce the
+   * same placement as ketama.
    * @default 'rendezvous'
    */
   readonly placement?: 'rendezvous' | 'vnodes' | undefined
   /**
-   * With `vnodes`: how many points a member of weight 1 has. Range 1…1,000. Raising it: more even
-   * shares, slower changes.
+   * The number of virtual nodes of a member with weight 1 when `placement` is `vnodes`, from 1 to
+   * 1,000. A higher value balances the load more evenly, but makes membership changes slower.
    * @default 100
    */
   readonly points?: number | undefined
@@ -47,22 +52,26 @@ export interface RingOptions {
 
 /** A member of a `Ring`. */
 export interface RingMember {
-  /** Non-empty, well-formed, unique in the ring. */
+  /**
+   * The member's id, which must be a non-empty, well-formed Unicode string that is unique in the
+   * ring.
+   */
   readonly id: string
   /**
-   * Its share of the slots, relative to the other members' weights: 0…10⁶. With 0 it owns none, and
-   * counts as no member of the ring.
+   * The member's share of the slots relative to the other members' weights, from 0 to 1,000,000. A
+   * member with weight 0 is excluded from the ring.
    * @default 1
    */
   readonly weight?: number | undefined
   /**
-   * Failure domain, such as a rack or a data centre. Replicas of a slot go to distinct
-   * zones.
+   * The member's failure domain, such as a rack or a data centre. The replicas of a slot are placed
+   * in distinct zones.
    * @default a zone of its own
    */
   readonly zone?: string | undefined
   /**
-   * The machine that it runs on. Where zones do not suffice, replicas go to distinct hosts.
+   * The machine on which the member runs. If there are too few zones, replicas are placed on
+   * distinct hosts.
    * @default a host of its own
    */
   readonly host?: string | undefined
@@ -78,12 +87,13 @@ export const PLACEMENT_ROWS: OptionSpecs<Exclude<keyof RingOptions, 'seed'>> = {
 }
 
 /**
- * Checks the options and fills in the defaults. `of` names the ring in errors.
+ * Validates ring options and fills in the defaults. `of` identifies the ring in error messages.
  * @throws GyreError `BAD_OPTION`
  */
 export function ringOptions(options: RingOptions, of: string = ''): Required<RingOptions> {
   const { loadBound, seed = '' } = options
-  // Infinity is outside the range, and means that there is no bound.
+  // Infinity disables the load bound. It is outside the valid range, so it bypasses the range
+  // check.
   const unbounded = loadBound === Infinity
   const rest = resolveOptions(
     PLACEMENT_ROWS,
@@ -101,7 +111,10 @@ export function ringOptions(options: RingOptions, of: string = ''): Required<Rin
   return { ...rest, seed, loadBound: unbounded ? Infinity : rest.loadBound }
 }
 
-/** @throws GyreError `BAD_OPTION` */
+/**
+ * Validates the id, weight, zone and host of a ring member.
+ * @throws GyreError `BAD_OPTION`
+ */
 export function checkRingMember({ id, weight = 1, zone = '', host = '' }: RingMember): void {
   if (typeof id !== 'string' || utf8Length(id) < 1) {
     throw bad(`id: expected non-empty well-formed text, got ${JSON.stringify(id)}`)

@@ -23,32 +23,40 @@ import {
   ringSeed,
 } from './score.js'
 
-/** Slots processed in one slice of a change, which takes one or two milliseconds. */
+/**
+ * Number of slots processed in one step of an incremental update, which takes one or two
+ * milliseconds.
+ */
 const SLICE_SLOTS = 8_192
 
-/** A change of members to try out with `Ring.plan`. */
+/** A hypothetical membership change to evaluate with `Ring.plan`. */
 export interface PlannedChange {
   readonly add?: readonly RingMember[] | undefined
-  /** Ids of members to remove. */
+  /** The ids of the members to remove. */
   readonly remove?: readonly string[] | undefined
-  /** New weights, by id. */
+  /** New weights for existing members, keyed by id. */
   readonly weights?: Readonly<Record<string, number>> | undefined
 }
 
 const CHANGE_NAMES: NamesOf<PlannedChange> = { add: true, remove: true, weights: true }
 const RING_NAMES: NamesOf<RingOptions> = { ...PLACEMENT_ROWS, seed: true }
 
-/** Effects that a change would have. */
+/** The effects that a membership change would have. */
 export interface Plan {
   readonly moves: readonly Move[]
-  /** How many slots each member would own after the change. */
+  /** The number of slots that each member would own after the change. */
   readonly loads: ReadonlyMap<string, number>
 }
 
 /**
- * A consistent-hash ring: computes the owners of each slot from the set of members alone. The order of
- * joins and leaves does not matter, so members that see the same set agree on all owners without talking
- * to each other.
+ * A consistent-hash ring that computes the owners of each slot from the set of members alone. The
+ * order of joins and leaves does not matter, so processes that see the same members agree on all
+ * owners without communicating.
+ *
+ * @example
+ * const ring = new Ring({ slots: 256 })
+ * ring.update([{ id: 'a' }, { id: 'b' }, { id: 'c', weight: 2 }])
+ * const owner = ring.owner('user:42')
  */
 export class Ring {
   readonly slots: number
@@ -58,16 +66,19 @@ export class Ring {
   private readonly shift: number
   private readonly ranking: WatchedRanking
   private readonly present = new Map<string, { handle: Handle; member: RingMember }>()
-  /** Handles of the owners, `replicas` for each slot, as of the last finished change. */
+  /**
+   * The handles of each slot's owners, `replicas` entries per slot, as of the last completed
+   * update.
+   */
   private held: Uint16Array
-  /** Ids by handle, as of the same change; `NOBODY` has none. */
+  /** The member id for each handle, as of the last completed update. `NO_HANDLE` has no entry. */
   private names: (string | undefined)[] = []
-  /** Whether a change is under way: the ranking is between two states. */
+  /** Whether an incremental update is in progress, during which the ranking is inconsistent. */
   private changing = false
   private readonly stride: number
 
   /**
-   * `from` is internal: the ranking that a copy starts with.
+   * Creates an empty ring. The `from` parameter is internal and is used to clone a ring.
    * @throws GyreError `BAD_OPTION`
    */
   constructor(options: RingOptions = {}, from?: Ranking) {
@@ -87,21 +98,24 @@ export class Ring {
     this.held = new Uint16Array(slots * this.stride).fill(NO_HANDLE)
   }
 
-  /** Members in the ring. */
+  /** The number of members in the ring. */
   get size(): number {
     return this.present.size
   }
 
-  /** Ids of the members, sorted. */
+  /** The sorted ids of the members. */
   get members(): readonly string[] {
     return [...this.present.keys()].sort()
   }
 
   /**
-   * Replaces the members of the ring. Costs O(slots) for each member that joined, left or changed, plus
-   * O(slots) for the load bound.
-   * @throws GyreError `BAD_OPTION` for a bad id, weight, zone or host, an id given twice, or over 65,535
-   *   members; the ring is then unchanged.
+   * Replaces the members of the ring. This takes O(slots) time for each member that joined, left or
+   * changed, plus O(slots) to apply the load bound.
+   *
+   * @example
+   * ring.update([{ id: 'a', zone: 'eu-1' }, { id: 'b', zone: 'eu-2' }])
+   * @throws GyreError `BAD_OPTION` if a member is invalid, an id is duplicated or there are more
+   * than 65,535 members. The ring is then unchanged.
    */
   update(members: Iterable<RingMember>): void {
     const change = this.updating(members)
@@ -109,10 +123,13 @@ export class Ring {
   }
 
   /**
-   * As `update`, but in slices of one or two milliseconds, for large rings in processes that have other
-   * work: call `next` until it is done. Until then `owner`, and `owners` with up to `replicas` members,
-   * answer as before. Finish one change before you start another.
-   * @throws GyreError as `update`, at the first `next`
+   * Performs an `update` in steps of one or two milliseconds, so that a large ring does not block
+   * the event loop. Until the generator finishes, `owner` and `owners` (for up to `replicas`
+   * members) return the previous owners. Finish one update before you start another.
+   *
+   * @example
+   * for (const _step of ring.updating(members)) await scheduler.yield()
+   * @throws GyreError `BAD_OPTION` like `update`, from the first call of `next`
    */
   *updating(members: Iterable<RingMember>): Generator<void, void> {
     const wanted = this.wanted(members)
@@ -138,20 +155,29 @@ export class Ring {
     this.changing = false
   }
 
-  /** The slot of a key: the upper bits of its hash. @throws GyreError `BAD_KEY` */
+  /**
+   * Returns the slot of a key, which is given by the upper bits of the key's hash.
+   * @throws GyreError `BAD_KEY`
+   */
   slotOf(key: RingKey): number {
-    // A shift by 32 is a shift by 0 in JavaScript, so a ring of one slot needs its own answer.
+    // JavaScript treats a shift by 32 as a shift by 0, so a ring with one slot is a special case.
     return this.shift === 32 ? 0 : hashKey(key) >>> this.shift
   }
 
-  /** The first owner of a key; undefined while the ring is empty. @throws GyreError `BAD_KEY` */
+  /**
+   * Returns the primary owner of a key, or undefined if the ring is empty.
+   *
+   * @example
+   * const id = ring.owner('user:42')
+   * @throws GyreError `BAD_KEY`
+   */
   owner(key: RingKey): string | undefined {
     return this.names[this.held[this.slotOf(key) * this.stride]]
   }
 
   /**
-   * The first owner of a slot; undefined while the ring is empty.
-   * @throws GyreError `BAD_KEY` if there is no such slot
+   * Returns the primary owner of a slot, or undefined if the ring is empty.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
    */
   ownerOfSlot(slot: number): string | undefined {
     this.checkSlot(slot)
@@ -159,8 +185,11 @@ export class Ring {
   }
 
   /**
-   * The ids of at most `count` owners of a key: the first owner, then its replicas, best first. Fewer if
-   * the ring has fewer members. Replicas are in other zones if possible, then on other hosts.
+   * Returns the preference list of a key: the primary owner followed by its replicas, up to `count`
+   * members in total. Replicas are placed in other zones if possible, and otherwise on other hosts.
+   *
+   * @example
+   * const [primary, ...replicas] = ring.owners('user:42', 3)
    * @throws GyreError `BAD_KEY`
    */
   owners(key: RingKey, count: number = this.replicas): string[] {
@@ -168,8 +197,8 @@ export class Ring {
   }
 
   /**
-   * As `owners`, for a slot.
-   * @throws GyreError `BAD_KEY` if there is no such slot
+   * Returns the preference list of a slot, like `owners` does for a key.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
    */
   ownersOfSlot(slot: number, count: number = this.replicas): string[] {
     this.checkSlot(slot)
@@ -184,9 +213,10 @@ export class Ring {
   }
 
   /**
-   * The member that takes over a slot whose owner has left the ring: the first replica that this owner
-   * had. `gone` is where the owner was. Undefined while the ring is empty.
-   * @throws GyreError `BAD_KEY` if there is no such slot
+   * Returns the member that takes over a slot after its owner has left the ring, which is that
+   * owner's first replica. `gone` gives the zone and host of the departed owner. Returns undefined
+   * if the ring is empty or is being updated.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
    */
   heirOfSlot(
     slot: number,
@@ -197,7 +227,7 @@ export class Ring {
     return this.names[successorOf(this.ranking, slot, { zone: gone.zone, host: gone.host })]
   }
 
-  /** How many slots each member owns. */
+  /** Returns the number of slots that each member owns. */
   loads(): Map<string, number> {
     const shown = this.names.filter((id) => id !== undefined)
     const loads = new Map(shown.sort().map((id) => [id, 0]))
@@ -208,7 +238,7 @@ export class Ring {
     return loads
   }
 
-  /** A copy of the present owners, for `diff`. */
+  /** Returns a snapshot of the primary owner of every slot, for use with `diff`. */
   assignment(): Assignment {
     const owners = Array.from({ length: this.slots }, (_, slot) => {
       return this.names[this.held[slot * this.stride]]
@@ -217,9 +247,13 @@ export class Ring {
   }
 
   /**
-   * Computes which slots a change would move, and the load afterwards. Does not change the ring.
-   * @throws GyreError `BAD_OPTION` as `update`, and for ids in `remove` or `weights` that are not in the
-   *   ring
+   * Computes which slots a membership change would move and the resulting load, without modifying
+   * the ring.
+   *
+   * @example
+   * const { moves, loads } = ring.plan({ add: [{ id: 'd' }], remove: ['a'] })
+   * @throws GyreError `BAD_OPTION` like `update`, and also if `remove` or `weights` names an id
+   * that is not in the ring
    */
   plan(change: PlannedChange): Plan {
     checkOptionNames(CHANGE_NAMES, change)
@@ -245,7 +279,7 @@ export class Ring {
     return copy
   }
 
-  /** Computes the owners anew, then replaces all of them at once. */
+  /** Recomputes the owners of all slots, and then publishes them atomically. */
   private *assign(): Generator<void, void> {
     const { ranking, slots, stride } = this
     const limits = capacities(ranking.contenders, slots, this.loadBound)
@@ -306,12 +340,14 @@ function withWeight({ id, weight, zone, host }: RingMember, other: number | unde
   return { id, weight: other ?? weight, zone, host }
 }
 
-/** The first owner of each slot at one moment; undefined if the ring was empty. */
+/**
+ * A snapshot of the primary owner of each slot. The entries are undefined if the ring was empty.
+ */
 export interface Assignment {
   readonly owners: readonly (string | undefined)[]
 }
 
-/** A slot that changed hands. */
+/** A slot whose primary owner has changed. */
 export interface Move {
   readonly slot: number
   readonly from: string | undefined
@@ -319,8 +355,13 @@ export interface Move {
 }
 
 /**
- * The exact slots whose first owner differs, in ascending order. Both assignments must have the
- * same number of slots.
+ * Returns the slots whose primary owner differs between two assignments, in ascending order. Both
+ * assignments must have the same number of slots.
+ *
+ * @example
+ * const before = ring.assignment()
+ * ring.update(members)
+ * const moves = diff(before, ring.assignment())
  */
 export function diff(before: Assignment, after: Assignment): Move[] {
   const moves: Move[] = []
@@ -332,8 +373,8 @@ export function diff(before: Assignment, after: Assignment): Move[] {
 }
 
 /**
- * The contenders that hold a slot: its first owner, then replicas by rank. Replicas are taken from zones
- * that do not have the slot yet, then from other hosts, then from anywhere.
+ * Returns the handles of a slot's primary owner and its replicas, in ranking order. Replicas are
+ * chosen from unused zones first, then from unused hosts, and finally from any member.
  */
 function holdersOf(
   ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
@@ -349,8 +390,8 @@ function holdersOf(
 }
 
 /**
- * The contender that takes over a slot after its owner has left the ring: that owner's first replica.
- * `gone` is where the owner was. `NOBODY` if the ring is empty.
+ * Returns the handle of the member that takes over a slot from a departed owner, or `NO_HANDLE` if
+ * the ring is empty. `gone` gives the zone and host of the departed owner.
  */
 function successorOf(
   ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
@@ -387,7 +428,10 @@ function fill(
   return chosen
 }
 
-/** An unknown zone or host counts as different from all others. */
+/**
+ * Whether two zones or hosts differ. An unspecified value is treated as different from every other
+ * value.
+ */
 function differ(one: string | undefined, other: string | undefined): boolean {
   return one === undefined || one !== other
 }

@@ -7,15 +7,16 @@ import {
   firstFreeHandle,
 } from './score.js'
 
-/** 2³²: once around the circle. */
+/** The circumference of the hash circle, 2³². */
 const CIRCLE = 4_294_967_296
 
 /**
- * Consistent hashing with many points on a circle for each contender (Karger et al. 1997; ketama). A
- * slot ranks the contenders by their first point clockwise of where the slot begins.
+ * Ranks the members by consistent hashing with virtual nodes (Karger et al., 1997, as in ketama).
+ * Each member has many points on a circle, and a slot ranks the members by their first point
+ * clockwise from the start of the slot.
  *
- *     a point:  fmix32(fmix32(a ^ fmix32(i ^ s)) + b), unsigned; i = 0 … round(points · weight) − 1
- *     a, b and s as in score.ts
+ *     point i = fmix32(fmix32(a ^ fmix32(i ^ s)) + b), unsigned, for i = 0 … round(points · weight) − 1
+ *     a, b and s are defined in score.ts
  */
 export class VirtualNodeRanking implements WatchedRanking {
   readonly contenders: (Contender | undefined)[] = []
@@ -23,14 +24,17 @@ export class VirtualNodeRanking implements WatchedRanking {
   private readonly slots: number
   private readonly seed: number
   private readonly pointsPerWeight: number
-  /** Points in ascending order, ties by id. `holders[i]` has the point `places[i]`. */
+  /**
+   * All points in ascending order, with ties broken by member id. The point `positions[i]` belongs
+   * to `holders[i]`.
+   */
   private positions: Float64Array = new Float64Array(0)
   private holders: Uint16Array = new Uint16Array(0)
-  /** The points of each contender, ascending. */
+  /** The points of each member in ascending order, indexed by handle. */
   private readonly own: Float64Array[] = []
   private stale = false
 
-  /** `each`: the points of a contender of weight 1. */
+  /** `each` is the number of points of a member with weight 1. */
   constructor({ slots, seed, each }: Record<'slots' | 'seed' | 'each', number>) {
     this.slots = slots
     this.seed = seed
@@ -57,7 +61,7 @@ export class VirtualNodeRanking implements WatchedRanking {
     this.stale = true
   }
 
-  /** Nothing to do slot by slot: the next look-up rebuilds the whole circle. */
+  /** There is no per-slot work, because the next lookup rebuilds the whole circle. */
   enter(): void {}
 
   withdraw(): void {}
@@ -74,12 +78,15 @@ export class VirtualNodeRanking implements WatchedRanking {
     return seen[rank]
   }
 
-  /** Any contender may have a point anywhere. */
+  /**
+   * Always returns true, because a member that joins or leaves can have a point anywhere on the
+   * circle.
+   */
   takeChanged(): boolean {
     return true
   }
 
-  /** How far clockwise of the slot's beginning its nearest point is. */
+  /** Returns the clockwise distance from the start of the slot to the member's nearest point. */
   costOf(handle: Handle, slot: number): number {
     const own = this.own[handle]
     const slotStart = this.slotStart(slot)
@@ -121,7 +128,10 @@ export class VirtualNodeRanking implements WatchedRanking {
   }
 }
 
-/** The index of the first value not below `least`; the length if there is none. */
+/**
+ * Returns the index of the first value that is at least `least`, or the array length if there is
+ * none.
+ */
 function lowerBound(values: Float64Array, least: number): number {
   let [low, high] = [0, values.length]
   while (low < high) {

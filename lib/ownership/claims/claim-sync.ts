@@ -4,38 +4,53 @@ import type { RingMessage } from '../model/messages.js'
 import type { Term } from '../model/term.js'
 import { utf8Length } from '../../base/utf8.js'
 
-/** Mean time between two comparisons of our claims with a random member's, in gossip intervals. */
+/** Mean time between anti-entropy exchanges with a random member, in gossip intervals. */
 const DIGEST_INTERVALS = 50
-/** Time until that comparison after the last news: of many claims some never arrive. */
+/**
+ * Delay of the next anti-entropy exchange after gossip has finished, in gossip intervals. It is
+ * short because gossip is likely to miss a few claims when there are many.
+ */
 const CHECK_INTERVALS = 5
 
-/** Most datagrams with new claims that go to one member in one round. */
+/** Maximum number of datagrams with new claims that are sent to one member per gossip round. */
 const MAX_PAGES_PER_ROUND = 8
 
-/** Most slots whose claims are sent for one digest: more datagrams at once would be lost. */
+/**
+ * Maximum number of slots whose claims are sent in response to one digest. A larger burst of
+ * datagrams would be dropped.
+ */
 const MAX_SLOTS_PER_DIGEST = 8_192
 
 /**
- * Keeps the claims of all members equal. New claims are gossiped in rounds, missed ones are found by
- * comparing hashes, and a newcomer asks until it knows all that an informed member knows.
+ * Replicates the table of ownership claims among the members of a ring. New claims are gossiped,
+ * and missed claims are repaired by comparing hashes (anti-entropy). A new member requests claims
+ * until its table matches that of a member that is already synced.
  */
 export class ClaimSync {
-  /** Whether we know all claims that exist; until then we take no slots. */
+  /** Whether the initial sync of claims is complete. Until then, this member takes no slots. */
   hasSyncedClaims = false
-  /** A hash of the voters, which go with the claims; 0: there are none. */
+  /**
+   * The hash of the voter configuration, which is sent with each digest. It is 0 if the ring has no
+   * voters.
+   */
   votersHash = 0
-  /** Whether our claims may be out of date, until another member has confirmed them. */
+  /**
+   * True from a process stall until another member confirms that the local claims are up to date.
+   */
   private needsConfirmation = false
   private readonly parts: Omit<OwnershipContext, 'runId' | 'held'>
   private readonly gossip: ClaimGossipQueue
-  /** Members that have told us that they are not informed. */
+  /** Members that have reported that they have not completed their initial sync. */
   private readonly unsyncedPeers = new Set<string>()
   private readonly silence = new SilentPeerTracker()
   private requestCount = 0
   private digestAt: number
-  /** When `isFirst` begins to apply: before, a member that knows more may still turn up. */
+  /**
+   * The earliest time at which this member may bootstrap the ring. Before that, a member with
+   * existing claims may still appear.
+   */
   private bootstrapAt: number
-  /** Whether we have not met another member yet. */
+  /** Whether this member has not yet seen any other member. */
   private hasMetNoPeer = true
 
   constructor(parts: Omit<OwnershipContext, 'runId' | 'held'>, { now }: { readonly now: number }) {
@@ -51,12 +66,17 @@ export class ClaimSync {
     return [...participants, ...leaving].filter((id) => id !== this.parts.id)
   }
 
-  /** Whether our claims may be out of date, and there is a member that could tell. */
+  /**
+   * Whether the local claims may be out of date and another member exists that could confirm them.
+   */
   get mayBeStale(): boolean {
     return this.needsConfirmation && this.others.length > 0
   }
 
-  /** Asks others at once whether claims have changed: our process stalled. */
+  /**
+   * Immediately asks several members whether any claims have changed. Call this after the process
+   * has stalled.
+   */
   requestConfirmation(): void {
     this.needsConfirmation = true
     for (const to of this.sample(this.parts.options.fanout)) this.sendDigest(to, true)
@@ -67,19 +87,22 @@ export class ClaimSync {
     this.sendDigest(to, true)
   }
 
-  /** Whether there is something to do in each round. */
+  /** Whether there is work to do in every gossip round. */
   get isBusy(): boolean {
     return (
       !this.hasSyncedClaims || this.mayBeStale || (this.gossip.hasPending && this.others.length > 0)
     )
   }
 
-  /** When to compare next. */
+  /** The time of the next anti-entropy exchange. */
   get dueAt(): number {
     return this.digestAt
   }
 
-  /** Makes a claim of our own, and gossips it. False: a higher one is known of one of the slots. */
+  /**
+   * Records a claim made by this member and gossips it. Returns false if another holder has a
+   * higher claim on any of the slots.
+   */
   claim(slots: readonly number[], holder: string | undefined, term: Term): boolean {
     for (const slot of slots) {
       this.parts.claims.merge(slot, holder, term)
@@ -88,18 +111,18 @@ export class ClaimSync {
     return slots.every((slot) => this.parts.claims.holder(slot) === holder)
   }
 
-  /** Starts to gossip the new claim on a slot. */
+  /** Queues the current claim on a slot for gossip. */
   spread(slot: number): void {
     this.gossip.add(slot, Math.ceil(3 * Math.log(this.others.length + 2)))
   }
 
-  /** Sends a member the claims on some slots, at once. */
+  /** Immediately sends a member the claims on the given slots. */
   sendClaims(to: string, slots: readonly number[]): void {
     const all = pages(this.parts.claims, slots).filter((claims) => claims.length > 0)
     for (const claims of all) this.parts.host.send(to, { kind: 'claims', claims })
   }
 
-  /** Does one gossip round: sends what is due to other members. */
+  /** Runs one gossip round, which sends the pending claims and any digest that is due. */
   round(now: number): void {
     const { others } = this
     if (!this.hasSyncedClaims || this.mayBeStale) this.requestSync(now, others)
@@ -119,34 +142,38 @@ export class ClaimSync {
   }
 
   /**
-   * Compares another member's hashes with ours, and sends what differs. Returns whether that has made us
-   * informed.
+   * Compares a member's digest with the local claims and sends the claims that differ. Returns true
+   * if this completed the initial sync.
    */
   compare(now: number, from: string, message: Extract<RingMessage, { kind: 'digest' }>): boolean {
     const { informed, asks, parts, silent, termSeconds } = message
     if (termSeconds !== undefined) this.parts.clock.observePeerTime(1_000 * termSeconds)
     if (!this.hasSyncedClaims) this.silence.recordDigest(now, from, silent)
     if (parts.length === 1) {
-      // A single hash over all claims: most often it is equal, and nothing is left to do.
+      // The digest is a single hash of all claims. It usually matches, in which case there is
+      // nothing to do.
       if (parts[0] !== this.parts.claims.hash) this.sendDigest(from, true)
       return false
     }
-    // The next digest asks for the rest.
+    // If more slots differ than the limit allows, the next digest repairs the rest.
     const slots = this.parts.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
     if (asks || informed) this.sendClaims(from, slots)
     if (asks) this.sendDigest(from, false)
     if (informed && slots.length === 0) this.needsConfirmation = false
     if (this.hasSyncedClaims) return false
     if (!informed) this.unsyncedPeers.add(from)
-    // Its claims were sent before this digest. If the hashes differ, the next round asks again.
+    // The peer sent its claims before this digest, so matching hashes mean that the sync is
+    // complete. Otherwise the next round retries.
     else if (slots.length === 0 && !asks) this.markSynced()
     return this.hasSyncedClaims || this.tryBootstrap(now)
   }
 
   /**
-   * If no member is informed, the one with the lowest id declares itself informed, so that the ring can
-   * start. It must know this from every other one, since any may own slots; save from those that are younger,
-   * and that most members have not heard from for a while. Returns whether that has made us informed.
+   * Bootstraps a new ring. If no member has synced claims, the member with the lowest id declares
+   * itself synced. Because any member might own slots, every other participant must first report
+   * that it is not synced. The only exception is a participant that did not open the ring earlier
+   * than this member and that a majority has not heard from for a while. Returns true if this
+   * member has just become synced.
    */
   tryBootstrap(now: number): boolean {
     const { id, view } = this.parts
@@ -168,7 +195,9 @@ export class ClaimSync {
     return true
   }
 
-  /** Notes that we are informed, and tells the members that are not. */
+  /**
+   * Marks the initial sync as complete, and notifies the members that are still waiting for theirs.
+   */
   private markSynced(): void {
     this.hasSyncedClaims = true
     for (const other of this.unsyncedPeers) this.sendDigest(other, true)
@@ -177,7 +206,8 @@ export class ClaimSync {
   }
 
   /**
-   * Asks the first of the other participants and a random one by turns; now and then one that others miss.
+   * Requests a digest. The requests alternate between the first other participant and a random one,
+   * and occasionally go to a member that others report as silent.
    */
   private requestSync(now: number, others: readonly string[]): void {
     const turn = this.requestCount++
@@ -216,15 +246,21 @@ export class ClaimSync {
   }
 }
 
-/** How long a member says nothing before it counts as silent, and the most that are named in one message. */
+/**
+ * The time without a digest after which a member is considered silent, and the maximum number of
+ * silent members reported in one message.
+ */
 const SILENT_MS = 10_000
 const MAX_REPORTED = 8
 
-/** Members of the ring that say nothing, though they count as alive: to us, and to others. */
+/**
+ * Tracks participants that are alive according to the failure detector but send no ring messages,
+ * so that they cannot block the ring from bootstrapping.
+ */
 class SilentPeerTracker {
-  /** When each member was heard last, or when we first missed it. */
+  /** The time of each member's last digest, or of the first check if no digest has arrived. */
   private readonly heardAt = new Map<string, number>()
-  /** Members that are silent to each other member. */
+  /** For each peer, the members that it has reported as silent. */
   private readonly reports = new Map<string, readonly string[]>()
 
   recordDigest(now: number, from: string, silent: readonly string[] = []): void {
@@ -232,18 +268,21 @@ class SilentPeerTracker {
     this.reports.set(from, silent)
   }
 
-  /** Members among `others` that are silent to us. */
+  /** Returns the members of `others` from which this member has received nothing for a while. */
   silentAmong(now: number, others: readonly string[]): string[] {
     return others.filter((id) => this.isSilent(now, id)).slice(0, MAX_REPORTED)
   }
 
-  /** A member that is silent to another one, each time the next: we may hear it. */
+  /**
+   * Returns a member that a peer has reported as silent, rotating through them, because this member
+   * may be able to reach it.
+   */
   nextReported(turn: number, others: readonly string[]): string | undefined {
     const all = [...this.reports.values()].flat().filter((id) => others.includes(id))
     return all[(turn >> 2) % all.length]
   }
 
-  /** Whether a member is silent to us, and to most participants. */
+  /** Whether this member and a majority of the participants all consider the member `id` silent. */
   isAgreed(now: number, id: string, participants: readonly string[]): boolean {
     if (!this.isSilent(now, id)) return false
     const agreeing = participants.filter((one) => this.reports.get(one)?.includes(id))
@@ -261,30 +300,37 @@ class SilentPeerTracker {
   }
 }
 
-/** Most bytes of claims in one datagram, approximately. */
+/** Approximate maximum size of the claims in one datagram. */
 const MAX_CLAIMS_BYTES = 1_050
-/** Bytes of a claim without its holder's id and its slots; and the most bytes of one slot. */
+/**
+ * The encoded size of a claim without its holder id and slots, and the maximum encoded size of one
+ * slot number.
+ */
 const CLAIM_BYTES = 24
 const SLOT_BYTES = 3
 
-/** Most slots that fit into one datagram. */
+/** Maximum number of slots that fit into one datagram. */
 const MAX_SLOTS_PER_DATAGRAM = Math.floor((MAX_CLAIMS_BYTES - CLAIM_BYTES) / SLOT_BYTES)
 
-/** Most times that a claim is sent. */
+/** Maximum number of times that a claim is gossiped. */
 const MAX_SENDS = 63
 
-/** Claims that are being spread, each with its remaining sends; what is sent is the table's current claim. */
+/**
+ * The queue of slots whose claims still have to be gossiped, least sent first. Only slot numbers
+ * are queued, so the latest claim in the table is always the one that is sent.
+ */
 export class ClaimGossipQueue {
   private readonly claims: ClaimTable
-  /** Remaining sends, by slot. */
+  /** The number of remaining transmissions for each slot. */
   private readonly left: Uint8Array
   /**
-   * The slots with the same number of remaining sends form a circle, in the order in which they came: each
-   * place has the one after it and the one before it. Place `slots + sends` is where a circle begins.
+   * Slots with the same number of remaining transmissions form a circular doubly linked list in
+   * insertion order. These arrays hold the links, and the index `slots + sends` is the sentinel of
+   * the list for `sends` transmissions.
    */
   private readonly after: Int32Array
   private readonly before: Int32Array
-  /** Slots that have sends left. */
+  /** Number of slots that have transmissions remaining. */
   private count = 0
 
   constructor({ claims }: { readonly claims: ClaimTable }) {
@@ -298,19 +344,22 @@ export class ClaimGossipQueue {
     return this.count > 0
   }
 
-  /** How many datagrams can be picked before a claim comes a second time; at least 1. */
+  /**
+   * The number of datagrams that can be filled before a claim would be repeated. It is at least 1.
+   */
   get pageCount(): number {
     return Math.max(1, Math.floor(this.count / MAX_SLOTS_PER_DATAGRAM))
   }
 
-  /** The claim on a slot is to be sent this many times. */
+  /** Sets how many more times the claim on a slot is sent. */
   add(slot: number, sends: number): void {
     const { after, before, left } = this
     after[before[slot]] = after[slot]
     before[after[slot]] = before[slot]
     this.count += Math.sign(sends) - Math.sign(left[slot])
     left[slot] = Math.min(sends, MAX_SENDS)
-    // Those without sends left have a circle, too, which is never read.
+    // Slots without remaining transmissions also go into a list, which is never read. This avoids a
+    // special case.
     const begin = this.claims.slots + left[slot]
     after[slot] = begin
     before[slot] = before[begin]
@@ -318,7 +367,7 @@ export class ClaimGossipQueue {
     before[begin] = slot
   }
 
-  /** Picks claims for one datagram, those with the most sends left first, and counts each as sent. */
+  /** Picks the claims for one datagram, least sent first, and counts one transmission for each. */
   pick(): Claim[] {
     const [claims] = pages(this.claims, this.leastSent())
     for (const { slots } of claims) {
@@ -327,7 +376,9 @@ export class ClaimGossipQueue {
     return claims
   }
 
-  /** The slots with the most sends left, as many as a datagram can hold. */
+  /**
+   * Returns the slots with the most remaining transmissions, up to the capacity of one datagram.
+   */
   private leastSent(): number[] {
     const slots: number[] = []
     for (let begin = this.claims.slots + MAX_SENDS; begin > this.claims.slots; begin--) {
@@ -340,7 +391,10 @@ export class ClaimGossipQueue {
   }
 }
 
-/** The claims on these slots, split into datagrams; a single empty one if there are none. */
+/**
+ * Splits the claims on the given slots into datagram-sized pages. Returns one empty page if there
+ * are no claims.
+ */
 export function pages(claims: ClaimTable, slots: readonly number[]): Claim[][] {
   const all: Claim[][] = [[]]
   let room = MAX_CLAIMS_BYTES

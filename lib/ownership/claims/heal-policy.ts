@@ -2,34 +2,45 @@ import type { Term } from '../model/term.js'
 import type { Conflict, HeldSlot, OwnershipContext } from '../model/host.js'
 
 /**
- * How long a slot is not defended again, in ms: two members that both defend it must come to an end. Then
- * the higher term holds.
+ * Minimum time between two defences of the same slot. Without it, two owners would outbid each
+ * other forever. During the cooldown, the higher term wins.
  */
 const DEFEND_COOLDOWN_MS = 5_000
 
-/** Upper bound for claims on their way from members that we have just met. */
+/**
+ * How long after first contact this member still counts as a newcomer, which allows time for its
+ * peers' claims to arrive.
+ */
 const NEWCOMER_MS = 3_000
 
-/** Upper bound for claims on their way once we see most of the ring again. */
+/**
+ * How long a member remembers that it was in a minority after the partition heals, which allows
+ * time for the majority's claims to arrive.
+ */
 const MINORITY_MEMORY_MS = 10_000
 
 /**
- * In mode `available` each side of a partition has an owner for each slot. When it heals, the one that
- * took its slots later has the higher terms, and that is often a member that was cut off alone. So an
- * owner that has seen most of the ring all the time answers a higher claim with one that is higher still,
- * once, and goes on without a break; one that was in the minority meanwhile does not.
+ * Decides which owner keeps a slot when a partition heals in `available` mode, where each side has
+ * its own owner. The side that took the slot later has the higher term, but that side is often a
+ * single isolated member. An owner that stayed in the majority therefore defends its slot: it
+ * responds to a higher claim with an even higher one, and continues without interruption. An owner
+ * that was in the minority does not.
  *
- * Nor does a member that has begun the ring by itself, and then meets one that had it before: mostly it has
- * started again without seeds, and the other one has the state of the slots in memory.
+ * A member that bootstrapped the ring alone also yields to a member that opened the ring earlier.
+ * In that case it has usually restarted without seeds, and the other member has the slots' state in
+ * memory.
  */
 export class PartitionHealPolicy {
   /**
-   * Slots that we have owned while we saw less than half of the ring; forgotten some time after we see more
-   * again.
+   * Slots that this member owned while it could see less than half of the ring. The set is cleared
+   * some time after the partition heals.
    */
   private readonly minoritySlots = new Set<number>()
   private minorityUntil = -Infinity
-  /** Until when we are new to the others: from our start on, and some time after we have met the first. */
+  /**
+   * The time until which this member counts as a newcomer. It is Infinity until the first peer is
+   * seen.
+   */
   private newUntil = Infinity
   private readonly defendedAt = new Map<number, number>()
 
@@ -39,18 +50,18 @@ export class PartitionHealPolicy {
     this.parts = parts
   }
 
-  /** Notes that we see less than half of the ring, and own these slots. */
+  /** Records that this member owns the given slots while it sees less than half of the ring. */
   enterMinority(slots: Iterable<number>): void {
     for (const slot of slots) this.minoritySlots.add(slot)
     this.minorityUntil = Infinity
   }
 
-  /** Notes that we see at least half of the ring. */
+  /** Records that this member sees at least half of the ring. */
   leaveMinority(now: number): void {
     if (this.minorityUntil === Infinity) this.minorityUntil = now + MINORITY_MEMORY_MS
   }
 
-  /** Notes that we know other members. */
+  /** Records that this member has seen at least one peer. */
   recordPeerContact(now: number): void {
     if (this.newUntil === Infinity) this.newUntil = now + NEWCOMER_MS
   }
@@ -63,7 +74,7 @@ export class PartitionHealPolicy {
     return now < this.newUntil
   }
 
-  /** A slot is no longer ours. */
+  /** Forgets a slot that this member no longer owns. */
   forget(slot: number): void {
     this.minoritySlots.delete(slot)
   }
@@ -84,10 +95,12 @@ export class PartitionHealPolicy {
   }
 }
 
-/** How long a slot counts as contested after two claims on it have met, in gossip intervals. */
+/**
+ * How long a slot is reported as contested after conflicting claims are seen, in gossip intervals.
+ */
 const CONTESTED_INTERVALS = 25
 
-/** Slots on which two claims have met recently. */
+/** Tracks the slots for which two members have recently made conflicting claims. */
 export class RecentConflicts {
   private readonly until = new Map<number, number>()
   private readonly parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>
@@ -96,7 +109,7 @@ export class RecentConflicts {
     this.parts = parts
   }
 
-  /** False if no slot is contested; a look-up then need not read the clock. */
+  /** Whether any slot may be contested. If none is, a lookup can skip reading the clock. */
   get hasAny(): boolean {
     return this.until.size > 0
   }
@@ -110,8 +123,8 @@ export class RecentConflicts {
   }
 
   /**
-   * Notes another member's claim on slots that we own. A conflict that we won is reported once while the slot
-   * counts as contested; one that we lost, always.
+   * Records another member's claim on slots that this member owns. A lost conflict is always
+   * reported, whereas a won conflict is reported only if the slot is not already contested.
    */
   record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
     const { held, work, options } = this.parts

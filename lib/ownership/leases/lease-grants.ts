@@ -7,30 +7,34 @@ import type { OwnershipContext } from '../model/host.js'
 interface LeaseGrant {
   holder: RunId
   term: Term
-  /** When the promise ends, by our clock. */
+  /** The time at which the grant expires, by the voter's clock. */
   until: number
 }
 
-/** Stands for a slot that we have promised to no member. */
+/** The placeholder for a slot that has never been granted. */
 const NO_GRANT: LeaseGrant = { holder: '', term: NO_TERM, until: -Infinity }
 
-/** The parts of an `ask` that decide a voter's answer. */
+/** The fields of an `ask` message that determine the voter's response. */
 export type LeaseRequest = Pick<Extract<RingMessage, { kind: 'ask' }>, 'wants' | 'asker' | 'giver'>
 
 interface GrantsOptions {
   readonly slots: number
   readonly takeAfterMs: number
-  /** When we begin to promise slots: we may have made promises before a restart. */
+  /**
+   * The time before which no lease is granted, because leases granted before a restart may still be
+   * valid.
+   */
   readonly opensAt: number
 }
 
 /**
- * The promises of one voter: each slot to at most one member, for `takeAfterMs` after that member's last
- * request. The member itself stops earlier: `stopAfterMs` after it sent the request. Any two majorities
- * share a voter, so it has stopped before another member can win one.
+ * Records the leases that one voter has granted. Each slot is granted to at most one member, for
+ * `takeAfterMs` after that member's last request. The holder stops earlier, `stopAfterMs` after it
+ * sent the request. Any two quorums share a voter, so the holder has always stopped before another
+ * member can win a quorum.
  *
  *     holder:  ask ──────────────── stopAfterMs ─┤ stops
- *     voter:       └─► promise ──────────────────── takeAfterMs ──┤ free
+ *     voter:       └─► grant ────────────────────── takeAfterMs ──┤ free
  */
 export class LeaseGrantTable {
   private readonly grants: (LeaseGrant | undefined)[]
@@ -42,8 +46,9 @@ export class LeaseGrantTable {
   }
 
   /**
-   * Promises the asker all slots that are free for it. Returns them, and the highest term promised on
-   * the other slots. `floor`: terms that voters before us may have promised; others must be higher.
+   * Grants every requested slot that is available to the requester. Returns the granted slots, and
+   * the highest term recorded for the denied slots. A new lease needs a term above `floor`, which
+   * bounds the terms that earlier voters may have granted.
    */
   answer(
     now: number,
@@ -67,20 +72,21 @@ export class LeaseGrantTable {
   }
 
   /**
-   * Forgets who holds the slots: we become a voter again, and others may have promised them meanwhile. The
-   * terms still count.
+   * Forgets the holder of every slot but keeps the terms. Call this when the member becomes a voter
+   * again, because other voters may have granted the slots in the meantime.
    */
   forgetHolders(): void {
     for (const grant of this.grants) if (grant !== undefined) grant.holder = ''
   }
 
-  /** Whether a promise gives way to another member. */
+  /** Whether an existing grant may be replaced by a grant to the requester. */
   private canReplace(
     grant: LeaseGrant,
     now: number,
     { term, giver, floor }: { readonly term: Term; readonly giver: RunId; readonly floor: Term },
   ): boolean {
-    // Who hands a slot off has told us the term of the next owner already: see `Leases.pledge`.
+    // In a handoff, the previous owner has already registered the next owner's term (see
+    // `LeaseManager.pledge`), so an equal term is enough.
     if (grant.holder !== '' && grant.holder === giver) return term >= grant.term
     return term > grant.term && term > floor && grant.until <= now
   }
@@ -91,8 +97,9 @@ function highestOf(...terms: readonly Term[]): Term {
 }
 
 /**
- * Whether the same run asks again under the same term. Under another term it is a new request: the run
- * may have handed the slot off meanwhile, to a member that relies on this promise.
+ * Whether the request comes from the same process under the same term. A different term makes it a
+ * new request, because the process may have handed off the slot to a member that relies on the
+ * existing grant.
  */
 function isRenewal(grant: LeaseGrant, asker: RunId, term: Term): boolean {
   return grant.holder === asker && grant.term === term
@@ -102,11 +109,14 @@ interface LeaseVoterParts extends Pick<OwnershipContext, 'claims' | 'clock' | 'h
   readonly voterConfig: VoterConfig
 }
 
-/** Grants other members leases on slots, as a voter in mode `majority`. */
+/** Responds to lease requests on behalf of a voter in `majority` mode. */
 export class LeaseVoter {
   private readonly grants: LeaseGrantTable
   private readonly parts: LeaseVoterParts
-  /** See `VoterConfig.entries`. */
+  /**
+   * The last seen value of `VoterConfig.entries`, which changes whenever this member becomes a
+   * voter again.
+   */
   private entries = 0
 
   constructor(parts: LeaseVoterParts, { now }: { readonly now: number }) {
@@ -116,7 +126,10 @@ export class LeaseVoter {
     this.grants = new LeaseGrantTable({ slots: parts.claims.slots, takeAfterMs, opensAt })
   }
 
-  /** Answers a request for leases. A member that knows other voters than we do is told first. */
+  /**
+   * Responds to a lease request. If the requester has a different voter configuration, it is sent
+   * this member's configuration instead.
+   */
   answer(now: number, from: string, ask: Ask): void {
     const { voterConfig, clock, host } = this.parts
     if (ask.voters !== voterConfig.hash) return voterConfig.sendVoters(from, true)

@@ -3,26 +3,32 @@ import type { RunId, Want } from '../model/messages.js'
 import type { OwnershipOptions } from '../model/voters.js'
 import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 
-/** A slot that we want or have, and the voters that have granted it. */
+/** The state of the lease on a slot that this member holds or is requesting. */
 interface LeaseState {
   readonly term: Term
-  /** The `giver` of `ask`: the run that handed it off to us, our own, or empty. */
+  /**
+   * The value for the `giver` field of `ask`: the process that handed off the slot, this process,
+   * or an empty string.
+   */
   readonly giver: RunId
-  /** The voters that have granted it, each with the time at which we sent the request. */
+  /**
+   * The voters that have granted the lease, each with the time at which the granted request was
+   * sent.
+   */
   readonly grants: Map<string, number>
-  /** The voters that have refused it under this term, and not granted it since. */
+  /** The voters that have denied the lease under this term and have not granted it since. */
   readonly refusals: Set<string>
   /**
-   * Voters that want a higher term, and whether one has said so twice: the others have had time to
-   * answer.
+   * The voters that require a higher term. `isOutbidAgain` is set when one of them repeats that, by
+   * which time the other voters have had a chance to respond.
    */
   readonly outbidBy: Set<string>
   isOutbidAgain: boolean
-  /** Until when it is ours. */
+  /** The time at which the lease expires. */
   until: number
 }
 
-/** An `ask` that is to be sent. */
+/** A lease request that is ready to be sent to a voter. */
 export interface OutgoingAsk {
   readonly voter: string
   readonly round: number
@@ -30,28 +36,32 @@ export interface OutgoingAsk {
   readonly giver: RunId
 }
 
-/** An `ask` whose answer has not come yet. */
+/** A lease request that is waiting for its response. */
 interface PendingAsk {
   readonly sentAt: number
   readonly voter: string
   readonly wants: readonly Want[]
 }
 
-/** Most bytes of wants in one `ask`, so that it fits into a datagram; bytes of a term, and of a slot. */
+/**
+ * The maximum size of the slot lists in one `ask`, so that it fits into a datagram, followed by the
+ * encoded sizes of a term and a slot number.
+ */
 const MAX_WANTS_BYTES = 750
 const TERM_BYTES = 16
 const SLOT_BYTES = 3
-/** Most requests remembered; answers to older ones are ignored. */
+/** Maximum number of pending requests to remember. Responses to older requests are ignored. */
 const MAX_PENDING_ASKS = 4_096
 
 interface QuorumParts {
-  /** The lists of voters of a slot; a lease needs a majority of each. */
+  /** Returns the voter lists of a slot. A lease needs a majority of each list. */
   readonly votersOf: (slot: number) => readonly (readonly string[])[]
 }
 
 /**
- * Our leases on slots, each granted by a majority of its voters. A lease counts from when we sent the
- * request, by our own clock, so a slow answer makes it shorter and never longer.
+ * Counts the voters' grants for this member's leases. A lease is valid once a majority of the
+ * slot's voters has granted it. Its duration is measured on the local clock from when the request
+ * was sent, so a slow response can only shorten the lease.
  */
 export class LeaseQuorum {
   private readonly parts: QuorumParts
@@ -66,14 +76,15 @@ export class LeaseQuorum {
   }
 
   /**
-   * Starts to ask for a slot under this term. `until`: when the lease that came with a hand-off ends.
+   * Starts requesting a lease on a slot under the given term. `until` is the expiry of a lease
+   * inherited through a handoff.
    */
   want(slot: number, term: Term, giver: RunId = '', until: number = -Infinity): void {
     const answers = { grants: new Map(), refusals: new Set<string>(), outbidBy: new Set<string>() }
     this.claimed.set(slot, { term, giver, until, ...answers, isOutbidAgain: false })
   }
 
-  /** Stops asking for a slot: it is not ours. */
+  /** Stops requesting a lease on a slot. */
   drop(slot: number): void {
     this.claimed.delete(slot)
   }
@@ -86,25 +97,35 @@ export class LeaseQuorum {
     return this.claimed.get(slot)?.term ?? NO_TERM
   }
 
-  /** The process that is named as the giver in the requests for a slot, or an empty string. */
+  /**
+   * Returns the process that lease requests name as the slot's previous owner, or an empty string
+   * if there is none.
+   */
   giver(slot: number): RunId {
     return (this.claimed.get(slot) as LeaseState).giver
   }
 
-  /** Until when a slot is ours, by our clock; −Infinity: it is not. */
+  /**
+   * Returns the expiry of the lease on a slot by the local clock, or -Infinity if there is no
+   * lease.
+   */
   until(slot: number): number {
     return this.claimed.get(slot)?.until ?? -Infinity
   }
 
-  /** Whether a majority of its voters has granted us a slot, under its present term. */
+  /**
+   * Whether a majority of the slot's voters has granted an unexpired lease under the currently
+   * requested term.
+   */
   isGranted(now: number, slot: number): boolean {
     const claimed = this.claimed.get(slot)
     return claimed !== undefined && this.grantedUntil(slot, claimed.grants) > now
   }
 
   /**
-   * The requests to send now, for all slots that we own or want. Renewals go by themselves: a voter writes
-   * before it grants a new term, and its disk may be slow.
+   * Builds the lease requests for all slots that this member owns or wants. Renewals are sent
+   * separately from new requests, because a voter persists a new term before granting it and a slow
+   * disk must not delay renewals.
    */
   buildRequests(now: number): OutgoingAsk[] {
     const batches = new Map<string, { voter: string; giver: RunId; slots: number[] }>()
@@ -124,7 +145,7 @@ export class LeaseQuorum {
         requests.push({ voter, giver, round, wants })
       }
     }
-    // The oldest are forgotten first: a map is walked in the order of insertion.
+    // Evict the oldest requests first. A map iterates in insertion order.
     for (const round of this.rounds.keys()) {
       if (this.rounds.size <= MAX_PENDING_ASKS) break
       this.rounds.delete(round)
@@ -150,7 +171,10 @@ export class LeaseQuorum {
     return all
   }
 
-  /** Notes the slots that a voter has granted. Returns those for which we have a majority now. */
+  /**
+   * Records the slots that a voter has granted. Returns those of them for which this member now has
+   * a valid lease.
+   */
   granted(now: number, voter: string, round: number, slots: readonly number[]): number[] {
     const asked = this.rounds.get(round)
     if (asked === undefined || asked.voter !== voter) return []
@@ -162,7 +186,8 @@ export class LeaseQuorum {
     )
     return slots.filter((slot) => {
       const claimed = this.claimed.get(slot)
-      // What was granted under an earlier term says nothing about the present one.
+      // Ignore a grant for an earlier term, because it does not apply to the term that is now
+      // requested.
       const isAsked = claimed?.term === terms.get(slot)
       if (!claimed || !isAsked || !this.parts.votersOf(slot).flat().includes(voter)) return false
       claimed.grants.set(voter, Math.max(asked.sentAt, claimed.grants.get(voter) ?? -Infinity))
@@ -185,7 +210,10 @@ export class LeaseQuorum {
     }
   }
 
-  /** Notes that a voter which has refused slots has promised them under terms up to `seen`. */
+  /**
+   * Records that a voter has denied slots because it has already granted them under terms up to
+   * `seen`.
+   */
   outbid(voter: string, seen: Term): void {
     for (const claimed of this.claimed.values()) {
       if (claimed.term > seen || !claimed.refusals.has(voter)) continue
@@ -194,7 +222,9 @@ export class LeaseQuorum {
     }
   }
 
-  /** Whether to ask for a slot under a higher term, rather than wait for the other voters. */
+  /**
+   * Whether to request the slot under a higher term instead of waiting for the remaining voters.
+   */
   needsHigherTerm(slot: number): boolean {
     const claimed = this.claimed.get(slot)
     return (
@@ -202,7 +232,9 @@ export class LeaseQuorum {
     )
   }
 
-  /** Whether enough voters have refused us a slot that the others are no majority. */
+  /**
+   * Whether so many voters have denied the slot that the remaining voters cannot form a majority.
+   */
   isRefused(slot: number): boolean {
     return this.blocksQuorum(slot, this.claimed.get(slot)?.refusals)
   }
@@ -215,7 +247,7 @@ export class LeaseQuorum {
     })
   }
 
-  /** Drops the grants of the voters before; leases last as long as they would have. */
+  /** Discards the responses of the previous voters. Existing leases keep their expiry times. */
   votersChanged(): void {
     for (const { grants, refusals, outbidBy } of this.claimed.values()) {
       grants.clear()
@@ -225,14 +257,14 @@ export class LeaseQuorum {
     this.rounds.clear()
   }
 
-  /** The slots that we ask for under `term` or a lower one. */
+  /** Returns the slots that are being requested under `term` or a lower term. */
   wantedUpTo(term: Term): number[] {
     return [...this.claimed].filter(([, claimed]) => claimed.term <= term).map(([slot]) => slot)
   }
 
   /**
-   * Returns when a lease ends: `stopAfterMs` after the oldest request that a majority needs, where the latest
-   * one of each voter counts; −Infinity: there is no majority.
+   * Computes the expiry of a lease: `stopAfterMs` after the latest time for which a majority of
+   * voters has granted a request. Returns -Infinity if there is no majority.
    */
   private grantedUntil(slot: number, grants: Map<string, number>): number {
     let until = Infinity

@@ -6,29 +6,35 @@ import { LeaseQuorum } from './lease-quorum.js'
 import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 
 /**
- * Whether voters have granted us a slot under a certain term. `asked`: not yet; `none`: we no longer ask for
- * it under this term.
+ * The state of a lease request for a particular term. `asked` means that the request is pending,
+ * and `none` means that the slot is not being requested under that term.
  */
 export type GrantState = 'granted' | 'asked' | 'none'
 
-/** Requests to voters within `stopAfterMs`: a lease survives three lost ones in a row. */
+/**
+ * Number of renewal requests per `stopAfterMs`. A lease survives the loss of three consecutive
+ * requests.
+ */
 const RENEWALS_PER_LEASE = 5
 
 interface LeaseParts extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
   readonly options: Pick<OwnershipOptions, 'stopAfterMs'>
-  /** Undefined: a store decides, in mode `lease`. */
+  /**
+   * The voter configuration, or undefined in `lease` mode, where an external store grants the
+   * leases.
+   */
   readonly voterConfig: VoterConfig | undefined
 }
 
-/** Our leases as an owner, which end unless voters renew them. */
+/** Requests and renews the leases on this member's slots, from the voters or from a lease store. */
 export class LeaseManager {
   private readonly quorum: LeaseQuorum
   private readonly parts: LeaseParts
-  /** Slots that this member owns, and that get a higher term as soon as voters grant it. */
+  /** Owned slots that switch to a higher term as soon as the voters grant that term. */
   private readonly pendingRaises = new Map<number, Term>()
-  /** The highest term for which a voter has refused us. */
+  /** The highest term that a voter has reported when denying a request. */
   private highestRefusal: Term = NO_TERM
-  /** When we ask next. */
+  /** The time of the next round of lease requests. */
   private askAt = -Infinity
 
   constructor(parts: LeaseParts) {
@@ -41,23 +47,29 @@ export class LeaseManager {
     this.quorum = new LeaseQuorum({ votersOf }, options)
   }
 
-  /** Whether there is anything to ask for. */
+  /** Whether there are any leases to request or renew. */
   get isBusy(): boolean {
     return this.quorum.size > 0
   }
 
-  /** Until when a slot is ours, by our clock; −Infinity: it is not. */
+  /**
+   * Returns the expiry of the lease on a slot by the local clock, or -Infinity if there is no
+   * lease.
+   */
   until(slot: number): number {
     return this.quorum.until(slot)
   }
 
-  /** Stops asking for a slot. */
+  /** Stops requesting and renewing the lease on a slot. */
   drop(slot: number): void {
     this.quorum.drop(slot)
     this.pendingRaises.delete(slot)
   }
 
-  /** Starts to ask voters for slots that we do not yet ask for under a term higher than `above`. */
+  /**
+   * Starts requesting leases under a new term, except for slots that are already being requested
+   * under a term higher than `above`.
+   */
   want(slots: readonly number[], above: (slot: number) => Term, giver: RunId = ''): void {
     const fresh = slots.filter((slot) => this.quorum.term(slot) <= above(slot))
     if (fresh.length === 0) return
@@ -66,7 +78,10 @@ export class LeaseManager {
     this.askAt = -Infinity
   }
 
-  /** Takes over slots of a hand-off. The sender's lease lasts until `until`; we ask voters for our own. */
+  /**
+   * Adopts the sender's lease on slots received in a handoff, which lasts until `until`, and starts
+   * requesting a new lease.
+   */
   inherit(slots: readonly number[], term: Term, giver: RunId, until: number): void {
     for (const slot of slots) this.quorum.want(slot, term, giver, until)
     this.askAt = -Infinity
@@ -79,8 +94,9 @@ export class LeaseManager {
   }
 
   /**
-   * Goes on asking for a slot whose lease has ended, and returns the term: the latest one that voters have
-   * granted us. They may not know a later one, under which the slot was to go or to rise.
+   * Keeps requesting a slot whose lease has expired, and returns the term of the request. That is
+   * the latest term that the voters have granted, because they may never have received a later term
+   * pledged for a handoff or a raise.
    */
   reacquire(slot: number): Term {
     const { held, runId } = this.parts
@@ -92,8 +108,9 @@ export class LeaseManager {
   }
 
   /**
-   * Tells voters the term under which we are about to hand slots off. So who wins a slot later, even if we
-   * and the next owner are cut off by then, has a higher one.
+   * Registers with the voters the term under which the slots are about to be handed off. Any later
+   * owner then gets a higher term, even if both this member and the next owner are unreachable by
+   * that time.
    */
   pledge(slots: readonly number[], term: Term): void {
     for (const slot of slots) {
@@ -104,8 +121,8 @@ export class LeaseManager {
   }
 
   /**
-   * Asks voters for a term above this one for slots that we own, unless we already do. They stay ours
-   * meanwhile.
+   * Requests a term higher than `above` for owned slots, unless such a request is already pending.
+   * This member remains the owner meanwhile.
    */
   requestHigherTerm(ours: readonly number[], above: Term): void {
     const slots = ours.filter((slot) => this.quorum.term(slot) <= above)
@@ -115,24 +132,30 @@ export class LeaseManager {
     this.raiseTo(slots, term)
   }
 
-  /** Keeps slots that were pledged under this term: they get it as soon as voters grant it. */
+  /**
+   * Arranges for slots that were pledged under `term`, but stay with this member, to switch to that
+   * term once the voters grant it.
+   */
   raiseTo(slots: readonly number[], term: Term): void {
     for (const slot of slots)
       if (this.quorum.term(slot) === term) this.pendingRaises.set(slot, term)
   }
 
-  /** Whether voters have granted us a slot under `term`. */
+  /** Returns the state of the request for a slot under `term`. */
   grantOf(now: number, slot: number, term: Term): GrantState {
     if (this.quorum.term(slot) !== term) return 'none'
     return this.quorum.isGranted(now, slot) ? 'granted' : 'asked'
   }
 
-  /** The slots of `ours` whose lease has ended. */
+  /** Returns the slots among `ours` whose lease has expired. */
   lapsed(now: number, ours: Iterable<number>): number[] {
     return [...ours].filter((slot) => this.quorum.until(slot) <= now)
   }
 
-  /** The requests to send now, each with its voter; none if the last ones are too recent. */
+  /**
+   * Yields the lease requests that are due, each with its voter. Yields nothing if the previous
+   * round was too recent.
+   */
   *dueRequests(now: number): Generator<{ readonly voter: string; readonly ask: Ask }> {
     if (now < this.askAt) return
     this.askAt = now + this.parts.options.stopAfterMs / RENEWALS_PER_LEASE
@@ -142,16 +165,20 @@ export class LeaseManager {
     }
   }
 
-  /** Asks the new voters. What we own stays ours until its old lease ends. */
+  /**
+   * Schedules immediate requests to the new voters. Owned slots remain owned until their existing
+   * leases expire.
+   */
   votersChanged(): void {
     this.quorum.votersChanged()
     this.askAt = -Infinity
   }
 
   /**
-   * Asks for higher terms where voters want them: those that are new, or have started again, grant only terms
-   * above all that they may have missed. So we ask as soon as too few of the others are left, or our lease is
-   * half over. What we own stays ours meanwhile.
+   * Requests higher terms for owned slots that the voters deny. A new or restarted voter grants
+   * only terms above any that it may have missed. The term is raised once the remaining voters
+   * cannot form a majority, or once half of the lease has elapsed. This member remains the owner
+   * meanwhile.
    */
   raiseRefusedTerms(now: number): void {
     if (this.highestRefusal === NO_TERM) return
@@ -167,7 +194,9 @@ export class LeaseManager {
     this.requestHigherTerm(slots, this.highestRefusal)
   }
 
-  /** Slots that this member owns for which voters have granted a higher term, by that term. */
+  /**
+   * Removes and returns the owned slots whose higher term has been granted, grouped by that term.
+   */
   takeGrantedRaises(now: number): Map<Term, number[]> {
     const slots = [...this.pendingRaises.keys()].filter((slot) => {
       const term = this.pendingRaises.get(slot) as Term
@@ -177,7 +206,10 @@ export class LeaseManager {
     return groupByTerm(slots, (slot) => this.quorum.term(slot))
   }
 
-  /** Handles a voter's answer. Returns, by term, the slots that we have won but do not own yet. */
+  /**
+   * Handles a voter's response. Returns the slots that have a lease but are not owned yet, grouped
+   * by term.
+   */
   granted(now: number, from: string, { round, slots, seen }: Grant): Map<Term, number[]> {
     this.parts.clock.observe(seen)
     if (seen > this.highestRefusal) this.highestRefusal = seen
@@ -187,9 +219,10 @@ export class LeaseManager {
   }
 
   /**
-   * Asks again, under a higher term: a voter has promised slots to others under terms up to `seen`. But not
-   * while the other voters may be enough: those that have granted the lower term refuse any other until their
-   * promise has ended. Returns the slots for which it asks.
+   * Retries under a higher term after a voter has reported granting slots to other members under
+   * terms up to `seen`. It does not retry while the remaining voters could still form a majority,
+   * because voters that granted the lower term would deny a new term until their grant expired.
+   * Returns the slots that are retried.
    */
   outbid(voter: string, seen: Term): readonly number[] {
     if (seen === NO_TERM) return []

@@ -2,32 +2,41 @@ import { assert } from '../../base/error.js'
 import { fmix32 } from '../../base/hash.js'
 import { NO_TERM, type Term } from './term.js'
 
-/** A member's claim to own some slots, and its term; holder undefined: no member owns them any more. */
+/**
+ * A statement that a member owns some slots under a term. An undefined holder means that the slots
+ * have been released.
+ */
 export interface Claim {
   readonly holder: string | undefined
   readonly term: Term
   readonly slots: readonly number[]
 }
 
-/** The slots are divided into this many parts, which members compare by their hashes. */
+/**
+ * Number of slot ranges in a digest. Members compare one hash per range to find the claims that
+ * differ.
+ */
 export const DIGEST_PARTS = 64
 
-/** Most holders kept at a time. When they are used up, those without slots are dropped. */
+/**
+ * Maximum number of distinct holder ids. When the limit is reached, ids that hold no slots are
+ * removed.
+ */
 const MAX_HOLDERS = 0xffff
 
 /**
- * The highest claim known for each slot. Of two claims the one with the higher term wins, in whatever
- * order they arrive, so all members end up with the same table.
+ * Stores the highest known ownership claim for each slot. The claim with the higher term wins
+ * regardless of arrival order, so the tables of all members converge.
  */
 export class ClaimTable {
   readonly slots: number
   private readonly terms: BigInt64Array
   private readonly holders: Uint16Array
-  /** Holders' ids by index; index 0 stands for no holder. */
+  /** The holder ids by index. Index 0 means that the slot has no holder. */
   private readonly ids: (string | undefined)[] = [undefined]
   private readonly indexes = new Map<string, number>()
   private readonly hashes = new Int32Array(DIGEST_PARTS)
-  /** How many claims have been merged: tells whether a cached answer still holds. */
+  /** The number of claims merged so far. Callers use it to detect that a cached result is stale. */
   changes = 0
 
   constructor(slots: number) {
@@ -36,7 +45,7 @@ export class ClaimTable {
     this.holders = new Uint16Array(slots)
   }
 
-  /** The term of a slot's claim; `NO_TERM` if we know of none. */
+  /** Returns the term of the claim on a slot, or `NO_TERM` if no claim is known. */
   term(slot: number): Term {
     return this.terms[slot]
   }
@@ -46,21 +55,25 @@ export class ClaimTable {
   }
 
   /**
-   * Whether a claim may be taken up: it is higher than the one that is known, or that one. Another member
-   * under the same term would mean that the slot went elsewhere.
+   * Whether `holder` may own a slot under `term`. That requires a higher term than the known claim,
+   * or exactly the known claim. The same term with a different holder means that another member has
+   * the slot.
    */
   admits(slot: number, holder: string, term: Term): boolean {
     const known = this.term(slot)
     return known < term || (known === term && this.holder(slot) === holder)
   }
 
-  /** Takes in a claim. False: we know that one already, or a higher one. */
+  /**
+   * Merges a claim into the table. Returns false if the same claim or a higher one is already
+   * known.
+   */
   merge(slot: number, holder: string | undefined, term: Term): boolean {
-    // Typed arrays would swallow it.
+    // Check the range explicitly, because typed arrays silently ignore out-of-bounds writes.
     assert(slot < this.slots, 'a slot of the ring', slot)
     if (term <= this.terms[slot]) return false
     const index = this.indexOf(holder)
-    // More holders than a ring can have: some do not exist.
+    // There are more holders than a ring can have members, so some of the claims must be bogus.
     if (index === MAX_HOLDERS) return false
     this.changes++
     this.hashes[this.partOf(slot)] ^= this.hashOf(slot)
@@ -70,12 +83,12 @@ export class ClaimTable {
     return true
   }
 
-  /** A hash over the claims of each part. */
+  /** Returns one hash of the claims for each slot range. */
   digest(): number[] {
     return [...this.hashes]
   }
 
-  /** A hash over the claims on all slots. */
+  /** A single hash of the claims on all slots. */
   get hash(): number {
     return this.hashes.reduce((all, part, i) => all ^ fmix32(part ^ i), 0)
   }
@@ -84,10 +97,11 @@ export class ClaimTable {
     return Math.floor((slot * DIGEST_PARTS) / this.slots)
   }
 
-  /** The claims on these slots, grouped by term. */
+  /** Returns the claims on the given slots, grouped by holder and term. */
   claimsOn(slots: Iterable<number>): Claim[] {
     const groups: Claim[] = []
-    // By holder, since two members can have minted one term: see `Term`.
+    // Group by holder as well, because two members can generate the same term if their id hashes
+    // collide.
     const byHolder = new Map<number, Map<Term, number[]>>()
     for (const slot of slots) {
       const term = this.terms[slot]
@@ -104,7 +118,7 @@ export class ClaimTable {
     return groups
   }
 
-  /** The slots of the parts whose hashes differ, up to this many. */
+  /** Returns up to `most` slots from the ranges whose hashes differ from those in `digest`. */
   differingSlots(digest: readonly number[], most: number): number[] {
     const slots: number[] = []
     this.hashes.forEach((hash, part) => {
@@ -129,7 +143,10 @@ export class ClaimTable {
     held.forEach((id, slot) => void (this.holders[slot] = this.indexOf(id)))
   }
 
-  /** The index of a holder; `IDS_MAX`: there is no room for it. */
+  /**
+   * Returns the index of a holder id, adding the id if necessary. Returns `MAX_HOLDERS` if the
+   * table is full.
+   */
   private indexOf(id: string | undefined): number {
     if (id === undefined) return 0
     let index = this.indexes.get(id)

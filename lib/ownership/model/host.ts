@@ -4,49 +4,61 @@ import type { ClaimTable } from './claims.js'
 import type { OwnershipOptions, VoterMemory } from './voters.js'
 
 /**
- * Questions of ownership about the members. Apart from what depends on `now`, the answers change only right
- * before `Ownership.membersChanged` is called.
+ * The view of the membership and the placement that the ownership protocol reads. Except for
+ * results that depend on `now`, the view changes only immediately before
+ * `OwnershipProtocol.membersChanged` is called.
  */
 export interface RingView {
-  /** Members that take part in the ring, ourselves included if we do. */
+  /** The members that participate in the ring, including this member if it participates. */
   readonly participants: readonly string[]
-  /** Members that have left the ring, and still hand off their slots. */
+  /** The members that are leaving the ring and are still handing off their slots. */
   readonly leaving: readonly string[]
-  /** Whether we know of no other live member, with or without the ring. */
+  /** Whether this member knows of no other live member in the whole cluster. */
   readonly alone: boolean
-  /** The members against which a minority is judged: see `Baseline`. */
+  /**
+   * The members that are counted when deciding whether this member is in a minority. See
+   * `QuorumBaseline`.
+   */
   readonly baseline: ReadonlySet<string>
   /** Whether this member sees less than half of the baseline. */
   readonly minority: boolean
-  /** As `minority`, but sooner: suspects do not count as seen. */
+  /** Like `minority`, but suspect members count as unreachable, so this becomes true sooner. */
   readonly cutOff: boolean
-  /** The member that should own a slot. */
+  /** Returns the member that should own a slot according to the placement. */
   target(slot: number): string | undefined
-  /** The member that takes over a slot from its owner `gone`; undefined: none at the moment. */
+  /**
+   * Returns the member that should take over a slot from its departed owner `gone`, or undefined if
+   * there is none at the moment.
+   */
   successor(now: number, slot: number, gone: string): string | undefined
-  /** Whether a member is gone, so that its slots are taken over without a hand-off. */
+  /** Whether a member has failed or left, so that its slots may be taken over without a handoff. */
   isGone(now: number, id: string): boolean
-  /** When time alone will next change an answer of `isGone` or `heir`; Infinity: never. */
+  /**
+   * Returns the next time at which `isGone` or `successor` changes without a membership change, or
+   * Infinity if there is no such time.
+   */
   dueAt(now: number): number
-  /** Whether a member has left the cluster properly, rather than failed. */
+  /** Whether a member has left the cluster gracefully, as opposed to having failed. */
   hasLeft(id: string): boolean
-  /** Whether a member is known to have opened the ring before another one. */
+  /** Whether the member `id` is known to have opened the ring before the member `than`. */
   isOlder(id: string, than: string): boolean
 }
 
 /**
- * Work for the slots that a member owns: users' handlers in a cluster, a span of time in the simulator.
- * Ownership calls it only while it handles an input.
+ * The callbacks through which the ownership protocol starts and stops the work for a member's
+ * slots. A real cluster runs the user's handlers, and the simulator models the work as a delay. The
+ * protocol invokes these callbacks only while it handles an input.
  */
 export interface SlotWork {
   /**
-   * Gets ready for slots that `from` is about to hand off to us, then passes `prepared` to ownership. `move`:
-   * the number of the hand-off.
+   * Prepares for slots that `from` is about to hand off to this member. The implementation must
+   * then call `OwnershipProtocol.prepared` with the handoff id `move`.
    */
   prepare(from: string, move: number, slots: readonly number[]): void
   /**
-   * Ends the work for slots that go to `to`, then passes `drained` to ownership: for each as soon as it can
-   * go. Until then they are ours.
+   * Finishes the work for slots that are moving to `to`. The implementation must call
+   * `OwnershipProtocol.drained` for each slot as soon as it is done. This member owns the slot
+   * until then.
    */
   drain(move: number, slots: readonly number[], to: string): void
   /** Reports slots that this member now owns. `ownedBefore` lists the slots that had an owner. */
@@ -57,86 +69,111 @@ export interface SlotWork {
     reason: Reason,
     ownedBefore?: readonly number[],
   ): void
-  /** Notes slots that stay ours under a higher term, which voters wanted: no other member has had them. */
+  /**
+   * Reports that owned slots have a higher term because the voters required one. No other member
+   * has owned them.
+   */
   raised(slots: readonly number[], term: Term): void
   /**
-   * Notes slots that stay ours under a term above that of another owner, which may have changed their data.
-   * `from`: that owner; undefined: only its term is known.
+   * Reports that owned slots have a higher term because another owner was outbid, and that owner
+   * may have changed their data. `from` is the other owner, or undefined if only its term is known.
    */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void
-  /** Notes slots that are no longer ours. */
+  /** Reports slots that this member no longer owns. */
   released(slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void
   /**
-   * Notes slots that will not come back as they were: we had released them because our lease had ended, and
-   * another member has had them since (`superseded`), or we `leave`.
+   * Reports that slots which were released when their lease expired cannot be resumed with their
+   * old state. Either another member has owned them since (`superseded`), or this member is leaving
+   * (`leave`).
    */
   lost(slots: readonly number[], reason: Reason): void
   conflict(conflict: Conflict): void
-  /** Counts a message that was ignored: it names a slot or a term that cannot be. */
+  /** Reports a message that was ignored because it contains an invalid slot or term. */
   refused(): void
 }
 
-/** Datagrams, memory and clock of ownership, which uses them only while it handles an input. */
+/**
+ * The network, storage, clock and randomness that the ownership protocol depends on. The protocol
+ * uses them only while it handles an input.
+ */
 export interface OwnershipHost {
-  /** Sends a datagram, which may be lost. */
+  /** Sends a message as a datagram, which may be lost. */
   send(to: string, message: RingMessage): void
-  /** Has the member remember this across restarts, in place of what it has remembered before. */
+  /** Starts persisting the voter's state, replacing the previous state. */
   persist(memory: VoterMemory): void
-  /** Whether memory is still on its way to the disk; never for a member that keeps none. */
+  /**
+   * Whether the voter's state is not yet durable. This is always false for a member that does not
+   * persist it.
+   */
   hasPendingWrite(): boolean
   /**
-   * Sends a datagram once all that is to be remembered outlasts a loss of power. Where it cannot, a message
-   * that has `isKept` says so, and a `grant` refuses all slots.
+   * Sends the message after the voter's state has been persisted. If the write fails, the message
+   * is sent with `isKept` set to false, and a `grant` is sent with every slot denied.
    */
   sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void
-  /** The voters have changed, in mode `majority`. */
+  /** Reports that the voter configuration has changed. This happens only in `majority` mode. */
   votersChanged(): void
-  /** The ring has begun without these live members: most others have heard nothing from them, either. */
+  /**
+   * Reports that the ring was bootstrapped without these live members, because a majority has
+   * received nothing from them.
+   */
   bootstrappedWithout(ids: readonly string[]): void
-  /** Milliseconds since 1970. */
+  /** Returns the wall-clock time in milliseconds since 1970. */
   wallMs(): number
-  /** 32 random bits. */
+  /** Returns 32 random bits. */
   random(): number
 }
 
-/** A slot that we own, under one term. */
+/** A slot that this member owns, and the term under which it owns the slot. */
 export interface HeldSlot {
   readonly slot: number
   readonly term: Term
 }
 
 /**
- * Why we acquired or released slots. `join`: they were placed on us, and no other member had them; `moved`: a
- * planned hand-off; `leave`, `failure`: the owner has left, or is dead; `superseded`: we heard of a higher
- * term; `minority`: too few voters, or no store, renewed our lease in time; `stalled`: our process stalled;
- * `kept`: a planned hand-off was called off, or our lease was renewed before any other member had the slot.
+ * The reason why this member acquired or released slots.
+ *
+ * - `join`: the slots were placed on this member and had no other owner.
+ * - `moved`: the slots were handed off.
+ * - `leave`: the owner left.
+ * - `failure`: the owner was declared faulty.
+ * - `superseded`: another member has claimed the slots under a higher term.
+ * - `minority`: the voters or the lease store did not renew the lease in time.
+ * - `stalled`: this process was paused for too long.
+ * - `kept`: a handoff was cancelled, or the lease was renewed before another member took the slots.
  */
 export type Reason =
   'join' | 'moved' | 'leave' | 'failure' | 'superseded' | 'minority' | 'stalled' | 'kept'
 
 /**
- * Another claim on a slot that we own has reached us. `won`: whether our term is the higher one, so that
- * we keep the slot.
+ * Describes a competing claim on a slot that this member owns. `won` is true if this member has the
+ * higher term and therefore keeps the slot.
  */
 export interface Conflict {
   readonly slot: number
   readonly ours: Term
   readonly theirs: Term
-  /** The holder of the other claim; undefined: it says that no member owns the slot. */
+  /**
+   * The member named in the competing claim, or undefined if the claim says that the slot has no
+   * owner.
+   */
   readonly with: string | undefined
   readonly won: boolean
 }
 
-/** The parts that all others of a ring's ownership use. */
+/**
+ * The state and collaborators that several components of the ownership protocol use. Each component
+ * picks only the fields that it needs.
+ */
 export interface OwnershipContext {
-  /** Our member's id. */
+  /** The id of this member. */
   readonly id: string
   readonly runId: RunId
   readonly options: OwnershipOptions
   /** Each slot's owner, as far as this member knows. */
   readonly claims: ClaimTable
   readonly clock: TermClock
-  /** Slots that we own, each with its term. Only `OwnedSlots` changes them. */
+  /** The slots that this member owns, with their terms. Only `OwnedSlots` modifies this map. */
   readonly held: ReadonlyMap<number, HeldSlot>
   readonly host: OwnershipHost
   readonly work: SlotWork

@@ -2,12 +2,13 @@ import type { Claim } from './claims.js'
 import { NO_TERM, type Term } from './term.js'
 
 /**
- * Names one run of a member: `id/incarnation`, with the incarnation that it started with. Voters use it
- * to tell a restarted member from the old one with the same id, which may still be running.
+ * Identifies one process instance of a member as `id/incarnation`, using the incarnation at
+ * startup. Voters use it to distinguish a restarted member from its predecessor, which may still be
+ * running.
  */
 export type RunId = string
 
-/** Slots that are asked for under one term. */
+/** A group of slots for which leases are requested under the same term. */
 export interface Want {
   readonly term: Term
   readonly slots: readonly number[]
@@ -17,8 +18,8 @@ export interface Want {
 const MAX_TERM: Term = 2n ** 63n - 1n
 
 /**
- * Whether a message names only slots that there are, each once in a list, and terms that can be: `latest`
- * at most.
+ * Validates a message from the network. Every slot must exist and appear at most once per list, and
+ * no term may exceed `latest`.
  */
 export function isValidMessage(
   message: RingMessage,
@@ -40,83 +41,110 @@ export function isValidMessage(
   return !('slots' in message) || areSlots(message.slots)
 }
 
-/** Whether these can be voters: some, each once, and others to come only while they change. */
+/**
+ * Validates a voter configuration. It must have at least one voter and no duplicates, and may list
+ * next voters only during a change.
+ */
 function areVoters({ epoch, ids, next }: VotersUpdate): boolean {
   const isList = (list: readonly string[]): boolean => new Set(list).size === list.length
   return ids.length > 0 && next.length > 0 === (epoch % 2 === 1) && isList(ids) && isList(next)
 }
 
-/** The messages between members of a ring. They go in datagrams: each may be lost, or arrive twice. */
+/**
+ * The messages that the members of a ring exchange. They are sent as datagrams, so any message may
+ * be lost or duplicated.
+ */
 export type RingMessage =
-  /** Tells which member owns what: news, or an answer to a digest. */
+  /** Carries ownership claims, either as gossip or in response to a digest. */
   | { readonly kind: 'claims'; readonly claims: readonly Claim[] }
   /**
-   * Tells hashes over the claims that the sender knows: one for each part, or a single one over all. Hashes
-   * of parts are answered with the claims that differ, and with a digest if `asks`; a single hash with a
-   * digest of the parts, if it differs.
+   * Carries hashes of the sender's claims: either one hash per slot range, or a single hash of all
+   * slots. The response to range hashes is the differing claims, plus a digest if `asks` is set.
+   * The response to a single hash that differs is a digest with range hashes.
    */
   | {
       readonly kind: 'digest'
-      /** Whether the sender knows of all claims that there are. */
+      /** Whether the sender has completed its initial sync of claims. */
       readonly informed: boolean
-      /** Whether the sender wants a digest back. */
+      /** Whether the sender requests a digest in response. */
       readonly asks: boolean
       readonly parts: readonly number[]
-      /** A hash of the voters that the sender knows: see `hashOfVoters`; 0: there are none. */
+      /**
+       * The hash of the sender's voter configuration (see `hashOfVoters`), or 0 if the ring has no
+       * voters.
+       */
       readonly voters: number
-      /** Participants that have said nothing to the sender for a while, as long as it is not informed. */
+      /**
+       * The participants from which the sender has received nothing for a while. They are reported
+       * only during the initial sync.
+       */
       readonly silent?: readonly string[]
-      /** The time that the sender's terms go by, in seconds since 1970; left out by older versions. */
+      /**
+       * The time on the sender's term clock, in seconds since 1970. Older versions omit this field.
+       */
       readonly termSeconds?: number
     }
-  /** Announces a hand-off to the receiver, which answers `ready` once it is prepared, or `refused`. */
+  /**
+   * Announces a handoff. The receiver responds with `ready` once it is prepared, or with `refused`.
+   */
   | {
       readonly kind: 'prepare'
-      /** The number of the hand-off. */
+      /** The id of the handoff. */
       readonly move: number
       readonly slots: readonly number[]
-      /** The lowest term that the slots can go under; left out by older versions, which know no `refused`. */
+      /**
+       * The lowest term that the handoff could use. Older versions omit this field and do not
+       * understand `refused`.
+       */
       readonly term?: Term
     }
-  /** Says that the receiver of `prepare` is ready for the slots. */
+  /** Reports that the next owner is ready to receive the slots. */
   | { readonly kind: 'ready'; readonly move: number }
-  /** Says that the receiver of `prepare` would refuse the term of the slots: they stay. */
+  /**
+   * Reports that the next owner would reject the term of the handoff, so the current owner must
+   * keep the slots.
+   */
   | { readonly kind: 'refused'; readonly move: number }
   /**
-   * Makes the receiver the owner of the slots, under `term`. For `remainingMs` it may act on the sender's
-   * lease, until voters grant its own.
+   * Transfers ownership of the slots to the receiver under `term`. The receiver may act under the
+   * sender's lease for `remainingMs` while it obtains its own.
    */
   | {
       readonly kind: 'flip'
       readonly move: number
-      /** The `move` of `prepare`: its slots can go in several parts. */
+      /**
+       * The `move` of the corresponding `prepare` message, whose slots may be transferred in
+       * several batches.
+       */
       readonly prepared: number
       readonly slots: readonly number[]
       readonly term: Term
-      /** How long the sender's lease would have lasted; Infinity where there are none. */
+      /**
+       * The remaining duration of the sender's lease, or Infinity if the ring does not use leases.
+       */
       readonly remainingMs: number
-      /** The run that hands them off. */
+      /** The process instance that is handing off the slots. */
       readonly giver: RunId
     }
-  /** Confirms a `flip`. */
+  /** Acknowledges a `flip` message. */
   | { readonly kind: 'taken'; readonly move: number }
-  /** Asks a voter for leases on these slots, under these terms. */
+  /** Requests leases from a voter for the given slots and terms. */
   | {
       readonly kind: 'ask'
       readonly round: number
       readonly wants: readonly Want[]
       readonly asker: RunId
       /**
-       * The run that handed the slots off to the asker; the asker's own if it had them and its lease has
-       * ended; empty: none.
+       * The process instance that handed off the slots to the requester. It is the requester itself
+       * if it already owned the slots, and an empty string if there was no handoff.
        */
       readonly giver: RunId
-      /** A hash of the voters that the asker knows: see `hashOfVoters`. */
+      /** The hash of the requester's voter configuration (see `hashOfVoters`). */
       readonly voters: number
     }
   /**
-   * Grants the asker leases on these slots. `seen`: the highest term that it has promised on
-   * the other slots.
+   * Grants leases on the listed slots. `seen` is the highest term that the voter has granted on the
+   * slots that it denied.
    */
   | {
       readonly kind: 'grant'
@@ -124,38 +152,46 @@ export type RingMessage =
       readonly slots: readonly number[]
       readonly seen: Term
     }
-  /** Tells the voters in force. `asks`: whether the sender wants the receiver's in return. */
+  /**
+   * Carries the sender's voter configuration. If `asks` is set, the receiver responds with its own
+   * configuration.
+   */
   | {
       readonly kind: 'voters'
       readonly epoch: number
       readonly ids: readonly string[]
       readonly next: readonly string[]
       readonly asks: boolean
-      /** At least as high as each term that the sender knows. */
+      /** An upper bound on all terms that the sender knows. */
       readonly seen: Term
-      /** Whether the sender will know them after a restart. */
+      /** Whether the sender has persisted the configuration. */
       readonly isKept: boolean
     }
-  /** Asks a voter to take part in a ballot; once `next` is named, to vote for it. */
+  /**
+   * A Paxos proposal for the next voters. With an empty `next` it is a prepare request, and
+   * otherwise it is an accept request.
+   */
   | {
       readonly kind: 'propose'
       readonly epoch: number
       readonly ballot: Term
       readonly next: readonly string[]
     }
-  /** The answer of a voter to `propose`. */
+  /** A voter's response to `propose`. */
   | {
       readonly kind: 'vote'
       readonly epoch: number
-      /** The highest ballot that it has promised. */
+      /** The highest ballot that the voter has promised. */
       readonly ballot: Term
-      /** The vote that it has cast last. */
+      /** The last proposal that the voter has accepted. */
       readonly accepted: Vote
-      /** Whether it will know its vote after a restart; otherwise the vote does not count. */
+      /** Whether the voter has persisted its vote. A vote that was not persisted is not counted. */
       readonly isKept: boolean
     }
 
-/** A vote for the voters that come next; a ballot of 0: there was none. */
+/**
+ * An accepted proposal for the next voters. A ballot of 0 means that no proposal has been accepted.
+ */
 export interface Vote {
   readonly ballot: Term
   readonly next: readonly string[]

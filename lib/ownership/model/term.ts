@@ -2,46 +2,53 @@ import { assert } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
 
 /**
- * The fencing token of one acquisition: 63 bits, totally ordered; a later acquisition has a higher one.
+ * The fencing token of one acquisition of a slot. It is a 63-bit integer, and each later
+ * acquisition has a higher term.
  *
- *     bits 62…20  milliseconds since 1970 by the minter's `TermClock`, above all that it has seen
- *     bits 19…0   hash32 of the member's id, its lowest bits: tells apart who minted at once
+ *     bits 62…20  milliseconds since 1970 on the member's `TermClock`, above every term that it has seen
+ *     bits 19…0   the low bits of a hash of the member id, which break ties between members
  *
- * A hybrid logical clock (Kulkarni et al., OPODIS 2014), without the counter: a member mints at most one
- * term per millisecond, and runs ahead of its clock if it needs more.
+ * This is a hybrid logical clock (Kulkarni et al., OPODIS 2014) without the counter. A member
+ * generates at most one term per millisecond, and runs ahead of its clock if it needs more.
  */
 export type Term = bigint
 
-/** Lower than all terms: there is no claim. */
+/** A value below every real term, which means that a slot has never been claimed. */
 export const NO_TERM: Term = 0n
 const ID_BITS = 20n
 const HOUR_MS = 3_600_000
-/** Terms of an earlier run are this much below those that are refused: members' clocks differ. */
+/**
+ * A term restored after a restart is used only if it is at least this far below the acceptance
+ * limit, to allow for clock skew between members.
+ */
 const EARLIER_MARGIN_MS = 2 * HOUR_MS
-/** As for incarnations: more is a wrong clock, or a lie. */
+/**
+ * How far a term may be ahead of the local clock, the same limit as for incarnations. A higher term
+ * indicates a wrong clock or a forged message.
+ */
 const MAX_SKEW_MS = 24 * HOUR_MS
 const ID_MASK = (1 << 20) - 1
-/** A term has 63 bits: this is the year 2248. */
+/** The time part of a term has 43 bits, which lasts until the year 2248. */
 const MAX_TERM_MS = 2 ** 43
 
 interface TermClockOptions {
   readonly id: string
   /**
-   * Of the latest term that an earlier run of this member has seen. Terms stay above it although the clock
-   * was set back since then.
+   * The time of the latest term that this member saw before it restarted. New terms stay above it
+   * even if the clock has been set back since.
    */
   readonly latestMs?: number | undefined
-  /** Time of the monotonic clock. */
+  /** The current time on the monotonic clock. */
   readonly now: number
 }
 
 /**
- * Mints terms for one member, such that no other member refuses them. A wall clock that is set while the
- * process runs does not change them: from its time at the start they go on by the monotonic clock. If it was
- * ahead then, the other members' clocks correct it.
+ * Generates increasing terms that other members will accept. The clock starts from the wall-clock
+ * time and then follows the monotonic clock, so changing the system time does not affect it. If the
+ * wall clock was ahead at startup, the clocks of other members correct it.
  *
- *     minted    wall clock at the start + monotonic time since; an hour ahead of another member's at most
- *     accepted  up to a day ahead of the highest time that the wall clock has shown
+ *     generated  wall clock at startup + monotonic time since, at most an hour ahead of any peer
+ *     accepted   up to a day ahead of the highest time that the wall clock has shown
  */
 export class TermClock {
   private lastMs: number
@@ -49,9 +56,9 @@ export class TermClock {
   private readonly mark: bigint
   private readonly wallMs: () => number
   private now: number
-  /** Time of our terms minus the monotonic one. */
+  /** The offset from the monotonic clock to the time used in terms. */
   private aheadMs: number
-  /** The highest difference between wall clock and monotonic one so far. */
+  /** The largest offset seen so far from the monotonic clock to the wall clock. */
   private highestMs = -Infinity
 
   constructor(
@@ -66,61 +73,65 @@ export class TermClock {
     this.mark = BigInt(hash32String(id, 0) & ID_MASK)
   }
 
-  /** Takes the time of the monotonic clock. Call it at each input. */
+  /** Sets the current monotonic time. Call this for every input. */
   tick(now: number): void {
     this.now = now
   }
 
-  /** The time that our terms go by, in milliseconds since 1970. */
+  /** The time that new terms are based on, in milliseconds since 1970. */
   get timeMs(): number {
     return this.now + this.aheadMs
   }
 
-  /** When the latest term was minted that was minted or observed here, in milliseconds since 1970. */
+  /** The time of the latest term that was generated or observed, in milliseconds since 1970. */
   get latestMs(): number {
     return this.lastMs
   }
 
-  /** At least as high as each term that was minted or observed here. */
+  /** Returns an upper bound on all terms that were generated or observed. */
   seen(): Term {
     return (BigInt(this.lastMs) << ID_BITS) | BigInt(ID_MASK)
   }
 
-  /** The term that `mint` gives next, or a lower one. */
+  /** Returns a lower bound on the next result of `mint`, without consuming a term. */
   next(): Term {
-    // Some machines start in the past, until their clock is set: only then others accept such terms.
+    // Some machines boot with a clock in the past. Use the restored term only after the clock has
+    // caught up, because other members might reject it until then.
     const isDue = this.earlierMs <= this.acceptedMs - EARLIER_MARGIN_MS
     const ms = Math.max(this.timeMs, this.lastMs + 1, isDue ? this.earlierMs + 1 : 0)
     assert(ms < MAX_TERM_MS, 'a time of 43 bits', ms)
     return (BigInt(ms) << ID_BITS) | this.mark
   }
 
-  /** A term above all that were minted or observed here. */
+  /** Generates a term that is higher than every term generated or observed so far. */
   mint(): Term {
     const term = this.next()
     this.lastMs = termMs(term)
     return term
   }
 
-  /** The highest term that we accept: a day ahead of our clock. */
+  /** Returns the highest term that this member accepts, which is one day ahead of its clock. */
   maxAccepted(): Term {
     return BigInt(this.acceptedMs) << ID_BITS
   }
 
-  /** Whether we would refuse terms that are minted soon by a member that is to mint this one next. */
+  /**
+   * Whether `term` is so close to the acceptance limit that this member could reject the terms that
+   * follow it.
+   */
   isTooHigh(term: Term): boolean {
     return termMs(term) > this.acceptedMs - HOUR_MS
   }
 
-  /** Takes note of another member's term: those that we mint later are higher. */
+  /** Records another member's term, so that later terms generated here are higher. */
   observe(term: Term): void {
     this.lastMs = Math.max(this.lastMs, termMs(term))
   }
 
   /**
-   * Takes note of the time that another member's terms go by. The one that is far behind holds for both: a
-   * clock that was ahead when its process started would lead to terms that others refuse. A difference below
-   * an hour remains, or messages that take time would slow all clocks down.
+   * Sets this clock back to a peer's time if the peer is more than an hour behind, because a clock
+   * that was ahead at startup would generate terms that other members reject. Smaller differences
+   * are ignored, since network delay would otherwise slow down every clock.
    */
   observePeerTime(timeMs: number): void {
     if (timeMs < this.timeMs - HOUR_MS) this.aheadMs = timeMs - this.now
@@ -147,12 +158,15 @@ export function groupByTerm(
   return groups
 }
 
-/** The term that the same member would mint so much later. */
+/** Returns the term that the same member would generate `ms` milliseconds later. */
 export function addMs(term: Term, ms: number): Term {
   return term + (BigInt(ms) << ID_BITS)
 }
 
-/** When a term was minted, by its minter's clock: milliseconds since 1970. */
+/**
+ * Returns the time at which a term was generated, in milliseconds since 1970 on the generating
+ * member's clock.
+ */
 export function termMs(term: Term): number {
   return Number(term >> ID_BITS)
 }

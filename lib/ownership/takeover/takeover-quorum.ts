@@ -8,7 +8,7 @@ const FRESH_INTERVALS = 10
  * healed, and the members that still look dead need time to refute that.
  */
 const HEAL_INTERVALS = 50
-/** How long a permission is retained, in gossip intervals. */
+/** How long the permission for a takeover is retained, in gossip intervals. */
 const PERMIT_INTERVALS = 50
 
 interface TakeoverQuorumParts extends Pick<OwnershipContext, 'id' | 'view' | 'options'> {
@@ -29,9 +29,12 @@ interface Takeover {
  */
 export class TakeoverQuorum {
   private readonly parts: TakeoverQuorumParts
-  /** By dead owner, so bounded by the number of slot owners. */
+  /**
+   * The takeovers, keyed by the id of the dead owner. There cannot be more of them than slot
+   * owners.
+   */
   private readonly takeovers = new Map<string, Takeover>()
-  /** When each member last replied. Cleared when no takeover is waiting. */
+  /** The time of each member's last reply. The map is cleared when no takeover is waiting. */
   private readonly repliedAt = new Map<string, number>()
 
   constructor(parts: TakeoverQuorumParts) {
