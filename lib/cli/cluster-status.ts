@@ -18,7 +18,10 @@ export const MEMBER_FLAGS = {
   cluster: { type: 'string' },
 } as const
 
-export const JSON_FLAGS = { ...MEMBER_FLAGS, json: { type: 'boolean' } } as const
+export const JSON_FLAGS: typeof MEMBER_FLAGS & { readonly json: { readonly type: 'boolean' } } = {
+  ...MEMBER_FLAGS,
+  json: { type: 'boolean' },
+}
 
 /** Members that are asked at one time. */
 const MAX_CONCURRENT_REQUESTS = 32

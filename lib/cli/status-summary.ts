@@ -60,4 +60,4 @@ function serialiseView({ members }: ClusterStatus): string {
   const present = members.filter(({ state }) => state !== 'left' && state !== 'faulty')
   return JSON.stringify(present.map(({ id, state }) => [id, state]).toSorted())
 }
-export const ID_ORDER = new Intl.Collator('en', { numeric: true })
+export const ID_ORDER: Intl.Collator = new Intl.Collator('en', { numeric: true })

@@ -66,4 +66,4 @@ export function isAddressedToUs({ table, self }: SwimNode, target: Uint8Array): 
   return table.find(target, 0, target.length) === self
 }
 
-export const NO_BYTES = new Uint8Array(0)
+export const NO_BYTES: Uint8Array = new Uint8Array(0)

@@ -327,14 +327,18 @@ function write(file: string, result: object): void {
   }
 }
 
-export const COMMON_FLAGS = {
-  ...ADDRESS_FLAGS,
+const ACTION_FLAGS = {
   'token-file': { type: 'string' },
   'operator-file': { type: 'string' },
   json: { type: 'boolean', default: false },
-} as const satisfies Flags
+} as const
 
-export const COMMON_HELP = `${ADDRESS_HELP.replace('its own port or that', 'the port')}
+export const COMMON_FLAGS: typeof ADDRESS_FLAGS & typeof ACTION_FLAGS = {
+  ...ADDRESS_FLAGS,
+  ...ACTION_FLAGS,
+}
+
+export const COMMON_HELP: string = `${ADDRESS_HELP.replace('its own port or that', 'the port')}
   --token-file FILE     its token, for all that acts or reads values
   --operator-file FILE  with identities: the operator's secret, to forget a member
   --json                JSON instead of lines`
