@@ -17,7 +17,7 @@ import { until } from './until.js'
 const WRITER = `
 import { Snapshot, readSnapshot } from './lib/cluster/joining/snapshot.js'
 import { systemRuntime as runtime } from './lib/runtime/index.js'
-import { keyOf, newKey, writeKeyring } from './lib/encryption/index.js'
+import { parseKey, newKey, writeKeyring } from './lib/encryption/index.js'
 const [folder] = process.argv.slice(1)
 const path = folder + '/snapshot'
 const notifier = { fault: (error) => { throw error } }
@@ -29,7 +29,7 @@ const rings = { latestTermMs: 0, voters: new Map() }
 const snapshot = new Snapshot({ runtime, roster, rings, notifier }, { path, cluster: 'gyre', past })
 for (;;) {
   await snapshot.keep()
-  writeKeyring(folder + '/keys', Array.from({ length: 1 + (incarnation % 8) }, () => keyOf(newKey())))
+  writeKeyring(folder + '/keys', Array.from({ length: 1 + (incarnation % 8) }, () => parseKey(newKey())))
   if (incarnation === past.incarnation + 1) console.log('both are there')
 }
 `

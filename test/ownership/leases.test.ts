@@ -64,13 +64,14 @@ t.test('an owner that new voters refuse asks for a higher term at once', async (
 /** The voter `v`, alone or with others, 2 s after its start: it grants leases by then. */
 function voting(voters: readonly string[]) {
   const sent: (readonly [how: string, message: RingMessage])[] = []
-  const disk = { isUnwritten: false }
+  const disk = { hasPendingWrite: false }
   const host = {
     ...deaf,
     send: (_to: string, message: RingMessage) => void sent.push(['at once', message]),
-    sendKept: (_to: string, message: RingMessage) => void sent.push(['once written', message]),
-    remember: () => (disk.isUnwritten = true),
-    isUnwritten: () => disk.isUnwritten,
+    sendAfterPersist: (_to: string, message: RingMessage) =>
+      void sent.push(['once written', message]),
+    persist: () => (disk.hasPendingWrite = true),
+    hasPendingWrite: () => disk.hasPendingWrite,
   }
   const clock = new TermClock({ wallMs: () => 1_000 }, { id: 'v', now: 0 })
   const parts = {
@@ -97,7 +98,7 @@ t.test('a voter writes before it grants a new term, and renews at once', async (
   const grant = { kind: 'grant', slots: [1] }
   t.match(ask(), ['once written', grant])
   t.match(ask(), ['once written', grant], 'the disk has not answered yet')
-  disk.isUnwritten = false
+  disk.hasPendingWrite = false
   t.match(ask(), ['at once', grant])
   t.match(ask({ wants: [{ term: 2n ** 50n, slots: [2] }] }), ['once written', { slots: [2] }])
   t.match(ask(), ['at once', grant], 'whatever is being written for others')

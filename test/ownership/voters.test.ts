@@ -29,8 +29,8 @@ class Meeting {
     const send = (to: string, message: RingMessage): void => {
       this.letters.push({ from: id, to, message })
     }
-    const remember = (memory: VoterMemory): void => void this.memories.set(id, memory)
-    const host = { ...deaf, send, sendKept: send, remember, random: () => this.now * 7_919 }
+    const persist = (memory: VoterMemory): void => void this.memories.set(id, memory)
+    const host = { ...deaf, send, sendAfterPersist: send, persist, random: () => this.now * 7_919 }
     const options = { voters: this.voters, takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
     const clock = new TermClock({ wallMs: () => 1e6 + this.now }, { id, now: 0 })
     const memory = this.memories.get(id)
@@ -167,19 +167,23 @@ t.test('with many voters nearly all must know, since each slot has few of them',
 })
 
 t.test('promises that are renewed do not wait until a higher ceiling is written', async (t) => {
-  let isUnwritten = false
-  const host = { ...deaf, remember: () => (isUnwritten = true), isUnwritten: () => isUnwritten }
+  let hasPendingWrite = false
+  const host = {
+    ...deaf,
+    persist: () => (hasPendingWrite = true),
+    hasPendingWrite: () => hasPendingWrite,
+  }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
   const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts, { memory: undefined })
   t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
   t.notOk(voter.prepare(5n), 'however long that takes')
-  isUnwritten = false
+  hasPendingWrite = false
   t.ok(voter.prepare(5n))
   t.notOk(voter.prepare(2n ** 62n), 'and so is one under a higher term')
   t.ok(voter.prepare(5n))
-  isUnwritten = false
+  hasPendingWrite = false
   t.ok(voter.prepare(2n ** 62n))
 })
 
@@ -188,8 +192,8 @@ t.test('a vote is written before it goes out, and counts after a restart', async
   const accepted = { ballot: 5n, next: ['a'] }
   const memory = { voters, ceiling: 0n, promised: 7n, accepted }
   const kept: RingMessage[] = []
-  const sendKept = (_to: string, message: RingMessage): void => void kept.push(message)
-  const host = { ...deaf, send: () => t.fail('not written'), sendKept }
+  const sendAfterPersist = (_to: string, message: RingMessage): void => void kept.push(message)
+  const host = { ...deaf, send: () => t.fail('not written'), sendAfterPersist }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
   const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
@@ -260,7 +264,7 @@ class Storm {
         this.due.push({ at: this.now + this.below(this.below(3) === 0 ? 300 : 20), act })
       }
     }
-    const sendKept = (to: string, message: RingMessage): void => {
+    const sendAfterPersist = (to: string, message: RingMessage): void => {
       const written = memory
       const act = (): void => {
         if (this.lives.get(id) !== life) return
@@ -269,9 +273,9 @@ class Storm {
       }
       this.due.push({ at: this.now + STEP_MS, act })
     }
-    const remember = (now: VoterMemory): void => void (memory = now)
+    const persist = (now: VoterMemory): void => void (memory = now)
     const random = (): number => this.below(2 ** 32)
-    const host = { ...deaf, send, sendKept, remember, random }
+    const host = { ...deaf, send, sendAfterPersist, persist, random }
     const options = { voters: ['a', 'b', 'c'], takeAfterMs: 50, intervalMs: STEP_MS }
     const clock = new TermClock({ wallMs: () => 1e6 + this.now }, { id, now: this.now })
     this.clocks.set(id, clock)

@@ -239,9 +239,9 @@ t.test('a ring that has begun without a member says so', async (t) => {
     const told: string[] = []
     cluster.on('fault', ({ code, message }) => void told.push(`${code}: ${message}`))
     const { generation } = cluster.ring('jobs') as never as {
-      generation: { ownershipDriver: { begunWithout(ids: readonly string[]): void } }
+      generation: { ownershipDriver: { bootstrappedWithout(ids: readonly string[]): void } }
     }
-    generation.ownershipDriver.begunWithout(['node-7'])
+    generation.ownershipDriver.bootstrappedWithout(['node-7'])
     await world.sleep(1)
     t.match(told, [/^MEMBER_SILENT: the ring jobs has begun without node-7: /])
   })
