@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events'
 
 /**
- * Has an `AbortSignal`, which may be made only when it is read: to make one takes microseconds, and most work
- * never looks at it.
+ * An object with an `AbortSignal` that may be created lazily. Creating a signal takes microseconds,
+ * and most operations never read it.
  */
 export interface Abortable {
   readonly signal: AbortSignal
 }
 
-/** An `AbortSignal` that is made when it is first asked for. */
+/** An abort controller that creates its `AbortSignal` only when the signal is first read. */
 export class LazyAbortSignal implements Abortable {
   private isAborted = false
   private reason: unknown
@@ -17,14 +17,14 @@ export class LazyAbortSignal implements Abortable {
   get signal(): AbortSignal {
     if (this.controller === undefined) {
       this.controller = new AbortController()
-      // Much work may listen to one signal.
+      // Many operations may listen to the same signal, so disable the listener limit warning.
       setMaxListeners(0, this.controller.signal)
       if (this.isAborted) this.controller.abort(this.reason)
     }
     return this.controller.signal
   }
 
-  /** Aborts. Only the first reason counts. */
+  /** Aborts the signal. Later calls have no effect. */
   abort(reason?: unknown): void {
     if (this.isAborted) return
     this.isAborted = true
@@ -34,8 +34,8 @@ export class LazyAbortSignal implements Abortable {
 }
 
 /**
- * Aborted as soon as one of two is, until `stop` is called. `AbortSignal.any` leaves something behind at a
- * signal that lives for long, each time.
+ * A signal that aborts when either of two signals aborts, until `stop` is called. This replaces
+ * `AbortSignal.any`, which leaks memory on a long-lived source signal with every call.
  */
 export class CombinedAbortSignal implements Abortable {
   private readonly sources: readonly Abortable[]
@@ -68,8 +68,9 @@ export class CombinedAbortSignal implements Abortable {
 }
 
 /**
- * Exposes another object's `signal`, made when it is first read. A copy made with `...` reads it.
- * Not an accessor in a literal: each time that is evaluated, V8 makes a class of its own for the object.
+ * A base class that exposes another object's lazy `signal` as an enumerable own property, so that
+ * spreading an instance copies the signal. A getter in an object literal would be slower, because
+ * V8 would create a new hidden class for every object.
  */
 export abstract class AbortSignalHolder implements Abortable {
   declare readonly signal: AbortSignal

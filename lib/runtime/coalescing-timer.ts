@@ -1,6 +1,9 @@
 import type { Runtime } from './runtime.js'
 
-/** Runs a job some time after it was requested: once, however many requests come in the meantime. */
+/**
+ * Runs a job after a delay. Further requests that arrive while the job is scheduled are merged into
+ * that single run.
+ */
 export class CoalescingTimer {
   private readonly runtime: Runtime
   private readonly job: () => unknown
@@ -8,13 +11,13 @@ export class CoalescingTimer {
   private isStopped = false
   private cancel: () => void = () => {}
 
-  /** A promise that the job returns is the runtime's, which reports if it is rejected. */
+  /** If the job returns a promise, it is passed on to the runtime, which reports a rejection. */
   constructor(runtime: Runtime, job: () => unknown) {
     this.runtime = runtime
     this.job = job
   }
 
-  /** Schedules the job in `ms` milliseconds, unless it is scheduled already. */
+  /** Schedules the job to run in `ms` milliseconds, unless it is already scheduled. */
   schedule(ms: number): void {
     if (this.isScheduled || this.isStopped) return
     this.isScheduled = true
@@ -25,7 +28,7 @@ export class CoalescingTimer {
     })
   }
 
-  /** Cancels the job, and ignores all further requests. */
+  /** Cancels the scheduled job and ignores all further requests. */
   stop(): void {
     this.isStopped = true
     this.isScheduled = false

@@ -11,21 +11,25 @@ export type Emitter = Pick<EventEmitter, 'rawListeners' | 'listenerCount'>
 type Listener = ReturnType<Emitter['rawListeners']>[number] & { readonly listener?: object }
 
 /**
- * Calls event listeners. If one throws, or returns a promise that rejects, the other listeners and the
- * cluster go on: the error is emitted as `fault`, or logged if `fault` has no listener.
+ * Delivers events to the user's listeners and writes log entries. If a listener throws or rejects,
+ * the other listeners still run and the cluster is unaffected. The error is emitted as a `fault`
+ * event, or logged if `fault` has no listener.
  */
 export class EventNotifier {
   private readonly emitter: Emitter
   private readonly logger: Logger
-  /** Fields of every line of the log. */
+  /** The fields that are added to every log entry. */
   private readonly baseFields: LogFields
   private readonly runtime: Pick<Runtime, 'captureContext'>
-  /** The async context in which the member joined. The logger runs in it, never in that of a request. */
+  /**
+   * The async context in which the member joined. The logger always runs in this context, so it
+   * never inherits the context of an unrelated request.
+   */
   private readonly inJoinContext: RunInContext
   /** For each emitter, the async context in which each of its listeners was last added. */
   private readonly contexts = new WeakMap<Emitter, WeakMap<object, RunInContext>>()
   private readonly queue: (() => void)[] = []
-  /** Whether listeners are being told. */
+  /** Whether `flush` is currently delivering notifications. */
   private isFlushing = false
 
   constructor(
@@ -42,7 +46,10 @@ export class EventNotifier {
     this.trackContexts(emitter)
   }
 
-  /** Makes the listeners that are added to an emitter from now on run in the async context that adds them. */
+  /**
+   * Makes each listener that is later added to the emitter run in the async context in which it was
+   * added.
+   */
   trackContexts(emitter: Emitter): void {
     const contexts = new WeakMap<object, RunInContext>()
     this.contexts.set(emitter, contexts)
@@ -51,15 +58,18 @@ export class EventNotifier {
     })
   }
 
-  /** Queues a notification until the engine has finished its current input; `flush` delivers it. */
+  /**
+   * Queues a notification for the next `flush`, which runs after the protocol engine has finished
+   * handling its current input.
+   */
   enqueue(emit: () => void): void {
     this.queue.push(emit)
   }
 
   /**
-   * Delivers the queued notifications, calling `first` before each. What a listener causes is queued
-   * behind them, so that all listeners see the same order. Returns false if a delivery is running
-   * already.
+   * Delivers the queued notifications, calling `beforeEach` before each one. Notifications caused
+   * by a listener are appended to the queue, so that all listeners see events in the same order.
+   * Returns false if a flush is already in progress.
    */
   flush(beforeEach: () => void): boolean {
     if (this.isFlushing) return false
@@ -80,33 +90,30 @@ export class EventNotifier {
     this.emitOn(this.emitter, event, ...args)
   }
 
-  /** Calls the listeners of another emitter, as `tell` does. */
+  /** Like `emit`, but calls the listeners of another emitter. */
   emitOn(emitter: Emitter, event: string, ...args: readonly unknown[]): void {
     this.deliver(emitter, event, args, (error) => this.fault(error, describeListener(event)))
   }
 
-  /**
-   * Calls listeners as `tellOf` does; resolves once all promises that the listeners returned have
-   * settled.
-   */
+  /** Like `emitOn`, but resolves only after all promises returned by the listeners have settled. */
   async emitAndWait(emitter: Emitter, event: string, ...args: readonly unknown[]): Promise<void> {
     const fault = (error: unknown): void => this.fault(error, describeListener(event))
     await Promise.all(this.deliver(emitter, event, args, fault))
   }
 
-  /** Logs what operators may want to know. */
+  /** Writes a log entry, with unprintable characters in the message escaped. */
   log(level: LogLevel, fields: LogFields, message: string): void {
     this.write(level, fields, printable(message))
   }
 
-  /** Whether `fault` has a listener: without one, faults are logged. */
+  /** Whether the `fault` event has a listener. Faults are logged if it has none. */
   get hasFaultListener(): boolean {
     return this.emitter.listenerCount('fault') > 0
   }
 
   /**
-   * Emits an error as `fault`, or logs it if `fault` has no listener. An error of the user's code is the
-   * `cause` there; `thrower` says what threw it.
+   * Emits an error as a `fault` event, or logs it if that event has no listener. An error thrown by
+   * user code is wrapped in a `HANDLER_FAILED` error, whose message names the `source`.
    */
   fault(reason: unknown, source: string = 'a handler'): void {
     const error =
@@ -122,7 +129,10 @@ export class EventNotifier {
     }
   }
 
-  /** Calls the listeners of an event. Returns a promise, which never rejects, for each asynchronous one. */
+  /**
+   * Calls the listeners of an event. Returns one promise for each asynchronous listener, and these
+   * promises never reject.
+   */
   private deliver(
     emitter: Emitter,
     event: string,
@@ -145,14 +155,15 @@ export class EventNotifier {
     return waiting
   }
 
-  /** A logger that throws ends nothing. */
+  /** Passes an entry to the logger. If the logger throws, the error becomes a process warning. */
   private write(level: LogLevel, fields: LogFields, text: string): void {
     const failed = (error: unknown): void => {
       process.emitWarning(`gyre: the logger threw: ${errorMessage(error)}`, 'GyreWarning')
     }
     const message = `gyre: ${text}`
     const allFields = { ...this.baseFields, ...fields }
-    // In plain JavaScript some loggers take the text first: they would write "[object Object]" for years.
+    // Some loggers expect the message as the first argument. This makes them print the message
+    // instead of "[object Object]".
     Object.defineProperty(allFields, 'toString', { value: () => message })
     try {
       const result: unknown = this.inJoinContext(() => this.logger[level]?.(allFields, message))
@@ -167,7 +178,7 @@ function describeListener(event: string): string {
   return `a listener of the event ${event}`
 }
 
-/** The place where the user's code threw an error: the lines of its stack, without its message. */
+/** Returns the stack frames of an error without its message. */
 function stackFrames(cause: unknown): string {
   const lines = cause instanceof Error ? String(cause.stack).split('\n') : []
   return lines

@@ -2,15 +2,18 @@ import { Console } from 'node:console'
 import { debuglog } from 'node:util'
 import { printable } from '../base/printable.js'
 
-/** Fields of a line of the log, for programs: plain values by name. */
+/** The structured fields of a log entry. */
 export type LogFields = Readonly<Record<string, string | number | boolean>>
 
 /**
- * Receives a member's lines for operators: what each is about, and a sentence. pino's loggers and the
- * `console` have this shape. docs/operations/operations.md lists the lines.
+ * Receives a member's log entries, each as structured fields and a message. Both pino loggers and
+ * `console` implement this interface. The entries are listed in docs/operations/operations.md.
  */
 export interface Logger {
-  /** Logs events that healthy clusters have all the time, such as a suspicion that is refuted. Optional. */
+  /**
+   * Logs events that are routine in a healthy cluster, such as a refuted suspicion. This method is
+   * optional.
+   */
   debug?(fields: LogFields, message: string): void
   info(fields: LogFields, message: string): void
   warn(fields: LogFields, message: string): void
@@ -22,10 +25,13 @@ const show = (fields: LogFields, message: string): void => {
   debug('%s', `${message} ${printable(JSON.stringify(fields))}`)
 }
 
-/** Shows lines only with `NODE_DEBUG=gyre`, on standard error. */
+/** A logger that writes to standard error, but only if `NODE_DEBUG=gyre` is set. */
 export const debugLogger: Required<Pick<Logger, 'debug' | 'info'>> = { debug: show, info: show }
 
-/** A console is read by people, and would show the fields on many lines: it gets the sentences only. */
+/**
+ * Wraps a `Console` so that it receives only the messages, because it would print the fields over
+ * many lines. Any other logger is returned unchanged.
+ */
 export function adaptConsole(logger: Logger): Logger {
   if (!(logger instanceof Console)) return logger
   const own: Console = logger

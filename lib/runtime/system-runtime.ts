@@ -3,30 +3,41 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { randomInt } from 'node:crypto'
 import { type NetworkInterfaceInfo, networkInterfaces, platform, uptime } from 'node:os'
 import { type IntervalHistogram, monitorEventLoopDelay, performance } from 'node:perf_hooks'
-// The fake timers of test runners replace the globals, but not these imports.
+// Import the timers explicitly, because the fake timers of test runners replace only the globals.
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Runtime } from './runtime.js'
 
 const EPOCH_MS = Date.UTC(2026, 0, 1)
-/** The longest timeout of `setTimeout`, in milliseconds. */
+/** The longest delay that `setTimeout` supports, in milliseconds. */
 const MAX_TIMER_MS = 2 ** 31 - 1
 
-/** Interval of the event loop's delay samples. Each one wakes the process, but runs no JavaScript. */
+/**
+ * Sampling interval for the event loop delay. Each sample wakes the process but runs no JavaScript.
+ */
 const SAMPLE_INTERVAL_MS = 50
 /**
- * A loop that has worked for less than this since the last call, in milliseconds, has delayed nothing much.
- * Measured in wall time: an idle member takes 10 to 30 ms of it on a host where others use the processor.
+ * The event loop is considered idle if it was active for less than this time between two calls of
+ * `loopDelayMs`. The activity is measured in wall time, and an idle member accumulates 10 to 30 ms
+ * on a busy host.
  */
 const IDLE_THRESHOLD_MS = 40
-/** Consecutive calls of `loopDelayMs` with a calm event loop after which sampling stops. */
+/**
+ * Sampling stops after the event loop has been idle for this many consecutive calls of
+ * `loopDelayMs`.
+ */
 const IDLE_CALLS_TO_STOP = 2
 
-/** Shared by the whole process. It does not keep the process alive. */
+/**
+ * The event loop delay histogram, which is shared by the whole process and does not keep it alive.
+ */
 let delays: IntervalHistogram | undefined
 let idleCalls = IDLE_CALLS_TO_STOP
 let activeMs = 0
 
-/** The shortest suspension that a system shows: most tell the time since their start in whole seconds. */
+/**
+ * Returns the shortest machine suspension that can be detected on a platform. Most platforms report
+ * their uptime only in whole seconds.
+ */
 export function minDetectableSuspendMs(system: string): number {
   return system === 'linux' ? 100 : 1_000
 }
@@ -54,7 +65,7 @@ export const systemRuntime: Runtime = {
   soon: (callback) => void setImmediate(callback),
   random: () => randomInt(-(2 ** 31), 2 ** 31),
   loopDelayMs() {
-    // Older versions of Bun and Deno do not tell it, or always 0.
+    // Older versions of Bun and Deno either lack event loop utilisation or always report 0.
     const active = Number(performance.eventLoopUtilization?.().active)
     const workedMs = active - activeMs
     activeMs = active
@@ -67,9 +78,11 @@ export const systemRuntime: Runtime = {
       return 0
     }
     delays.enable()
-    // No sample was taken: it may have worked without a break.
+    // Sampling was off during this period, so assume that all of the work was one uninterrupted
+    // block.
     if (wasIdle && workedMs > 0) return Math.floor(workedMs)
-    // What is recorded is the time between two samples.
+    // The histogram records the time between samples, so subtract the sampling interval to get the
+    // delay.
     const lateMs = delays.count > 0 ? Math.floor(delays.max / 1e6 - SAMPLE_INTERVAL_MS) : 0
     delays.reset()
     return Math.max(0, lateMs)
@@ -78,13 +91,13 @@ export const systemRuntime: Runtime = {
   captureContext: () => AsyncLocalStorage.snapshot(),
 }
 
-/** IP addresses of this machine, without those that only it can reach. */
+/** Returns this machine's IP addresses, excluding loopback addresses. */
 export function ownAddresses(): readonly string[] {
   try {
     const all = Object.values(networkInterfaces()).flat() as readonly NetworkInterfaceInfo[]
     return all.filter(({ internal }) => !internal).map(({ address }) => address)
   } catch {
-    // A sandbox may forbid to ask the system.
+    // A sandbox may deny access to the list of network interfaces.
     return []
   }
 }

@@ -1,18 +1,24 @@
-/** A message between two members, as a trace names it. */
+/** Describes a message between two members for a trace span. */
 export interface TracedCall {
   readonly topic: string
   readonly kind: 'request' | 'send' | 'query'
-  /** The other member's id. */
+  /** The id of the other member. */
   readonly peer: string
 }
 
 /**
- * Follows messages from member to member: the option `tracing`. `traceMessages` of `gyre/opentelemetry` makes
- * one.
+ * Hooks for the `tracing` option, which propagate a trace context between members. `traceMessages`
+ * from `gyre/opentelemetry` provides an implementation.
  */
 export interface Tracing {
-  /** Runs `call`, which sends a message with this text as its context. */
+  /**
+   * Wraps the sending of a message. The implementation must invoke `call` with the serialised trace
+   * context.
+   */
   outgoing<T>(about: TracedCall, call: (context: string) => Promise<T>): Promise<T>
-  /** Runs the handler of a message, within the context that came with it; empty: there is none. */
+  /**
+   * Wraps the handling of a message. `context` is the serialised trace context from the sender, or
+   * an empty string if there is none.
+   */
   incoming<T>(about: TracedCall, context: string, handle: () => Promise<T>): Promise<T>
 }

@@ -1,13 +1,18 @@
 import type { Runtime } from './runtime.js'
 
-// Ways to wait that use the runtime's clock, so that they also work in the simulator.
+// These helpers wait on the runtime's clock, so they also work in the simulator.
 
-/** Resolves after `ms` milliseconds; with 0, after input that is already waiting has been read. */
+/**
+ * Resolves after `ms` milliseconds. If `ms` is 0, it resolves after pending I/O has been processed.
+ */
 export function sleep(runtime: Runtime, ms: number): Promise<void> {
   return new Promise((resolve) => void soonOrAfter(runtime, ms, resolve))
 }
 
-/** Resolves when the work has ended, or after `ms` milliseconds. Rejects if the work does first. */
+/**
+ * Waits for `work`, but for no longer than `ms` milliseconds. A timeout is not an error, but an
+ * earlier rejection of `work` is propagated.
+ */
 export async function waitAtMost(
   runtime: Runtime,
   ms: number,
@@ -23,8 +28,8 @@ export async function waitAtMost(
 }
 
 /**
- * Calls `callback` once, after `ms` milliseconds; with 0, on the next turn of the event loop. Returns a
- * function that cancels it.
+ * Calls `callback` once after `ms` milliseconds, or on the next event loop turn if `ms` is 0.
+ * Returns a function that cancels the call.
  */
 export function soonOrAfter(
   runtime: Pick<Runtime, 'after' | 'soon'>,
