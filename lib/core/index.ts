@@ -46,7 +46,8 @@ export {
 export { Rng } from '../base/hash.js'
 export type {
   MemberRecord,
-  SyncRefusal /** @deprecated Use `SyncRefusal`. */,
+  SyncRefusal,
+  /** @deprecated Use `SyncRefusal`. */
   SyncRefusal as Refusal,
   SyncAnswer,
   SyncClose,

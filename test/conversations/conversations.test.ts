@@ -188,7 +188,7 @@ t.test('a sync is refused by either side', async (t) => {
   }
   const refused = sync()
   talk(refused, (first) => conversations.createResponder(first, noKeys)!)
-  t.match(refused, { done: false, over: true, refusal: { code: 'JOIN_REFUSED' } })
+  t.match(refused, { hasSucceeded: false, isDone: true, refusal: { code: 'JOIN_REFUSED' } })
   t.match(refused.refusal?.message, /refused us \(CLUSTER_MISMATCH\): expected the cluster "test"/)
   const ahead = new Rig({ id: 'z', incarnation: 200 * 86_400 })
   const line = new HandLine()
