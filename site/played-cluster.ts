@@ -59,9 +59,9 @@ export class PlayedCluster {
   /** Lets virtual time pass. */
   run(ms: number): void {
     const { world } = this
-    const endMs = world.now + ms
-    while (world.now < endMs) {
-      world.run(Math.min(LOOK_MS, endMs - world.now))
+    // The virtual clock rounds to microseconds, so it may never reach a fractional end time.
+    for (let remainingMs = ms; remainingMs > 0; remainingMs -= LOOK_MS) {
+      world.run(Math.min(LOOK_MS, remainingMs))
       if (world.now >= this.secondAtMs) {
         this.secondAtMs += 1_000
         this.owners.second()

@@ -120,3 +120,16 @@ t.test('the last member has nobody to hand its slots to', async (t) => {
   t.equal(visit.story, 'm3 has left: no member is left.')
   t.equal(cluster.stateOf(2), 'down')
 })
+
+t.test('a frame whose duration is not a whole number of microseconds finishes', async (t) => {
+  const cluster = new PlayedCluster({ seed: 7 })
+  const { world } = cluster
+  const run = world.run.bind(world)
+  let steps = 0
+  world.run = (ms) => {
+    if (++steps > 100) throw new Error('the frame does not finish')
+    run(ms)
+  }
+  cluster.run(50.0001)
+  t.equal(world.now, 50)
+})
