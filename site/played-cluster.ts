@@ -1,4 +1,4 @@
-import { OwnerLookup } from '../lib/cluster/rings/slots/ring-status.js'
+import { OwnerLookup } from '../lib/cluster/rings/slots/owner-lookup.js'
 import { isLive } from '../lib/core/index.js'
 import { whyNotConverged } from '../sim/checks/rings/ring-convergence.js'
 import { partition } from '../sim/network/partitions.js'

@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Dispatcher } from 'undici'
 import { GyreError } from '../../lib/base/error.js'
-import { type Client, type Passed, ResponseRelay } from '../../lib/adapters/http/response-relay.js'
+import { type Passed, ResponseRelay } from '../../lib/adapters/http/response-relay.js'
+import type { Client } from '../../lib/adapters/http/downstream-client.js'
 import { fetchOnRing } from '../../lib/adapters/http/index.js'
 import {
   type ListenerParts,
@@ -245,7 +246,7 @@ t.test('a body that was read comes back when its slot does', async (t) => {
 
 t.test('the log says why no owner was found', async (t) => {
   const [{ ring, cluster }] = await webNodes(t, 1, () => () => {})
-  const seeking = new OwnerSearch({ ring, timeoutMs: 300 }, { key: 'x' })
+  const seeking = new OwnerSearch(ring, 'x', 300)
   t.equal(seeking.next(), undefined)
   for (const owner of ['', 'm7', 'm7']) seeking.refused(cluster.self, owner)
   t.equal(

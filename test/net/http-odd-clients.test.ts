@@ -119,7 +119,7 @@ t.test('after a long upload that was refused at once, the connection goes on', a
 })
 
 t.test('an owner that dies after long work leaves time for the next one', async (t) => {
-  const seeking = new OwnerSearch({ ring: undefined as never, timeoutMs: 20 }, { key: 'key' })
+  const seeking = new OwnerSearch(undefined as never, 'key', 20)
   await sleep(30)
   t.equal(seeking.leftMs, 0)
   t.ok(seeking.lost({ id: 'a' } as never))

@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
@@ -7,6 +6,7 @@ import type { ClusterRing, Member, SlotContext, RingKey } from '../../index.js'
 import type { Upstream } from './peer-http-client.js'
 import { GyreError } from '../../base/error.js'
 import { decoded } from './headers.js'
+import type { ThrottledFault } from './throttled-fault-reporter.js'
 
 /** Answers a request whose key this member owns. Any listener of `node:http` fits, such as an Express app. */
 export type HttpHandler = (
@@ -128,27 +128,4 @@ export async function runIfOurs(
 export function otherOwner(ring: ClusterRing, key: RingKey): string {
   const member = ring.owner(key)?.member
   return member === undefined || member.isSelf ? '' : member.id
-}
-
-/** Least time between two reports. */
-const REPORT_INTERVAL_MS = 10_000
-
-/**
- * Reports why requests fail, at most once in 10 s: a cluster that has lost half of its members fails every
- * other one.
- */
-export class ThrottledFault {
-  private readonly ring: ClusterRing
-  private quietUntil = 0
-
-  constructor({ ring }: { readonly ring: ClusterRing }) {
-    this.ring = ring
-  }
-
-  tell(failure: unknown): void {
-    const now = performance.now()
-    if (now < this.quietUntil) return
-    this.quietUntil = now + REPORT_INTERVAL_MS
-    this.ring.peers.fault(failure)
-  }
 }

@@ -7,15 +7,10 @@ import type { ConnectionOptions } from 'node:tls'
 import { Agent, buildConnector, type Dispatcher } from 'undici/index.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
-import { type Client, type Passed, ResponseRelay } from './response-relay.js'
+import { type Passed, ResponseRelay } from './response-relay.js'
+import type { Client } from './downstream-client.js'
 import { type Body, EMPTY_HEADER, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
 import { hashKey } from '../../ring/index.js'
-
-/** Parts by which other members are found. */
-export interface Addresses {
-  readonly ring: ClusterRing
-  readonly addressOf: (member: Member) => string
-}
 
 /** Request on its way to another member. */
 export interface PassedRequest {
@@ -57,7 +52,8 @@ interface Awaited {
 
 /** Passes requests on to other members, over connections that are kept. */
 export class Upstream {
-  private readonly parts: Addresses
+  private readonly ring: ClusterRing
+  private readonly addressOf: (member: Member) => string
   readonly agent: Agent
   private readonly scheme: string
   /** Responses that are due, each with the member that owes it. */
@@ -66,8 +62,13 @@ export class Upstream {
   /** Whether a bad address was reported. */
   private reported = false
 
-  constructor(parts: Addresses, { tls }: { readonly tls: ConnectionOptions | undefined }) {
-    this.parts = parts
+  constructor(
+    ring: ClusterRing,
+    addressOf: (member: Member) => string,
+    tls: ConnectionOptions | undefined,
+  ) {
+    this.ring = ring
+    this.addressOf = addressOf
     this.scheme = tls === undefined ? 'http' : 'https'
     const connect = tls && connectorOf(tls)
     this.agent = new Agent({ ...(connect && { connect }), ...ANSWERS })
@@ -83,8 +84,8 @@ export class Upstream {
     key: RingKey,
     body?: Body,
   ): Promise<PassedOptions | undefined> {
-    const address = this.addressOf(owner)
-    const token = await this.parts.ring.peers.tokens.of(owner.id).catch(() => undefined)
+    const address = this.validAddressOf(owner)
+    const token = await this.ring.peers.tokens.of(owner.id).catch(() => undefined)
     if (address === undefined || token === undefined) return undefined
     // Express cuts off the path under which a middleware is mounted.
     const { originalUrl = request.url } = request as { readonly originalUrl?: string }
@@ -146,7 +147,7 @@ export class Upstream {
     this.timer ??= setInterval(() => {
       for (const [one, awaited] of this.underWay) {
         if (!this.mayAnswer(awaited)) one.abort(`${awaited.id} is no live member`)
-        else if (this.parts.ring.closed) one.leave()
+        else if (this.ring.closed) one.leave()
       }
       if (this.underWay.size > 0) return
       clearInterval(this.timer)
@@ -161,15 +162,15 @@ export class Upstream {
 
   /** Whether a member may still answer: also one that has left as planned, for a while. */
   private mayAnswer(awaited: Awaited): boolean {
-    const { ring } = this.parts
+    const { ring } = this
     if (ring.peers.live(awaited.id) !== undefined) return true
     if (!ring.peers.hasLeft(awaited.id)) return false
     awaited.leftAt ??= performance.now()
     return performance.now() - awaited.leftAt < LEAVING_MS
   }
 
-  private addressOf(owner: Member): string | undefined {
-    const { ring, addressOf } = this.parts
+  private validAddressOf(owner: Member): string | undefined {
+    const { ring, addressOf } = this
     const address = addressOf(owner)
     if (/^[^\s/@]+:\d+$/.test(address)) return address
     const sentence = `addressOf(${owner.id}): expected host:port, got ${JSON.stringify(address)}`

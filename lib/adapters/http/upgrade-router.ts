@@ -134,27 +134,21 @@ export function offersHttp2({ headers }: IncomingMessage): boolean {
 /** Headers by which a client offers another protocol. */
 const OFFER: ReadonlySet<string> = new Set(['upgrade', 'connection', 'http2-settings'])
 
-interface UpgradeOptions {
-  readonly request: IncomingMessage
-  readonly socket: Duplex
-  readonly head: Buffer
-}
-
 /** Leads a connection that is upgraded, such as a WebSocket, to the owner of its key. */
 export class Upgrade {
+  private readonly parts: ListenerParts
   private readonly request: IncomingMessage
   private readonly socket: Duplex
   private readonly head: Buffer
-  private readonly parts: ListenerParts
   private readonly isPeers: boolean
   /** Key that the other member has told. */
   private readonly peersKey: RingKey | undefined
 
-  constructor(parts: ListenerParts, { request, socket, head }: UpgradeOptions) {
+  constructor(parts: ListenerParts, request: IncomingMessage, socket: Duplex, head: Buffer) {
+    this.parts = parts
     this.request = request
     this.socket = socket
     this.head = head
-    this.parts = parts
     const { peer, hash, from } = takeOwnHeaders(request)
     this.isPeers = peer === parts.ring.peers.tokens.own
     if (this.isPeers && from !== undefined) showAsAsked(request, from)
@@ -202,7 +196,7 @@ export class Upgrade {
   private async route(key: RingKey): Promise<void> {
     const { parts, socket } = this
     if (await this.here(key)) return
-    const seeking = new OwnerSearch(parts, { key })
+    const seeking = new OwnerSearch(parts.ring, key, parts.timeoutMs)
     if (this.isPeers) return this.answer(MISDIRECTED, ownerHeader(otherOwner(parts.ring, key)))
     while (seeking.leftMs > 0 && !socket.destroyed) {
       const owner = seeking.next()

@@ -6,7 +6,7 @@ import type { Member } from '../members/member.js'
 import type { OwnTraits, RingPart } from '../members/traits.js'
 import type { Reachability } from '../connectivity/reachability-monitor.js'
 import { ClusterRing } from './cluster-ring.js'
-import type { RingParts } from './slots/ring-events.js'
+import type { RingParts } from './slots/ring-deps.js'
 import {
   type RingConfig,
   earlier,
@@ -19,7 +19,7 @@ import {
   configOf,
 } from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { RunBook } from './slots/slot-run-gate.js'
+import { RunBook } from './slots/active-runs.js'
 import { type ClusterRingOptions, RING_NAMES, ringSettings } from './options/ring-settings.js'
 
 interface OwnParts extends RingParts {
@@ -224,8 +224,7 @@ export class Rings {
       this.refuse(name, internalError(`the ring ${name}`, error))
     const leave = (): Promise<void> => this.leave(name, opened)
     const votersChanged = (): void => this.announce()
-    const parts = { ...this.parts, failed, votersChanged, leave }
-    const ring = new ClusterRing(parts, { name, ...config })
+    const ring = new ClusterRing(this.parts, { failed, votersChanged, leave }, name, config)
     this.parts.notifier.trackContexts(ring)
     const { mode, ...rest } = settings
     const options = { mode, ...settings.ring, ...rest }

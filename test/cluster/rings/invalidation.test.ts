@@ -85,7 +85,7 @@ t.test(
 )
 
 t.test('the experiment that proves the recipe has it word for word', async (t) => {
-  t.match(RECIPE, /observe/)
+  t.match(RECIPE, /reportStaleToken/)
   t.equal(recipeOf('sim/experiments/linearizability.ts'), RECIPE)
 })
 

@@ -117,7 +117,7 @@ t.test(
         after: (ms, callback) => world.node(0).after(ms, callback),
       }
       const options = { ring: 'gyre/jobs', ttlMs: 1_500, answerMs: 1_000 }
-      const client = new LeaseClient({ store, runtime, notifier }, options)
+      const client = new LeaseClient({ store, runtime, notifier, ...options })
       const grants: Grant[] = []
       const ask = (round: number): void => {
         const wants = [{ term: 5n, slots: [round] }]

@@ -1,4 +1,4 @@
-import { PlacementFollower } from '../../../lib/cluster/rings/driver/ownership-driver.js'
+import { PlacementFollower } from '../../../lib/cluster/rings/driver/placement-follower.js'
 import { votersAsText } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { GyreError } from '../../../lib/base/error.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'
@@ -216,16 +216,14 @@ t.test('a placement of many slots changes in slices', async (t) => {
       soon: (callback: () => void) => void waiting.push(callback),
     }
     let followed = 0
-    const following = new PlacementFollower(
-      {
-        ring: plain,
-        ringMembers,
-        runtime,
-        failed: () => {},
-        followed: () => void followed++,
-      },
-      { batchMs: 0 },
-    )
+    const following = new PlacementFollower({
+      ring: plain,
+      ringMembers,
+      runtime,
+      failed: () => {},
+      followed: () => void followed++,
+      batchMs: 0,
+    })
     following.stop()
     following.follow([{ id: 'a', state: 'alive', part: 'in' }])
     waiting.shift()?.()

@@ -14,10 +14,13 @@ import {
   type VotersUpdate,
   type VoterVote,
 } from '../../../ownership/index.js'
-import { Ring, diff, type Assignment, type Move } from '../../../ring/index.js'
+import { Ring, type Move } from '../../../ring/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 import { encodeUserPacket } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
+import { PlacementFollower } from './placement-follower.js'
+import { roleOf } from './message-roles.js'
+import { Detours } from '../../connectivity/ring-path-selector.js'
 
 /** Time in which an announcement reaches all members and comes back, in gossip intervals. */
 const FIRST_WAIT_INTERVALS = 5
@@ -126,8 +129,8 @@ export class OwnershipDriver implements OwnershipHost {
         throw error
       })
     }
-    const following = { ring, ringMembers: this.ringMembers, runtime, followed, failed }
-    this.follower = new PlacementFollower(following, { batchMs })
+    const { ringMembers } = this
+    this.follower = new PlacementFollower({ ring, ringMembers, runtime, batchMs, followed, failed })
   }
 
   /** Takes the list of all members: the placement follows it, in slices. */
@@ -137,7 +140,7 @@ export class OwnershipDriver implements OwnershipHost {
 
   /** Takes a message from another member of the ring. `isDetoured`: it has come over a stream. */
   receive(from: string, message: RingMessage, isDetoured: boolean = false): void {
-    this.detours.heard(this.now, from, message, isDetoured)
+    this.detours.heard(this.now, from, roleOf(message) === 'response', isDetoured)
     this.ringMembers.recordMessage(this.now, from)
     this.input((now) => this.ownership.receive(now, from, message))
   }
@@ -183,7 +186,8 @@ export class OwnershipDriver implements OwnershipHost {
     }
     if (to !== STORE) {
       const packet = encodeUserPacket({ ring: { name: this.wireName, message } })
-      if (this.detours.isDue(this.now, to, message)) this.parts.detour(to, packet)
+      if (this.detours.isDue(this.now, to, roleOf(message) === 'request'))
+        this.parts.detour(to, packet)
       else this.parts.post(to, packet)
       return
     }
@@ -265,143 +269,5 @@ export class OwnershipDriver implements OwnershipHost {
       this.ringMembers.prune(this.now, this.parts.id)
       this.input((now) => this.ownership.tick(now))
     })
-  }
-}
-
-/** Messages go to a member by detour once it has left this many questions unanswered, and for this long. */
-const UNANSWERED_MAX = 2
-const DETOUR_MS = 30_000
-/** A member that was not asked for so long is most often gone. */
-const FORGOTTEN_MS = 600_000
-/** A question that is repeated sooner may cross with the answer to the first. */
-const ROUND_TRIP_MS = 100
-
-/**
- * Notices which members our datagrams do not reach. The failure detector learns that too, but only when it
- * next probes them: too late for a right that lasts two seconds.
- */
-class Detours {
-  /** Questions to each member that were not answered, and when the last one was sent. */
-  private unanswered = new Map<string, { count: number; at: number }>()
-  private until = new Map<string, number>()
-
-  /** Whether a message that is sent now goes by detour. */
-  isDue(now: number, to: string, message: RingMessage): boolean {
-    if (now < (this.until.get(to) ?? 0)) return true
-    if (!isQuestion(message)) return false
-    const asked = this.unanswered.get(to) ?? { count: 0, at: -Infinity }
-    if (asked.count === 0) this.forget(now)
-    this.unanswered.set(to, asked)
-    if (now >= asked.at + ROUND_TRIP_MS) {
-      asked.count++
-      asked.at = now
-    }
-    if (asked.count <= UNANSWERED_MAX) return false
-    this.until.set(to, now + DETOUR_MS)
-    // After that a single datagram is tried.
-    asked.count = UNANSWERED_MAX - 1
-    return true
-  }
-
-  /** Forgets members that are gone: there may be many in the life of a process. */
-  private forget(now: number): void {
-    const recent = [...this.unanswered].filter(([, { at }]) => now < at + FORGOTTEN_MS)
-    this.unanswered = new Map(recent)
-    this.until = new Map([...this.until].filter(([, until]) => now < until))
-  }
-
-  heard(now: number, from: string, message: RingMessage, isDetoured: boolean): void {
-    // Our datagrams are unlikely to get through where its own do not.
-    if (isDetoured) this.until.set(from, now + DETOUR_MS)
-    else if (isAnswer(message)) this.unanswered.delete(from)
-  }
-}
-
-/** Whether the receiver answers such a message in any case. */
-function isQuestion(message: RingMessage): boolean {
-  const { kind } = message
-  if (kind === 'digest') return message.asks && message.parts.length > 1
-  if (kind === 'voters') return message.asks
-  return kind === 'prepare' || kind === 'flip' || kind === 'ask' || kind === 'propose'
-}
-
-function isAnswer(message: RingMessage): boolean {
-  const { kind } = message
-  if (kind === 'digest' || kind === 'voters') return !message.asks
-  if (kind === 'ready' || kind === 'refused') return true
-  return kind === 'taken' || kind === 'grant' || kind === 'vote'
-}
-
-interface FollowerParts {
-  readonly ring: Ring
-  readonly ringMembers: RingMembers
-  readonly runtime: Pick<Runtime, 'after' | 'soon'>
-  /** Called when the placement has caught up with the members. */
-  readonly followed: (moves: readonly Move[]) => void
-  /** Called if the placement cannot be computed: a bug. */
-  readonly failed: (error: unknown) => void
-}
-
-/** Updates the placement when members change: once for all changes within `batchMs`, in slices. */
-export class PlacementFollower {
-  private readonly parts: FollowerParts
-  private batchMs: number
-  private last: Assignment
-  private change: Generator<void, void> | undefined
-  private next: readonly Participant[] | undefined
-  private cancel: () => void = () => {}
-
-  constructor(parts: FollowerParts, { batchMs }: { readonly batchMs: number }) {
-    this.parts = parts
-    this.batchMs = batchMs
-    this.last = parts.ring.assignment()
-  }
-
-  /** Whether the placement still has to catch up with the members. */
-  get busy(): boolean {
-    return this.next !== undefined || this.change !== undefined
-  }
-
-  /** Takes the list of all members. */
-  follow(members: readonly Participant[]): void {
-    const waits = this.busy
-    this.next = members
-    if (!waits) this.begin()
-  }
-
-  /** Ends the batching of changes: we are leaving the ring. */
-  hurry(): void {
-    this.batchMs = 0
-    if (this.next === undefined || this.change !== undefined) return
-    this.cancel()
-    this.begin()
-  }
-
-  stop(): void {
-    this.cancel()
-  }
-
-  private begin(): void {
-    this.cancel = soonOrAfter(this.parts.runtime, this.batchMs, () => {
-      this.change = this.parts.ringMembers.change(this.next as readonly Participant[])
-      this.next = undefined
-      this.step()
-    })
-  }
-
-  private step(): void {
-    try {
-      if (this.change?.next().done !== true) {
-        this.cancel = soonOrAfter(this.parts.runtime, 0, () => this.step())
-        return
-      }
-    } catch (error) {
-      return this.parts.failed(error)
-    }
-    this.change = undefined
-    const before = this.last
-    this.last = this.parts.ring.assignment()
-    if (this.next !== undefined) this.begin()
-    this.parts.followed(diff(before, this.last))
   }
 }

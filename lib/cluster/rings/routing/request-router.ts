@@ -2,7 +2,7 @@ import * as envelope from '../../../wire/index.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
 import { type RingKey, hashKey } from '../../../ring/index.js'
-import { sleep } from '../../../runtime/index.js'
+import { waitUntil } from '../../../runtime/index.js'
 import {
   CALL_NAMES,
   type CallOptions,
@@ -16,8 +16,8 @@ import {
   copied,
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
-import type { RingParts } from '../slots/ring-events.js'
-import { calledFrom, runsNow } from '../slots/slot-run-gate.js'
+import type { RingParts } from '../slots/ring-deps.js'
+import { calledFrom, runsNow } from '../slots/active-runs.js'
 import type { KeyLocks } from '../slots/key-locks.js'
 import { RequestOrder, type Ticket } from './request-sequencer.js'
 import {
@@ -27,12 +27,8 @@ import {
   type RouteOptions,
   ServedRoute,
 } from './served-route.js'
+import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-retry-policy.js'
 
-/** Hints about the owner that we follow in a row, before we wait for news. */
-const HOPS_MAX = 2
-/** Pause between two tries: the first one, and the longest. */
-const PAUSE_MS = 2
-const PAUSE_MS_MAX = 50
 /** Polling interval for the state of an owner that has not answered yet. */
 const POLL_MS = 20
 /** The outcome of an attempt that was not handled and gives no hint about the owner. */
@@ -72,6 +68,8 @@ interface RouterParts extends Pick<
   readonly locks: KeyLocks
   /** The ring's generation now. */
   readonly present: () => RingGeneration
+  /** Name of the ring. */
+  readonly name: string
 }
 
 /** Has requests handled by the owner of their key, whichever member is asked. */
@@ -85,10 +83,11 @@ export class Router {
   private readonly order: RequestOrder
   private closed = false
 
-  constructor(parts: RouterParts, { name }: { readonly name: string }) {
+  constructor(parts: RouterParts) {
+    const { name } = parts
     this.parts = parts
     this.name = name
-    this.order = new RequestOrder(parts)
+    this.order = new RequestOrder(parts.runtime)
     // Not `ring:`, under which an earlier version took requests in another form.
     // So the ring `jobs:eu` with the route `do` is not the ring `jobs` with the route `eu:do`.
     this.topicPrefix = `${ENVELOPE_TOPIC}${name.replaceAll(/[%:]/g, encodeURIComponent)}:`
@@ -97,7 +96,7 @@ export class Router {
   /** @throws GyreError `BAD_OPTION` */
   handler(name: string, handler: RouteHandler<HedgedRequest>, options: RouteOptions): () => void {
     checkOptionNames(ROUTE_ROWS, options, name)
-    const route = new ServedRoute({ ...this.parts, handler }, options)
+    const route = new ServedRoute(handler, options, this.parts.locks, this.parts.notifier)
     const { handlers } = this.parts.messenger
     const stop = handlers.add(this.topic(name), (message) => this.serve(route, message))
     this.routes.set(name, route)
@@ -146,9 +145,9 @@ export class Router {
     let now = runtime.now()
     const endsAt = now + timeoutMs
     let hint: string | undefined
-    let pauseMs = PAUSE_MS
+    let retries: OwnerRetryPolicy | undefined
     try {
-      for (let hop = 1; now < endsAt; hop++, now = runtime.now()) {
+      for (; now < endsAt; now = runtime.now()) {
         const to = this.targetOf(request, hint)
         request.timeoutMs = endsAt - now
         const isAdmitted = to !== undefined && this.order.admit(ticket, to, window)
@@ -156,9 +155,9 @@ export class Router {
         if ('handled' in reply) return reply.handled
         this.order.retry(ticket)
         hint = reply.refused
-        if (hint !== to && roster.isLive(hint) && hop % (HOPS_MAX + 1) !== 0) continue
-        hint = await this.order.pause(ticket, Math.min(pauseMs, request.timeoutMs))
-        pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)
+        retries ??= new OwnerRetryPolicy()
+        const delayMs = retries.nextDelayMs(hint !== to && roster.isLive(hint))
+        if (delayMs > 0) hint = await this.order.pause(ticket, Math.min(delayMs, request.timeoutMs))
       }
       throw this.late(request, timeoutMs, ticket.isHeldByRoute)
     } finally {
@@ -242,7 +241,8 @@ export class Router {
     const done = first.finally(() => (state.over = true))
     const suspected = (async (): Promise<T> => {
       const { roster, runtime } = this.parts
-      while (!state.over && roster.get(to)?.state === 'alive') await sleep(runtime, POLL_MS)
+      const isDecided = (): boolean => state.over || roster.get(to)?.state !== 'alive'
+      await waitUntil(runtime, isDecided, { intervalMs: POLL_MS })
       return state.over ? first : second()
     })()
     return Promise.any([done, suspected]).catch(() => first)
@@ -307,7 +307,7 @@ export class Router {
 
 function isRetryable(code: GyreErrorCode, { timeoutMs, idempotent }: Outbound): boolean {
   // The member may have opened the ring without having registered the route yet.
-  if (code === 'NO_HANDLER') return timeoutMs > PAUSE_MS_MAX
+  if (code === 'NO_HANDLER') return timeoutMs > MAX_OWNER_RETRY_DELAY_MS
   if (code === 'CALL_LOST') return idempotent
   return ['NOT_OWNER', 'BUSY', 'UNKNOWN_MEMBER', 'UNREACHABLE'].includes(code)
 }

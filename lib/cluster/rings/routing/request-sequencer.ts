@@ -24,7 +24,7 @@ export class Ticket {
   readonly hash: number
   readonly route: string
 
-  constructor({ hash, route }: { readonly hash: number; readonly route: string }) {
+  constructor(hash: number, route: string) {
     this.hash = hash
     this.route = route
   }
@@ -44,12 +44,12 @@ export class RequestOrder {
   /** Requests that wait because their key has a full window. At most one for each key and route. */
   private readonly throttled = new Set<Ticket>()
 
-  constructor({ runtime }: { readonly runtime: Runtime }) {
+  constructor(runtime: Runtime) {
     this.runtime = runtime
   }
 
   enter(keyHash: number, route: string): Ticket {
-    const ticket = new Ticket({ hash: keyHash >>> 0, route })
+    const ticket = new Ticket(keyHash >>> 0, route)
     const previous = this.newest.get(ticket.hash)
     if (previous !== undefined) {
       ticket.previous = previous

@@ -15,23 +15,26 @@ interface RouteCall {
   readonly from: string
 }
 
-interface ServedRouteParts {
-  readonly handler: RouteHandler<HedgedRequest>
-  readonly locks: KeyLocks
-  readonly notifier: EventNotifier
-}
-
 /** A route that this member handles. At most `inFlightMax` calls of its handler run at a time. */
 export class ServedRoute {
   readonly options: Required<RouteOptions>
   /** How many requests for one key an idle owner accepts without rejecting any as busy. */
   readonly window: number
-  private readonly parts: ServedRouteParts
+  private readonly handler: RouteHandler<HedgedRequest>
+  private readonly locks: KeyLocks
+  private readonly notifier: EventNotifier
   private inFlight = 0
 
   /** @throws GyreError `BAD_OPTION` */
-  constructor(parts: ServedRouteParts, options: RouteOptions) {
-    this.parts = parts
+  constructor(
+    handler: RouteHandler<HedgedRequest>,
+    options: RouteOptions,
+    locks: KeyLocks,
+    notifier: EventNotifier,
+  ) {
+    this.handler = handler
+    this.locks = locks
+    this.notifier = notifier
     this.options = resolveOptions(ROUTE_ROWS, options)
     const { hedge, idempotent, exclusive, queueMax, inFlightMax } = this.options
     if (hedge && !idempotent) throw badOption('hedge: expected idempotent too')
@@ -44,12 +47,12 @@ export class ServedRoute {
   /** Returns the lock that a request must hold, or undefined if the route is not exclusive. */
   lockFor(slot: number, key: RingKey): LockRequest | undefined {
     const { exclusive, queueMax } = this.options
-    return exclusive ? { locks: this.parts.locks, slot, key, queueMax } : undefined
+    return exclusive ? { locks: this.locks, slot, key, queueMax } : undefined
   }
 
   /** Returns the work that handles a request as the owner of its slot. */
   workFor(call: RouteCall): (own: SlotContext) => Promise<Uint8Array> {
-    return (own) => this.handle(new Routed({ own, asked: own }, call))
+    return (own) => this.handle(new Routed(own, own, call))
   }
 
   /** Handles a request in place of an owner that is suspect. */
@@ -69,12 +72,12 @@ export class ServedRoute {
     this.inFlight++
     let answer: Uint8Array
     try {
-      answer = answered('the request', await copied(this.parts.handler(request)))
+      answer = answered('the request', await copied(this.handler(request)))
     } catch (cause) {
       this.inFlight--
       if (cause instanceof RelayedError) throw cause
       const error = new GyreError('HANDLER_FAILED', errorMessage(cause), { cause })
-      if (reportErrors && !isCancellation(cause, request)) this.parts.notifier.fault(error)
+      if (reportErrors && !isCancellation(cause, request)) this.notifier.fault(error)
       throw error
     }
     this.inFlight--
@@ -174,7 +177,8 @@ export class Routed<B> extends AbortSignalHolder implements Omit<RoutedRequest, 
   readonly own: SlotContext
 
   constructor(
-    { own, asked }: { readonly own: SlotContext; readonly asked: Abortable },
+    own: SlotContext,
+    asked: Abortable,
     { key, body, from }: Omit<RouteCall, 'body'> & { readonly body: B },
   ) {
     super(asked)

@@ -1,8 +1,8 @@
 import { GyreError } from '../../../base/error.js'
 import type { RingKey } from '../../../ring/index.js'
 import type { Abortable } from '../../../runtime/index.js'
-import { runsNow } from './slot-run-gate.js'
-import type { RingParts } from './ring-events.js'
+import { runsNow } from './active-runs.js'
+import type { RingParts } from './ring-deps.js'
 
 /** Maximum number of characters of a key that an error message shows. */
 const MAX_SHOWN_KEY_LENGTH = 64
@@ -34,6 +34,8 @@ interface Lock {
 
 interface KeyLocksParts extends Pick<RingParts, 'runtime' | 'notifier' | 'book'> {
   readonly drainMs: () => number
+  /** Name of the ring. */
+  readonly ring: string
 }
 
 /**
@@ -45,7 +47,8 @@ export class KeyLocks {
   private readonly ring: string
   private readonly locks = new Map<string, Lock>()
 
-  constructor(parts: KeyLocksParts, { ring }: { readonly ring: string }) {
+  constructor(parts: KeyLocksParts) {
+    const { ring } = parts
     this.parts = parts
     this.ring = ring
   }

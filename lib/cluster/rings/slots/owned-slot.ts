@@ -38,10 +38,13 @@ export interface SlotContext {
 /** @deprecated Use `SlotContext`. */
 export type Own = SlotContext
 
-/** The parts that all slots of a ring share. */
 interface OwnSlotParts {
   readonly ownership: Pick<OwnershipProtocol, 'check'>
   readonly runtime: Pick<Runtime, 'now'>
+  readonly slot: number
+  readonly term: Term
+  readonly runs: SlotRuns
+  readonly before: OwnSlot | undefined
 }
 
 /**
@@ -62,23 +65,17 @@ export class OwnSlot implements SlotContext {
   private readonly ending = new LazyAbortSignal()
   private readonly leaving = new LazyAbortSignal()
   private current: OwnTerm | undefined
-  private readonly parts: OwnSlotParts
+  private readonly ownership: OwnSlotParts['ownership']
+  private readonly runtime: OwnSlotParts['runtime']
 
-  constructor(
-    parts: OwnSlotParts,
-    of: {
-      readonly slot: number
-      readonly term: Term
-      readonly runs: SlotRuns
-      readonly before: OwnSlot | undefined
-    },
-  ) {
-    this.parts = parts
-    this.slot = of.slot
-    this.term = of.term
-    this.runs = of.runs
-    this.before = of.before
-    this.before?.raise(of.term)
+  constructor(parts: OwnSlotParts) {
+    this.ownership = parts.ownership
+    this.runtime = parts.runtime
+    this.slot = parts.slot
+    this.term = parts.term
+    this.runs = parts.runs
+    this.before = parts.before
+    this.before?.raise(parts.term)
   }
 
   get token(): string {
@@ -95,12 +92,12 @@ export class OwnSlot implements SlotContext {
 
   /** Slot under its present term, for work that begins now. */
   get present(): OwnTerm {
-    return (this.current ??= new OwnTerm({ own: this, leaving: this.leaving }))
+    return (this.current ??= new OwnTerm(this, this.leaving))
   }
 
   // An arrow function, so that `const { check } = own` works.
   check = (): boolean => {
-    const { ownership, runtime } = this.parts
+    const { ownership, runtime } = this
     return !this.isGone && ownership.check(runtime.now(), this.slot, this.term)
   }
 
@@ -157,7 +154,7 @@ export class OwnTerm implements SlotContext {
   /** Term that it had when another owner was outbid; undefined: none was. */
   private last: Term | undefined
 
-  constructor({ own, leaving }: { readonly own: OwnSlot; readonly leaving: Abortable }) {
+  constructor(own: OwnSlot, leaving: Abortable) {
     this.slot = own.slot
     this.own = own
     this.leaving = leaving
@@ -190,7 +187,7 @@ export class OwnTerm implements SlotContext {
    * the work has ended.
    */
   until(given: Abortable): SlotContext & { stop(): void } {
-    return new OwnUntil({ own: this, given })
+    return new OwnUntil(this, given)
   }
 
   /** Keeps the term as it is, and aborts the work: another owner may have changed the slot's data. */
@@ -207,7 +204,7 @@ class OwnUntil implements SlotContext {
   private readonly own: OwnTerm
   private readonly either: CombinedAbortSignal
 
-  constructor({ own, given }: { readonly own: OwnTerm; readonly given: Abortable }) {
+  constructor(own: OwnTerm, given: Abortable) {
     this.own = own
     this.either = new CombinedAbortSignal(own, given)
   }

@@ -3,7 +3,8 @@ import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../ownersh
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import { type EachSlot, Loops } from './slot-workers.js'
 import { OwnSlot } from './owned-slot.js'
-import { type Invalidation, type RingParts, shareOf } from './ring-events.js'
+import { type Invalidation, shareOf } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import { SlotRuns } from './slot-run-gate.js'
 import { SlotRunner } from './slot-runner.js'
 import type { StateTransferHooks } from './state-hook-runner.js'
@@ -16,6 +17,9 @@ interface OwnSlotsParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier' | 
   readonly ownership: OwnershipProtocol
   readonly states: StateTransfer
   readonly finalizers: SlotFinalizers
+  /** Name of the ring. */
+  readonly name: string
+  readonly drainMs: number
 }
 
 /** Slots of a ring that we own, and the work for them, for which hand-offs wait. */
@@ -28,14 +32,12 @@ export class OwnSlots {
   readonly loops: Loops
   readonly runner: SlotRunner
 
-  constructor(
-    parts: OwnSlotsParts,
-    { name, drainMs }: { readonly name: string; readonly drainMs: number },
-  ) {
+  constructor(parts: OwnSlotsParts) {
+    const { id, name, drainMs, notifier, ownership, runtime } = parts
     this.parts = parts
     this.drainMs = drainMs
-    this.loops = new Loops(parts, { name, drainMs })
-    this.runner = new SlotRunner({ ...parts, ours: this.ours }, { name })
+    this.loops = new Loops({ name, drainMs, notifier, runtime })
+    this.runner = new SlotRunner({ id, name, notifier, ownership, runtime, ours: this.ours })
   }
 
   get size(): number {
@@ -86,12 +88,12 @@ export class OwnSlots {
 
   /** Adds slots that are ours from now on. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
-    const { emitter, notifier, states, finalizers, ownership } = this.parts
+    const { book, emitter, notifier, runtime, states, finalizers, ownership } = this.parts
     const owns = slots.map((slot) => {
       const before = this.ours.get(slot)
       assert(reason === 'kept' || before === undefined, 'a slot that was not ours', slot)
-      const runs = before?.runs ?? new SlotRuns(this.parts)
-      const own = new OwnSlot(this.parts, { slot, term, runs, before })
+      const runs = before?.runs ?? new SlotRuns(runtime, book)
+      const own = new OwnSlot({ ownership, runtime, slot, term, runs, before })
       this.ours.set(slot, own)
       this.lapsed.delete(slot)
       return own

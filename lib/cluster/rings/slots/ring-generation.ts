@@ -17,24 +17,23 @@ import {
   type RingSurroundings,
 } from '../driver/ownership-driver.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import { OwnerLookup, type RingTally } from './ring-status.js'
+import type { RingTally } from './ring-status.js'
+import { OwnerLookup } from './owner-lookup.js'
 import { SlotDrainer } from './slot-drainer.js'
 import { SlotFaults } from './slot-fault-reporter.js'
 import { SlotFinalizers } from './slot-finalizers.js'
 import { StateExchange } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
-import { type RingChange, type RingParts, termsAsText } from './ring-events.js'
+import { type RingChange, termsAsText } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 
-/** The parts of a ring that last over all of its generations. */
-export interface GenerationParts
-  extends RingParts, Pick<RingSurroundings, 'failed' | 'votersChanged'> {
+export interface GenerationOptions
+  extends OwnershipDriverOptions, Pick<RingSurroundings, 'failed' | 'votersChanged'> {
   /** The ring, whose listeners are told what happens. */
   readonly emitter: Emitter
   readonly ringTally: RingTally
-}
 
-interface GenerationOptions extends OwnershipDriverOptions {
   /** Time of the latest term that is known here, in milliseconds since 1970; 0: none is. */
   readonly latestTermMs: number
 }
@@ -63,7 +62,9 @@ export class RingGeneration implements SlotWork {
   readonly ownSlots: OwnSlots
   readonly ownerLookup: OwnerLookup
   readonly leases: LeaseClient | undefined
-  private readonly parts: GenerationParts
+  private readonly parts: RingParts
+  private readonly emitter: Emitter
+  private readonly ringTally: RingTally
   readonly finalizers: SlotFinalizers
   readonly exchange: StateExchange
   private readonly states: StateTransfer
@@ -72,17 +73,25 @@ export class RingGeneration implements SlotWork {
   private readonly announced = new Map<number, string>()
   private isClosed = false
 
-  constructor(parts: GenerationParts, options: GenerationOptions) {
-    const { name, wireName, settings, latestTermMs } = options
+  constructor(parts: RingParts, options: GenerationOptions) {
+    const { name, wireName, settings, latestTermMs, emitter, failed, votersChanged } = options
+    const { id, incarnation, protocol, book, node, notifier } = parts
     const { driver, messenger, roster, runtime, voterMemories } = parts
     const { ownershipDriverOf = (...of) => new OwnershipDriver(...of) } = parts
     this.parts = parts
+    this.emitter = emitter
+    this.ringTally = options.ringTally
     this.settings = settings
 
     // Who owns the slots: the state machine, on our clock and datagrams.
     this.leases = leaseClientOf(parts, options)
     const surroundings: RingSurroundings = {
-      ...parts,
+      id,
+      incarnation,
+      protocol,
+      runtime,
+      failed,
+      votersChanged,
       latestTermMs,
       aloneWaitMs: Math.max(0, parts.aloneUntil() - runtime.now()),
       voterMemory: voterMemories.of(name),
@@ -112,23 +121,58 @@ export class RingGeneration implements SlotWork {
 
     // The work for those that are ours, and look-ups of all.
     const { drainMs } = settings
-    const faults = new SlotFaults(parts, name)
+    const faults = new SlotFaults(notifier, name)
     const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === parts.id
-    const exchange = new StateExchange({ runtime, messenger, roster, faults, isClaimed }, options)
-    const states = new StateTransfer({ runtime, faults, exchange }, options)
+    const exchange = new StateExchange({
+      runtime,
+      messenger,
+      roster,
+      faults,
+      isClaimed,
+      wireName,
+      settings,
+    })
+    const states = new StateTransfer({ runtime, faults, exchange, name, drainMs })
     const finishedLate = (slot: number): void => states.finalizedLate(slot)
-    const finalizers = new SlotFinalizers({ runtime, faults, finishedLate }, drainMs)
-    const ownSlots = new OwnSlots({ ...parts, ownership, states, finalizers }, { name, drainMs })
-    const { sender } = exchange
-    this.drainer = new SlotDrainer(
-      { ...parts, faults, ownSlots, states, sender, finalizers },
+    const finalizers = new SlotFinalizers(runtime, faults, drainMs, finishedLate)
+    const ownSlots = new OwnSlots({
+      id,
+      name,
       drainMs,
-    )
+      book,
+      emitter,
+      notifier,
+      runtime,
+      ownership,
+      states,
+      finalizers,
+    })
+    const { sender } = exchange
+    this.drainer = new SlotDrainer({
+      drainMs,
+      emitter,
+      notifier,
+      runtime,
+      faults,
+      ownSlots,
+      states,
+      sender,
+      finalizers,
+    })
     this.exchange = exchange
     this.states = states
     this.finalizers = finalizers
     this.ownSlots = ownSlots
-    this.ownerLookup = new OwnerLookup({ ...parts, ring, ringMembers, ownership, follower })
+    this.ownerLookup = new OwnerLookup({
+      id,
+      node,
+      roster,
+      runtime,
+      ring,
+      ringMembers,
+      ownership,
+      follower,
+    })
   }
 
   async prepare(from: string, move: number, slots: readonly number[]): Promise<void> {
@@ -148,7 +192,7 @@ export class RingGeneration implements SlotWork {
     reason: Reason,
     ownedBefore: readonly number[] = [],
   ): void {
-    this.parts.ringTally.count('acquired', slots.length, reason)
+    this.ringTally.count('acquired', slots.length, reason)
     for (const slot of slots) this.announced.delete(slot)
     if (reason !== 'moved' && reason !== 'kept') {
       this.states.takeOver(ownedBefore, from === this.parts.id)
@@ -168,7 +212,7 @@ export class RingGeneration implements SlotWork {
   }
 
   released(gone: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
-    this.parts.ringTally.count('released', gone.length, reason)
+    this.ringTally.count('released', gone.length, reason)
     this.ownSlots.release(gone, reason, to)
     this.ownSlots.runner.released()
     this.tellChange({ lost: gone.map(({ slot }) => slot) })
@@ -183,8 +227,8 @@ export class RingGeneration implements SlotWork {
   }
 
   conflict(conflict: Conflict): void {
-    this.parts.ringTally.contest(conflict.won)
-    this.parts.notifier.emitOn(this.parts.emitter, 'conflict', termsAsText({ ...conflict }))
+    this.ringTally.contest(conflict.won)
+    this.parts.notifier.emitOn(this.emitter, 'conflict', termsAsText({ ...conflict }))
   }
 
   /**
@@ -276,18 +320,19 @@ export class RingGeneration implements SlotWork {
   private tellChange(change: Partial<RingChange>): void {
     const members = this.ring.size
     const whole = { gained: [], lost: [], moves: [], members, ...change }
-    this.parts.notifier.emitOn(this.parts.emitter, 'change', whole)
+    this.parts.notifier.emitOn(this.emitter, 'change', whole)
   }
 }
 
 /** Undefined but in mode `lease`. */
 function leaseClientOf(
-  parts: GenerationParts,
+  parts: RingParts,
   { name, settings }: GenerationOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined
   // One request that gets lost must not cost us our slots.
   const answerMs = stopAfterMs / 3
-  return new LeaseClient({ ...parts, store }, { ring: `${parts.cluster}/${name}`, ttlMs, answerMs })
+  const { cluster, notifier, runtime } = parts
+  return new LeaseClient({ store, runtime, notifier, ring: `${cluster}/${name}`, ttlMs, answerMs })
 }

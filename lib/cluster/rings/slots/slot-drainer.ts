@@ -2,7 +2,8 @@ import type { Reason } from '../../../ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import type { OwnSlot } from './owned-slot.js'
 import type { OwnSlots } from './owned-slots.js'
-import { type RingParts, type Share, shareOf } from './ring-events.js'
+import { type Share, shareOf } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import type { SlotFaults } from './slot-fault-reporter.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
@@ -26,6 +27,7 @@ interface SlotDrainerParts extends Pick<RingParts, 'runtime' | 'notifier'> {
   readonly states: StateTransfer
   readonly sender: StateSender
   readonly finalizers: SlotFinalizers
+  readonly drainMs: number
 }
 
 /**
@@ -39,7 +41,8 @@ export class SlotDrainer {
   private readonly shutdowns = new WeakMap<OwnSlot, Promise<unknown>>()
   private readonly shutDownSlots = new WeakSet<OwnSlot>()
 
-  constructor(parts: SlotDrainerParts, drainMs: number) {
+  constructor(parts: SlotDrainerParts) {
+    const { drainMs } = parts
     this.parts = parts
     this.drainMs = drainMs
   }

@@ -9,7 +9,7 @@ export class SlotFaults {
   private readonly notifier: EventNotifier
   private readonly ring: string
 
-  constructor({ notifier }: { readonly notifier: EventNotifier }, ring: string) {
+  constructor(notifier: EventNotifier, ring: string) {
     this.notifier = notifier
     this.ring = ring
   }

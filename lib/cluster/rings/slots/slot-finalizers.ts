@@ -26,23 +26,26 @@ interface RegisteredFinalizer {
   readonly calls: HookCalls
 }
 
-interface SlotFinalizersParts {
-  readonly runtime: Runtime
-  readonly faults: SlotFaults
-  /** Called when a hook that had exceeded `drainMs` finishes. */
-  readonly finishedLate: (slot: number) => void
-}
-
 /** Runs the finalize hooks once for each slot that this member gives up. */
 export class SlotFinalizers {
-  private readonly parts: SlotFinalizersParts
+  private readonly runtime: Runtime
+  private readonly faults: SlotFaults
+  /** Called when a hook that had exceeded `drainMs` finishes. */
+  private readonly finishedLate: (slot: number) => void
   private readonly drainMs: number
   private readonly registrations = new Set<RegisteredFinalizer>()
   private readonly pending = new Map<number, Promise<boolean>>()
   private readonly finalized = new WeakSet<OwnSlot>()
 
-  constructor(parts: SlotFinalizersParts, drainMs: number) {
-    this.parts = parts
+  constructor(
+    runtime: Runtime,
+    faults: SlotFaults,
+    drainMs: number,
+    finishedLate: (slot: number) => void,
+  ) {
+    this.runtime = runtime
+    this.faults = faults
+    this.finishedLate = finishedLate
     this.drainMs = drainMs
   }
 
@@ -58,8 +61,8 @@ export class SlotFinalizers {
   add(hook: Finalizer): () => void {
     if (typeof hook !== 'function')
       throw badOption(`finalize: expected a function, got ${typeof hook}`)
-    const calls = new HookCalls(this.parts, this.drainMs)
-    const registration = { hook, calls, inContext: captureContext(this.parts.runtime) }
+    const calls = new HookCalls(this.runtime, this.drainMs)
+    const registration = { hook, calls, inContext: captureContext(this.runtime) }
     this.registrations.add(registration)
     return () => void this.registrations.delete(registration)
   }
@@ -89,8 +92,8 @@ export class SlotFinalizers {
       const result = await calls.call(own.slot, () => inContext(() => hook(own.present, why)))
       if (result.status === 'done') return true
       const { problem, cause, finished } = result
-      void finished?.then(() => this.parts.finishedLate(own.slot))
-      this.parts.faults.userCodeFailed('the finalize hook', [own.slot], problem, cause)
+      void finished?.then(() => this.finishedLate(own.slot))
+      this.faults.userCodeFailed('the finalize hook', [own.slot], problem, cause)
       return false
     })
     return results.length > 0 && (await Promise.all(results)).every(Boolean)

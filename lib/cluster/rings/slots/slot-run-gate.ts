@@ -1,74 +1,9 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
-import { MAX_RUNS } from '../../../wire/index.js'
-
-/** Ids of the runs that the current call is nested in, on any member, outermost first. */
-const within = new AsyncLocalStorage<readonly string[]>()
-
-/** Ids of the runs that the current call is nested in, outermost first. */
-export function runsNow(): readonly string[] {
-  return within.getStore() ?? []
-}
-
-/** Runs `work` as if called from `runs`, which came with another member's request. */
-export function calledFrom<T>(runs: readonly string[], work: () => T): T {
-  // Without runs on either side there is nothing to note, and no cost.
-  return runs.length === 0 && runsNow().length === 0 ? work() : within.run(runs, work)
-}
-
-/** Runs that are under way on this member, by number. */
-export class RunBook {
-  /** The caller of each run, or true if the run has no deadline and cannot be cancelled. */
-  private readonly active = new IntegerMap<Abortable | true>()
-  /** Prefix of the names of our runs. */
-  private readonly mark: string
-  private count = 0
-
-  /** Draws the prefix from `random`, which tells our names from those of other members. */
-  constructor(random: number) {
-    this.mark = `${(random >>> 0).toString(36)}.`
-  }
-
-  begin(caller?: Abortable): number {
-    this.active.add(++this.count, caller ?? true)
-    return this.count
-  }
-
-  end(run: number): void {
-    this.active.delete(run)
-  }
-
-  /** Name of a run for other members. */
-  nameOf(run: number): string {
-    return `${this.mark}${run.toString(36)}`
-  }
-
-  /** Whether the current call is nested in a run of this member. */
-  get isWithin(): boolean {
-    return runsNow().some((name) => this.find(name) !== undefined)
-  }
-
-  /** Returns the callers of this member's unfinished runs that enclose the current call, outermost first. */
-  callers(): Abortable[] {
-    return runsNow()
-      .map((name) => this.find(name))
-      .filter((caller) => typeof caller === 'object')
-  }
-
-  private find(name: string): Abortable | true | undefined {
-    const { active, mark } = this
-    return name.startsWith(mark) ? active.get(parseInt(name.slice(mark.length), 36)) : undefined
-  }
-}
+import { type RunBook, runInside } from './active-runs.js'
 
 /** Time for which new runs wait at the first try to park a slot; doubled at each further one. */
 const PARK_MS = 20
-
-interface SlotRunsParts {
-  readonly runtime: Runtime
-  readonly book: RunBook
-}
 
 /**
  * Runs of one slot. While the slot is handed off, it is parked: new runs wait. Runs that are nested in one of
@@ -76,7 +11,8 @@ interface SlotRunsParts {
  * Once the state of the slot is packed, they wait too: their changes would be lost.
  */
 export class SlotRuns {
-  private readonly parts: SlotRunsParts
+  private readonly runtime: Runtime
+  private readonly book: RunBook
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
@@ -85,14 +21,15 @@ export class SlotRuns {
   private over = false
   private waiting: (() => void)[] = []
 
-  constructor(parts: SlotRunsParts) {
-    this.parts = parts
+  constructor(runtime: Runtime, book: RunBook) {
+    this.runtime = runtime
+    this.book = book
   }
 
   /** Whether a new run may begin. If not, look again after the next `change`. */
   get isOpen(): boolean {
     if (this.opening > 0 || this.packed) return false
-    return !this.parked || this.parts.book.isWithin
+    return !this.parked || this.book.isWithin
   }
 
   /** Resolves when `isOpen` may have changed, or a run has ended. */
@@ -111,12 +48,12 @@ export class SlotRuns {
     ending?: { stop(): void },
     caller?: Abortable,
   ): Promise<T> {
-    const { book } = this.parts
+    const { book } = this
     const run = book.begin(caller)
     this.active.add(run, true)
     try {
       if (isLeaf) return await work()
-      return await within.run([...runsNow(), book.nameOf(run)].slice(-MAX_RUNS), work)
+      return await runInside(book.nameOf(run), work)
     } finally {
       book.end(run)
       this.active.delete(run)
@@ -143,7 +80,7 @@ export class SlotRuns {
    * are under way, and wait only for the last short ones.
    */
   async park(endsAt: number): Promise<void> {
-    const { runtime } = this.parts
+    const { runtime } = this
     let waitMs = PARK_MS
     await this.quiesce(Math.min(endsAt, runtime.now() + waitMs))
     while (this.any && !this.over && runtime.now() < endsAt) {
@@ -181,7 +118,7 @@ export class SlotRuns {
     const finish = async (): Promise<void> => {
       while (this.any) await this.change()
     }
-    await waitAtMost(this.parts.runtime, limitMs, finish())
+    await waitAtMost(this.runtime, limitMs, finish())
   }
 
   /** Holds up all new runs: the state of the slot is being packed. */
@@ -204,9 +141,9 @@ export class SlotRuns {
 
   private async wait(until: number, isDone: () => boolean): Promise<void> {
     while (!isDone() && !this.over) {
-      const leftMs = until - this.parts.runtime.now()
+      const leftMs = until - this.runtime.now()
       if (leftMs <= 0) return
-      await waitAtMost(this.parts.runtime, leftMs, this.change())
+      await waitAtMost(this.runtime, leftMs, this.change())
     }
   }
 

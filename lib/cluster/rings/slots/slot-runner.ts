@@ -6,7 +6,7 @@ import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotRuns } from './slot-run-gate.js'
 import type { SlotContext, OwnSlot } from './owned-slot.js'
-import type { RingParts } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import { SlotQueues } from './slot-wait-queues.js'
 
 /** Limits on `ClusterRing.run`, `runSlot` and `settled`. */
@@ -44,6 +44,8 @@ interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'>
   readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
   readonly ours: ReadonlyMap<number, OwnSlot>
+  /** Name of the ring. */
+  readonly name: string
 }
 
 /**
@@ -65,7 +67,8 @@ export class SlotRunner {
   /** Why this member owns nothing, if another process has taken its id. */
   private closed: string | undefined
 
-  constructor(parts: SlotRunnerParts, { name }: { readonly name: string }) {
+  constructor(parts: SlotRunnerParts) {
+    const { name } = parts
     this.parts = parts
     this.name = name
   }
@@ -133,7 +136,8 @@ export class SlotRunner {
     kind: Kind,
     lock: LockRequest | undefined,
   ): Promise<T> {
-    const limit = new RunLimit(this.parts, { ring: this.name, slot, lock, kind, timeoutMs, signal })
+    const { name: ring, notifier, runtime } = this.parts
+    const limit = new RunLimit({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
     const begun = (own: SlotContext): T | Promise<T> => {
       limit.hasBegun = true
       return work(own)
@@ -266,7 +270,8 @@ export class SlotRunner {
   }
 }
 
-interface LimitOptions extends Pick<RunOptions, 'timeoutMs' | 'signal'> {
+interface RunLimitParts
+  extends Pick<RingParts, 'runtime' | 'notifier'>, Pick<RunOptions, 'timeoutMs' | 'signal'> {
   readonly ring: string
   readonly slot: number
   readonly lock: LockRequest | undefined
@@ -285,12 +290,11 @@ class RunLimit implements Abortable {
   readonly over: Promise<never>
   private giveUp!: (error: GyreError) => void
   private readonly stopTimer: () => void
-  private readonly options: LimitOptions
+  private readonly parts: RunLimitParts
 
-  constructor(parts: Pick<RingParts, 'runtime' | 'notifier'>, options: LimitOptions) {
-    const { runtime, notifier } = parts
-    const { ring, slot, kind, timeoutMs = Infinity, signal } = options
-    this.options = options
+  constructor(parts: RunLimitParts) {
+    const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = parts
+    this.parts = parts
     this.over = new Promise((_, reject) => (this.giveUp = reject))
     // If `wait` is not called, this must not become an unhandled rejection.
     this.over.catch(() => {})
@@ -312,7 +316,7 @@ class RunLimit implements Abortable {
   }
 
   private get subject(): string {
-    const { ring, slot, lock } = this.options
+    const { ring, slot, lock } = this.parts
     return lock?.locks.describe(lock) ?? `slot ${slot} of ring "${ring}"`
   }
 
@@ -322,12 +326,12 @@ class RunLimit implements Abortable {
       return await Promise.race([this.over, work])
     } finally {
       this.stopTimer()
-      this.options.signal?.removeEventListener('abort', this.stop)
+      this.parts.signal?.removeEventListener('abort', this.stop)
     }
   }
 
   private readonly stop = (): void => {
-    this.end(aborted(this.subject, this.options.signal))
+    this.end(aborted(this.subject, this.parts.signal))
   }
 
   /** Ends the wait with this error. */

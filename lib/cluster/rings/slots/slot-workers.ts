@@ -1,7 +1,8 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type RunInContext, captureContext } from '../../../runtime/index.js'
 import type { SlotContext, OwnSlot, OwnTerm } from './owned-slot.js'
-import type { RingParts } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
+import { Backoff } from '../../../base/backoff.js'
 
 /** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */
 export type EachSlot = (own: SlotContext) => unknown
@@ -23,7 +24,7 @@ interface Registration {
   readonly owns: WeakSet<OwnTerm>
 }
 
-interface LoopsOptions {
+interface LoopsParts extends Pick<RingParts, 'runtime' | 'notifier'> {
   /** The ring's name, for errors. */
   readonly name: string
   /** Time that a worker has to stop after its signal was aborted. */
@@ -41,12 +42,10 @@ export class Loops {
   private overdue = 0
   /** Slots of the overdue workers that the next fault will report. */
   private readonly unreported = new Set<number>()
-  private readonly parts: Pick<RingParts, 'runtime' | 'notifier'>
-  private readonly options: LoopsOptions
+  private readonly parts: LoopsParts
 
-  constructor(parts: Pick<RingParts, 'runtime' | 'notifier'>, options: LoopsOptions) {
+  constructor(parts: LoopsParts) {
     this.parts = parts
-    this.options = options
   }
 
   /** Number of workers that are still running more than `drainMs` after their signal was aborted. */
@@ -105,7 +104,7 @@ export class Loops {
       let isOverdue = false
       let cancelTimer: (() => void) | undefined
       const startTimer = (): void => {
-        cancelTimer = this.parts.runtime.after(this.options.drainMs, () => {
+        cancelTimer = this.parts.runtime.after(this.parts.drainMs, () => {
           isOverdue = true
           this.overdue++
           this.report(slot)
@@ -129,7 +128,7 @@ export class Loops {
     this.unreported.add(slot)
     if (isScheduled) return
     this.parts.runtime.soon(() => {
-      const { name: ring, drainMs } = this.options
+      const { name: ring, drainMs } = this.parts
       const slots = [...this.unreported].toSorted((a, b) => a - b)
       this.unreported.clear()
       const others = slots.length > MAX_LISTED_SLOTS ? ' and others' : ''
@@ -145,7 +144,7 @@ export class Loops {
   /** Runs a worker until it returns. If it throws, reports the error and restarts it with backoff. */
   private async run(registration: Registration, own: SlotContext): Promise<void> {
     const { worker } = registration
-    let waitMs = 0
+    let backoff: Backoff | undefined
     while (!own.signal.aborted && this.registrations.has(registration)) {
       const began = this.parts.runtime.now()
       try {
@@ -154,19 +153,21 @@ export class Loops {
         if (own.signal.aborted) return
         const ranLong = this.parts.runtime.now() - began > PAUSE_MS_MAX
         // Reported once, not each time that it fails again.
-        if (waitMs === 0 || ranLong) this.parts.notifier.fault(this.failed(own.slot, cause))
-        waitMs = waitMs === 0 || ranLong ? PAUSE_MS : Math.min(PAUSE_MS_MAX, 2 * waitMs)
+        if (backoff === undefined || ranLong) {
+          this.parts.notifier.fault(this.failed(own.slot, cause))
+          backoff = new Backoff(PAUSE_MS, PAUSE_MS_MAX)
+        }
       }
-      await this.pause(waitMs, own.signal)
+      await this.pause(backoff.next(), own.signal)
     }
   }
 
   private failed(slot: number, cause: unknown): GyreError {
-    const where = `slot ${slot} of the ring ${this.options.name}`
+    const where = `slot ${slot} of the ring ${this.parts.name}`
     const message = `the loop for ${where} threw, and starts again: ${errorMessage(cause)}`
     return new GyreError('HANDLER_FAILED', message, {
       cause,
-      ring: this.options.name,
+      ring: this.parts.name,
       slots: [slot],
     })
   }

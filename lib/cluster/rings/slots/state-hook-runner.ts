@@ -5,6 +5,7 @@ import type { SlotContext, OwnSlot } from './owned-slot.js'
 import type { Semaphore } from './semaphore.js'
 import type { SlotFaults } from './slot-fault-reporter.js'
 import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
+import { Backoff } from '../../../base/backoff.js'
 
 /**
  * The hooks that move the in-memory state of a slot to its next owner. Each call has `drainMs` to finish, and
@@ -50,23 +51,21 @@ export interface RegisteredCarrier {
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1_000
 
-interface CarrierCallsParts {
-  readonly runtime: Runtime
-  readonly faults: SlotFaults
-  /** Limits the concurrent calls of `acquire` and `invalidate`. */
-  readonly unpacking: Semaphore
-}
-
 /** Calls the hooks of a carrier with a time limit and retries, and reports their failures. */
 export class CarrierCalls {
-  private readonly parts: CarrierCallsParts
+  private readonly runtime: Runtime
+  private readonly faults: SlotFaults
+  /** Limits the concurrent calls of `acquire` and `invalidate`. */
+  private readonly unpacking: Semaphore
   private readonly drainMs: number
   private readonly calls: HookCalls
 
-  constructor(parts: CarrierCallsParts, drainMs: number) {
-    this.parts = parts
+  constructor(runtime: Runtime, faults: SlotFaults, unpacking: Semaphore, drainMs: number) {
+    this.runtime = runtime
+    this.faults = faults
+    this.unpacking = unpacking
     this.drainMs = drainMs
-    this.calls = new HookCalls(parts, drainMs)
+    this.calls = new HookCalls(runtime, drainMs)
   }
 
   /** @throws GyreError `BAD_OPTION` if a hook is missing */
@@ -74,7 +73,7 @@ export class CarrierCalls {
     if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
       throw badOption('carry: expected an object with the functions release and acquire')
     }
-    return { carrier, inContext: captureContext(this.parts.runtime) }
+    return { carrier, inContext: captureContext(this.runtime) }
   }
 
   release(of: RegisteredCarrier, own: OwnSlot): Promise<HookResult<Uint8Array | undefined>> {
@@ -105,7 +104,7 @@ export class CarrierCalls {
     }
     // A permit is held for one attempt only, so that failing slots do not hold up the others.
     const attempt = (): Promise<HookResult<unknown>> => {
-      return this.parts.unpacking.run(() => this.calls.call(own.slot, () => inContext(hook)))
+      return this.unpacking.run(() => this.calls.call(own.slot, () => inContext(hook)))
     }
     return this.retry(name, own.slot, attempt, isNeeded)
   }
@@ -117,17 +116,16 @@ export class CarrierCalls {
     attempt: () => Promise<HookResult<T>>,
     mayRetry: () => boolean,
   ): Promise<HookResult<T>> {
-    const { runtime, faults } = this.parts
+    const { runtime, faults } = this
     const report = ({ problem, cause }: { problem: string; cause?: unknown }): void => {
       faults.userCodeFailed(`the carrier's ${name}()`, [slot], problem, cause)
     }
     let result = await attempt()
     if (result.status === 'threw') report(result)
     const endsAt = runtime.now() + this.drainMs
-    let delayMs = FIRST_RETRY_MS
+    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS)
     while (result.status === 'threw' && runtime.now() < endsAt && mayRetry()) {
-      await sleep(runtime, Math.min(delayMs, endsAt - runtime.now()))
-      delayMs = Math.min(MAX_RETRY_MS, 2 * delayMs)
+      await sleep(runtime, Math.min(backoff.next(), endsAt - runtime.now()))
       result = await attempt()
     }
     if (result.status === 'overdue') report(result)

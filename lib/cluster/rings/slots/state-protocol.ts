@@ -4,8 +4,8 @@ import {
   decodeSlotStateReply,
   encodeStateNotice,
 } from '../../../wire/index.js'
-import { sleep } from '../../../runtime/index.js'
-import type { RingParts } from './ring-events.js'
+import { sleep, type Runtime } from '../../../runtime/index.js'
+import type { RingParts } from './ring-deps.js'
 
 /** The maximum size of the state of one slot. */
 export const SLOT_STATE_BYTES_MAX: number = 64 * 1_024 * 1_024
@@ -32,18 +32,27 @@ export const STATE_EXPIRY_POLL_MS = 250
 export class StateProtocol {
   readonly partTopic: string
   readonly noticeTopic: string
-  private readonly parts: Pick<RingParts, 'runtime' | 'messenger' | 'roster'>
+  private readonly runtime: Runtime
+  private readonly messenger: RingParts['messenger']
+  private readonly roster: RingParts['roster']
   private isClosed = false
 
-  constructor(parts: Pick<RingParts, 'runtime' | 'messenger' | 'roster'>, wireName: string) {
-    this.parts = parts
+  constructor(
+    runtime: Runtime,
+    messenger: RingParts['messenger'],
+    roster: RingParts['roster'],
+    wireName: string,
+  ) {
+    this.runtime = runtime
+    this.messenger = messenger
+    this.roster = roster
     this.partTopic = `state:${wireName}`
     this.noticeTopic = `transfer:${wireName}`
   }
 
   /** @throws GyreError as `Messenger.callInternal` does */
   async call(to: string, topic: string, body: Uint8Array, timeoutMs: number): Promise<StateReply> {
-    const reply = await this.parts.messenger.callInternal(to, topic, body, timeoutMs)
+    const reply = await this.messenger.callInternal(to, topic, body, timeoutMs)
     return decodeSlotStateReply(reply) ?? { kept: false }
   }
 
@@ -54,7 +63,7 @@ export class StateProtocol {
 
   /** Sends a notice, and retries for a few seconds while the member is alive. Never rejects. */
   async deliver(to: string, notice: StateNotice): Promise<void> {
-    const { runtime, roster } = this.parts
+    const { runtime, roster } = this
     const endsAt = runtime.now() + STATE_CALL_MS
     do {
       try {

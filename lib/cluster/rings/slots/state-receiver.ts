@@ -1,6 +1,6 @@
 import { CoalescingTimer, waitAtMost } from '../../../runtime/index.js'
 import { NOTICE, type SlotState, type StateNotice } from '../../../wire/index.js'
-import type { RingParts } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import {
   SLOT_STATE_BYTES_MAX,
@@ -41,6 +41,7 @@ interface StateReceiverParts extends Pick<RingParts, 'runtime' | 'roster'> {
   readonly protocol: StateProtocol
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
+  readonly drainMs: number
 }
 
 /** The new owner's side of `StateProtocol`. It holds each state until the slot arrives. */
@@ -57,7 +58,8 @@ export class StateReceiver {
   private incomingBytes = 0
   private receiptsInFlight = 0
 
-  constructor(parts: StateReceiverParts, drainMs: number) {
+  constructor(parts: StateReceiverParts) {
+    const { drainMs } = parts
     this.parts = parts
     this.drainMs = drainMs
     this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())

@@ -1,7 +1,7 @@
 import { CoalescingTimer, sleep } from '../../../runtime/index.js'
 import { NOTICE, encodeSlotState } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import type { RingParts } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import type { SlotFaults } from './slot-fault-reporter.js'
 import {
@@ -47,6 +47,7 @@ export class OutgoingTransfer {
 interface StateSenderParts extends Pick<RingParts, 'runtime' | 'messenger' | 'roster'> {
   readonly protocol: StateProtocol
   readonly faults: SlotFaults
+  readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
 }
 
 /** The old owner's side of `StateProtocol`. It keeps each state until the new owner has confirmed it. */
@@ -63,7 +64,8 @@ export class StateSender {
   private readonly expiry: CoalescingTimer
   private transfers = 0
 
-  constructor(parts: StateSenderParts, settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>) {
+  constructor(parts: StateSenderParts) {
+    const { settings } = parts
     this.parts = parts
     this.settings = settings
     this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())

@@ -6,7 +6,7 @@ import {
   encodeSlotStateReply,
 } from '../../../wire/index.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import type { RingParts } from './ring-events.js'
+import type { RingParts } from './ring-deps.js'
 import type { SlotFaults } from './slot-fault-reporter.js'
 import { StateProtocol } from './state-protocol.js'
 import { StateReceiver } from './state-receiver.js'
@@ -16,6 +16,8 @@ interface StateExchangeParts extends Pick<RingParts, 'runtime' | 'messenger' | '
   readonly faults: SlotFaults
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
+  readonly wireName: string
+  readonly settings: OwnershipDriverOptions['settings']
 }
 
 /** Validates the incoming calls of `StateProtocol`, and passes them to the sender or the receiver. */
@@ -29,13 +31,15 @@ export class StateExchange {
   /** Undefined while states are refused, because the ring has no carrier. */
   private removePartHandler: (() => void) | undefined
 
-  constructor(parts: StateExchangeParts, { wireName, settings }: OwnershipDriverOptions) {
-    const protocol = new StateProtocol(parts, wireName)
+  constructor(parts: StateExchangeParts) {
+    const { runtime, messenger, roster, faults, isClaimed, wireName, settings } = parts
+    const { drainMs } = settings
+    const protocol = new StateProtocol(runtime, messenger, roster, wireName)
     this.parts = parts
     this.protocol = protocol
     this.slots = settings.ring.slots
-    this.sender = new StateSender({ ...parts, protocol }, settings)
-    this.receiver = new StateReceiver({ ...parts, protocol }, settings.drainMs)
+    this.sender = new StateSender({ runtime, messenger, roster, faults, protocol, settings })
+    this.receiver = new StateReceiver({ runtime, roster, protocol, isClaimed, drainMs })
     this.removeNoticeHandler = parts.messenger.handlers.addInternal(
       protocol.noticeTopic,
       async (bytes, from) => encodeSlotStateReply(await this.handleNotice(bytes, from)),

@@ -1,7 +1,6 @@
 import type { Reason } from '../../../ownership/index.js'
-import { type Runtime, sleep } from '../../../runtime/index.js'
+import { type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
-import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
 import {
   type StateTransferHooks,
   CarrierCalls,
@@ -39,6 +38,9 @@ interface StateTransferParts {
   readonly runtime: Runtime
   readonly faults: SlotFaults
   readonly exchange: StateExchange
+  /** Name of the ring. */
+  readonly name: string
+  readonly drainMs: number
 }
 
 const GIVEN_UP: Partial<Record<Reason, string>> = {
@@ -54,7 +56,7 @@ const GIVEN_UP: Partial<Record<Reason, string>> = {
  */
 export class StateTransfer {
   private readonly parts: StateTransferParts
-  private readonly options: OwnershipDriverOptions
+
   private readonly calls: CarrierCalls
   private carrier: RegisteredCarrier | undefined
   private readonly custody = new Map<number, Custody>()
@@ -64,11 +66,11 @@ export class StateTransfer {
   private readonly takenOver = new Set<number>()
   private isSilent = false
 
-  constructor(parts: StateTransferParts, options: OwnershipDriverOptions) {
+  constructor(parts: StateTransferParts) {
+    const { runtime, faults, drainMs } = parts
     const { unpacking } = parts.exchange.receiver
     this.parts = parts
-    this.options = options
-    this.calls = new CarrierCalls({ ...parts, unpacking }, options.settings.drainMs)
+    this.calls = new CarrierCalls(runtime, faults, unpacking, drainMs)
   }
 
   get hasCarrier(): boolean {
@@ -79,7 +81,7 @@ export class StateTransfer {
   carry(carrier: StateTransferHooks): () => void {
     const { exchange } = this.parts
     if (this.carrier !== undefined) {
-      throw badOption(`ring "${this.options.name}" already has a carrier; remove that one first`)
+      throw badOption(`ring "${this.parts.name}" already has a carrier; remove that one first`)
     }
     const registered = this.calls.register(carrier)
     this.carrier = registered
@@ -272,9 +274,10 @@ export class StateTransfer {
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     custody.failure = custody.blockedBy = custody.packed = undefined
     // The carrier may have been removed for a moment, in order to be replaced.
-    const endsAt = runtime.now() + this.options.settings.drainMs
-    while (!this.hasCarrier && isNeeded() && runtime.now() < endsAt)
-      await sleep(runtime, STATE_RETRY_MS)
+    if (!this.hasCarrier) {
+      const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.parts.drainMs }
+      await waitUntil(runtime, () => this.hasCarrier || !isNeeded(), polling)
+    }
     const { carrier } = this
     if (carrier === undefined) {
       return faults.stateLost([own.slot], 'the carrier was removed before the state was unpacked')

@@ -23,7 +23,7 @@ export class HookCalls {
   private readonly drainMs: number
   private readonly running = new Map<number, Promise<void>>()
 
-  constructor({ runtime }: { readonly runtime: Runtime }, drainMs: number) {
+  constructor(runtime: Runtime, drainMs: number) {
     this.runtime = runtime
     this.drainMs = drainMs
   }

@@ -1,0 +1,35 @@
+import type { RingMessage } from '../../../ownership/index.js'
+
+/** A `request` always gets a `response`, so a missing response indicates packet loss. A `notification` may get none. */
+type MessageRole = 'request' | 'response' | 'notification'
+
+type RoleTable = {
+  readonly [Kind in RingMessage['kind']]:
+    MessageRole | ((message: Extract<RingMessage, { kind: Kind }>) => MessageRole)
+}
+
+/** The role of each type of ring message. A new message type does not compile until it is listed here. */
+const ROLES: RoleTable = {
+  claims: 'notification',
+  // A digest with a single hash gets a response only if the receiver's hash differs.
+  digest: ({ asks, parts }) => {
+    if (!asks) return 'response'
+    return parts.length > 1 ? 'request' : 'notification'
+  },
+  prepare: 'request',
+  ready: 'response',
+  refused: 'response',
+  flip: 'request',
+  taken: 'response',
+  ask: 'request',
+  grant: 'response',
+  voters: ({ asks }) => (asks ? 'request' : 'response'),
+  propose: 'request',
+  vote: 'response',
+}
+
+/** Classifies a ring message, so that `Detours` can count the requests that got no response. */
+export function roleOf(message: RingMessage): MessageRole {
+  const role = ROLES[message.kind] as MessageRole | ((message: RingMessage) => MessageRole)
+  return typeof role === 'string' ? role : role(message)
+}

@@ -1,0 +1,34 @@
+import { GyreError } from '../../base/error.js'
+import { checkOptionNames } from '../../base/option-validation.js'
+import { type Runtime, waitUntil } from '../../runtime/index.js'
+import { CALL_NAMES, type CallOptions, aborted, checkWait } from '../messages/message.js'
+
+/** Polling interval. */
+const POLL_MS = 20
+
+/**
+ * Waits until something holds in a ring, for 30 s unless the options say otherwise. `missing` is the
+ * reason in the error after the time-out.
+ * @throws GyreError `BAD_OPTION`, `DEADLINE`, `ABORTED`, `CLOSED`
+ */
+export async function waitFor(
+  ring: { readonly name: string; readonly closed: boolean },
+  runtime: Runtime,
+  options: CallOptions,
+  holds: () => boolean,
+  missing: () => string,
+): Promise<void> {
+  checkOptionNames(CALL_NAMES, options)
+  const { timeoutMs = 30_000, signal } = options
+  checkWait(timeoutMs, signal)
+
+  const of = `the ring ${ring.name}`
+  const isDone = (): boolean => {
+    if (holds()) return true
+    if (ring.closed) throw new GyreError('CLOSED', `${of} is closed`)
+    if (signal?.aborted) throw aborted(of, signal)
+    return false
+  }
+  if (await waitUntil(runtime, isDone, { intervalMs: POLL_MS, timeoutMs })) return
+  throw new GyreError('DEADLINE', `${of}: ${missing()} within ${timeoutMs} ms`)
+}
