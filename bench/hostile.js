@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import { gyre } from '../proto/gyre.js'
 import { labelOf } from '../lib/core/index.js'
 import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
-import { DatagramCipher } from '../lib/encryption/sealed-datagrams.js'
+import { DatagramCipher } from '../lib/encryption/datagram-cipher.js'
 import { sleep, table } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./hostile-member.js', import.meta.url))

@@ -1,6 +1,6 @@
 // What encryption costs: a datagram sealed by one member and opened by another, in microseconds of CPU.
 import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
-import { DatagramCipher } from '../lib/encryption/sealed-datagrams.js'
+import { DatagramCipher } from '../lib/encryption/datagram-cipher.js'
 import { cpuSeconds, median, table } from './report.js'
 
 const SIZES = [64, 256, 1_356]

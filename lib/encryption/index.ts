@@ -3,9 +3,14 @@ export {
   MixedModeDatagramCipher,
   ENCRYPTION_OVERHEAD_BYTES,
   type CipherRuntime,
-} from './sealed-datagrams.js'
-export { SigningIdentity, newIdentity, type TrustedKeys } from './identity.js'
+} from './datagram-cipher.js'
+export { SigningIdentity, newIdentity, type TrustedKeys } from './signing-identity.js'
 export { KeyringFile, keyLines, readKeyring, writeKeyring } from './keyring.js'
 export { type Key, parseKey, Keyring, newKey } from './keyring.js'
-export { isEncryptedFrame, NO_KEYS_REFUSAL, readRefusal, type KeyRefusal } from './sealed-stream.js'
-export { EncryptedTransport } from './sealed-transport.js'
+export {
+  isEncryptedFrame,
+  NO_KEYS_REFUSAL,
+  readRefusal,
+  type KeyRefusal,
+} from './encrypted-stream.js'
+export { EncryptedTransport } from './encrypted-transport.js'

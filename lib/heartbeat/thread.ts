@@ -9,7 +9,7 @@ import {
   type ThreadOptions,
   SelfUpdateSelector,
 } from './thread-messages.js'
-import { MainThreadWatchdog } from './watchdog.js'
+import { MainThreadWatchdog } from './main-thread-watchdog.js'
 
 // Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every
 // datagram to the main thread, and responds to pings itself while the main thread is blocked. In a

@@ -8,8 +8,8 @@
  * - lib/ownership (this folder) decides which member does own each slot at the moment.
  * - lib/cluster/rings is the user-facing API, and drives this protocol with real timers and messages.
  */
-export { LeaseGrantTable } from './leases/lease-grants.js'
-export { type Claim } from './model/claims.js'
+export { LeaseGrantTable } from './leases/lease-grant-table.js'
+export { type Claim } from './model/claim-table.js'
 export { MAX_SLOTS_IN_FLIGHT } from './handoff/handoff-sender.js'
 export type { Conflict, HeldSlot, Reason } from './model/host.js'
 export type { OwnershipHost, RingView, SlotWork } from './model/host.js'
@@ -22,7 +22,7 @@ export {
   type VoterVote,
 } from './model/messages.js'
 export { STORE, type Mode, type OwnershipOptions } from './model/voters.js'
-export { OwnershipProtocol } from './ownership.js'
+export { OwnershipProtocol } from './ownership-protocol.js'
 export { hashOfVoters, type VoterMemory, type Voters } from './model/voters.js'
 export { RingMembers, type Participant } from './ring-members.js'
 export { NO_TERM, termMs, type Term } from './model/term.js'

@@ -1,9 +1,9 @@
 import { GyreError, assert } from '../base/error.js'
 import { type NamesOf, checkOptionNames, formatValue } from '../base/option-validation.js'
 import { type RingKey, hashKey } from './key-hash.js'
-import { BoundedLoadMatcher, capacities } from './load-bound.js'
-import { VirtualNodeRanking } from './virtual-nodes.js'
-import { RendezvousRanking } from './rendezvous.js'
+import { BoundedLoadMatcher, capacities } from './bounded-load-matcher.js'
+import { VirtualNodeRanking } from './virtual-node-ranking.js'
+import { RendezvousRanking } from './rendezvous-ranking.js'
 import {
   PLACEMENT_ROWS,
   type RingMember,

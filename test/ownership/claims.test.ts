@@ -2,7 +2,7 @@ import t from 'tap'
 import { OwnershipProtocol, type RingMessage, type Term } from '../../lib/ownership/index.js'
 import { simulate } from '../../sim/index.js'
 import { isWhole } from '../base/rounds.js'
-import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './rig.js'
+import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './helpers.js'
 
 // What an owner does when a member comes back that has owned the same slots meanwhile.
 

@@ -1,11 +1,11 @@
 import t from 'tap'
 import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
-import { LeaseManager } from '../../lib/ownership/leases/leases.js'
+import { LeaseManager } from '../../lib/ownership/leases/lease-manager.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
-import { ClaimTable } from '../../lib/ownership/model/claims.js'
-import { LeaseVoter } from '../../lib/ownership/leases/lease-grants.js'
+import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
+import { LeaseVoter } from '../../lib/ownership/leases/lease-grant-table.js'
 import type { Ask, Grant, RingMessage } from '../../lib/ownership/model/messages.js'
-import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './rig.js'
+import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
 t.test('a hand-off goes only once voters know its term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])

@@ -1,4 +1,4 @@
-import { ClaimTable } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import {
   LeaseGrantTable,
   type Participant,
@@ -11,7 +11,7 @@ import { TermClock } from '../../lib/ownership/model/term.js'
 import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { OutgoingHandoffs } from '../../lib/ownership/handoff/handoff-sender.js'
-import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './rig.js'
+import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
 t.test('of two claims the higher term holds, in any order', async (t) => {
   const [one, other] = [new ClaimTable(128), new ClaimTable(128)]

@@ -1,9 +1,9 @@
 import t from 'tap'
-import { ClaimTable } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import { RingMembers } from '../../lib/ownership/index.js'
-import { TakeoverPolicy } from '../../lib/ownership/takeover/reconciler.js'
+import { TakeoverPolicy } from '../../lib/ownership/takeover/placement-reconciler.js'
 import { Ring } from '../../lib/ring/index.js'
-import { enrolled, rollOf } from './rig.js'
+import { enrolled, rollOf } from './helpers.js'
 
 // Who takes part in a ring, who is gone, and who takes over.
 

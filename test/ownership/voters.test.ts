@@ -1,10 +1,10 @@
-import { ClaimTable } from '../../lib/ownership/model/claims.js'
+import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import t from 'tap'
 import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
 import type { RingMessage, VoterMemory } from '../../lib/ownership/index.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
 import { rounds } from '../base/rounds.js'
-import { deaf } from './rig.js'
+import { deaf } from './helpers.js'
 
 // Members that agree on new voters, over a network that delivers at once or not at all.
 

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { keyOfHash } from '../../lib/ring/key-hash.js'
 import { diff, hashKey, Ring, type RingKey, type RingMember } from '../../lib/ring/index.js'
-import { BoundedLoadMatcher } from '../../lib/ring/load-bound.js'
+import { BoundedLoadMatcher } from '../../lib/ring/bounded-load-matcher.js'
 import {
   beats,
   cost,

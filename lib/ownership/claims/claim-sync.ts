@@ -1,4 +1,4 @@
-import type { Claim, ClaimTable } from '../model/claims.js'
+import type { Claim, ClaimTable } from '../model/claim-table.js'
 import type { OwnershipContext } from '../model/host.js'
 import type { RingMessage } from '../model/messages.js'
 import type { Term } from '../model/term.js'

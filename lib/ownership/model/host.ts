@@ -1,6 +1,6 @@
 import type { Grant, RingMessage, RunId, VoterVote, VotersUpdate } from './messages.js'
 import type { Term, TermClock } from './term.js'
-import type { ClaimTable } from './claims.js'
+import type { ClaimTable } from './claim-table.js'
 import type { OwnershipOptions, VoterMemory } from './voters.js'
 
 /**

@@ -1,4 +1,4 @@
-import type { Claim } from './claims.js'
+import type { Claim } from './claim-table.js'
 import { NO_TERM, type Term } from './term.js'
 
 /**

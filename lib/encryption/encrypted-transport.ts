@@ -5,9 +5,9 @@ import {
   type DropReason,
   MixedModeDatagramCipher,
   type CipherRuntime,
-} from './sealed-datagrams.js'
+} from './datagram-cipher.js'
 import type { Keyring } from './keyring.js'
-import { type PlaintextFallback, EncryptedStream } from './sealed-stream.js'
+import { type PlaintextFallback, EncryptedStream } from './encrypted-stream.js'
 
 /** Maximum number of connection salts that are remembered for replay detection. */
 const MAX_SALTS = 65_536

@@ -6,7 +6,7 @@ import {
   ReplayWindow,
   WINDOW_SIZE,
   halfSipHash,
-} from '../../lib/encryption/sealed-datagrams.js'
+} from '../../lib/encryption/datagram-cipher.js'
 import {
   parseKey,
   Keyring,
@@ -19,7 +19,7 @@ import {
   type PlaintextFallback,
   EncryptedStream,
   type EncryptedStreamDeps,
-} from '../../lib/encryption/sealed-stream.js'
+} from '../../lib/encryption/encrypted-stream.js'
 import { type Stream, withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 
 const [one, two] = [parseKey(newKey()), parseKey(newKey())]

@@ -1,17 +1,21 @@
-import { ClaimTable } from './model/claims.js'
+import { ClaimTable } from './model/claim-table.js'
 import { VoterConfig } from './voters/voter-config.js'
 import { AwaitedSlots, OwnedSlots } from './handoff/owned-slots.js'
 import type { HeldSlot, OwnershipHost, RingView, SlotWork } from './model/host.js'
 import { ClaimSync } from './claims/claim-sync.js'
-import { PartitionHealPolicy, RecentConflicts } from './claims/heal-policy.js'
+import { PartitionHealPolicy, RecentConflicts } from './claims/partition-heal-policy.js'
 import { type Grant, type RingMessage, type RunId, isValidMessage } from './model/messages.js'
 import { type Flip, HandoffReceiver } from './handoff/handoff-receiver.js'
 import { HandoffSender, OutgoingHandoffs } from './handoff/handoff-sender.js'
-import { LeaseManager } from './leases/leases.js'
-import { ClaimReceiver, PlacementReconciler, TakeoverPolicy } from './takeover/reconciler.js'
+import { LeaseManager } from './leases/lease-manager.js'
+import {
+  ClaimReceiver,
+  PlacementReconciler,
+  TakeoverPolicy,
+} from './takeover/placement-reconciler.js'
 import { TakeoverQuorum } from './takeover/takeover-quorum.js'
 import { type Term, TermClock } from './model/term.js'
-import { LeaseVoter } from './leases/lease-grants.js'
+import { LeaseVoter } from './leases/lease-grant-table.js'
 import { type OwnershipOptions, STORE, type VoterMemory } from './model/voters.js'
 
 /**

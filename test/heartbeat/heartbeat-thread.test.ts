@@ -21,9 +21,9 @@ import {
   SelfUpdateSelector,
   type BlockedStage,
 } from '../../lib/heartbeat/thread-messages.js'
-import { MainThreadWatchdog } from '../../lib/heartbeat/watchdog.js'
+import { MainThreadWatchdog } from '../../lib/heartbeat/main-thread-watchdog.js'
 import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
-import { DatagramCipher } from '../../lib/encryption/sealed-datagrams.js'
+import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
 import { withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 import { Rig } from '../core/rig.js'
 

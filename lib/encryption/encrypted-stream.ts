@@ -1,5 +1,5 @@
 import type { Stream } from '../transport/index.js'
-import { deriveKey, type DropReason, nonceOf, decrypt, encrypt } from './sealed-datagrams.js'
+import { deriveKey, type DropReason, nonceOf, decrypt, encrypt } from './datagram-cipher.js'
 import type { Key, Keyring } from './keyring.js'
 
 /**
