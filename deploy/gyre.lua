@@ -1,15 +1,15 @@
--- Shows what members of a cluster without keys say to each other, in Wireshark and tshark. It needs proto/gyre.proto of
--- the package:
+-- A Wireshark and tshark dissector for the traffic of an unencrypted gyre cluster. It needs the file
+-- proto/gyre.proto from the package:
 --
 --     tshark -X lua_script:deploy/gyre.lua -o "uat:protobuf_search_paths:\"$PWD/proto\",\"TRUE\"" -i any -f "port 7946"
 --
--- In Wireshark: put this file into its folder for plugins, and the folder proto into "Protobuf search paths". For another
--- port than 7946 use "Decode as".
+-- In Wireshark, copy this file into the plugins folder and add the proto folder to "Protobuf search paths".
+-- If the cluster does not use port 7946, select this dissector with "Decode As".
 
 local gyre = Proto("gyre", "gyre")
 local protobuf = Dissector.get("protobuf")
 
--- What a packet is about, by the number of a field of `Packet`.
+-- The packet types, keyed by the field number of their body in `Packet`.
 local KINDS = { [5] = "ping", [6] = "ack", [7] = "ping-req", [8] = "nack", [10] = "message", [9] = "news" }
 
 local function varint(tvb, at)
@@ -24,7 +24,7 @@ local function varint(tvb, at)
   return value, at
 end
 
--- The fields at the top of a message of protobuf, in words.
+-- Summarises the top-level fields of a protobuf message as text.
 local function kinds_in(tvb)
   local found, at = {}, 0
   while at < tvb:len() do
@@ -40,13 +40,13 @@ local function kinds_in(tvb)
   return table.concat(found, ", ")
 end
 
--- Lua 5.3 and later have no bit32, and the numbers of Wireshark's own library are signed.
+-- Lua 5.3 and later lack bit32, and Wireshark's own bit library returns signed numbers.
 local bits = bit32 or bit
 local function xor(a, b)
   return bits.bxor(a, b) % 0x100000000
 end
 
--- Real datagrams end with a CRC-32; those of the simulator do not.
+-- Real datagrams end with a CRC-32, but datagrams captured from the simulator do not.
 local function crc32(tvb)
   local crc = 0xffffffff
   for at = 0, tvb:len() - 1 do
@@ -86,7 +86,7 @@ end
 
 function gyre.dissector(tvb, pinfo, tree)
   if pinfo.port_type == 3 then return datagram(tvb, pinfo, tree) end
-  -- Messages on a stream have their length in front.
+  -- Each message on a TCP connection is preceded by its length.
   dissect_tcp_pdus(tvb, tree, 4, function(head, _, at) return head(at, 4):uint() + 4 end, frame)
 end
 

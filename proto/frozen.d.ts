@@ -1,4 +1,4 @@
-/** The fields of each message, as `number type`. */
+/** The fields of each protobuf message, each described as `number type`. */
 type Fields = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 export function fieldsOf(text?: string): Fields

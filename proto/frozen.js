@@ -1,5 +1,5 @@
-// What version 1 of the wire has: the number and type of each field. Fields may come, but none changes, and no number is
-// used again: members of other releases would read something else. See docs/reference/compatibility.md.
+// Guards the field numbers and types of wire protocol version 1. Fields may be added, but changing a field or
+// reusing its number would make other releases misread it. See docs/reference/compatibility.md.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +8,7 @@ import protobuf from 'protobufjs'
 const here = dirname(fileURLToPath(import.meta.url))
 const FILE = join(here, 'version-1.json')
 
-/** The fields of each message of the contract, as `number type`. */
+/** Returns the fields of each message in a .proto file, each described as `number type`. */
 export function fieldsOf(text = readFileSync(join(here, 'gyre.proto'), 'utf8')) {
   const { root } = protobuf.parse(text)
   const messages = root.lookup('gyre').nestedArray.filter((one) => one instanceof protobuf.Type)
@@ -22,7 +22,7 @@ export function fieldsOf(text = readFileSync(join(here, 'gyre.proto'), 'utf8')) 
   )
 }
 
-/** What has changed that must not; and all fields, with those that are new. */
+/** Returns the fields that were changed incompatibly, and the list of all fields including new ones. */
 export function changesIn(now = fieldsOf(), frozen = JSON.parse(readFileSync(FILE, 'utf8'))) {
   const broken = Object.entries(frozen).flatMap(([message, fields]) => {
     const changed = Object.entries(fields).filter(([name, field]) => now[message]?.[name] !== field)
@@ -35,10 +35,15 @@ export function changesIn(now = fieldsOf(), frozen = JSON.parse(readFileSync(FIL
   return { broken: [...new Set(broken)], all: { ...frozen, ...now } }
 }
 
-/** Keeps the fields that are new. @throws Error if one has changed */
+/**
+ * Records any new fields in version-1.json.
+ * @throws Error if an existing field has changed
+ */
 export function freeze() {
   const { broken, all } = changesIn()
   if (broken.length > 0)
-    throw new Error(`version 1 of the wire has other fields: ${broken.join(', ')}`)
+    throw new Error(
+      `these fields are frozen in wire version 1 and must not change: ${broken.join(', ')}`,
+    )
   writeFileSync(FILE, `${JSON.stringify(all, undefined, 2)}\n`)
 }

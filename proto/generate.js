@@ -1,4 +1,4 @@
-// Writes proto/gyre.js and proto/gyre.d.ts from proto/gyre.proto: `npm run proto [-- outDir]`.
+// Generates proto/gyre.js and proto/gyre.d.ts from proto/gyre.proto: `npm run proto [-- outDir]`.
 import { execFileSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -16,7 +16,7 @@ const write = (...more) => {
     stdio: 'inherit',
   })
 }
-// pbjs makes the types out of the comments; the code does not need them.
+// pbjs derives the type declarations from JSDoc comments, so run it again to get code without them.
 write('--dts')
 write('--no-comments')
 freeze()
