@@ -6,23 +6,33 @@ import type { Driver } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
 import type { Roster } from '../members/member-roster.js'
 
-/** Tries of each step while members have not answered, and the time-out of each answer. */
+/** The number of attempts at each step of a key change, and the timeout for each response. */
 const TRIES = 4
 const ANSWER_MS = 5_000
-/** Pause between two tries, and before old keys are forgotten: time to hear of members that just joined. */
+/**
+ * The delay between attempts and before old keys are removed. It gives this member time to learn
+ * about members that have just joined.
+ */
 const PAUSE_MS = 1_000
-/** Members asked at one time. */
+/** Maximum number of members that are contacted concurrently. */
 const AT_ONCE = 16
-/** A change that has not gone on for this long is given up. */
+/** A key change that makes no progress for this long is treated as abandoned. */
 const CHANGE_MS = 30_000
-/** A member's part in a change: take a key in, encrypt with it, forget all others, or forget it. */
+/**
+ * One step of a key change on a member: install a key, encrypt with it, remove all other keys, or
+ * remove that key.
+ */
 type Step = 'install' | 'use' | 'only' | 'remove'
 
 const NO_KEY = new Uint8Array(0)
 const CUT_OFF = 'it is faulty, may only be cut off, and would be locked out: force leaves it behind'
 
 export interface KeyOptions {
-  /** Also while members are faulty: these are left behind. */
+  /**
+   * Proceeds even if some members are faulty. Those members do not receive the change and may be
+   * unable to rejoin.
+   * @default false
+   */
   readonly force?: boolean
 }
 
@@ -34,13 +44,19 @@ interface KeysParts {
   readonly notifier: Pick<EventNotifier, 'log'>
 }
 
-/** The encryption keys of a running cluster: lists this member's, and replaces them on all members. */
+/**
+ * Manages the encryption keys of a running cluster. It lists this member's keys and changes the
+ * keys on all members.
+ */
 export class ClusterKeys {
   private readonly parts: KeysParts
-  /** The key to which the cluster is changing, and until when we hear of no other change. */
+  /**
+   * The key that the cluster is switching to, and the time until which changes to any other key are
+   * rejected.
+   */
   private changing: { readonly id: string; readonly until: number } | undefined
 
-  /** The steps of this member, one after the other. */
+  /** Serialises the key changes that are applied to the local keyring. */
   private applying: Promise<unknown> = Promise.resolve()
 
   /** @internal */
@@ -48,54 +64,59 @@ export class ClusterKeys {
     this.parts = parts
   }
 
-  /** The ids of the keys that this member understands. */
+  /** The ids of the keys that this member can decrypt with. */
   get ids(): readonly string[] {
     return this.parts.keyring.ids
   }
 
-  /** The id of the key that this member seals with. */
+  /** The id of the key that this member encrypts with. */
   get used(): string {
     return this.parts.keyring.active.id
   }
 
   /**
-   * Replaces the key of the whole cluster while it runs: all members install the new key, then all
-   * encrypt with it, then all forget every other one. If it fails half-way, call it again, on this
-   * member or another.
+   * Replaces the encryption key of the whole cluster without downtime. All members install the new
+   * key, then start encrypting with it, and finally remove every other key. If the rotation fails
+   * partway, call this method again on any member.
    *
-   * Members with the option `keyring` keep the new key for their next start. The others read their keys from
-   * their options: before the change, add the new key there behind the old one; afterwards put it first.
+   * Members with the `keyring` option persist the new key. For other members, append the new key to
+   * the `keys` option before the rotation, and move it to the front afterwards.
    *
-   * A faulty member may only be cut off, and without the new key it could never come back. So the
-   * change fails while there is a faulty member, unless `force` is set: then that member is left
-   * behind.
-   * @throws GyreError `BAD_OPTION` if `key` is not a key; `KEYS_INCOMPLETE` if a member did not take
-   *   part, or another change has members encrypt with its key since less than 30 seconds. No key is
-   *   forgotten before all members encrypt with the new one, and a further call goes on from there.
+   * A faulty member may only be partitioned, and could never rejoin without the new key. The
+   * rotation therefore fails while any member is faulty, unless `force` is set.
+   *
+   * @example
+   * await cluster.keys?.rotate(randomBytes(32))
+   *
+   * @throws GyreError `BAD_OPTION` if `key` is invalid; `KEYS_INCOMPLETE` if a member did not
+   * complete a step, or if a change to another key was active within the last 30 seconds. No key is
+   * removed until every member encrypts with the new one.
    */
   rotate(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     return this.haveAll(['install', 'use', 'only'], key, options)
   }
 
   /**
-   * The first step of `rotate` by itself: all members understand the key from now on, and go on encrypting
-   * with the one that they use. Throws as `rotate` does.
+   * Installs a key on all members, so that they can decrypt with it but keep encrypting with the
+   * current key. This is the first step of `rotate`, and throws the same errors.
    */
   install(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     return this.haveAll(['install'], key, options)
   }
 
   /**
-   * All members encrypt with this key from now on, and still understand their others. Throws as `rotate`
-   * does.
+   * Makes all members encrypt with the given key while still accepting their other keys. Throws the
+   * same errors as `rotate`.
    */
   use(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     return this.haveAll(['install', 'use'], key, options)
   }
 
   /**
-   * All members forget this key, once all encrypt with the one that this member uses.
-   * @throws GyreError `BAD_OPTION` if this member uses it; otherwise as `rotate`
+   * Removes a key from all members, after first switching them all to the key that this member
+   * encrypts with.
+   * @throws GyreError `BAD_OPTION` if this member encrypts with the key, and otherwise the same
+   * errors as `rotate`
    */
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     const { active: used } = this.parts.keyring
@@ -106,7 +127,10 @@ export class ClusterKeys {
     await this.haveAll(['remove'], key, options)
   }
 
-  /** Has all members do these steps, each once all have done the one before. */
+  /**
+   * Runs the steps on all members. A step starts only after every member has completed the previous
+   * step.
+   */
   private async haveAll(
     steps: readonly Step[],
     key: string | Uint8Array,
@@ -114,19 +138,22 @@ export class ClusterKeys {
   ): Promise<void> {
     const { id, bytes } = parseKey(key)
     const change = { key: bytes, id, force, target: NO_KEY }
-    /** How many steps each member has done. */
+    /** The number of steps that each member has completed. */
     const done = new Map<string, number>()
     for (const [at, op] of steps.entries()) {
       const forgets = op === 'only' || op === 'remove'
       if (forgets) await sleep(this.parts.runtime, PAUSE_MS)
       else await this.apply({ ...change, op })
       await this.everywhere(steps.slice(0, at + 1), change, done)
-      // This member forgets keys last: until then it can go on, and try again.
+      // This member removes keys last, so that it can still reach every peer if it has to retry.
       if (forgets) await this.apply({ ...change, op })
     }
   }
 
-  /** @internal Does what another member asks of us. Resolves with the reason why not, or ''. */
+  /**
+   * @internal Applies a key change that a peer has requested. Resolves with the reason for a
+   * failure, or '' on success.
+   */
   async change(change: KeyChange): Promise<string> {
     try {
       const { op, key } = change
@@ -142,7 +169,10 @@ export class ClusterKeys {
     }
   }
 
-  /** Two changes at a time would each forget the key that the other has members encrypt with. */
+  /**
+   * Rejects concurrent changes to different keys, because each change would remove the key that the
+   * other one activates.
+   */
   private lock(id: string): void {
     const { changing } = this
     const now = this.parts.runtime.now()
@@ -153,7 +183,7 @@ export class ClusterKeys {
     this.changing = { id, until: now + CHANGE_MS }
   }
 
-  /** Does one step here, once those before have ended. */
+  /** Applies one step to the local keyring after all earlier steps have finished. */
   private apply({ op, key, id }: KeyChange): Promise<void> {
     if (op === 'use' || op === 'only') this.lock(id)
     if (op === 'only') this.changing = undefined
@@ -174,7 +204,10 @@ export class ClusterKeys {
     return applied
   }
 
-  /** Has all other members complete these steps, also those that have joined meanwhile. */
+  /**
+   * Makes every other member complete the given steps, including members that have joined since the
+   * change started.
+   */
   private async everywhere(
     steps: readonly Step[],
     change: Omit<KeyChange, 'op'>,
@@ -203,7 +236,10 @@ export class ClusterKeys {
     throw new GyreError('KEYS_INCOMPLETE', `could not ${steps.at(-1)} key ${change.id} at ${who}`)
   }
 
-  /** Has one member do all steps that it has not done. Resolves with the reason why not, or ''. */
+  /**
+   * Makes one member perform its remaining steps. Resolves with the reason for a failure, or '' on
+   * success.
+   */
   private async bring(
     { id, endpoint }: Member,
     steps: readonly Step[],
@@ -214,7 +250,8 @@ export class ClusterKeys {
       const asked = { ...change, op: steps[step], target: Buffer.from(id) }
       const why = await this.parts.driver.askKeyChange(endpoint, asked, ANSWER_MS)
       if (why !== '') {
-        // It may have started again, with the keys of before: the next try begins at the first step.
+        // The member may have restarted with its old keys, so the next attempt starts again from
+        // the first step.
         done.delete(id)
         return why
       }

@@ -1,3 +1,5 @@
+// Client functions that let a process outside the cluster, such as the gyre command, query and
+// administer a member.
 import { GyreError } from '../../base/error.js'
 import { KeyChangeInitiator, type StreamMessage } from '../../conversations/index.js'
 import {
@@ -19,24 +21,26 @@ import { type Explanation, explanationOf } from '../diagnostics/explain-member.j
 import { type ClusterStatus, readStatus } from '../diagnostics/status.js'
 
 const CONNECT_MS = 5_000
-/** Long, since a rotation asks every member three times. */
+/**
+ * The timeout for a key rotation is long because the rotation contacts every member three times.
+ */
 const ROTATION_MS = 120_000
 const ANSWER_MS = 5_000
 
-/** An operator's knowledge of the cluster. */
+/** The settings that an external client needs to connect to a cluster. */
 export interface OutsideOptions {
   readonly cluster: string
-  /** Empty: the cluster does not encrypt. */
+  /** The encryption keys, or an empty list if the cluster is not encrypted. */
   readonly keys: readonly string[]
 }
 
-/** Changes of a key that all members can be asked for: see `ClusterKeys`. */
+/** The cluster-wide key operations that a client can request. See `ClusterKeys`. */
 export type KeyDeed = 'rotate' | 'install' | 'use' | 'remove'
 
 /**
- * Changes the keys of a running cluster from outside: asks one member, which asks the others.
- * @throws GyreError `SEED_UNREACHED`; `KEYS_INCOMPLETE` with the member's reason, also if our key is
- *   not the cluster's; `BAD_OPTION` if `given` is not a key
+ * Asks one member to change the encryption keys of the whole cluster.
+ * @throws GyreError `SEED_UNREACHED`; `KEYS_INCOMPLETE` if the change fails or the client's key is
+ * wrong; `BAD_OPTION` if `given` is not a valid key
  */
 export function askKeyChange(
   member: Endpoint,
@@ -57,8 +61,8 @@ export function askKeyChange(
 }
 
 /**
- * Asks a member to explain the state of another one, or of itself if `about` is empty.
- * @throws GyreError `SEED_UNREACHED`; `JOIN_REFUSED` if our key is not the cluster's
+ * Asks a member to explain the state of the member `about`, or its own state if `about` is empty.
+ * @throws GyreError `SEED_UNREACHED`; `JOIN_REFUSED` if the client's key is wrong
  */
 export function askExplanation(
   member: Endpoint,
@@ -74,8 +78,9 @@ export function askExplanation(
 }
 
 /**
- * Asks a member for its status, or for that of the member `of`, over whichever way leads there.
- * @throws GyreError `SEED_UNREACHED`, `CALL_LOST`; `JOIN_REFUSED` if our key is not the cluster's
+ * Requests a member's status. If `of` is set, the contacted member fetches the status of that
+ * member instead, using a fallback path if necessary.
+ * @throws GyreError `SEED_UNREACHED`, `CALL_LOST`; `JOIN_REFUSED` if the client's key is wrong
  */
 export function askStatus(
   member: Endpoint,
@@ -85,13 +90,15 @@ export function askStatus(
   return overStream(member, ours, async (stream) => {
     const message = await asked(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
-    // Members of the first release tell their own status in any case.
+    // Members of the first release ignore `of` and always return their own status.
     if (status && (of === '' || of === status.id)) return status
     throw new GyreError('SEED_UNREACHED', `${member} gives no status`, { endpoint: member })
   })
 }
 
-/** Sends a question, and waits for the answer. Undefined: there is none, or none that we understand. */
+/**
+ * Sends a request and waits for the response. Returns undefined if no readable response arrives.
+ */
 async function asked(
   member: Endpoint,
   stream: Stream,
@@ -105,7 +112,9 @@ async function asked(
   return reply && decodeStream(reply)
 }
 
-/** A transport of our own, from which a member can be reached. */
+/**
+ * Opens a client transport that can reach the given member, with encryption if keys are configured.
+ */
 export async function outside(
   member: Endpoint,
   { cluster, keys }: OutsideOptions,
@@ -117,7 +126,10 @@ export async function outside(
   return new EncryptedTransport({ inner: bound, keyring, world: systemRuntime }, { cluster })
 }
 
-/** A transport of our own that takes datagrams, too: those of members have a checksum, or are sealed. */
+/**
+ * Opens a client transport that can also exchange datagrams with members, which requires either
+ * checksums or encryption.
+ */
 async function checkedOutside(
   member: Endpoint,
   ours: OutsideOptions,
@@ -127,12 +139,12 @@ async function checkedOutside(
   return ours.keys.length === 0 ? new CheckedTransport({ inner: bound }) : bound
 }
 
-/** Time that a member has to dial back, and to say that it has tried. */
+/** How long a member has to dial back and report the result. */
 const DIAL_MS = 5_000
 
 /**
- * Has a member dial back to this host at the port of `bind`, which must be free. Undefined: it does not
- * answer, or is too old for that.
+ * Asks a member to dial back to this host on the port of `bind`, which must be free. Returns
+ * undefined if the member does not respond or is too old to support the request.
  */
 export async function askDialBack(
   member: Endpoint,
@@ -161,7 +173,7 @@ export async function askDialBack(
   }
 }
 
-/** Opens a stream to a member, sealed if there are keys, and closes it when `run` has ended. */
+/** Opens a connection to a member, passes it to `run`, and closes it afterwards. */
 async function overStream<T>(
   member: Endpoint,
   ours: OutsideOptions,
@@ -181,17 +193,19 @@ async function overStream<T>(
   }
 }
 
-/** The field of the padding: no version of the wire has one of this number, and readers pass over it. */
+/**
+ * The protobuf tag of the padding field. No wire version defines field 15, so receivers skip it.
+ */
 const PADDING_TAG = (15 << 3) | 2
 const TRIES = 3
 const PONG_MS = 500
 const NOTHING = new Uint8Array(0)
-/** Upper bound for padding, checksum and seal. */
+/** The maximum overhead of the padding header, the checksum and encryption. */
 const ROOM_BYTES = 64
 
 /**
- * Pings a member from outside, in a datagram of about `bytes` bytes. Resolves with the round trip in
- * milliseconds; undefined: none of three pings was answered.
+ * Pings a member with a datagram of about `bytes` bytes. Resolves with the round-trip time in
+ * milliseconds, or with undefined if three pings in a row get no response.
  */
 export async function askPing(
   member: Endpoint,
@@ -202,7 +216,7 @@ export async function askPing(
   const transport = await checkedOutside(member, ours)
   const reader = new PacketReader()
   const answered = new Promise<void>((resolve) => {
-    // Only datagrams are exchanged here.
+    // The same callback serves both transport events, but only datagrams are expected.
     const heard = (_from: unknown, said: Uint8Array = NOTHING): void => {
       if (reader.read(said, said.length) && reader.kind === PACKET.ack) resolve()
     }
@@ -230,7 +244,7 @@ function pingOf(cluster: string, target: string, bytes: number): Uint8Array {
   writer.ping(1, target)
   const head = writer.bytes.slice(0, writer.length)
   const length = Math.max(0, bytes - head.length)
-  // A length in two bytes, as protobuf writes numbers up to 16,383.
+  // Encode the length as a two-byte varint, which can hold values up to 16,383.
   const padding = [PADDING_TAG, (length & 127) | 128, length >> 7]
   return Buffer.concat([head, Buffer.of(...padding), Buffer.alloc(length)])
 }

@@ -5,7 +5,10 @@ import type { Stream } from '../../transport/index.js'
 /** A connection attempt that has started, and how long it runs before the next one starts. */
 export type PathAttempt = readonly [opening: Promise<Stream>, headStartMs: number]
 
-/** Yielded in place of an attempt: no further attempt starts until one in flight has finished. */
+/**
+ * A value that is yielded instead of an attempt to hold back further attempts until one in flight
+ * has finished.
+ */
 export const WAIT = 'wait'
 
 /**

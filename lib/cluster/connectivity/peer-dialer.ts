@@ -17,14 +17,23 @@ import type { Roster } from '../members/member-roster.js'
 import { type PathAttempt, WAIT, racePaths } from './path-race.js'
 import { TrafficBudget } from './traffic-budget.js'
 
-/** Time-out for a stream to open, whichever way it goes, and for one hop of it. */
+/** The timeouts for a direct connection attempt and for a single hop of a fallback path. */
 const OPEN_MS = 5_000
 const HOP_MS = 1_500
-/** Time-out for a stream that another member has asked for: shorter, so that it still hears of a failure. */
+/**
+ * The timeout for a connection that a peer has requested. It is shorter than the peer's own
+ * timeout, so that the peer learns of a failure.
+ */
 const BACK_MS = 1_200
-/** The next way is tried after this time, if the one before has not failed earlier (see RFC 8305). */
+/**
+ * How long a connection attempt runs before the next path is tried in parallel, as in Happy
+ * Eyeballs (RFC 8305).
+ */
 const HEAD_START_MS = 300
-/** Once two relays have not got through, more are asked at this interval: perhaps only one of many can. */
+/**
+ * The interval at which further relays are tried after the first two. It is short because only one
+ * relay out of many may work.
+ */
 const RELAY_EVERY_MS = 50
 const RELAYS_MAX = { alive: 64, suspect: 8, faulty: 0, left: 0 } as const
 /** The most relays that are tried if the member refuses connections, or if either side is slow. */
@@ -33,17 +42,20 @@ const FEW_RELAYS = 2
 const LATE_GREETING_MS = 1_000
 /** The interval at which a connection attempt checks whether the budget allows it to start. */
 const BUDGET_POLL_MS = 250
-/** The way that has worked is tried first for this long. */
+/** How long a working fallback path is remembered and tried first. */
 const KEPT_MS = 30_000
-/** Streams that we relay for one member at one time, and the most bytes a millisecond for each. */
+/**
+ * The limits on relaying: concurrent connections per requesting member, and bytes per millisecond
+ * per connection.
+ */
 const RELAYED_MAX = 32
 const RELAYED_BYTES_A_MS = 65_536
-/** How long we try to reach a member that wants to know whether others do, and datagrams to it meanwhile. */
+/** The duration of a dial-back, and the number of datagrams that are sent during it. */
 const DIAL_MS = 1_500
 const DATAGRAMS = 3
-/** How often we try to reach a member before we say that we do not. */
+/** The number of attempts before a member is reported as unreachable over UDP or TCP. */
 const ATTEMPTS = 3
-/** Members whose standby streams we keep. */
+/** Maximum number of standby connections that this member accepts. */
 const STANDBYS_MAX = 1_024
 
 interface PathsParts {
@@ -57,13 +69,16 @@ interface PathsParts {
   readonly pingChannel: (id: string) => Promise<boolean>
 }
 
-/** Kinds of traffic that get through to a member at the address that it advertises. */
+/**
+ * Which kinds of traffic (UDP datagrams and TCP connections) reach a member at its advertised
+ * address.
+ */
 export interface Reached {
   readonly datagrams: boolean
   readonly streams: boolean
 }
 
-/** The result of `Paths.checkLinks`. */
+/** The result of `PeerDialer.checkLinks`. */
 export interface Links {
   /** Whether a new connection opens in either direction. Undefined if the check is inconclusive. */
   readonly opens: boolean | undefined
@@ -74,15 +89,19 @@ export interface Links {
 }
 
 /**
- * Greets the member at the other end of a new stream. Rejects if it is another process, or silent; with a
- * `GyreError` if the member itself refuses.
+ * Performs the handshake on a new connection. Rejects with a `GyreError` if the intended member
+ * refuses the connection, and with another error if a different process responds or there is no
+ * response.
  */
 export type Greet = (stream: Stream) => Promise<void>
 
-/** Stream that we have asked a member for. */
+/** A connection that this member has asked a peer to open. */
 interface AwaitedStream {
   readonly from: string
-  /** Undefined: a datagram with its number has come instead. If we had asked in a datagram: it has failed. */
+  /**
+   * Called with the connection, or with undefined if the peer sends a datagram instead. That
+   * datagram is either part of a dial-back or reports that the peer could not connect.
+   */
   readonly take: (stream: Stream | undefined) => void
 }
 
@@ -91,37 +110,52 @@ function closed(stream: Stream): boolean {
   return true
 }
 
-/** A member could not open the stream that we had asked for. */
+/** The error for a peer that received a request to connect to this member but could not do so. */
 const FAILED = new Error('the member cannot open a stream to us')
 
 /**
- * Opens streams to members, by the first way that works:
+ * Opens connections to other members over the first path that works:
  *
- *     directly      we ────────────────► target    to the address that the target has announced
- *     reversed      we ◄──────────────── target    which opens the stream because we have asked it to
- *     over a relay  we ────► member ───► target    a member that reaches both, and passes all on unread
+ *     direct     local ───────────────► target   to the target's advertised address
+ *     reversed   local ◄─────────────── target   the target connects on request
+ *     relayed    local ───► relay ────► target   a third member forwards the bytes
  *
- * The class does the other side's part, too: opens the reversed streams that others ask for, and relays.
+ * `RelayServer` handles the other end of the reversed and relayed paths.
  */
 export class Paths {
   readonly budget: TrafficBudget
   private readonly parts: PathsParts
-  /** The relay over which a member was reached last; undefined: by a reversed stream. */
+  /**
+   * The fallback path that last worked for each member. `relay` is undefined for a reversed
+   * connection.
+   */
   private readonly kept = new Map<
     string,
     { readonly relay: string | undefined; readonly until: number }
   >()
-  /** Members to which no stream has led directly, and until when that is a reason to examine why. */
+  /**
+   * The members to which a direct connection recently failed, each with the time at which that
+   * record expires.
+   */
   private readonly doubts = new Map<string, number>()
-  /** Streams that we have asked for, by the number that their first message names. */
+  /** The connections that peers have been asked to open, by request number. */
   private readonly awaited = new Map<number, AwaitedStream>()
-  /** Streams of members that no other one can connect to: see `Standby`. */
+  /**
+   * Standby connections, by member id. A member that accepts no inbound connections keeps one open
+   * so that it can be asked to connect.
+   */
   private readonly standbys = new Map<string, Stream>()
-  /** How many streams we relay for each member. */
+  /** The number of connections that are being relayed for each member. */
   private readonly relaying = new Map<string, number>()
-  /** Streams that have not opened: perhaps none does. */
+  /**
+   * The number of failed connection attempts. An increase triggers an early check of whether TCP
+   * works at all.
+   */
   failures = 0
-  /** Streams that have needed another way or found none, and standbys that were opened to us. */
+  /**
+   * The number of connections that needed a fallback path or found none, plus the number of standby
+   * connections accepted.
+   */
   detours = 0
   private stopped = false
   /** Collects the ids of the members whose calls arrive while `checkLinks` runs. */
@@ -137,13 +171,19 @@ export class Paths {
     this.budget = new TrafficBudget(parts)
   }
 
-  /** The member over which another one was reached last; undefined: directly, or by a reversed stream. */
+  /**
+   * Returns the relay through which a member was last reached, or undefined if the connection was
+   * direct or reversed.
+   */
   relayTo(id: string): string | undefined {
     const last = this.kept.get(id)
     return last && this.parts.runtime.now() < last.until ? last.relay : undefined
   }
 
-  /** Whether a stream to a member has needed another way within the last half a minute, or found none. */
+  /**
+   * Returns whether a connection to the member has failed or needed a fallback path in the last 30
+   * seconds.
+   */
   isDoubtful(id: string): boolean {
     return this.parts.runtime.now() < (this.doubts.get(id) ?? 0)
   }
@@ -155,22 +195,25 @@ export class Paths {
     this.detours++
   }
 
-  /** Whether a member that no other one can connect to keeps a stream to us open for this. */
+  /**
+   * Returns whether the member keeps a standby connection open to this member because it accepts no
+   * inbound connections.
+   */
   hasStandby(id: string): boolean {
     return this.standbys.has(id)
   }
 
-  /** Tries whether our datagrams and streams reach a member at its address. */
+  /** Tests whether UDP datagrams and TCP connections reach a member at its advertised address. */
   async examine(id: string): Promise<Reached> {
     const { roster, transport } = this.parts
     const endpoint = roster.endpointOf(id) as Endpoint
-    // Where many packets are lost, one of three attempts gets through all the same.
+    // Retry, so that heavy packet loss is not mistaken for a blocked port.
     const isOpened = async (open: () => Promise<boolean>): Promise<boolean> => {
       for (let i = 0; i < ATTEMPTS; i++) if (await open()) return true
       return false
     }
     const [datagrams, streams] = await Promise.all([
-      // Also a member that cannot open a stream has got ours.
+      // A member that reports a failure to connect back has still received the datagram.
       isOpened(() => this.reversed(id).then(closed, (error) => error === FAILED)),
       isOpened(() => transport.connect(endpoint, HOP_MS).then(closed, () => false)),
     ])
@@ -180,8 +223,9 @@ export class Paths {
   }
 
   /**
-   * Tries whether a stream opens between us and a member, from either side. Undefined: no, but the member may
-   * have ended. One of the first release cannot say that it has not.
+   * Tests whether a connection between this member and a peer opens in either direction. Returns
+   * undefined if none opens and the peer reports no failure, because it may have exited. Members of
+   * the first release never report failures.
    */
   async isLinked(id: string): Promise<boolean | undefined> {
     const { roster, transport } = this.parts
@@ -217,7 +261,10 @@ export class Paths {
     }
   }
 
-  /** Opens a connection to a live member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE` */
+  /**
+   * Opens a connection to a live member.
+   * @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`
+   */
   async connect(id: string, greet: Greet): Promise<Stream> {
     const { roster, runtime } = this.parts
     for (;;) {
@@ -239,7 +286,10 @@ export class Paths {
     }
   }
 
-  /** Starts one attempt at each step: the path that worked last, the direct path, and then fallbacks. */
+  /**
+   * Yields connection attempts in order of preference: the path that worked last, the direct path,
+   * and then the fallback paths.
+   */
   private *attemptsTo(id: string, greet: Greet): Generator<PathAttempt | typeof WAIT> {
     const { roster, runtime } = this.parts
     let greetings = 0
@@ -290,7 +340,9 @@ export class Paths {
     }
   }
 
-  /** Greets a member on a new connection, and records whether it was slow to respond. */
+  /**
+   * Performs the handshake on a new connection, and records whether the member was slow to respond.
+   */
   private async greet(id: string, stream: Stream, greet: Greet): Promise<Stream> {
     const { runtime } = this.parts
     const startedAt = runtime.now()
@@ -311,7 +363,10 @@ export class Paths {
     return RELAYS_MAX[(roster.get(id) as Member).state]
   }
 
-  /** Takes the most promising relay out of a list: what other calls have learned meanwhile counts, too. */
+  /**
+   * Removes the most promising relay from the list and returns it. Relays that have worked for
+   * other connections are preferred.
+   */
   private pickRelay(relays: string[]): string {
     const helpful = new Set([...this.kept.values()].map(({ relay }) => relay))
     const found = relays.findIndex((one) => helpful.has(one))
@@ -320,15 +375,18 @@ export class Paths {
     return relays.splice(Math.max(0, near), 1)[0]
   }
 
-  /** Opens a stream to the member's own address, or has a member open one that no other can connect to. */
+  /**
+   * Connects to a member without a relay, using its standby connection if it has one and its
+   * advertised address otherwise.
+   */
   private async direct(id: string, timeoutMs: number): Promise<Stream> {
     const { roster, transport } = this.parts
     return this.fromStandby(id) ?? transport.connect(roster.endpointOf(id) as Endpoint, timeoutMs)
   }
 
   /**
-   * Has a member open a stream that keeps one open for this; undefined: it does not, others can connect to
-   * it.
+   * Uses a member's standby connection to ask it to connect to us. Returns undefined if there is no
+   * standby connection, which is normal for members that accept inbound connections.
    */
   fromStandby(id: string): Promise<Stream> | undefined {
     const standby = this.standbys.get(id)
@@ -341,7 +399,7 @@ export class Paths {
     return this.asked(id, (number) => driver.post(id, encodeUserPacket({ reverse: { number } })))
   }
 
-  /** Asks a member to open a stream to us, and resolves with it. */
+  /** Asks a member to connect to this member, and resolves with the connection. */
   private asked(id: string, ask: (number: number) => void): Promise<Stream> {
     return new Promise((resolve, reject) => {
       const { runtime } = this.parts
@@ -359,7 +417,10 @@ export class Paths {
     })
   }
 
-  /** Hands the streams and datagrams of a member that have this number to `take`, until `stopExpecting`. */
+  /**
+   * Allocates a request number, and calls `take` for each connection or datagram from the member
+   * that carries it, until `stopExpecting` is called.
+   */
   expect(
     from: string,
     take: AwaitedStream['take'],
@@ -369,12 +430,12 @@ export class Paths {
     return { number, stopExpecting: () => void this.awaited.delete(number) }
   }
 
-  /** No more streams are opened. */
+  /** Prevents further connection attempts. */
   stop(): void {
     this.stopped = true
   }
 
-  /** Opens a stream to a member over a third one. */
+  /** Opens a connection to a member through a relay. */
   private async over(relay: string, id: string): Promise<Stream> {
     const stream = await this.direct(relay, HOP_MS)
     const [from, target] = [Buffer.from(this.parts.id), Buffer.from(id)]
@@ -386,9 +447,10 @@ export class Paths {
     throw new Error(`${relay} does not reach ${id}`)
   }
 
-  // What other members ask of us.
-
-  /** See `StreamServices.path`. */
+  /**
+   * Handles an inbound connection that belongs to a fallback path or a dial-back. Resolves with
+   * true if the connection has been handed over and must stay open.
+   */
   async serve(stream: Stream, first: PathMessage): Promise<boolean> {
     if ('reversed' in first) return this.take(stream, first.reversed)
     if ('relayOpen' in first) await this.relay(stream, first.relayOpen)
@@ -407,7 +469,8 @@ export class Paths {
     isStandby: boolean = false,
   ): Promise<void> {
     const { driver, roster, transport } = this.parts
-    // It tries whether we are reached, as we have asked it to; or it has failed to reach us.
+    // If the number is one that we issued, the datagram is not a request. It is part of a
+    // dial-back, or reports that the peer could not connect.
     const expected = this.awaited.get(number)
     if (expected?.from === to) return expected.take(undefined)
     const endpoint = roster.endpointOf(to)
@@ -426,7 +489,10 @@ export class Paths {
     await driver.serve(stream)
   }
 
-  /** Takes over a stream that we have asked for. Returns false if we have not, or no longer wait for it. */
+  /**
+   * Hands a reversed connection to the caller that requested it. Returns false if no caller is
+   * waiting for it.
+   */
   private take(stream: Stream, { from, number }: Reversed): boolean {
     const awaited = this.awaited.get(number)
     if (awaited?.from !== Buffer.from(from).toString()) return false
@@ -434,23 +500,27 @@ export class Paths {
     return true
   }
 
-  /** Keeps the stream of a member that no other one can connect to, until it ends. */
+  /**
+   * Accepts a standby connection from a member that cannot be connected to, and holds it until it
+   * closes.
+   */
   private async stand(stream: Stream, { label, from }: Standby): Promise<void> {
     const id = Buffer.from(from).toString()
     const endpoint = this.parts.roster.endpointOf(id)
     const isOurs = (label | 0) === this.parts.label && endpoint !== undefined
     if (!isOurs || this.standbys.size >= STANDBYS_MAX) return
-    // Where it can be reached, this may be another process that wants its calls.
+    // If the member is reachable at its own address, this connection may come from an impostor that
+    // wants to intercept its calls.
     if (await this.answers(endpoint, id)) return
     this.standbys.set(id, stream)
     this.detours++
     stream.inUse = true
-    // Nothing more comes on it.
+    // The peer sends nothing more, so this waits until the connection closes.
     await stream.receive(Infinity)
     if (this.standbys.get(id) === stream) this.standbys.delete(id)
   }
 
-  /** Whether a member answers at an endpoint. */
+  /** Returns whether the given member responds to a TCP ping at the endpoint. */
   private async answers(endpoint: Endpoint, id: string): Promise<boolean> {
     const stream = await this.parts.transport.connect(endpoint, HOP_MS).catch(() => undefined)
     stream?.send(encodeStream({ ping: { sequence: 1, target: Buffer.from(id) } }))
@@ -460,11 +530,15 @@ export class Paths {
     return message !== undefined && 'ack' in message
   }
 
-  /** Tries whether a member is reached at its address (see `Reachability`), or a process of an operator. */
+  /**
+   * Dials back to a member or an operator's client over UDP and TCP, so that the requester can tell
+   * whether it is reachable.
+   */
   private async dialBack(stream: Stream, { label, from, number, port }: DialBack): Promise<void> {
     const { driver, roster, runtime, transport } = this.parts
     const id = Buffer.from(from).toString()
-    // Never an address out of the message: others could have us knock anywhere.
+    // Never dial an IP address supplied in the message, or a peer could make us connect to
+    // arbitrary hosts.
     const { peerIp } = stream
     const isOutside = id === '' && peerIp !== undefined && port
     const endpoint = isOutside ? endpointOf(peerIp, port) : roster.endpointOf(id)
@@ -474,7 +548,7 @@ export class Paths {
     const dial = async (): Promise<boolean> => {
       const back = await transport.connect(endpoint, DIAL_MS)
       back.send(reversed)
-      // The member closes it once it has seen it.
+      // The requester closes the connection as soon as it has read the message.
       await back.receive(HOP_MS)
       back.close()
       return true
@@ -489,14 +563,18 @@ export class Paths {
     stream.send(encodeStream({ dialedBack: { streams, seconds: runtime.epochSeconds() } }))
   }
 
-  /** Connects a member's stream to another member, and passes on what either side sends, until one ends. */
+  /**
+   * Connects a member to a target member, and forwards data in both directions until either side
+   * closes.
+   */
   private async relay(stream: Stream, { label, from, target }: RelayOpen): Promise<void> {
     const { id, roster, runtime } = this.parts
     const [asker, to] = [Buffer.from(from).toString(), Buffer.from(target).toString()]
     const count = this.relaying.get(asker) ?? 0
     const isOurs = (label | 0) === this.parts.label && roster.isLive(asker)
     const refusal = !isOurs ? `${asker} is no live member here` : count >= RELAYED_MAX ? 'busy' : ''
-    // At the other end it would count as a stream of ours, and so of somebody with a key.
+    // Never relay a plaintext connection. The target would see it as coming from this member, and
+    // so from a holder of the key.
     const isAllowed = refusal === '' && !stream.isClear
     const canReach = isAllowed && to !== id && to !== asker && roster.isLive(to)
     this.relaying.set(asker, count + 1)
@@ -516,7 +594,9 @@ export class Paths {
     }
   }
 
-  /** The second hop of a relayed stream never goes over a further relay. */
+  /**
+   * Yields the attempts for the second hop of a relayed connection, which never uses another relay.
+   */
   private *hopsTo(to: string): Generator<PathAttempt> {
     yield [this.direct(to, HOP_MS), HEAD_START_MS]
     if (this.parts.roster.get(to)?.relays) yield [this.reversed(to), 0]

@@ -6,32 +6,42 @@ import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Links, Paths, Reached } from './peer-dialer.js'
 
-/** Members that are asked at a time whether they reach us; without any reason to ask, one is. */
+/** The number of peers that are asked to dial back in one check. A routine check asks only one. */
 const ASKED = 2
-/** How long they try, and how long we wait for them to say that they have. */
+/**
+ * The timeout for connecting to a peer that is asked to dial back. The wait for its report is twice
+ * as long.
+ */
 const TRIES_MS = 3_000
-/** The next question comes after this time if we are accused meanwhile, and while others do not reach us. */
+/** The minimum interval between checks while this member is being suspected or is unreachable. */
 const AGAIN_MS = 5_000
-/** The next question in any case: a port may be closed while nobody needs it. */
+/**
+ * The interval between routine checks, which detect a port that was blocked while it was not in
+ * use.
+ */
 const REGULAR_MS = 120_000
-/** Pause before the question is repeated whose answer was new and bad: those asked may be the reason. */
+/**
+ * The delay before a check is repeated to confirm a new failure, which may have been caused by the
+ * peers that were asked.
+ */
 const CONFIRM_MS = 1_000
 /**
- * Equal bad answers in a row after which they count; more where streams alone fail while probes are lost,
- * too. With 30 % loss, two would call an open port closed in one of ten clusters within a minute.
+ * The number of identical failed checks in a row that confirm a fault. The higher number applies if
+ * only TCP fails while probes are also being lost. At 30 % packet loss, two checks would wrongly
+ * report a closed port within a minute in one cluster out of ten.
  */
 const ANSWERS = 2
 const LOSSY_ANSWERS = 6
-/** Interval at which lost standby streams are opened again. */
+/** The interval at which closed standby connections are reopened. */
 const STANDBY_MS = 1_000
 /**
- * Interval at which a member of a ring tries one stream, and time-out for it. If it does not open, it tries
- * this many more.
+ * The interval at which a member of a ring opens a test connection. If the test fails, the member
+ * checks its links to more peers.
  */
 const TRIED_EVERY_MS = 10_000
 /**
- * The next one comes by this much sooner where one that was needed has not opened: the slots of a member
- * without streams shall have other owners within ten seconds.
+ * After a failed connection, the next TCP check runs this much earlier, so that a member whose TCP
+ * port is blocked gives up its slots within 10 seconds.
  */
 const SOONER_MS = 7_000
 const TRIED_MS = 500
@@ -53,36 +63,43 @@ interface ReachabilityParts {
   readonly messenger: { readonly paths: Paths }
 }
 
-/** Clocks that differ by more are a fault: one of them was set wrongly, or not at all. */
+/** The largest clock difference between two members that is not reported as clock skew. */
 const APART_SECONDS_MAX = 60
 
-/** Whether two clocks that differ by so many seconds are apart. */
+/** Returns whether a clock difference is large enough to be reported as clock skew. */
 export function areApart(seconds: number): boolean {
   return Math.abs(seconds) > APART_SECONDS_MAX
 }
 
 interface DialBackResult extends Reached {
-  /** The member that answers. */
+  /** The id of the member that dialled back. */
   readonly id: string
-  /** How far the member's wall clock is ahead of ours; undefined: an older version does not say. */
+  /**
+   * How far the member's wall clock is ahead of the local clock. Undefined for older releases,
+   * which do not report their time.
+   */
   readonly aheadSeconds: number | undefined
 }
 
 /**
- * Whether the others reach this member at the address that it advertises. It cannot know by itself: its own
- * messages go out, and are answered, also where no other member could begin to talk to it (a wrong
- * `advertise`, a port that is not open, an address that has changed). So it asks two members to dial back.
+ * Checks whether other members can reach this member at its advertised address. Outgoing traffic
+ * cannot reveal this, because it is answered even if `advertise` is wrong, the port is blocked or
+ * the address has changed. The monitor therefore asks two peers to dial back.
  *
- * Where nothing gets through, it keeps streams open to the others, over which they can ask it for more.
+ * If no inbound traffic arrives at all, the monitor keeps a standby connection open to each peer,
+ * over which the peer can ask this member to connect to it.
  */
 export class Reachability {
-  /** Result of the last question; undefined: no member has been asked, or has answered. */
+  /** The result of the last check, or undefined if no peer has responded yet. */
   reached: Reached | undefined
-  /** How far ahead of ours the wall clocks of the members are that have answered last, in seconds. */
+  /** How far each peer's wall clock was ahead of the local clock in the last check, in seconds. */
   clocks: ReadonlyMap<string, number> = new Map()
-  /** False from a doubt until others reach us, or enough questions have had the same bad answer. */
+  /**
+   * Whether the last result is trusted. After a sign of failure, it is false until a check succeeds
+   * or enough checks fail in the same way.
+   */
   isSure = true
-  /** Questions that have come to an end. */
+  /** The number of completed checks. */
   questions = 0
   /** Whether this member must give up its slots, because requests from other members cannot reach it. */
   isCutOff = false
@@ -92,16 +109,19 @@ export class Reachability {
   private readonly standbys = new Map<string, Stream>()
   private checking = false
   private dueAt = 0
-  /** Whether the last question has found nothing wrong. */
+  /** Whether the last check found no problem. */
   private isFine = false
-  /** Questions in a row with the same answer, and probes that were lost before the one before them. */
+  /**
+   * The number of consecutive checks with the same result. The next two fields count the probes
+   * lost before that series and so far.
+   */
   private sameAnswers = 0
   private lostBefore = 0
   private lost = 0
   private tryAt = 0
-  /** Streams that had failed to open when we last tried one. */
+  /** The dialer's count of failed connections at the time of the last TCP check. */
   private failures = 0
-  /** Accusations that we have refuted, and asked for. */
+  /** The number of suspicions that this member had refuted when the last check started. */
   private refuted = 0
   private stopped = false
   private readonly standing: CoalescingTimer
@@ -111,7 +131,10 @@ export class Reachability {
     this.standing = new CoalescingTimer(parts.runtime, () => this.keepStandbys())
   }
 
-  /** Notices a reason to ask: the first other members, an accusation, a doubt. Call it after each input. */
+  /**
+   * Starts a check if one is due, for example after meeting the first peers or being suspected.
+   * Call this after each engine input.
+   */
   look(now: number): void {
     const { driver, messenger } = this.parts
     const soonerMs = messenger.paths.failures > this.failures ? SOONER_MS : 0
@@ -129,17 +152,23 @@ export class Reachability {
     void this.check(isCalm ? 1 : ASKED)
   }
 
-  /** Asks again at once: our wall clock was set. */
+  /** Schedules an immediate check, because the local wall clock has jumped. */
   clockWasSet(): void {
     this.dueAt = -REGULAR_MS
   }
 
-  /** Members are reached by a detour only: asks the others whether we are the reason. */
+  /**
+   * Requests a new check because some peers are reachable only over fallback paths, which may be
+   * this member's fault.
+   */
   doubt(): void {
     if (this.reached?.datagrams && this.reached.streams) this.isSure = false
   }
 
-  /** Finds out whether streams pass at all. Only members of a ring have to know it before they need one. */
+  /**
+   * Tests whether TCP connections can be opened. Only members of a ring need to know this in
+   * advance.
+   */
   private async tryStreams(): Promise<void> {
     const { id: self, messenger, roster, runtime, transport } = this.parts
     this.tryAt = Infinity
@@ -181,7 +210,7 @@ export class Reachability {
     ]
   }
 
-  /** Asks `count` of the others. */
+  /** Asks `count` peers to dial back, and records the result. */
   private async check(count: number): Promise<void> {
     const { runtime, roster } = this.parts
     const before = this.reached
@@ -190,7 +219,8 @@ export class Reachability {
     let all = await Promise.all(asked.slice(0, count).map((id) => this.ask(id)))
     const isGood = typeof all[0] === 'object' && all[0].datagrams && all[0].streams
     if (count < ASKED && !isGood) return this.check(ASKED)
-    // Perhaps it is only the links to these, or packets are lost.
+    // The failures may be due to packet loss or to the links to these particular peers, so try more
+    // peers.
     if (all.every((one) => one === 'closed')) {
       all = await Promise.all(asked.slice(0, 2 * ASKED).map((id) => this.ask(id)))
     }
@@ -201,7 +231,8 @@ export class Reachability {
     if (clocks.length > 0) this.clocks = new Map(clocks)
     const closed = asked.filter((id, i) => all[i] === 'closed' && roster.get(id)?.state === 'alive')
     if (all.length > 1 && closed.length === all.length) {
-      // They answer probes, so they live: no streams leave this host.
+      // The peers respond to UDP probes and are therefore alive, so outbound TCP must be blocked on
+      // this host.
       this.reached = { datagrams: true, streams: false }
     } else if (answers.length > 0) {
       const datagrams = answers.some((one) => one.datagrams)
@@ -218,7 +249,10 @@ export class Reachability {
     if (!datagrams && !streams) this.standing.schedule(0)
   }
 
-  /** Counts an answer. Returns whether it is good, or has come often enough. */
+  /**
+   * Records the result of a check. Returns true if the check succeeded or the same failure has
+   * occurred often enough to be trusted.
+   */
   private isBelieved(isSame: boolean, { datagrams, streams }: Reached): boolean {
     const { probesRelayed, probesFailed } = this.parts.driver.node.counters
     if (!isSame) this.lostBefore = this.lost
@@ -234,11 +268,14 @@ export class Reachability {
     for (const stream of this.standbys.values()) stream.close()
   }
 
-  /** Has a member try to reach us. Undefined: it has not answered; `closed`: no stream to it opens. */
+  /**
+   * Asks one peer to dial back. Returns `closed` if no connection to the peer opens, and undefined
+   * if the peer does not respond.
+   */
   private async ask(id: string): Promise<DialBackResult | 'closed' | undefined> {
     const { label, roster, runtime, transport, messenger } = this.parts
     const endpoint = roster.endpointOf(id)
-    // It may have gone since it was chosen.
+    // The peer may have left since it was selected.
     if (endpoint === undefined || !messenger.paths.budget.take('check', id)) return undefined
     const stream = await transport.connect(endpoint, TRIES_MS).catch(() => undefined)
     if (stream === undefined) return 'closed'
@@ -263,7 +300,10 @@ export class Reachability {
     }
   }
 
-  /** Keeps a stream open to each other member for as long as nothing else reaches us. */
+  /**
+   * Keeps a standby connection open to every peer for as long as no inbound traffic reaches this
+   * member.
+   */
   private keepStandbys(): void {
     if (this.reached?.datagrams || this.reached?.streams) {
       for (const stream of this.standbys.values()) stream.close()
@@ -278,7 +318,7 @@ export class Reachability {
   private async standBy(id: string): Promise<void> {
     const { label, roster, transport } = this.parts
     const endpoint = roster.endpointOf(id) as Endpoint
-    // It ends before the next attempt.
+    // The timeout is short so that this attempt finishes before the next one starts.
     const opening = transport.connect(endpoint, STANDBY_MS / 2)
     const stream = await opening.catch(() => undefined)
     if (stream === undefined) return
@@ -287,7 +327,10 @@ export class Reachability {
     void this.serve(id, stream).then(() => this.standbys.delete(id))
   }
 
-  /** Opens a stream to the member each time that it asks for one. */
+  /**
+   * Reads requests from a standby connection, and opens a new connection to the peer for each of
+   * them.
+   */
   private async serve(id: string, stream: Stream): Promise<void> {
     for (;;) {
       const bytes = await stream.receive(Infinity)

@@ -17,12 +17,15 @@ const COST_MS = {
   /** A reachability check. */
   check: 1_000,
 } as const
-/** A full budget holds this much time, which allows a burst of 64 connections or 16 checks. */
+/**
+ * The capacity of each token bucket, measured in refill time. It allows a burst of 64 connections
+ * or 16 checks.
+ */
 const CAPACITY_MS = 16_000
 /** Fallbacks also draw on one budget for all members: a burst of 512, and then 32 per second. */
 const TOTAL_COST_MS = CAPACITY_MS / 512
 const TOTAL = 'total'
-/** An attempt costs this many times more while either side is slow. */
+/** The factor by which the cost of an attempt increases while either member is slow. */
 const SLOW_FACTOR = 16
 /** How long a member is treated as slow after it has responded late. */
 const SLOW_MS = 30_000

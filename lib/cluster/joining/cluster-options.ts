@@ -35,190 +35,217 @@ import { Networks, type Transport } from '../../transport/index.js'
 import { type Discovery, type Seed, canBeStale, seedsOf } from '../../discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'
 
-/** Options of `joinCluster`. All are optional: without any, a cluster of one starts on loopback. */
+/**
+ * Options for `joinCluster`. All of them are optional. With no options, a single-member cluster
+ * starts on the loopback interface.
+ */
 export interface ClusterOptions {
   /**
-   * This member's name: 1–128 bytes of UTF-8, unique in the cluster. Keep it across restarts to
-   * keep the ring position.
+   * The id of this member, which must be unique in the cluster and 1 to 128 bytes long in UTF-8.
+   * Use the same id after a restart so that the member is assigned the same slots.
    * @default `hostname:port`
    */
   readonly id?: string | undefined
   /**
-   * The address to listen on, for datagrams and streams: `ip:port`, `[ipv6]:port`. Port 0: the
-   * system chooses.
+   * The address to listen on for both UDP and TCP, as `ip:port` or `[ipv6]:port`. With port 0, the
+   * operating system chooses a free port.
    * @default '127.0.0.1:0'
    */
   readonly bind?: string | undefined
   /**
-   * The address that the others are told to use, where it differs from `bind` (NAT, containers,
-   * binding to 0.0.0.0). A port of 0 stands for the bound port.
+   * The address at which other members should contact this member. Set it if it differs from
+   * `bind`, for example behind NAT, in a container, or when binding to 0.0.0.0. Port 0 stands for
+   * the bound port.
    * @default the bound address
    */
   readonly advertise?: string | undefined
   /**
-   * Addresses of members to join through; one that answers is enough. Each is `host:port` (names are
-   * resolved anew at each attempt), `file:PATH` (a file with one `host:port` a line, which is
-   * watched), `srv:NAME` (DNS service records), `k8s:SERVICE:PORT` (Kubernetes), `mdns:NAME` (the
-   * local network), or an object with `find()` (`Discovery`): see docs/guides/discovery.md. This member's own
-   * address is skipped, so all members can have the same list.
+   * Addresses of existing members to join through. One reachable seed is enough. A member skips its
+   * own address, so all members can use the same list. Each seed takes one of these forms (see
+   * docs/guides/discovery.md):
+   *
+   * - `host:port`, which is resolved again for each attempt
+   * - `file:PATH`, a watched file with one `host:port` per line
+   * - `srv:NAME`, for DNS SRV records
+   * - `k8s:SERVICE:PORT`, for a Kubernetes service
+   * - `mdns:NAME`, for the local network
+   * - a `Discovery` object with a `find()` method
    * @default []
    */
   readonly seeds?: readonly Seed[] | undefined
   /**
-   * Path of a file in which this member keeps its incarnation and the addresses of other members.
-   * After a restart it finds them again, even if its seeds are gone. The file is always replaced as a
-   * whole; a damaged one is reported as a `fault` event, and ignored.
+   * The path of a file in which this member persists its incarnation, the addresses of its peers
+   * and its state as a voter. After a restart, the member can find its peers even if the seeds are
+   * gone. The file is replaced atomically. A damaged file is reported as a `fault` event and
+   * ignored.
    * @default none
    */
   readonly snapshot?: string | undefined
   /**
-   * The cluster's name, 1…128 bytes. Members of clusters with other names are ignored, so several
-   * clusters can share a network.
+   * The name of the cluster, 1 to 128 bytes long. Members ignore clusters with other names, so
+   * several clusters can share a network.
    * @default 'gyre'
    */
   readonly cluster?: string | undefined
   /**
-   * The set of protocol defaults: `local` for one machine, `lan`, `wan`.
+   * Selects the default protocol timings: `local` for a single machine, `lan` for a data centre, or
+   * `wan` for links with high latency.
    * @default 'lan'
    */
   readonly profile?: ProfileName | undefined
-  /** Single protocol options that replace the profile's. */
+  /**
+   * Overrides individual protocol options of the selected profile.
+   * @default none
+   */
   readonly protocol?: ProtocolOverrides | undefined
   /**
-   * Any bytes that the other members should see of this one, such as a version or an HTTP address:
-   * they find them in `Member.meta`. Together with the zone, host and roles of this member at most
-   * 1,024 bytes.
+   * Application data that the other members can read from `Member.meta`, such as a version or an
+   * HTTP address. Together with `zone`, `host` and `roles`, it must not exceed 1,024 bytes.
    * @default empty
    */
   readonly meta?: Uint8Array | undefined
   /**
-   * Zone that fails together with this member: a rack, a data centre. Replicas of a slot go to distinct
-   * zones where there are enough. 1…128 bytes.
+   * The failure domain of this member, such as a rack or a data centre, 1 to 128 bytes long. The
+   * replicas of a slot are placed in different zones if there are enough zones.
    * @default a zone that no other member shares
    */
   readonly zone?: string | undefined
   /**
-   * The machine that this member runs on. Replicas of a slot go to distinct hosts where there are
-   * enough. 1…128 bytes.
+   * The name of the machine that this member runs on, 1 to 128 bytes long. The replicas of a slot
+   * are placed on different hosts if there are enough hosts.
    * @default a host that no other member shares
    */
   readonly host?: string | undefined
   /**
-   * This member's share of each ring, in proportion to the others': with 2 it gets about twice the
-   * slots of a member with 1. Range 0…1,000,000; 0: it gets none, and hands off those that it has.
-   * `Cluster.setTraits` changes it later.
+   * This member's share of each ring relative to the other members, from 0 to 1,000,000. A member
+   * with weight 2 gets about twice as many slots as a member with weight 1. A member with weight 0
+   * hands off all its slots. Use `Cluster.setTraits` to change the weight at run time.
    * @default 1
    */
   readonly weight?: number | undefined
   /**
-   * This member's roles, of 1…128 bytes each. A ring with the option `role` gives slots only to
-   * members that have that role.
+   * The roles of this member, each 1 to 128 bytes long. A ring with the `role` option assigns slots
+   * only to members that have that role.
    * @default []
    */
   readonly roles?: readonly string[] | undefined
   /**
-   * `joinCluster` resolves once there are this many live members, this one included, and they know each
-   * other. Range 1…100,000.
+   * The number of live members, including this one, that must know each other before `joinCluster`
+   * resolves. The range is 1 to 100,000.
    * @default 1
    */
   readonly minMembers?: number | undefined
   /**
-   * How long `joinCluster` waits for `minMembers`, in milliseconds, before it fails with
-   * `SEED_UNREACHED`. Range 1…3,600,000.
+   * How long `joinCluster` waits for `minMembers` before it fails with `SEED_UNREACHED`, in
+   * milliseconds. The range is 1 to 3,600,000.
    * @default 30,000
    */
   readonly joinTimeoutMs?: number | undefined
   /**
-   * With `seeds`: rings take no slots while this member is alone, until this many milliseconds after its
-   * start. So members that start together find each other first, and none owns everything for a moment.
-   * Raise it if they start further apart. Range 0…3,600,000.
+   * How long after startup a member that has `seeds` but no peers waits before it acquires slots,
+   * in milliseconds. The delay lets members that start together find each other first, so that none
+   * of them briefly owns every slot. Increase it if your members start further apart. The range is
+   * 0 to 3,600,000.
    * @default 5,000
    */
   readonly aloneMs?: number | undefined
   /**
-   * The longest that `leave` takes to hand off slots, in milliseconds. It goes on as long as slots go,
-   * each within its `drainMs`, so a normal leave ends much earlier. Give the process more time than this
-   * before it is killed: Kubernetes' `terminationGracePeriodSeconds` is 30 by default. Range 0…3,600,000.
+   * The maximum time that `leave` spends handing off slots, in milliseconds. Each handoff is also
+   * limited by the ring's `drainMs`, and a normal leave finishes much sooner. Allow the process
+   * more time than this before it is killed; in Kubernetes, `terminationGracePeriodSeconds`
+   * defaults to 30. The range is 0 to 3,600,000.
    * @default 25,000
    */
   readonly leaveMs?: number | undefined
   /**
-   * Opens the transport that carries datagrams and streams, bound to the address `bind`. See
-   * `openSwarm` of `gyre/hyperswarm`, for members behind NAT.
+   * A function that opens a custom transport on the `bind` address. For members behind NAT, see
+   * `openSwarm` from `gyre/hyperswarm`.
    * @default UDP and TCP
    */
   readonly transport?: ((bind: Endpoint) => Promise<Transport>) | undefined
   /**
-   * The networks in which the other members are, such as `['10.0.0.0/8', 'fd00::/8']`: datagrams and streams
-   * from other addresses are dropped.
-   * @default all
+   * The networks from which this member accepts traffic, in CIDR notation, such as `['10.0.0.0/8',
+   * 'fd00::/8']`. Datagrams and connections from other addresses are dropped.
+   * @default all networks
    */
   readonly networks?: readonly string[] | undefined
   /**
-   * Has a thread of its own answer the others' pings while this process' event loop is blocked: a handler
-   * that computes for seconds then costs its callers time, but this member is not declared dead. It costs
-   * about 10 MB of memory.
-   * @default false: after a few seconds of a blocked event loop others take over its slots
+   * Starts a heartbeat thread that responds to pings while the event loop is blocked. A handler
+   * that computes for several seconds then delays its callers, but does not cause this member to be
+   * declared faulty. Without the thread, other members take over this member's slots after a few
+   * seconds. The thread uses about 10 MB of memory.
+   * @default false
    */
   readonly thread?: boolean | undefined
   /**
-   * With `thread`: a process whose event loop is blocked for longer than this, in milliseconds, is declared
-   * dead. Others take over its slots earlier: see the option `hangMs` of rings. Range 100…3,600,000.
+   * How long the heartbeat thread keeps responding for a blocked event loop, in milliseconds. After
+   * that, the member is declared faulty. This option applies only with `thread`. Slots can move
+   * earlier, as set by the `hangMs` option of each ring. The range is 100 to 3,600,000.
    * @default 60,000
    */
   readonly hangMs?: number | undefined
-  /** Aborts the join: `joinCluster` fails with `ABORTED`. Without effect once it has resolved. */
+  /**
+   * Aborts the join, in which case `joinCluster` rejects with `ABORTED`. The signal has no effect
+   * after `joinCluster` has resolved.
+   * @default none
+   */
   readonly signal?: AbortSignal | undefined
   /**
-   * The cluster's encryption keys, each 32 bytes or their base64 (`gyre keygen`). With them members
-   * accept only traffic that is encrypted and authenticated with AES-256-GCM. This member encrypts
-   * with the first key and accepts all of them, so that keys can be changed while the cluster runs
-   * (`Cluster.keys`).
-   * @default none: any process that can reach a member can join and accuse others
+   * The cluster's encryption keys, each given as 32 bytes or in base64 (see `gyre keygen`). With
+   * keys, all traffic is encrypted and authenticated with AES-256-GCM. This member encrypts with
+   * the first key and accepts all of them, so that keys can be rotated at run time with
+   * `Cluster.keys`. Without keys, any process that can reach a member can join the cluster and
+   * accuse other members.
+   * @default none
    */
   readonly keys?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
   /**
-   * The path of a file in which this member keeps its encryption keys, so that it still has the present
-   * ones after a restart, however often they were changed. `keys` is for the first start: once the file is
-   * there, it alone counts. Only the process' own user may read it.
-   * @default none: after a change of keys, `keys` has to be changed too
+   * The path of a file in which this member persists its encryption keys, so that it restarts with
+   * the current keys after a rotation. `keys` is used only for the first start and is ignored once
+   * the file exists. Only the user that runs the process can read the file. Without a keyring, you
+   * must update `keys` after each rotation.
+   * @default none
    */
   readonly keyring?: string | undefined
   /**
-   * With `keys`, for a running cluster that is being given its first ones: `allow` has this member also talk
-   * with members that have none yet, unencrypted. Until all refuse that, any process that can reach a member
-   * can join. See docs/operations/operations.md.
+   * Whether a member that has `keys` also communicates in plaintext with members that have none.
+   * Use `allow` only while you enable encryption in a running cluster, because any process that can
+   * reach a member can join until every member is back to `refuse`. See
+   * docs/operations/operations.md.
    * @default 'refuse'
    */
   readonly unencrypted?: 'allow' | 'refuse' | undefined
   /**
-   * This member's secret signing key: 32 bytes in base64 (`gyre keygen --identity`). With it, the
-   * member signs its record with Ed25519, and believes only signed records of others. So only a
-   * member itself can tell its address and metadata, and that it is alive or has left; others can
-   * only accuse it. Either all members of a cluster have an identity, or none has.
+   * This member's secret signing key, as 32 bytes in base64 (see `gyre keygen --identity`). The
+   * member signs its own record with Ed25519 and accepts only signed records from its peers. As a
+   * result, only a member itself can announce its address, its metadata, or that it is alive or has
+   * left, and other members can only accuse it. Either all members of a cluster must have an
+   * identity, or none.
    * @default none
    */
   readonly identity?: string | undefined
   /**
-   * With `identity`: the public key of each member that may join, in base64, by id.
-   * @default an id belongs to the key that was first seen with it
+   * The base64 public key of each member that may join, by member id. Requires `identity`. Without
+   * this option, each id is pinned to the first key that is seen with it.
+   * @default none
    */
   readonly trusted?: TrustedKeys | undefined
   /**
-   * With `identity`: the public key of the operator, in base64 (`gyre keygen --identity`). With its
-   * secret, members can be forgotten (`Cluster.forget`). All members should have the same.
-   * @default none: members that are gone for good are forgotten after `tombstoneMs`
+   * The operator's public key in base64 (see `gyre keygen --identity`). The matching secret key
+   * authorises `Cluster.forget`. Requires `identity`, and should be the same on all members.
+   * Without this option, a member that never returns is forgotten after `tombstoneMs`.
+   * @default none
    */
   readonly operator?: string | undefined
   /**
-   * Receives lines for operators: what has happened to members and slots, and what went wrong. The `console`
-   * and pino's loggers fit.
-   * @default warnings and errors go to `process.emitWarning`, all else to standard error with
-   *   `NODE_DEBUG=gyre`
+   * Receives log entries about members, slots and errors. Both `console` and pino loggers are
+   * compatible. Without a logger, warnings and errors go to `process.emitWarning`, and other
+   * entries go to standard error if `NODE_DEBUG=gyre` is set.
+   * @default none
    */
   readonly logger?: Logger | undefined
   /**
-   * Follows messages from member to member; `gyre/opentelemetry` has one.
+   * Hooks that trace messages between members. `gyre/opentelemetry` provides an implementation.
    * @default none
    */
   readonly tracing?: Tracing | undefined
@@ -226,7 +253,7 @@ export interface ClusterOptions {
 
 type JoinNumbers = 'minMembers' | 'joinTimeoutMs' | 'aloneMs' | 'leaveMs' | 'hangMs'
 
-/** The numeric options of `joinCluster`: their ranges and defaults. */
+/** The ranges and defaults of the numeric options of `joinCluster`. */
 export const JOIN_ROWS: OptionSpecs<JoinNumbers> = {
   minMembers: { range: [1, 100_000], whole: true, default: 1 },
   joinTimeoutMs: { range: [1, 3_600_000], whole: true, default: 30_000 },
@@ -235,26 +262,26 @@ export const JOIN_ROWS: OptionSpecs<JoinNumbers> = {
   hangMs: { range: [100, 3_600_000], whole: true, default: 60_000 },
 }
 
-/** Options that are used as they were given. */
+/** The options that are passed through unchanged. */
 type GivenOptions = Pick<ClusterOptions, 'id' | 'snapshot' | 'transport' | 'signal' | 'tracing'>
 
-/** The options after their check, with defaults in. */
+/** The validated options of `joinCluster`, with defaults applied. */
 export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, number>> {
   readonly bind: Endpoint
   readonly advertise: Endpoint | undefined
   readonly discovery: Discovery
   readonly hasSeeds: boolean
-  /** Whether a seed may resolve to the address of a process that is gone. */
+  /** Whether a seed may resolve to the address of a process that has exited. */
   readonly seedsCanBeStale: boolean
   readonly cluster: string
   readonly protocol: ProtocolOptions
   readonly traits: Traits
-  /** Undefined: no thread answers for this one. */
+  /** The heartbeat thread, if the `thread` option is set. */
   readonly deputy: HeartbeatThread | undefined
   readonly networks: Networks | undefined
   readonly logger: Logger
   readonly keyring: Keyring | undefined
-  /** Whether it talks with members that have no keys, though it has some. */
+  /** Whether this member accepts plaintext peers even though it has encryption keys. */
   readonly isMixed: boolean
   readonly identity: SigningIdentity | undefined
 }
@@ -265,7 +292,7 @@ const quiet: Logger = {
   error: (_fields, message) => process.emitWarning(message, 'GyreWarning'),
 }
 
-/** The options of `joinCluster`. */
+/** The option names that `joinCluster` accepts. */
 const JOIN_NAMES: NamesOf<ClusterOptions> = {
   ...JOIN_ROWS,
   ...TRAIT_NAMES,
@@ -291,7 +318,10 @@ const JOIN_NAMES: NamesOf<ClusterOptions> = {
   tracing: true,
 }
 
-/** Checks options and fills in defaults. @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT` */
+/**
+ * Validates the options and applies the defaults.
+ * @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT`
+ */
 export function settingsOf(options: ClusterOptions): Settings {
   checkOptionNames(JOIN_NAMES, options)
   const { id, cluster = 'gyre', seeds = [], meta = new Uint8Array(0) } = options
@@ -325,7 +355,7 @@ export function settingsOf(options: ClusterOptions): Settings {
     seedsCanBeStale: seeds.some(canBeStale),
     snapshot: options.snapshot,
     cluster,
-    // The seal must fit into a datagram too.
+    // Leave room in each datagram for the encryption overhead.
     protocol: keyring
       ? { ...protocol, mtuBytes: protocol.mtuBytes - ENCRYPTION_OVERHEAD_BYTES }
       : protocol,
@@ -392,9 +422,10 @@ function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
 }
 
 /**
- * The address that other members are told to use: `advertise`, or the bound one.
- * @throws GyreError `BAD_OPTION` if it stands for all addresses (0.0.0.0, ::), since others cannot
- *   reach that
+ * Returns the address to announce to other members, which is `advertise` if set and the bound
+ * address otherwise.
+ * @throws GyreError `BAD_OPTION` for a wildcard address (0.0.0.0 or ::), which peers cannot connect
+ * to
  */
 export function advertised(settings: Settings, bound: Endpoint): Endpoint {
   const { ip, port } = splitEndpoint(settings.advertise ?? bound)
@@ -404,14 +435,14 @@ export function advertised(settings: Settings, bound: Endpoint): Endpoint {
   return endpointOf(ip, port === 0 ? splitEndpoint(bound).port : port)
 }
 
-/** The id that a member has if none is given. */
+/** Returns the member id to use if the `id` option is not set. */
 export function defaultId(endpoint: Endpoint): string {
   return `${hostname()}:${splitEndpoint(endpoint).port}`
 }
 
 /**
- * Whether a process without a key can join over the network, at the address that a member is bound to. A
- * transport of the user's own may have other means against that.
+ * Returns whether a process without a key could join over the network. A custom transport is
+ * assumed to provide its own authentication.
  */
 export function isOpen(settings: Settings, bound: Endpoint): boolean {
   const { keyring, isMixed: mixes, transport } = settings
