@@ -22,21 +22,21 @@ import type { NetworkFaults } from './diagnostics/network-diagnosis.js'
 import { answerView, type Judge, VIEW } from './diagnostics/cluster-diagnosis.js'
 import { type ClusterStatus, STATUS, statsOf, statusOf } from './diagnostics/status.js'
 
-/** Least interval at which it is looked whether others reach us. */
+/** Minimum interval between reachability checks. */
 const LOOK_MS = 250
-/** Least interval of two reports of missing file descriptors. */
+/** Minimum interval between two reports that file descriptors have run out. */
 const UNOPENED_TOLD_MS = 60_000
 
 const NO_BYTES = new Uint8Array(0)
 
-/** The parts of a cluster that handle what the driver reports. */
+/** The components to which inbound events are dispatched. */
 export interface InboundParts extends ShutdownParts {
-  /** Incarnation with which this process started. */
+  /** The incarnation that this process started with. */
   readonly incarnation: number
   readonly roster: Roster
   readonly shutdown: Shutdown
   readonly keys: ClusterKeys | undefined
-  /** Whether there are seeds to join over. */
+  /** Whether the options or the snapshot provide any address to join through. */
   readonly hasSeeds: boolean
   /** Whether a process without a key can join over the network. */
   readonly open: boolean
@@ -46,14 +46,22 @@ export interface InboundParts extends ShutdownParts {
   readonly met: () => void
 }
 
-/** Hands what the driver reports to the part of the cluster that it concerns. */
+/**
+ * Dispatches the events and messages from the network driver to the components that handle them.
+ */
 export class Inbound implements DriverListener {
-  /** With a deputy: the records that it sends while we stall. */
+  /**
+   * Prepares the announcements that the heartbeat thread sends during a stall. Undefined without
+   * that thread.
+   */
   stallRecords: StallRecords | undefined
   private readonly parts: InboundParts
   private wasAlone = false
   private lookAt = 0
-  /** Streams without a file descriptor that were reported, and when. */
+  /**
+   * The number of connections that had failed for lack of a file descriptor at the last report, and
+   * the time of that report.
+   */
   private unopened = { count: 0, toldMs: -Infinity }
 
   constructor(parts: InboundParts) {
@@ -63,14 +71,20 @@ export class Inbound implements DriverListener {
     parts.messenger.handlers.addInternal(VIEW, (question) => answerView(parts.roster, question))
   }
 
-  /** Whether others are missing: seeds name an address besides ours, or a member is faulty. */
+  /**
+   * Whether this member has no live peers although it should, because the seeds point to other
+   * members or a member is faulty.
+   */
   get alone(): boolean {
     const { joiner, roster } = this.parts
     const misses = (): boolean => roster.all().some(({ state }) => state === 'faulty')
     return this.isSingle && (joiner.expectsOthers || misses())
   }
 
-  /** Whether there are seeds, and no other live member. Others may come even if only we are a seed now. */
+  /**
+   * Whether this member has seeds but no live peers. Peers may still appear even if the seeds
+   * currently resolve only to this member.
+   */
   private get isSingle(): boolean {
     const { hasSeeds, driver, shutdown } = this.parts
     return hasSeeds && driver.node.liveCount === 1 && !shutdown.over
@@ -148,12 +162,15 @@ export class Inbound implements DriverListener {
     return { ...seen, troubles: this.parts.judge.troubles(seen) }
   }
 
-  /** Logs what operators have done. */
+  /** Writes a log entry on behalf of an adapter or operator. */
   log(level: LogLevel, fields: LogFields, sentence: string): void {
     this.parts.notifier.log(level, fields, sentence)
   }
 
-  /** Asks another member, which the operator may not reach, over whichever way leads there. */
+  /**
+   * Returns a member's status as JSON. The status of a peer is fetched on behalf of the operator,
+   * who may be unable to reach that peer.
+   */
   async statusAsJson(of: string = ''): Promise<Uint8Array> {
     const { id, messenger } = this.parts
     if (of === '' || of === id) return Buffer.from(JSON.stringify(this.status()))
@@ -176,7 +193,7 @@ export class Inbound implements DriverListener {
     return this.parts.keys?.change(change) ?? Promise.resolve('we have no keys')
   }
 
-  /** A packet that has come over a stream. */
+  /** Handles a packet that was sent over TCP because datagrams do not get through. */
   private posted(from: string, body: Uint8Array): Uint8Array {
     const posted = decodePosted(body)
     const isForUs = posted !== undefined && posted.receiverIncarnation >= this.parts.incarnation
@@ -184,7 +201,7 @@ export class Inbound implements DriverListener {
     return NO_BYTES
   }
 
-  /** A users' packet from a live member. */
+  /** Decodes and dispatches an application packet from a live member. */
   private receive(from: string, bytes: Uint8Array, isDetoured: boolean): void {
     const { messenger, rings, spreader } = this.parts
     const packet = decodeUserPacket(bytes)

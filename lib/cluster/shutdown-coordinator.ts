@@ -19,16 +19,19 @@ import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
 import type { Spreader } from './dissemination/gossip-disseminator.js'
 import type { EngineLoop } from './driver/engine-loop.js'
 
-/** Time-outs when we leave: of the calls that we are answering, and of sending their answers. */
+/**
+ * The timeouts during a graceful leave for finishing in-flight calls and for flushing outgoing
+ * data.
+ */
 const ANSWER_MS = 1_000
 const SEND_MS = 5_000
-/** Time-out of closing the transport, which may be a user's. */
+/** The timeout for closing the transport, which may be a custom implementation that hangs. */
 const CLOSE_MS = 5_000
 
-/** Parts that are stopped when a membership ends. */
+/** The components that are stopped when a member shuts down. */
 export interface ShutdownParts {
   readonly id: string
-  /** The cluster's name. */
+  /** The name of the cluster. */
   readonly name: string
   readonly runtime: Runtime
   readonly protocol: ProtocolOptions
@@ -46,17 +49,17 @@ export interface ShutdownParts {
 }
 
 /**
- * Ends a membership, in one of these ways:
+ * Shuts a member down in one of these ways:
  *
- *     leave ─► rings hand off  ─► goodbye to all ─► answers go out ─┐
- *     close ────────────────────────────────────────────────────────┼─► everything is closed
- *     superseded, broken ─► rings let go at once ───────────────────┘
+ *     leave ─► hand off slots ─► announce departure ─► finish calls ─┐
+ *     close ─────────────────────────────────────────────────────────┼─► close everything
+ *     superseded or broken ─► release slots immediately ─────────────┘
  */
 export class Shutdown {
-  /** Whether all is closed, or is being closed. */
+  /** Whether the member is closed or closing. */
   over = false
   private readonly parts: ShutdownParts
-  /** Whether our rings are handing off their slots: messages can still be sent meanwhile. */
+  /** Whether the rings are handing off their slots. Messages can still be sent during that time. */
   private draining = false
   private leaving: Promise<void> | undefined
   private closing: Promise<void> | undefined
@@ -67,7 +70,7 @@ export class Shutdown {
     this.parts = parts
   }
 
-  /** Whether the membership has begun to end. */
+  /** Whether any kind of shutdown has started. */
   get begun(): boolean {
     return this.leaving !== undefined
   }
@@ -90,7 +93,9 @@ export class Shutdown {
     return this.closeAll()
   }
 
-  /** Another process has taken our id: gives up all slots at once, and closes everything. */
+  /**
+   * Releases all slots immediately and closes the member, because another process has taken its id.
+   */
   supersede(by: Endpoint, reason?: string): void {
     const { id, rings, roster, notifier } = this.parts
     this.successor = by
@@ -105,8 +110,8 @@ export class Shutdown {
   }
 
   /**
-   * Ends the membership after a bug in gyre: closes everything without telling the others, and
-   * reports a `BROKEN` fault.
+   * Closes the member without notifying its peers after a bug in gyre, and reports a `BROKEN`
+   * fault.
    */
   fail(reason: unknown): void {
     const { id, rings, notifier } = this.parts
@@ -116,12 +121,18 @@ export class Shutdown {
     void this.closeAll()
   }
 
-  /** Checks that messages may be sent. @throws GyreError `SUPERSEDED`, `CLOSED` */
+  /**
+   * Throws unless the member may still send messages.
+   * @throws GyreError `SUPERSEDED`, `CLOSED`
+   */
   checkTalks(): void {
     if (!this.draining) this.checkOpen()
   }
 
-  /** Checks that the membership has not begun to end. @throws GyreError `SUPERSEDED`, `CLOSED` */
+  /**
+   * Throws if the member has started to shut down.
+   * @throws GyreError `SUPERSEDED`, `CLOSED`
+   */
   checkOpen(): void {
     const { id, name } = this.parts
     if (this.successor !== undefined) {
@@ -137,19 +148,22 @@ export class Shutdown {
     this.draining = true
     joiner.stop()
     const learnt = this.parts.messenger.tokens.learnAll()
-    // Whatever goes wrong on the way, we leave.
+    // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
     await waitAtMost(runtime, ANSWER_MS, learnt)
     this.draining = false
     rings.close(false)
-    // Others take nothing more from a member that has left.
+    // Flush broadcasts first, because peers ignore messages from a member that has left.
     await this.parts.spreader.sent(SEND_MS)
     await sayGoodbye(driver.loop, runtime, protocol, this)
     await this.finishCalls()
     await this.closeAll()
   }
 
-  /** Others call us no more: answers the calls that are under way. */
+  /**
+   * Waits for in-flight calls to finish and for their responses to be sent. Peers send no new calls
+   * at this point.
+   */
   private async finishCalls(): Promise<void> {
     const { driver, messenger, runtime } = this.parts
     const endsAt = runtime.now() + ANSWER_MS
@@ -194,12 +208,18 @@ export class Shutdown {
   }
 }
 
-/** Time-out for spreading a leave, in gossip intervals. */
+/** The maximum time to wait for a departure to spread, in gossip intervals. */
 const LEAVE_ROUNDS_MAX = 30
-/** After its leave has spread a member goes on answering for this many gossip intervals. */
+/**
+ * The number of gossip intervals for which a member keeps responding after its departure has
+ * spread.
+ */
 const LINGER_ROUNDS = 3
 
-/** Announces the leave, waits until it has spread, and goes on answering a moment longer. */
+/**
+ * Announces this member's departure, waits until the announcement has spread, and keeps responding
+ * for a little longer.
+ */
 export async function sayGoodbye(
   loop: EngineLoop,
   runtime: Runtime,

@@ -27,7 +27,7 @@ import { Spreader } from './dissemination/gossip-disseminator.js'
 import { GyreError, badOption } from '../base/error.js'
 import { SigningIdentity, type TrustedKeys } from '../encryption/index.js'
 
-/** The ground that the parts of a cluster stand on. */
+/** The runtime, transport and optional factories from which a member's components are built. */
 export interface ClusterGround {
   readonly runtime: Runtime
   readonly transport: Transport
@@ -36,7 +36,7 @@ export interface ClusterGround {
   readonly versions?: WireVersions
 }
 
-/** The parts of one membership. */
+/** The components that make up one member. */
 export interface Parts extends InboundParts {
   readonly settings: Settings
   readonly versions: WireVersions
@@ -47,8 +47,8 @@ export interface Parts extends InboundParts {
 }
 
 /**
- * Makes the parts of a membership, one layer on the other; each part gets a record of those before it.
- * `emitter` is told what happens; `met` is called when another member is seen for the first time.
+ * Creates and connects the components of a member, from the lowest layer up. Events are emitted on
+ * `emitter`, and `met` is called whenever a member is seen for the first time.
  */
 export function makeParts(
   settings: Settings,
@@ -60,7 +60,7 @@ export function makeParts(
   const { cluster: name, protocol, keyring, identity, snapshot: path } = settings
   const runtime = guardRuntime(ground.runtime, (error) => shutdown.fail(error))
 
-  // Who we are, and what an earlier run has left.
+  // The member's identity, and the state that a previous process instance persisted.
   const endpoint = advertised(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
   const notifier = new EventNotifier(emitter, settings.logger, runtime, { cluster: name, by: id })
@@ -68,14 +68,14 @@ export function makeParts(
   identity?.pin(past.pins)
   const traits = { ...settings.traits, speaks: versions.most, relays: true }
 
-  // The engine, on its socket and clock.
+  // The protocol engine and its network driver.
   const meta = encodeTraits(traits)
   const own = { cluster: name, id, endpoint, meta, identity, past, versions }
   const driver = new Driver({ transport, runtime, engineOf }, { protocol, ...own })
   const { node, loop } = driver
   const incarnation = incarnationOf(node.table.word(node.self))
 
-  // Members, and what this one says of itself.
+  // The member list and this member's own metadata.
   const lists = new RingLists()
   const roster = new Roster({ node, runtime, lists })
   const ownTraits = new OwnTraits({ loop, lists }, { id, traits })
@@ -83,7 +83,7 @@ export function makeParts(
   const on = { id, incarnation, protocol, node, runtime, driver, transport }
   const base = { ...on, roster, notifier, operatorLog }
 
-  // Messages, and the first peers to talk to.
+  // Connectivity, messaging and joining.
   const messenger = new Messenger({ ...base, label: labelOf(name), tracing: settings.tracing })
   const spreader = new Spreader({ ...base, messenger })
   const inquiry = new RingInquiry({ ...base, messenger, lists })
@@ -101,7 +101,7 @@ export function makeParts(
   })
   const reachability = new Reachability({ ...base, messenger, label: labelOf(name) })
 
-  // Rings, and what is kept for the next run.
+  // Rings and persistence.
   const beginsAt = runtime.now() + settings.aloneMs
   const aloneUntil = (): number => (joiner.expectsOthers ? beginsAt : -Infinity)
   const keep = path ? (): Promise<boolean> => (snapshot as Snapshot).keep() : undefined
@@ -113,7 +113,7 @@ export function makeParts(
   const file = { cluster: name, past }
   const snapshot = path ? new Snapshot({ ...base, rings, identity }, { ...file, path }) : undefined
 
-  // How it ends, and what comes in.
+  // Shutdown, diagnostics and the dispatch of inbound traffic.
   const talking = { messenger, spreader, inquiry, rings, joiner, reachability }
   const all = { ...base, ...talking, name, snapshot }
   const shutdown = new Shutdown(all)
@@ -131,17 +131,17 @@ export function makeParts(
   return { ...inboundParts, ...operators, settings, versions, traits: ownTraits, inbound }
 }
 
-/** Has members count as left that cannot, or do not want to, say so themselves. */
+/** Marks members as having left when they cannot or will not announce it themselves. */
 class ForceLeave {
   private readonly parts: ForceLeaveParts
-  /** Members that count as left because their keys are trusted no longer. */
+  /** The members that were evicted because their public keys were removed from the trusted list. */
   private readonly expelled = new Set<string>()
 
   constructor(parts: ForceLeaveParts) {
     this.parts = parts
   }
 
-  /** See `Cluster.forget`. */
+  /** Marks a faulty member as having left. See `Cluster.forget`. */
   forget(id: string, given?: string): void {
     const { name, roster, identity } = this.parts
     const member = roster.get(id)
@@ -151,7 +151,10 @@ class ForceLeave {
     this.retire(id, identity && operatorOf(id, identity, leaveText(name, id, incarnation), given))
   }
 
-  /** See `Cluster.trust`. */
+  /**
+   * Replaces the trusted public keys and evicts members that are not in the new list. See
+   * `Cluster.trust`.
+   */
   trust(trusted: TrustedKeys): void {
     const { expelled } = this
     const { identity, roster } = this.parts
@@ -162,7 +165,8 @@ class ForceLeave {
     identity.trust(trusted)
     for (const { id, state } of roster.all().filter((member) => !member.isSelf)) {
       const isTrusted = identity.isTrusted(id)
-      // A member that is trusted again is removed from the table; the next sync adds it.
+      // A member that is trusted again is removed from the member table, so that the next sync can
+      // add it back.
       if (isTrusted ? expelled.delete(id) : state !== 'left') this.retire(id)
       if (!isTrusted) expelled.add(id)
     }
@@ -175,7 +179,7 @@ class ForceLeave {
 }
 
 interface ForceLeaveParts {
-  /** The cluster's name. */
+  /** The name of the cluster. */
   readonly name: string
   readonly driver: Pick<Driver, 'node' | 'loop'>
   readonly roster: Pick<Roster, 'get' | 'all'>
@@ -183,8 +187,9 @@ interface ForceLeaveParts {
 }
 
 /**
- * With identities, others believe that a member has left only if it says so itself, or the operator: `given`
- * is the operator's secret, or its signature of this text.
+ * Returns a signer for a forced departure. With identities, peers accept a departure only if the
+ * member itself or the operator has signed it. `given` is either the operator's secret key or the
+ * operator's signature of `text`.
  */
 function operatorOf(
   id: string,

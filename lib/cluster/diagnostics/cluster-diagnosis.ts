@@ -8,9 +8,12 @@ import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { NetworkFault } from './network-diagnosis.js'
 
-/** Trouble of the cluster, as one member sees it: page, `/status` and `gyre status` tell the same. */
+/**
+ * A problem in the cluster, as seen by one member. The status page, `/status` and `gyre status` all
+ * report the same problems.
+ */
 export interface Trouble {
-  /** Names its line of docs/operations/operations.md. */
+  /** Identifies the kind of problem. Each code is described in docs/operations/operations.md. */
   readonly code:
     | NetworkFault['code']
     | 'ALONE'
@@ -24,51 +27,65 @@ export interface Trouble {
     | 'VIEWS_DIFFER'
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
-  /** Whether an operator must act. If not, the work goes on, or the trouble most often ends by itself. */
+  /**
+   * Whether an operator needs to act. Other problems either do not interrupt work or usually
+   * resolve themselves.
+   */
   readonly urgent: boolean
-  /** Names what is wrong. */
+  /** A description of the problem. */
   readonly message: string
   /** @deprecated Use `message`, which has the same text. */
   readonly sentence: string
-  /** For how long, in milliseconds, as far as the member has noticed. */
+  /** How long ago this member first noticed the problem, in milliseconds. */
   readonly sinceMs: number
-  /** Says what it means for the work. */
+  /** The impact of the problem on the cluster's work. */
   readonly effect: string
-  /** Says what to do. */
+  /** The recommended action. */
   readonly help: string
-  /** Ids of the members that it concerns. */
+  /** The ids of the affected members. */
   readonly members: readonly string[]
-  /** Name of the ring that it concerns; undefined: it is not about one. */
+  /** The name of the affected ring, or undefined if the problem does not concern a ring. */
   readonly ring: string | undefined
-  /** The alert of deploy/alerts.yaml that tells of it, if it lasts; undefined: there is none. */
+  /**
+   * The alert in deploy/alerts.yaml that fires if the problem persists, or undefined if there is
+   * none.
+   */
   readonly alert: string | undefined
 }
 
 /** A `Trouble` before its deprecated `sentence` field has been added. */
 type Problem = Omit<Trouble, 'sentence'>
 
-/** The state of each member by its id. Those that have left are not there: who came later never knew them. */
+/**
+ * The state of each member, by id. Members that have left are omitted, because members that joined
+ * later never knew them.
+ */
 export type States = Readonly<Record<string, StateName>>
 
-/** A view that some members share. */
+/** A membership view, together with the members that hold it. */
 export interface ClusterView {
   readonly observers: readonly string[]
-  /** Undefined: none of them has told it, or there are more than 20 views. */
+  /**
+   * The member states in this view. Undefined if they could not be fetched, or if the view is not
+   * among the 20 most common.
+   */
   readonly states: States | undefined
 }
 
-/** Whether members see the same of each other. */
+/** The result of comparing the membership views of all live members. */
 export interface Agreement {
-  /** The view of most members first. With one, all agree. */
+  /**
+   * The distinct views, with the most common first. If there is only one view, all members agree.
+   */
   readonly views: readonly ClusterView[]
-  /** Live members that have not answered. */
+  /** The ids of the live members that did not respond. */
   readonly silent: readonly string[]
 }
 
-/** The topic of the internal calls by which members ask each other for their view, or for a hash of it. */
+/** The internal topic on which a member requests a peer's membership view or its hash. */
 export const VIEW = 'view'
 const [HASH, STATES] = [Buffer.from('hash'), Buffer.from('states')]
-/** Members that are asked at one time. */
+/** Maximum number of members that are queried concurrently. */
 const ASKED_AT_ONCE = 32
 const VIEWS_MAX = 20
 
@@ -78,16 +95,20 @@ function statesIn(roster: Pick<Roster, 'all'>): States {
   return Object.fromEntries(states.toSorted(([one], [other]) => (one < other ? -1 : 1)))
 }
 
-/** Answers a call of the topic `VIEW`. */
+/** Responds to a request for this member's membership view or its hash. */
 export function answerView(roster: Pick<Roster, 'all'>, question: Uint8Array): Uint8Array {
   const entries = Object.entries(statesIn(roster))
   if (STATES.equals(question)) return Buffer.from(JSON.stringify(entries))
-  // Who came after a death has never heard of the dead member, and sees the same cluster.
+  // The hash omits faulty members, because a member that joined after a crash never knew the
+  // crashed member but still agrees with the rest.
   const states = JSON.stringify(entries.filter(([, state]) => state !== 'faulty'))
   return Buffer.from([1, 2].map((seed) => hash32String(states, seed).toString(36)).join('.'))
 }
 
-/** Asks all live members for a hash of what they see, and one member of each view for the rest. */
+/**
+ * Requests a hash of the membership view from every live member, and then fetches each distinct
+ * view from one member that holds it.
+ */
 export async function agree(
   roster: Pick<Roster, 'all' | 'live'>,
   messenger: Pick<Messenger, 'callInternal'>,
@@ -131,7 +152,7 @@ function readStates(json: string = ''): States | undefined {
   }
 }
 
-/** Status as far as it is judged: see `ClusterStatus`. */
+/** The fields of `ClusterStatus` that the diagnosis reads. */
 interface JudgedStatus {
   readonly id: string
   readonly phase: string
@@ -157,30 +178,37 @@ interface JudgeParts {
   readonly node: Pick<SwimNode, 'difference' | 'table'>
 }
 
-/** Views may differ for so long while news is on its way. */
+/**
+ * How long membership views may differ before it is reported, which allows time for updates to
+ * spread.
+ */
 const NEWS_MS = 10_000
-/** How long a comparison of all views counts. */
+/** How long the result of a cluster-wide view comparison remains valid. */
 const COMPARED_MS = 60_000
 
 /**
- * Judges the cluster, as this member sees it. Nothing else does: who shows the cluster shows these troubles.
+ * Derives the list of current problems from this member's view of the cluster. Every tool that
+ * reports problems uses this list.
  *
- *     members, rings, faults            ─► judge ─┐
- *     view hashes in pings and acks     ─► node  ─┼─► troubles, each with the time at which it was noticed
- *     views of all members, if compared ─► agree ─┘
+ *     members, rings and network faults ────┐
+ *     view hashes in pings and acks ────────┼─► problems, each with the time it was first noticed
+ *     cluster-wide comparison of views ─────┘
  */
 export class Judge {
   private readonly parts: JudgeParts
-  /** When each present trouble was noticed. */
+  /** The time at which each current problem was first noticed. */
   private noticed: ReadonlyMap<string, number> = new Map()
-  /** The last comparison that `agree` has made; `since`: all from then on have found several views. */
+  /**
+   * The last cluster-wide comparison of views. `since` is the time from which every comparison has
+   * found a disagreement.
+   */
   private compared = { at: -Infinity, since: Infinity, others: [] as readonly string[] }
 
   constructor(parts: JudgeParts) {
     this.parts = parts
   }
 
-  /** Compares the views of all live members. */
+  /** Compares the membership views of all live members. */
   async agree(): Promise<Agreement> {
     const { runtime, roster, messenger } = this.parts
     const agreement = await agree(roster, messenger)
@@ -192,7 +220,10 @@ export class Judge {
     return agreement
   }
 
-  /** Lists the troubles of this member's status, the urgent ones first. None: all is well. */
+  /**
+   * Returns the problems in a status, with the urgent ones first. The list is empty if the cluster
+   * is healthy.
+   */
   troubles(seen: JudgedStatus): readonly Trouble[] {
     const now = this.parts.runtime.now()
     const all = inOrder([...judge(seen), ...this.ofViews(seen, now)])
@@ -205,7 +236,10 @@ export class Judge {
     })
   }
 
-  /** Tells that views differ: as `agree` has found lately, which names all, or as our own node notices. */
+  /**
+   * Reports differing membership views. A recent cluster-wide comparison is preferred, because it
+   * names every member that disagrees. Otherwise, the view hashes in probes are used.
+   */
   private ofViews({ id }: JudgedStatus, now: number): Problem[] {
     const { at, since, others } = this.compared
     if (now <= at + COMPARED_MS && now >= since + NEWS_MS) {
@@ -233,7 +267,7 @@ function viewsDiffer(message: string, sinceMs: number, members: readonly string[
   }
 }
 
-/** Fields of most troubles. */
+/** Default field values for a problem. */
 const PRESENT = {
   urgent: true,
   sinceMs: 0,
@@ -241,12 +275,18 @@ const PRESENT = {
   ring: undefined,
   alert: undefined,
 } as const
-/** Members that were lost within so short a time of each other may have a common reason. */
+/**
+ * Members that fail within this time of each other are reported together, because they may share a
+ * cause.
+ */
 const TOGETHER_MS = 3_000
-/** Local health above which a process is slow, as for the alert. */
+/**
+ * The highest local health score that is not reported as slow. The GyreSlow alert uses the same
+ * threshold.
+ */
 const HEALTH_FINE = 2
 
-/** Judges a status, without a memory. */
+/** Returns the problems that can be derived from a single status, without any history. */
 export function judge(seen: JudgedStatus): Trouble[] {
   const { id, phase, alone, health, members } = seen
   if (phase === 'closed') {
@@ -302,7 +342,7 @@ function isLost({ state }: JudgedMember): boolean {
   return state === 'faulty'
 }
 
-/** Troubles of members that are dead, and of those that may be. */
+/** Returns the problems for faulty and suspect members. */
 function ofMembers({ members: all, rings }: JudgedStatus): Problem[] {
   const lost = all.filter(isLost)
   const doubtful = all.filter(({ state }) => state === 'suspect')
@@ -322,10 +362,10 @@ function ofMembers({ members: all, rings }: JudgedStatus): Problem[] {
   return [...troubles, suspicion]
 }
 
-/** More groups than this are told as one. */
+/** Maximum number of groups of faulty members. Older failures are merged into the last group. */
 const GROUPS_MAX = 4
 
-/** Groups members by when they were lost, the latest first: those of a group have a common reason. */
+/** Groups faulty members by the time of their failure, most recent first. */
 function groupsOf(lost: readonly JudgedMember[]): JudgedMember[][] {
   const groups: JudgedMember[][] = []
   let before = -Infinity
@@ -459,7 +499,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   return troubles
 }
 
-/** Faults with which the work goes on, by a detour. */
+/** The network faults that gyre can work around with a fallback path. */
 const DETOURS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS']
 
 function ofFault({ code, member, sentence: message }: NetworkFault): Problem {
@@ -478,12 +518,12 @@ function ofFault({ code, member, sentence: message }: NetworkFault): Problem {
   }
 }
 
-/** Compares ids as people count: shop-2 before shop-10. */
+/** Compares ids in natural order, so that shop-2 sorts before shop-10. */
 const { compare: asCounted } = new Intl.Collator('en', { numeric: true })
-/** More members than this are not all named. */
+/** Maximum number of members that a message lists by name. */
 const NAMED_MAX = 4
 
-/** Names members, the first of many. */
+/** Formats a list of member ids, and abbreviates a long list as "a, b, c and 5 more". */
 function few(ids: readonly string[]): string {
   const more = ids.length > NAMED_MAX ? [`${ids.length - NAMED_MAX + 1} more`] : []
   const named = [...ids.slice(0, NAMED_MAX - more.length), ...more]

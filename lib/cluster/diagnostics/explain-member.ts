@@ -11,39 +11,43 @@ import type { Told } from '../../conversations/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 
-/** Something that happened around a member, as this process saw it. */
+/** A failure detection event that concerns a member, as observed by this process. */
 export interface MemberEvent {
-  /** Milliseconds before now. */
+  /** How long ago the event occurred, in milliseconds. */
   readonly agoMs: number
   readonly what: NoteName
-  /** The id of the relay that was asked or has answered, or of the accuser; `?`: not known here. */
+  /** The id of the relay or accuser that was involved, or `?` if that member is unknown. */
   readonly by?: string
-  /** With `answered`: the round trip in milliseconds. */
+  /** The round-trip time in milliseconds. Only `answered` events have one. */
   readonly rttMs?: number
 }
 
-/** Why a member is in its present state, as this process sees it. */
+/** The evidence that this process has for a member's current state. */
 export interface Explanation {
   readonly id: string
   readonly state: StateName | 'absent'
   readonly incarnation: number | undefined
   readonly degraded: boolean
   /**
-   * The suspicion under way, if there is one: `agoMs` since it began, `leftMs` until the member is
-   * declared faulty unless it refutes, and the ids of the accusers.
+   * The active suspicion, if any. `agoMs` is its age, `leftMs` is the time until the member is
+   * declared faulty unless it refutes the suspicion, and `accusers` lists the members that suspect
+   * it.
    */
   readonly suspicion:
     | { readonly agoMs: number; readonly leftMs: number; readonly accusers: readonly string[] }
     | undefined
-  /** Recent events around the member, oldest first; a bounded number for all members together. */
+  /** Recent events that concern the member, oldest first. All members share one bounded history. */
   readonly events: readonly MemberEvent[]
 }
 
-/** Notes in which the detail is a relay's slot, and those in which it is an accuser's name. */
+/**
+ * The events whose `detail` is the member index of a relay, and the events whose `detail`
+ * identifies an accuser.
+ */
 const BY_RELAY: readonly NoteName[] = ['asked a relay', 'nack']
 const BY_ACCUSER: readonly NoteName[] = ['suspected', 'confirmed', 'declared faulty']
 
-/** Explains the state of a member. `member` is its entry in the roster, if it has one. */
+/** Builds the explanation of a member's state. `member` is undefined if the id is unknown. */
 export function explain(
   { node, journal, loop }: Pick<Driver, 'node' | 'journal' | 'loop'>,
   id: string,
@@ -77,7 +81,10 @@ function eventOf(table: MemberTable, { at, what, detail }: Note, now: number): M
   return BY_ACCUSER.includes(what) ? { ...event, by: accuserId(table, detail) } : event
 }
 
-/** Finds an accuser's id. It is named by a hash of the id, with its evidence in the two lowest bits. */
+/**
+ * Looks up the id of an accuser. An accuser is identified by the hash of its id, in which the two
+ * lowest bits are replaced by the kind of evidence.
+ */
 function accuserId(table: MemberTable, name: number): string {
   for (let slot = 0; slot < table.bound; slot++) {
     if (table.has(slot) && ((table.hash(slot) ^ name) & ~3) === 0) return table.id(slot)
@@ -85,15 +92,17 @@ function accuserId(table: MemberTable, name: number): string {
   return '?'
 }
 
-/** Converts an explanation to its form on the wire. */
+/** Converts an explanation to its wire format. */
 export function toldOf({ incarnation = 0, events, ...rest }: Explanation): Told {
   const told = events.map(({ by = '', rttMs = 0, ...event }) => ({ ...event, by, rttMs }))
   return { ...rest, incarnation, events: told }
 }
 
-/** Reads an explanation from a peer; undefined if it has a state or an event that we do not know. */
+/**
+ * Decodes an explanation from a peer. Returns undefined if it contains an unknown state or event.
+ */
 export function explanationOf(told: Told): Explanation | undefined {
-  // Field by field: in decoded messages, defaults of missing fields are in the prototype, and a
+  // Copy each field explicitly. A decoded message keeps its default values on the prototype, so a
   // spread would lose them.
   const { id, state, incarnation, degraded, suspicion, events } = told
   const known = state === 'absent' || STATE_NAMES.includes(state as StateName)

@@ -7,19 +7,22 @@ import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 import type { Spreader } from '../dissemination/gossip-disseminator.js'
 
-/** Topics of the calls that ask a member for its origin, and of the broadcast that tells of a merger. */
+/** The topics for requesting a member's origin and for announcing that two clusters have merged. */
 const ORIGIN = 'origin'
 const MERGED = 'gyre:merged'
-/** The time that members of two clusters get to hear of each other before one is asked. */
+/**
+ * How long the members of two clusters are given to discover each other before their origins are
+ * requested.
+ */
 const SETTLE_MS = 3_000
-/** A process that has run for longer, or a member that was first seen longer ago, is no newcomer. */
+/** The age above which a process, or this member's knowledge of a peer, does not count as new. */
 const OLD_SECONDS = 30
 
-/** Answer of a member that is asked for its origin. */
+/** A member's description of the cluster that it belonged to before a possible merge. */
 interface Origin {
-  /** The number that the founder of its cluster drew. */
+  /** The cluster id, which the founding member chose at random. */
   readonly genesis: number
-  /** Live members that it had before. */
+  /** The number of live members that it knew before the merge. */
   readonly members: number
   /** Whether it was part of an established cluster, and has just met long-running members. */
   readonly hasMerged: boolean
@@ -29,7 +32,7 @@ interface EncountersParts {
   readonly id: string
   readonly node: Pick<SwimNode, 'genesis'>
   readonly driver: Pick<Driver, 'onOtherCluster'>
-  /** Whether the seeds name other members. */
+  /** Returns whether the seeds point to other members. */
   readonly expectsOthers: () => boolean
   readonly runtime: Runtime
   readonly roster: Roster
@@ -48,7 +51,10 @@ interface EncountersParts {
  */
 export class Encounters {
   private readonly parts: EncountersParts
-  /** The oldest member of each side, by the address of the sync. Entries stay for at most `SETTLE_MS`. */
+  /**
+   * The oldest member of each cluster, keyed by the address that was synced with. Entries are kept
+   * for at most `SETTLE_MS`.
+   */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
   private readonly looking: CoalescingTimer
   private toldAt = -Infinity
@@ -66,7 +72,7 @@ export class Encounters {
     this.looking.stop()
   }
 
-  /** Records a possible merger. The roster does not contain the other side yet. */
+  /** Records a possible merge. The roster does not contain the members of the other cluster yet. */
   private note(at: Endpoint, theirs: string): void {
     const [ours] = this.parts.roster
       .live()
@@ -105,12 +111,12 @@ export class Encounters {
     return { genesis: node.genesis, members, hasMerged: wasCluster && strangers.length > 0 }
   }
 
-  /** Whether we have just started ourselves. */
+  /** Whether this member has only just started. */
   private get isYoung(): boolean {
     return this.isNew(this.parts.id)
   }
 
-  /** Live members that we have not known for long. */
+  /** The live members that this member has only recently discovered. */
   private get newcomers(): Member[] {
     return this.parts.roster.live().filter(({ id }) => this.isNew(id))
   }
@@ -120,12 +126,16 @@ export class Encounters {
     return roster.seen(id).metAt > runtime.now() - 1_000 * OLD_SECONDS
   }
 
-  /** Reports that the seed of a member has led to another cluster. Several members may notice it. */
+  /**
+   * Reports a merge that was caused by a member's seed. Duplicates are suppressed, because several
+   * members may detect the same merge.
+   */
   private report(by: string, [seed, members]: readonly string[]): void {
     const now = this.parts.runtime.now()
     if (now < this.toldAt + 1_000 * OLD_SECONDS) return
     this.toldAt = now
-    // Who has just started has met all others a moment ago.
+    // To a member that has just started, every peer looks new, so use the count from the report
+    // instead of our own.
     const count = this.isYoung ? Number(members) : this.newcomers.length
     const met = `another cluster of this name was met through seed ${parseEndpoint(seed)}: ${count} members`
     const advice = `${by} has that seed; docs/operations/operations.md says how to part them`

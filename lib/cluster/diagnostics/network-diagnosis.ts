@@ -9,33 +9,45 @@ import type { Rings } from '../rings/ring-registry.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 
-/** Fault of the network, as one member sees it: nothing gets through to a member, or only by a detour. */
+/**
+ * A network fault as seen by one member, such as a peer that is unreachable or reachable only over
+ * a fallback path.
+ */
 export interface NetworkFault {
   /**
-   * `NO_DATAGRAMS` and `NO_STREAMS`: the member works, by a detour. The other codes: somebody must act. See
-   * docs/reference/errors.md.
+   * The kind of fault. With `NO_DATAGRAMS` and `NO_STREAMS`, the member keeps working over a
+   * fallback path. The other codes require action. See docs/reference/errors.md.
    */
   readonly code:
     'ADDRESS_LOST' | 'ADDRESS_SHARED' | 'CLOCK_SKEW' | 'NOT_REACHED' | 'NO_DATAGRAMS' | 'NO_STREAMS'
-  /** Id of the member that it concerns. */
+  /** The id of the affected member. */
   readonly member: string
-  /** The fault, and what to do about it. */
+  /** A description of the fault and how to fix it. */
   readonly sentence: string
 }
 
-/** Interval at which the faults are judged. */
+/** The interval between evaluations of the network faults. */
 const LOOK_MS = 2_000
 /**
- * Interval of judging while there is no sign of a fault. Judging reads all members and asks the system for
- * its addresses: every 2 s, that is a tenth of what an idle member costs.
+ * The interval between evaluations while there is no sign of a fault. An evaluation reads every
+ * member and lists the network interfaces, so running it every 2 s would account for a tenth of an
+ * idle member's CPU use.
  */
 const CALM_LOOK_MS = 15_000
-/** Two members share an address for this long before it is a fault: one may just have replaced the other. */
+/**
+ * How long two members must share an address before it is reported. A short overlap is normal when
+ * one member replaces another.
+ */
 const SHARED_MS = 10_000
-/** How long the result of such an examination holds, and how many members are examined at a time. */
+/**
+ * How long the result of a path test remains valid, and how many members are tested concurrently.
+ */
 const EXAMINED_MS = 30_000
 const AT_ONCE = 8
-/** With keys, members drop datagrams that are older than this by their clock, or newer: see lib/encryption. */
+/**
+ * The clock difference above which members drop each other's encrypted datagrams. See
+ * lib/encryption.
+ */
 const SEALED_SECONDS_MAX = 43_200
 
 interface FaultsParts {
@@ -52,36 +64,44 @@ interface FaultsParts {
   readonly notifier: Pick<EventNotifier, 'fault' | 'hasFaultListener' | 'log'>
 }
 
-/** Result of an examination, and how many in a row have been bad: a single one may be due to lost packets. */
+/**
+ * The result of testing the paths to a member. `times` counts consecutive failures, because a
+ * single failure may be due to packet loss.
+ */
 interface Examined extends Reached {
   readonly at: number
   readonly times: number
 }
 
 /**
- * Judges what is wrong between this member and the others. Events, log, metrics, status, `/healthz` and
- * commands all tell what is `present` here.
+ * Diagnoses network faults between this member and its peers. Events, logs, metrics, the status,
+ * `/healthz` and the CLI all report the list that this class maintains. It combines these sources:
  *
- *     Reachability    do others reach us, and do clocks agree?       ─┐
- *     Detector        who answers by a detour only?  ─┐               ├─► present
- *     Paths           who takes no streams from us?  ─┴─► examined   ─┤
- *     Roster, system  whose are the addresses?                       ─┘
+ * - `ReachabilityMonitor` shows whether peers can reach this member and whether their clocks agree.
+ * - The failure detector and `PeerDialer` show which peers need fallback paths. Those peers are
+ *   then tested.
+ * - The roster and the network interfaces reveal duplicate and lost addresses.
  */
 export class NetworkFaults {
-  /** Faults of now, the most serious first. */
+  /** The current faults, with the most serious first. */
   present: readonly NetworkFault[] = []
   private readonly parts: FaultsParts
-  /** Which ways lead to members that seemed to be reached by a detour only. */
+  /** The test results for members that appeared to be reachable only over a fallback path. */
   private readonly examined = new Map<string, Examined>()
   private examining = false
   private dueAt = 0
   private judgedAt = 0
-  /** `signs` at the last look, and when it last changed. */
+  /**
+   * The sum of the activity counters at the last poll, and the time at which that sum last changed.
+   */
   private signsSeen = -1
   private signsAt = 0
-  /** Seconds of the wall clock at the time 0 of the monotonic one. */
+  /**
+   * The offset of the wall clock from the monotonic clock, in seconds. A change means that the
+   * system time was set.
+   */
   private wallSeconds: number
-  /** Our address, and those of this machine at the start. */
+  /** The advertised address, and the addresses that this machine had at startup. */
   private readonly endpoint: Endpoint
   private readonly addresses: readonly string[]
 
@@ -93,7 +113,7 @@ export class NetworkFaults {
     this.addresses = this.addressesNow()
   }
 
-  /** Judges again if it is time. Call it after each input. */
+  /** Re-evaluates the faults if an evaluation is due. Call this after each engine input. */
   look(now: number): void {
     if (now < this.dueAt) return
     this.dueAt = now + LOOK_MS
@@ -105,15 +125,19 @@ export class NetworkFaults {
     if (this.isCalm(now) && now < this.judgedAt + CALM_LOOK_MS) return
     this.judgedAt = now
     if (!this.examining) void this.examine(now)
-    // Where others seem unreachable we may be the reason: that is found out first.
+    // If peers seem unreachable, this member may be the cause, so wait for its own reachability
+    // check before reporting them.
     if (this.parts.reachability.isSure) this.conclude()
   }
 
-  /** Whether nothing is wrong, and nothing has happened for longer than a fault takes to show. */
+  /**
+   * Returns whether there are no faults and no relevant activity has occurred for longer than a
+   * fault takes to appear.
+   */
   private isCalm(now: number): boolean {
     const { driver, messenger, reachability, rings, roster } = this.parts
     const { probesRelayed, probesFailed } = driver.node.counters
-    // Each of these only rises.
+    // Each counter only increases, so the sum changes whenever any of them does.
     const signs =
       roster.version +
       probesRelayed +
@@ -131,7 +155,7 @@ export class NetworkFaults {
     )
   }
 
-  /** Reports what has begun and what has ended since the last time. */
+  /** Updates the list of faults, and reports the faults that have appeared or cleared. */
   private conclude(): void {
     const { notifier } = this.parts
     const before = this.present
@@ -150,14 +174,17 @@ export class NetworkFaults {
     const others = this.parts.roster.live().filter(({ isSelf }) => !isSelf)
     const lost = this.ofAddress()
     if (others.length === 0) return lost
-    // Nobody reaches an address that is gone: one cause, one fault.
+    // A lost address also makes this member unreachable, so report only the root cause.
     const own = lost.length > 0 ? lost : this.ofSelf(others)
     const clocks = [...this.ofClock(others), ...this.ofRefusers()]
     const all = [...own, ...clocks, ...this.shared(), ...this.ofOthers(others)]
     return all.filter(({ code, member }) => code !== 'NO_DATAGRAMS' || !this.isFarOff(member))
   }
 
-  /** Members that refuse our slots: when we made their terms, our clock was a day ahead. */
+  /**
+   * Reports peers that reject handoffs because this member created the terms while its clock was a
+   * day ahead of theirs.
+   */
   private ofRefusers(): NetworkFault[] {
     return [...new Set(this.parts.rings.refusers)].map((member) => {
       const sentence = `${member} takes no slots from us: their terms are a day ahead of its clock`
@@ -165,7 +192,10 @@ export class NetworkFaults {
     })
   }
 
-  /** Whether a member gets no sealed datagrams through because of its clock: no port is to be opened. */
+  /**
+   * Returns whether clock skew explains why a member's encrypted datagrams are dropped. In that
+   * case, advice to open a UDP port would be wrong.
+   */
   private isFarOff(member: string): boolean {
     const { id, reachability } = this.parts
     const { clocks } = reachability
@@ -178,12 +208,15 @@ export class NetworkFaults {
     return runtime.epochSeconds() - Math.floor(runtime.now() / 1_000)
   }
 
-  /** Our clock differs from those of all members that were asked: it is the one to set. */
+  /**
+   * Reports clock skew if the local clock differs from the clock of every peer that was checked.
+   */
   private ofClock(others: readonly Member[]): NetworkFault[] {
     const { id: member, reachability } = this.parts
     const clocks = [...reachability.clocks]
     if (clocks.length === 0 || !clocks.every(([, seconds]) => areApart(seconds))) return []
-    // One of several may be the wrong one, and says so itself.
+    // A single peer may itself have the wrong time, and then reports that itself, so keep the
+    // previous result.
     if (clocks.length < Math.min(2, others.length)) return this.present.filter(isSkew)
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
@@ -192,13 +225,13 @@ export class NetworkFaults {
     return [{ code: 'CLOCK_SKEW', member, sentence: `the clock of this member is ${apart}${help}` }]
   }
 
-  /** This machine has got another address in place of the one that we advertise. */
+  /** Reports that this machine has lost its advertised address and acquired a different one. */
   private ofAddress(): NetworkFault[] {
     const { id: member } = this.parts
     const { ip } = splitEndpoint(this.endpoint)
     if (!this.addresses.includes(ip)) return []
     const now = this.addressesNow()
-    // Without a new one a cable may be unplugged, which a restart does not mend.
+    // If there is no new address, a cable may just be unplugged, and restarting would not help.
     const isNew = (one: string): boolean =>
       isIpv6(one) === isIpv6(ip) && !this.addresses.includes(one)
     if (now.includes(ip) || !now.some(isNew)) return []
@@ -227,7 +260,7 @@ export class NetworkFaults {
     return faults
   }
 
-  /** Faults of this member's own address and ports. */
+  /** Returns the faults that concern this member's own address and ports. */
   private ofSelf(others: readonly Member[]): NetworkFault[] {
     const { id: member, reachability } = this.parts
     const { endpoint } = this
@@ -256,13 +289,14 @@ export class NetworkFaults {
     return fault('NOT_REACHED', what, `set advertise, or open port ${port} for UDP and TCP`)
   }
 
-  /** Members that we reach by a detour only. */
+  /** Returns the faults for peers that are reachable only over a fallback path. */
   private ofOthers(others: readonly Member[]): NetworkFault[] {
     const { messenger, reachability } = this.parts
-    // What is wrong with us would be said of each of them.
+    // A fault of this member's own ports must not be blamed on every peer.
     const own = reachability.reached
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
-      // Until it has refuted, or is gone.
+      // Keep a suspect member's existing faults until it refutes the suspicion or is declared
+      // faulty.
       if (state === 'suspect') return this.present.filter((fault) => fault.member === member)
       const { port } = splitEndpoint(endpoint)
       if (messenger.paths.hasStandby(member)) {
@@ -276,12 +310,13 @@ export class NetworkFaults {
         const relay = messenger.paths.relayTo(member)
         const isAside = rings.some(({ hanging }) => hanging)
         const way = isAside ? 'others have its slots' : `calls go over ${relay ?? 'others'}`
-        // Without datagrams either, the link is broken.
+        // If UDP fails as well, the link is down and opening a port would not help.
         const help = ways.datagrams ? `, open its port ${port} for TCP` : ''
         const sentence = `${member} takes no streams from us: ${way}${help}`
         return [{ code: 'NO_STREAMS', member, sentence }]
       }
-      // Whether datagrams reach it we learn by the streams that it opens to us.
+      // The UDP test relies on the peer connecting back, so it is valid only if this member is
+      // fully reachable.
       if (ways?.datagrams !== false || !own?.datagrams || !own.streams) return []
       const [theirs, ours] = [endpoint, this.endpoint].map((one) => (isIpv6(one) ? 'IPv6' : 'IPv4'))
       const help =
@@ -294,12 +329,12 @@ export class NetworkFaults {
     })
   }
 
-  /** Tries which ways lead to members that seem to be reached by a detour only. */
+  /** Tests the UDP and TCP paths to members that appear to need a fallback path. */
   private async examine(now: number): Promise<void> {
     const { messenger, reachability, roster } = this.parts
     const { paths } = messenger
     const isDoubtful = ({ id, state, isSelf, relays }: Member): boolean => {
-      // A suspect has most often ended.
+      // Skip suspect members, because they have usually exited.
       if (state !== 'alive' || isSelf || !relays || paths.hasStandby(id)) return false
       return messenger.detoured(id) >= DETOURED_MIN || paths.isDoubtful(id) || this.examined.has(id)
     }
@@ -314,7 +349,7 @@ export class NetworkFaults {
     const allowed = due.slice(0, AT_ONCE).filter(({ id }) => paths.budget.take('check', id))
     if (allowed.length === 0) return
     this.examining = true
-    // If we are the reason, the others know.
+    // This member may be the cause, so have its own reachability checked too.
     reachability.doubt()
     await Promise.all(
       allowed.map(async ({ id }) => {
@@ -341,7 +376,7 @@ const UNITS = [
   [60, 'minutes'],
 ] as const
 
-/** A duration in the largest unit of which it has two. */
+/** Formats a duration in the largest unit that gives a value of at least 2. */
 function durationOf(seconds: number): string {
   const [length, unit] = UNITS.find(([one]) => Math.abs(seconds) >= 2 * one) ?? [1, 'seconds']
   return `${Math.round(Math.abs(seconds) / length)} ${unit}`
@@ -351,7 +386,10 @@ function isIpv6(address: string): boolean {
   return address.split(':').length > 2
 }
 
-/** Faults of `all` that are not among `others`. The sentence may change while a fault lasts. */
+/**
+ * Returns the faults in `all` that are not in `others`. Messages are not compared, because they can
+ * change while a fault lasts.
+ */
 function without(all: readonly NetworkFault[], others: readonly NetworkFault[]): NetworkFault[] {
   return all.filter(({ code, member }) => {
     return !others.some((one) => one.code === code && one.member === member)

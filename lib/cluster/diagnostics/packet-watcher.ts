@@ -6,16 +6,19 @@ import type { Driver } from '../driver/network-driver.js'
 /** A datagram that a member has sent or received. */
 export interface SeenPacket extends PacketDigest {
   readonly sent: boolean
-  /** Where it went, or came from. */
+  /** The destination of a sent datagram, or the source of a received one. */
   readonly peer: Endpoint
   readonly bytes: number
-  /** How many there were since the last one that was shown. */
+  /** The number of datagrams that the rate limit has skipped since the previous report. */
   readonly skipped: number
 }
 
 export type PacketListener = (packet: SeenPacket) => unknown
 
-/** Most packets shown a second: more would cost the member more than its own work. */
+/**
+ * Maximum number of packets reported per second. Decoding more would cost the member more than its
+ * normal work.
+ */
 const SHOWN_MAX = 100
 
 interface WatchParts {
@@ -24,7 +27,10 @@ interface WatchParts {
   readonly notifier: EventNotifier
 }
 
-/** Shows a member's datagrams, decoded, to those who ask for them. */
+/**
+ * Decodes the datagrams that a member sends and receives, and passes them to the listeners of
+ * `Cluster.watchPackets`.
+ */
 export class PacketWatch {
   private readonly parts: WatchParts
   private readonly listeners = new Set<PacketListener>()
@@ -36,7 +42,7 @@ export class PacketWatch {
     this.parts = parts
   }
 
-  /** Returns a function that ends it. */
+  /** Adds a listener and returns a function that removes it. */
   add(listener: PacketListener): () => void {
     const own: PacketListener = (packet) => listener(packet)
     this.listeners.add(own)
@@ -59,7 +65,7 @@ export class PacketWatch {
     const { skipped } = this
     this.skipped = 0
     const packet = { sent, peer, bytes: bytes.length, ...digestOf(bytes), skipped }
-    // The engine is at work, and must not be called now.
+    // Defer the listeners, because the engine is still running and is not re-entrant.
     for (const listener of this.listeners)
       this.parts.notifier.enqueue(() => this.tell(listener, packet))
   }

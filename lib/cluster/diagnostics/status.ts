@@ -15,75 +15,105 @@ import type { Rings } from '../rings/ring-registry.js'
 import type { TransportFailures } from '../../transport/index.js'
 import type { MessageCounters } from '../messages/message.js'
 
-/** A member, as the asked one sees it. */
+/** The status of one member, as seen by the reporting member. */
 export interface MemberStatus {
   readonly id: string
   readonly endpoint: Endpoint
   readonly state: StateName
-  /** For how long it has had this state there, in milliseconds. */
+  /** How long the member has been in this state, in milliseconds. */
   readonly sinceMs: number
   readonly incarnation: number
-  /** Whether it says that it is slow. */
+  /** Whether the member reports that it is slow. */
   readonly degraded: boolean
   readonly weight: number
   readonly zone: string | undefined
   readonly host: string | undefined
   readonly roles: readonly string[]
-  /** Names of the rings in which it takes part. */
+  /** The names of the rings that the member has joined. */
   readonly rings: readonly string[]
-  /** The last direct round trip, in milliseconds; undefined: none of late. */
+  /**
+   * The most recent direct round-trip time in milliseconds, or undefined if there is no recent
+   * measurement.
+   */
   readonly rttMs: number | undefined
-  /** The members that suspect it. */
+  /** The ids of the members that currently suspect this member. */
   readonly accusers: readonly string[]
 }
 
-/** `leaving`: hands off its work; `closed`: the membership has ended. */
+/**
+ * The lifecycle phase of a member. It is `leaving` while the member hands off its work, and
+ * `closed` after it has shut down.
+ */
 export type Phase = 'active' | 'leaving' | 'closed'
 
-/** A member's knowledge of its cluster: plain data, as docs/status.schema.json describes it. */
+/**
+ * One member's view of its cluster, as plain data. The format is described by
+ * docs/status.schema.json.
+ */
 export interface ClusterStatus {
-  /** Rises when a field changes its meaning or goes; new fields may come without that. */
+  /**
+   * The format version. It increases when a field is removed or changes its meaning, but not when a
+   * field is added.
+   */
   readonly version: 1
-  /** The cluster's name. */
+  /** The name of the cluster. */
   readonly cluster: string
-  /** The id of the member that was asked. */
+  /** The id of the reporting member. */
   readonly id: string
   readonly phase: Phase
-  /** The member's clock, in milliseconds since 1970. */
+  /** The reporting member's wall clock, in milliseconds since the Unix epoch. */
   readonly timeMs: number
-  /** Whether it has addresses to join through, but sees no other live member. */
+  /** Whether the member expects to have peers but sees no other live member. */
   readonly alone: boolean
-  /** Local health, from 0 (well) to 8 (worst): how slow or badly connected its process is. */
+  /**
+   * The local health score, from 0 (healthy) to 8 (worst). It rises when the process is slow or
+   * poorly connected.
+   */
   readonly health: number
-  /** Versions of gyre and Node that it runs; undefined: one from before it told them. */
+  /**
+   * The versions of gyre and Node.js that the member runs. Undefined for members of earlier
+   * releases.
+   */
   readonly software?: { readonly gyre: string; readonly node: string } | undefined
-  /** A hash of all that it knows of the members: equal ones mean equal views. */
+  /** A hash of the member's membership view. Members with equal hashes have equal views. */
   readonly viewHash: string
   /** All live members, and the 256 most recent departures. */
   readonly members: readonly MemberStatus[]
   /** Number of remembered departures that `members` omits. Undefined for members of earlier releases. */
   readonly unlistedDepartures?: number | undefined
   readonly rings: readonly RingStatus[]
-  /** Troubles that this member sees, the most urgent first. Empty: all is well. */
+  /**
+   * The problems that this member sees, with the most urgent first. The list is empty if the
+   * cluster is healthy.
+   */
   readonly troubles: readonly Trouble[]
-  /** Present faults of the network between this member and the others. */
+  /** The current network faults between this member and its peers. */
   readonly faults: readonly NetworkFault[]
-  /** Kinds of traffic that reach it at its address; undefined: no other member has been asked yet. */
+  /**
+   * Which kinds of traffic reach the member at its advertised address. Undefined until a peer has
+   * tested it.
+   */
   readonly reached: Reached | undefined
-  /** Counters since its start. */
+  /** The member's counters since it started. */
   readonly stats: ClusterStats
-  /** The ids of the keys that it understands, the one in use first; never the keys. */
+  /**
+   * The ids of the member's encryption keys, with the active key first. The keys themselves are
+   * never included.
+   */
   readonly keys: readonly string[]
-  /** Whether a process without a key can join over the network; undefined: the member is too old to say. */
+  /**
+   * Whether a process without a key can join over the network. Undefined for members of earlier
+   * releases.
+   */
   readonly open?: boolean | undefined
 }
 
-/** The version of package.json, which a bundle does not have beside it. */
+/** The package version. It is repeated here because package.json is not available in a bundle. */
 export const VERSION = '0.1.0'
 
 const MAX_LISTED_DEPARTURES = 256
 
-/** The parts of a cluster that its status is read from. */
+/** The components from which a status is built. */
 interface StatusParts {
   readonly name: string
   readonly runtime: Pick<Runtime, 'now' | 'wallMs'>
@@ -99,7 +129,7 @@ interface StatusParts {
   readonly stats: ClusterStats
 }
 
-/** Reads all but the troubles, which are judged from it. */
+/** Builds a status without the list of problems, which is derived from the result. */
 export function statusOf(parts: StatusParts): Omit<ClusterStatus, 'troubles'> {
   const { name: cluster, runtime, driver, roster, rings, keys, phase, alone, stats } = parts
   const { node, journal } = driver
@@ -157,17 +187,17 @@ function accusersOf(driver: Driver, member: Member, slot: MemberIndex): readonly
   return (suspicion as NonNullable<typeof suspicion>).accusers
 }
 
-/** The topic of the internal call by which members ask each other for their status. */
+/** The internal topic on which a member requests a peer's status. */
 export const STATUS = 'status'
-/** Members that are asked at one time. */
+/** Maximum number of members that are queried concurrently. */
 const ASKED_AT_ONCE = 32
 
-/** The status of a member, or why there is none. */
+/** A member's status, or the error that prevented it from being fetched. */
 export type StatusAnswer =
   | { readonly member: string; readonly status: ClusterStatus; readonly error?: undefined }
   | { readonly member: string; readonly status?: undefined; readonly error: Error }
 
-/** Asks members for their status; us, too, if we are among them. */
+/** Requests the status of each given member. The local member's status is read directly. */
 export function askStatuses(
   members: readonly Member[],
   messenger: Pick<Messenger, 'callInternal'>,
@@ -185,21 +215,25 @@ export function askStatuses(
   return gatherReplies(members, ask, ASKED_AT_ONCE, () => {})
 }
 
-/** The longest status that is read: that of some thousand members. */
+/** Maximum size of a status that is parsed, which is enough for several thousand members. */
 const STATUS_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** Reads a member's status. @throws GyreError `CALL_LOST` if it is unreadable */
+/**
+ * Parses and validates the status that a member has sent.
+ * @throws GyreError `CALL_LOST` if the status is unreadable
+ */
 export function readStatus(json: Uint8Array, from: string): ClusterStatus {
   try {
     const status: unknown =
       json.length > STATUS_BYTES_MAX ? undefined : JSON.parse(String(Buffer.from(json)))
     if (looksLike(status, EXAMPLE) && status.version === 1) {
-      // Members of the first release tell no faults, and judge nothing.
+      // Members of the first release report neither faults nor problems, so the problems are
+      // derived here.
       const seen = { ...status, faults: faultsIn(status) }
       return { ...seen, troubles: troublesIn(status) ?? judge(seen) }
     }
   } catch {
-    // As if it had another version.
+    // Invalid JSON is reported in the same way as an unknown version.
   }
   throw new GyreError('CALL_LOST', `${from} sent an unreadable status (expected version 1)`)
 }
@@ -227,7 +261,7 @@ function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
   )
 }
 
-/** The fields that readers rely on, each with a value of its type. */
+/** A template of the status fields that readers rely on. Only the types of the values matter. */
 const EXAMPLE = {
   version: 1,
   cluster: '',
@@ -252,7 +286,7 @@ const EXAMPLE = {
   ],
 }
 
-/** Whether a value has all fields of an example, with values of the same types. */
+/** Returns whether a value has every field of the template, with the same types. */
 function looksLike(value: unknown, example: unknown): value is ClusterStatus {
   if (Array.isArray(example)) {
     return Array.isArray(value) && value.every((one) => looksLike(one, example[0]))
@@ -262,27 +296,30 @@ function looksLike(value: unknown, example: unknown): value is ClusterStatus {
   return Object.entries(example).every(([name, field]) => looksLike(fields[name], field))
 }
 
-/** Result of `Cluster.metrics`: counters, present values and histograms, as plain numbers. */
+/** The result of `Cluster.metrics`: counters, gauges and histograms, as plain numbers. */
 export interface ClusterMetrics {
   readonly counters: ClusterStats
   readonly gauges: {
-    /** Live members, this one included. */
+    /** The number of live members, including this one. */
     readonly live: number
-    /** Local health, from 0 (well) to 8 (worst). */
+    /** The local health score, from 0 (healthy) to 8 (worst). */
     readonly health: number
-    /** Rumours about members that are still being sent. */
+    /** The number of membership updates that are still being gossiped. */
     readonly rumours: number
-    /** Suspicions under way. */
+    /** The number of active suspicions. */
     readonly suspicions: number
-    /** Members to which a stream is kept open, to notice at once when their process ends. */
+    /**
+     * The number of members to which a connection is held open so that a crash is detected
+     * immediately.
+     */
     readonly watches: number
   }
   readonly histograms: {
-    /** Round trips of direct probes. */
+    /** The round-trip times of direct probes. */
     readonly roundTripMs: HistogramView
     /** How late the protocol's timer fired. */
     readonly lateMs: HistogramView
-    /** How long suspicions lasted, however they ended. */
+    /** The durations of suspicions, whatever their outcome. */
     readonly suspicionMs: HistogramView
   }
 }
@@ -309,12 +346,15 @@ export function metricsOf(
   }
 }
 
-/** Result of `Cluster.stats`: plain numbers for monitoring. */
+/** The result of `Cluster.stats`: plain numbers for monitoring. */
 export interface ClusterStats
   extends Readonly<Counters>, Readonly<TransportFailures>, Readonly<MessageCounters> {
-  /** Live members, ourselves included. */
+  /** The number of live members, including this one. */
   readonly live: number
-  /** Local health, from 0 (well) to 8 (worst): how slow or badly connected this process is. */
+  /**
+   * The local health score, from 0 (healthy) to 8 (worst). It rises when this process is slow or
+   * poorly connected.
+   */
   readonly health: number
 }
 

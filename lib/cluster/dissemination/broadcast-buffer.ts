@@ -2,59 +2,85 @@ import { hash32String } from '../../base/hash.js'
 import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
 
-/** While this many broadcasts of our own are spreading, the next ones go over the tree. */
+/**
+ * Maximum number of local broadcasts that are gossiped at one time. Further broadcasts use the
+ * broadcast tree.
+ */
 const OWN_MAX = 16
-/** How many may be spreading in all; one more drops the one that was sent most often. */
+/**
+ * Maximum length of the gossip queue. On overflow, the broadcast that has been sent most often is
+ * dropped.
+ */
 const PENDING_MAX = 1_024
-/** The highest number that the wire has room for. */
+/** The highest sequence number that the wire format can hold. */
 export const SEQUENCE_MAX: number = 2 ** 32 - 1
-/** Upper bounds, in time, number and bytes, for broadcasts that are kept for members that lack them. */
+/**
+ * The limits on the age, number and total size of the broadcasts that are retained for members that
+ * missed them.
+ */
 const KEPT_MS = 30_000
 const KEPT_MAX = 1_024
 const KEPT_BYTES = 4 * 1_024 * 1_024
-/** Part of them that goes at once when there are too many: to drop each by itself takes longer. */
+/**
+ * The fraction of retained broadcasts that is evicted when the buffer is full. Evicting them one by
+ * one would be slower.
+ */
 const DROPPED = 0.25
-/** Bytes of a broadcast's name in a digest. */
+/** The length of a broadcast's identifier in a digest. */
 const NAME_BYTES = 8
 
-/** How a broadcast has come here. */
+/** The circumstances in which a broadcast arrived. */
 export interface Arrival {
-  /** The cluster was starting: also members that come later get the broadcast. */
+  /**
+   * Whether the cluster was still starting, in which case members that join later also receive the
+   * broadcast.
+   */
   readonly isEarly?: boolean
-  /** Another member had kept it, for an unknown time. */
+  /**
+   * Whether the broadcast was fetched from a peer that had retained it, so that its age is unknown.
+   */
   readonly isLate?: boolean
 }
 
 export interface KeptBroadcast {
   readonly broadcast: Broadcast
   readonly bytes: number
-  /** When it came here first, or earlier; and until when it is kept. */
+  /**
+   * The time at which the broadcast arrived (backdated if its age is unknown), and the time at
+   * which it expires.
+   */
   readonly since: number
   readonly until: number
   readonly isEarly: boolean
   sends: number
-  /** Whether gossip spreads it, which may miss a member; the tree does not. */
+  /** Whether the broadcast spreads by gossip, which unlike the broadcast tree can miss a member. */
   isGossiped: boolean
-  /** Its name in digests, once it was asked for. */
+  /** The broadcast's identifier in digests, computed on first use. */
   name?: string
 }
 
-/** Whether a member should get a broadcast. */
+/** Decides whether a particular member should receive a broadcast. */
 type IsFor = (kept: KeptBroadcast) => boolean
 
 /**
- * Broadcasts under way: each is handled once, passed on a logarithmic number of times, and kept for
- * a while, so that members can ask each other for what gossip has missed.
+ * Tracks recent broadcasts. It filters out duplicates, queues each broadcast to be gossiped a
+ * logarithmic number of times, and retains it for a while so that members can fetch what gossip has
+ * missed.
  */
 export class Broadcasts {
   private readonly origin: string
   private run: number
   private sequence = 0
-  /** The sequence number of our last ordered broadcast in this run. */
+  /** The sequence number of the last ordered broadcast that this process instance has sent. */
   private ordered = 0
-  /** The sequence numbers that have come from each origin, in its latest run. */
+  /**
+   * The sequence numbers that have been received from the latest process instance of each origin.
+   */
   private readonly seen = new Map<string, { run: number; arrived: ReceivedNumbers }>()
-  /** Broadcasts still to be sent; and those kept for members that lack them, oldest first. */
+  /**
+   * The broadcasts that are still being gossiped, and the broadcasts that are retained for repair,
+   * oldest first.
+   */
   private pending: KeptBroadcast[] = []
   private kept: KeptBroadcast[] = []
   private keptBytes = 0
@@ -64,33 +90,33 @@ export class Broadcasts {
     this.run = run
   }
 
-  /** Whether there is something to send. */
+  /** Whether any broadcast is waiting to be gossiped. */
   get waiting(): boolean {
     return this.pending.length > 0
   }
 
-  /** Whether others may lack something that is kept here. */
+  /** Whether any broadcasts are retained that a peer might be missing. */
   get keeping(): boolean {
     return this.kept.length > 0
   }
 
-  /** Whether gossip still has enough to do with broadcasts of our own. */
+  /** Whether the gossip queue already holds the maximum number of local broadcasts. */
   get busy(): boolean {
     return this.left >= OWN_MAX
   }
 
-  /** How many of our own gossip still has to send. */
+  /** The number of local broadcasts that are still being gossiped. */
   get left(): number {
     return this.pending.filter(({ broadcast }) => broadcast.origin === this.origin).length
   }
 
-  /** How far we are with our ordered broadcasts. */
+  /** The current position in this member's sequence of ordered broadcasts. */
   get place(): SequencePoint {
     const { origin, run, ordered } = this
     return { origin, run, sequence: ordered }
   }
 
-  /** Makes a broadcast of our own; `spread` has gossip spread it. */
+  /** Creates a local broadcast with the next sequence number, without queueing it. */
   create(topic: string, body: Uint8Array, isOrdered: boolean = false): Broadcast {
     if (this.sequence === SEQUENCE_MAX) this.beginRun(this.run + 1)
     const { origin, run } = this
@@ -102,7 +128,7 @@ export class Broadcasts {
     return broadcast
   }
 
-  /** Notes a broadcast that has come. Returns whether it is new here. */
+  /** Records that a broadcast has been received, and returns false if it is a duplicate. */
   isNew({ origin, run, sequence }: Broadcast): boolean {
     const seen = this.seen.get(origin)
     if (seen !== undefined && seen.run > run) return false
@@ -111,7 +137,7 @@ export class Broadcasts {
     return current.arrived.take(sequence)
   }
 
-  /** Has gossip pass a broadcast on, and keeps it. */
+  /** Queues a broadcast for gossip and retains it. */
   spread(now: number, broadcast: Broadcast, arrival: Arrival = {}): void {
     const known = this.kept.findLast((kept) => kept.broadcast === broadcast)
     const kept = known ?? this.keep(now, broadcast, arrival)
@@ -120,7 +146,7 @@ export class Broadcasts {
     if (this.pending.length > PENDING_MAX) this.dropMostSent()
   }
 
-  /** Keeps a broadcast for members that lack it, or that join in time. */
+  /** Retains a broadcast for members that missed it or that join soon enough. */
   keep(
     now: number,
     broadcast: Broadcast,
@@ -144,7 +170,10 @@ export class Broadcasts {
     return kept
   }
 
-  /** Drops the oldest, those of gossip last: a flood over the tree would sweep them out unrepaired. */
+  /**
+   * Evicts the oldest broadcasts. Gossiped broadcasts are evicted last, because a flood over the
+   * tree would otherwise push them out before they can be repaired.
+   */
   private makeRoom(): void {
     const count = Math.ceil(DROPPED * this.kept.length)
     const others = this.kept.slice(0, -1).filter(({ isGossiped }) => !isGossiped)
@@ -158,8 +187,9 @@ export class Broadcasts {
   }
 
   /**
-   * Starts a new run if a broadcast under our id has a later run or number than any we have sent: it is
-   * forged, or from a run before a clock was set back. Members that received it would drop ours as old.
+   * Advances the run number if a broadcast with our id has a later run or sequence number than any
+   * that we have sent. Such a broadcast is either forged or from before the clock was set back, and
+   * members that received it would drop ours as outdated.
    */
   outrun({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
     if (run > this.run || (run === this.run && sequence > this.sequence)) this.beginRun(run + 1)
@@ -172,8 +202,8 @@ export class Broadcasts {
   }
 
   /**
-   * Picks broadcasts for one packet to a member, the least sent first, as many as fit. Counts each as sent,
-   * also those that are not for it.
+   * Selects as many broadcasts as fit into one packet, least sent first. A broadcast that fits is
+   * counted as sent even if it is not meant for this recipient.
    */
   pick(roomBytes: number, budget: number, isFor: IsFor = () => true): Broadcast[] {
     const picked: Broadcast[] = []
@@ -190,18 +220,22 @@ export class Broadcasts {
     return picked
   }
 
-  /** The names of all broadcasts that are kept here. */
+  /** Returns the concatenated identifiers of all retained broadcasts. */
   digest(): Uint8Array {
     return Buffer.from(this.kept.map((kept) => nameOf(kept)).join(''), 'hex')
   }
 
-  /** Broadcasts for a member that are kept here and not named in its digest, up to `bytesMax` bytes. */
+  /**
+   * Returns the retained broadcasts that are missing from a member's digest, up to the given total
+   * size.
+   */
   lacking(digest: Uint8Array, bytesMax: number, isFor: IsFor = () => true): Broadcast[] {
     const theirs = new Set<string>()
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
     }
-    // Who keeps as many as it can has had more before: of the tree's it lacks none older than what both have.
+    // A peer with a full buffer has evicted older broadcasts, so skip tree broadcasts that are
+    // older than the first one we share with it.
     const isFull = theirs.size >= (1 - DROPPED) * KEPT_MAX
     const isShared = (kept: KeptBroadcast): boolean => !kept.isGossiped && theirs.has(nameOf(kept))
     const first = isFull ? this.kept.findIndex(isShared) : 0
@@ -221,19 +255,22 @@ export class Broadcasts {
     this.pending.splice(this.pending.indexOf(most), 1)
   }
 
-  /** Forgets broadcasts that have been kept long enough, also those that were never sent. */
+  /** Removes expired broadcasts, even if they have never been sent. */
   expire(now: number): void {
     this.pending = this.pending.filter(({ until }) => until > now)
     this.drop(this.kept.filter(({ until }) => until <= now))
   }
 
-  /** A member has been forgotten. */
+  /** Discards the received sequence numbers of a member that has been forgotten. */
   forget(origin: string): void {
     this.seen.delete(origin)
   }
 }
 
-/** The name of a broadcast in digests, in hexadecimal. Most are never asked for. */
+/**
+ * Returns a broadcast's digest identifier in hexadecimal. It is computed lazily because most
+ * broadcasts never need one.
+ */
 function nameOf(kept: KeptBroadcast): string {
   kept.name ??= hashOf(kept.broadcast)
   return kept.name
@@ -247,25 +284,28 @@ function hashOf({ origin, run, sequence }: Broadcast): string {
   return name.toString('hex')
 }
 
-/** The most gaps that are remembered. With one more, the numbers in the oldest gap count as received. */
+/**
+ * Maximum number of gaps that are tracked. On overflow, the numbers in the oldest gap are treated
+ * as received.
+ */
 const GAPS_MAX = 1_024
 
-/** Numbers that have not come yet, from the first to the last. */
+/** An inclusive range of sequence numbers that have not been received. */
 interface Gap {
   from: number
   to: number
 }
 
 /**
- * The numbers that have come from one sender, which counts from 1. Almost all come, and nearly in order: so
- * only the gaps are remembered, and a number may be late by any amount.
+ * Detects duplicates among the sequence numbers of one sender, which start at 1. Almost all numbers
+ * arrive nearly in order, so only the gaps are stored, and a number may arrive arbitrarily late.
  */
 export class ReceivedNumbers {
-  /** Lowest first. */
+  /** The gaps in ascending order. */
   private readonly gaps: Gap[] = []
   private newest = 0
 
-  /** Notes a number. Returns whether it is new. */
+  /** Records a sequence number, and returns false if it is a duplicate. */
   take(number: number): boolean {
     if (number > this.newest) {
       if (number > this.newest + 1) this.gaps.push({ from: this.newest + 1, to: number - 1 })

@@ -5,29 +5,44 @@ import * as codec from '../../wire/index.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
-/** The topic of calls between trees. */
+/** The internal topic on which batches of broadcasts are forwarded. */
 const TREE = 'tree'
-/** Members to which one member sends a broadcast directly. */
+/** The fan-out of the tree, which is the number of members that one member sends a batch to. */
 const BRANCHES = 8
-/** Most broadcasts, and most bytes, that go together in one call; a longer broadcast goes alone. */
+/** Maximum number of broadcasts and bytes in one batch. A larger broadcast is sent on its own. */
 const BATCH_MAX = 512
 const BATCH_BYTES = 65_536
-/** How much may be on its way, in bytes and in broadcasts, before their sender has to wait. */
+/** Maximum number of bytes and broadcasts in flight before the sender has to wait. */
 const AHEAD_BYTES = 4 * 1_024 * 1_024
 const AHEAD_MAX = 8_192
-/** How much may wait here if the sender does not. */
+/**
+ * Maximum number of queued bytes, which is reached only if the sender does not await its
+ * broadcasts.
+ */
 const QUEUE_BYTES = 64 * 1_024 * 1_024
-/** Time-out of a branch; further down it is a part of that, so that lower branches answer first. */
+/**
+ * The timeout for a subtree. Each level gets a fraction of its parent's timeout, so that lower
+ * levels respond first.
+ */
 const BRANCH_MS = 4_000
 const FURTHER_DOWN = 0.7
-/** Further tries of a member that lives but has not answered, and the pause before the first. */
+/**
+ * The number of retries for a live member that has not responded, and the initial delay between
+ * them.
+ */
 const TRIES = 5
 const AGAIN_MS = 500
-/** For how long a member that we have not reached gets its broadcasts from another one. */
+/** How long broadcasts for an unreachable member are routed through other members. */
 const LOST_MS = 30_000
-/** With less time than this, we try ourselves instead of asking a further member. */
+/**
+ * If less time than this remains, a member retries by itself instead of delegating the delivery
+ * again.
+ */
 const AROUND_MS_MIN = 500
-/** Polling interval, and number of polls: has a member joined that we do not know? */
+/**
+ * The interval and number of polls while waiting to learn about a broadcast's origin, which may
+ * have just joined.
+ */
 const POLL_MS = 100
 const POLLS = 20
 const HASHES = [0, 0xffffffff] as const
@@ -38,11 +53,13 @@ interface TreePeer {
   readonly hash: number
 }
 
-/** Broadcasts that go to members together. */
+/** Broadcasts that are forwarded together in one request. */
 interface Batch {
   readonly broadcasts: readonly codec.Broadcast[]
   readonly encoded: Uint8Array
-  /** When we began to pass them on: they are not for processes that start later. */
+  /**
+   * The time at which forwarding started. Processes that start later must not receive the batch.
+   */
   readonly since: number
 }
 
@@ -51,23 +68,25 @@ interface TreeParts {
   readonly runtime: Runtime
   readonly roster: Roster
   readonly messenger: Messenger
-  /** Takes in a broadcast of another member. */
+  /** Delivers a broadcast from another member locally. */
   readonly takeIn: (broadcast: codec.Broadcast) => void
-  /** A live member could not be reached over a channel with this one. */
+  /** Called when a broadcast could not be delivered to a live member over TCP. */
   readonly missed: (broadcast: codec.Broadcast) => void
 }
 
 /**
- * Sends many or long broadcasts to all members over channels, each once. Every member knows all others, so
- * the tree needs no upkeep: the origin divides the members, in the order of their ids' hashes, among a few of
- * them, and each of these divides its part in the same way.
+ * Delivers long or frequent broadcasts to every member once, over TCP. Every member knows all the
+ * others, so the tree needs no maintenance. The origin sorts the members by the hash of their id
+ * and splits them into a few ranges. The first member of each range then splits the rest of that
+ * range in the same way.
  *
  *     origin ── all ──┬── a: 0…99 ───┬── b: 1…40 ── …
  *                     │              └── c: 41…99 ── …
  *                     └── d: 100…199 ── …
  *
- * A member answers once its part has answered. So if one dies with broadcasts in hand, the member above it
- * gives them to another one of that part, and the origin is never far ahead of the slowest.
+ * A member acknowledges a batch only after its whole subtree has done so. If a member crashes while
+ * forwarding, its parent resends the batch to the next member in the range. The acknowledgements
+ * also keep the origin from running far ahead of the slowest member.
  */
 export class BroadcastTree {
   private readonly parts: TreeParts
@@ -79,7 +98,7 @@ export class BroadcastTree {
   private aheadBytes = 0
   private ahead = 0
   private waiting: (() => void)[] = []
-  /** Live members that we have not reached, and when that was. */
+  /** The live members that could not be reached, each with the time of the last failure. */
   private readonly lost = new Map<string, number>()
 
   constructor(parts: TreeParts) {
@@ -88,14 +107,17 @@ export class BroadcastTree {
     parts.messenger.handlers.addInternal(TREE, (body) => this.answer(body))
   }
 
-  /** @throws GyreError `BUSY` if too much waits already */
+  /**
+   * Checks that the queue has room for another broadcast.
+   * @throws GyreError `BUSY`
+   */
   checkRoom(): void {
     if (this.queuedBytes < QUEUE_BYTES) return
     const sentence = `${QUEUE_BYTES} bytes of broadcasts wait to be sent: await each broadcast`
     throw new GyreError('BUSY', sentence)
   }
 
-  /** Sends a broadcast of our own. Resolves once there is room for a further one. */
+  /** Queues a local broadcast. Resolves when there is room for the next one. */
   send(broadcast: codec.Broadcast): Promise<void> {
     this.queue.push(broadcast)
     this.queuedBytes += codec.broadcastBytes(broadcast)
@@ -104,7 +126,7 @@ export class BroadcastTree {
     return new Promise((resolve) => this.waiting.push(resolve))
   }
 
-  /** Whether all broadcasts of our own have gone out. */
+  /** Whether all local broadcasts have been sent. */
   get idle(): boolean {
     return this.queue.length === 0 && this.ahead === 0
   }
@@ -143,7 +165,7 @@ export class BroadcastTree {
     this.flushing.schedule(0)
   }
 
-  /** Lets callers go on that wait for room. */
+  /** Wakes the callers that are waiting for room in the queue. */
   private release(): void {
     const { waiting } = this
     this.waiting = []
@@ -153,7 +175,7 @@ export class BroadcastTree {
   private async answer(body: Uint8Array): Promise<Uint8Array> {
     const { broadcasts, part, budgetMs } = codec.decodeBranch(body)
     const further = this.divide(broadcasts, part, Math.min(budgetMs, BRANCH_MS))
-    // Their origin may have joined a moment ago.
+    // The origin of a broadcast may have joined so recently that it is not in the roster yet.
     const isNew = ({ origin }: codec.Broadcast): boolean => !this.parts.roster.isKnown(origin)
     for (let looks = 0; looks < POLLS && broadcasts.some(isNew); looks++) {
       await sleep(this.parts.runtime, POLL_MS)
@@ -163,7 +185,10 @@ export class BroadcastTree {
     return NO_BYTES
   }
 
-  /** Has all members get these broadcasts whose hashes are in a range. Resolves once they have answered. */
+  /**
+   * Sends broadcasts to every member whose id hashes into the given range. Resolves when they have
+   * acknowledged them.
+   */
   private async divide(
     broadcasts: readonly codec.Broadcast[],
     [low, high]: readonly [number, number],
@@ -182,8 +207,8 @@ export class BroadcastTree {
   }
 
   /**
-   * Gives a part of the members its broadcasts, by way of the first one that takes them. Those that we do not
-   * reach get them from others.
+   * Sends a batch to the first reachable member of a range, which forwards it to the rest.
+   * Unreachable members receive it through other members.
    */
   private async pass(batch: Batch, members: readonly TreePeer[], budgetMs: number): Promise<void> {
     const until = members.at(-1)!.hash
@@ -204,8 +229,9 @@ export class BroadcastTree {
   }
 
   /**
-   * Has another member give one its broadcasts that we do not reach: it does so as if that were its part. It
-   * has less time than we had, so that the last one goes on trying.
+   * Delegates delivery to an unreachable member to a random peer, as a range that contains only
+   * that member. Each delegation shortens the timeout, so the chain ends at a member that retries
+   * by itself.
    */
   private async goAround(batch: Batch, { id, hash }: TreePeer, budgetMs: number): Promise<void> {
     const others = this.sorted().filter((peer) => peer.id !== id && !this.lost.has(peer.id))
@@ -230,8 +256,9 @@ export class BroadcastTree {
   }
 
   /**
-   * Gives one member its broadcasts later, if its process still runs; at last by gossip, since no stream
-   * reaches it. Their origin goes on slowly meanwhile, so not much can wait here.
+   * Retries delivery to one member with backoff, as long as the same process is still running. If
+   * every retry fails, the batch falls back to gossip. The origin is slowed down meanwhile, so few
+   * batches can pile up here.
    */
   private async tryAgain(batch: Batch, id: string): Promise<void> {
     const { roster, runtime } = this.parts
@@ -245,7 +272,7 @@ export class BroadcastTree {
     batch.broadcasts.forEach(this.parts.missed)
   }
 
-  /** All other live members, by the hashes of their ids. */
+  /** Returns the other live members, sorted by the hash of their id. */
   private sorted(): readonly TreePeer[] {
     if (this.peersOf !== this.parts.roster.version) {
       this.peersOf = this.parts.roster.version

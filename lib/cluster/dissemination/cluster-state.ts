@@ -7,9 +7,9 @@ interface StateParts {
 }
 
 /**
- * Replicated key-value state: each member writes its own entries, and all members can read them. At
- * most 64 KiB a member, with keys of 1…256 bytes. Entries are not stored: a process that starts again
- * has none.
+ * Replicated key-value state. Each member writes its own entries and can read the entries of every
+ * member. A member can hold up to 64 KiB, with keys of 1 to 256 bytes. Entries are not persisted,
+ * so a member starts with none after a restart.
  */
 export class ClusterState {
   private readonly parts: StateParts
@@ -22,34 +22,44 @@ export class ClusterState {
   }
 
   /**
-   * Sets an entry of this member. It spreads to all other members.
+   * Sets one of this member's entries. The change reaches the other members by gossip.
+   *
+   * @example
+   * cluster.state.set('version', Buffer.from('2.1.0'))
+   *
    * @throws GyreError `STATE_FULL`, `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
    */
   set(key: string, value: Uint8Array): void {
     this.change(() => this.parts.spreader.states.set(key, value))
   }
 
-  /** Deletes an entry of this member. @throws GyreError `BAD_OPTION`, `CLOSED`, `SUPERSEDED` */
+  /**
+   * Deletes one of this member's entries.
+   * @throws GyreError `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
+   */
   delete(key: string): void {
     this.change(() => this.parts.spreader.states.delete(key))
   }
 
   /**
-   * The value of an entry. `member` is an id, this member's by default. Undefined: none is known
-   * here.
+   * Returns a copy of an entry's value, or undefined if the entry is unknown. `member` is a member
+   * id and defaults to this member.
+   *
+   * @example
+   * const version = cluster.state.get('version', 'api-2')
    */
   get(key: string, member: string = this.self): Uint8Array | undefined {
     const value = this.parts.spreader.states.of(member)?.get(key)
     return value && Uint8Array.from(value)
   }
 
-  /** A copy of all entries of the member with this id. */
+  /** Returns a copy of all entries of the given member. */
   of(member: string): ReadonlyMap<string, Uint8Array> {
     const entries = [...(this.parts.spreader.states.of(member)?.entries() ?? [])]
     return new Map(entries.map(([key, value]) => [key, Uint8Array.from(value)]))
   }
 
-  /** The live members that have an entry with this key, and its values. */
+  /** Returns the value of a key on every live member that has set it, by member id. */
   holders(key: string): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>()
     for (const id of this.parts.spreader.liveIds) {
@@ -60,7 +70,8 @@ export class ClusterState {
   }
 
   /**
-   * An entry with values instead of bytes; without a codec they are JSON.
+   * Returns a typed view of one key that holds values instead of bytes. Values are encoded as JSON
+   * unless you pass a codec.
    *
    * @example
    * const load = cluster.state.entry<number>('load')
@@ -79,8 +90,9 @@ export class ClusterState {
 }
 
 /**
- * The entries of all members under one key, with values instead of bytes. Made by `ClusterState.entry`. Its
- * methods throw what those of `ClusterState` do; what a codec cannot read counts as not there.
+ * A typed view of one shared state key across all members, as returned by `ClusterState.entry`. Its
+ * methods throw the same errors as those of `ClusterState`. A value that the codec cannot decode is
+ * treated as missing.
  */
 export class Entry<T> {
   readonly key: string
@@ -97,23 +109,23 @@ export class Entry<T> {
     this.codec = codec
   }
 
-  /** Sets the entry of this member. */
+  /** Sets this member's value. */
   set(value: T): void {
     this.state.set(this.key, this.codec.encode(value))
   }
 
-  /** Deletes the entry of this member. */
+  /** Deletes this member's value. */
   delete(): void {
     this.state.delete(this.key)
   }
 
-  /** The value at a member, by its id; at this one by default. */
+  /** Returns the value of the member with the given id, which defaults to this member. */
   get(member?: string): T | undefined {
     const bytes = this.state.get(this.key, member)
     return bytes && this.read(bytes)
   }
 
-  /** The values at all live members that have one, by their ids. */
+  /** Returns the value of every live member that has one, by member id. */
   all(): ReadonlyMap<string, T> {
     const values = new Map<string, T>()
     for (const [member, bytes] of this.state.holders(this.key)) {

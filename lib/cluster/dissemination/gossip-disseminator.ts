@@ -17,24 +17,33 @@ import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcast-buffer
 import { StateRumours, StateSync } from './shared-state-sync.js'
 import { OrderedDelivery, type SequencePoint } from './ordered-delivery.js'
 
-/** Interval of requests for broadcasts that gossip has missed. */
+/** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000
 const REPAIR_BYTES = 262_144
-/** Until this time has passed, a broadcast may be on its way to a member that lacks it. */
+/** A broadcast younger than this is assumed to be still in flight, and is not sent in a repair. */
 const UNDER_WAY_MS = 1_000
-/** With more than this many at once, repaired broadcasts are not gossiped on: others ask for them, too. */
+/**
+ * If a repair returns more broadcasts than this, they are not gossiped further, because other
+ * members will fetch them as well.
+ */
 const REPAIRED_GOSSIP_MAX = 16
-/** Age of its oldest member up to which a cluster is starting: members that come later belong to it. */
+/**
+ * A cluster is considered to be starting until its oldest member reaches this age. Members that
+ * join during that time also receive earlier broadcasts.
+ */
 const STARTING_SECONDS = 30
-/** The longest body of a broadcast. */
+/** Maximum size of a broadcast's body. */
 const BROADCAST_BYTES_MAX = 65_536
-/** The topic of calls between spreaders. */
+/** The internal topic on which missed broadcasts are requested. */
 const BROADCASTS = 'broadcasts'
 const NO_BYTES = new Uint8Array(0)
 
 interface SpreaderParts {
   readonly id: string
-  /** The incarnation that this process started with: tells this run from earlier ones. */
+  /**
+   * The incarnation that this process started with, which distinguishes it from earlier process
+   * instances.
+   */
   readonly incarnation: number
   readonly runtime: Runtime
   readonly node: SwimNode
@@ -45,9 +54,10 @@ interface SpreaderParts {
 }
 
 /**
- * Spreads broadcasts and state to all members by gossip: each gossip interval one datagram goes to
- * each of `fanout` members, and members ask each other for what gossip has missed. This has rounds
- * and datagrams of its own, so that it neither delays the membership's news nor is delayed by it.
+ * Disseminates broadcasts and shared state to all members. In each gossip interval, it sends one
+ * datagram to each of `fanout` random members, and members fetch whatever gossip has missed from
+ * each other. It uses its own rounds and datagrams, so that application traffic and membership
+ * updates never delay each other.
  */
 export class Spreader {
   readonly states: SharedStateStore
@@ -59,7 +69,10 @@ export class Spreader {
   private readonly places: JoinOffsets
   private readonly rumours: StateRumours
   private readonly catchUp: StateSync
-  /** Members whose state came in a page of all states: passed on only if a rumour of it follows. */
+  /**
+   * The members whose state arrived in a full fetch. That state is gossiped only if it later
+   * arrives by gossip too.
+   */
   private readonly untold = new Set<string>()
   private readonly jobs: Readonly<Record<'round' | 'repair', CoalescingTimer>>
 
@@ -98,7 +111,7 @@ export class Spreader {
       recover: (origin) => this.recover(origin),
     })
     const takeIn = (broadcast: codec.Broadcast): void => {
-      // The tree reaches all by itself.
+      // The tree reaches every member, so the broadcast does not need to be gossiped.
       this.takeIn(broadcast, { passOn: false })
       this.wake()
     }
@@ -109,7 +122,10 @@ export class Spreader {
     })
   }
 
-  /** To be called once we are a member. Spreads our state: that of an earlier run no longer holds. */
+  /**
+   * Starts gossiping after this member has joined. Announcing the local state replaces the state of
+   * any earlier process instance.
+   */
   start(): void {
     this.rumours.queue(this.parts.id, 0)
     this.wake()
@@ -117,8 +133,8 @@ export class Spreader {
   }
 
   /**
-   * Spreads a broadcast of our own: by gossip if it is a short one among few, or else over the tree. Resolves
-   * once there is room for the next.
+   * Sends a local broadcast. Short, occasional broadcasts use gossip, and the rest use the
+   * broadcast tree. Resolves when there is room for the next broadcast.
    * @throws GyreError `BAD_OPTION`, `MESSAGE_TOO_LARGE`, `BUSY`
    */
   broadcast(topic: string, body: Uint8Array, isOrdered: boolean): Promise<void> {
@@ -140,7 +156,7 @@ export class Spreader {
     return byTree ? tree.send(broadcast) : Promise.resolve()
   }
 
-  /** Resolves once our own broadcasts have gone out, or after `atMostMs`. */
+  /** Resolves when all local broadcasts have been sent or the timeout has elapsed. */
   async sent(atMostMs: number): Promise<void> {
     const { runtime, node, protocol } = this.parts
     const { broadcasts, tree } = this
@@ -158,7 +174,7 @@ export class Spreader {
     this.broadcasts.outrun({ run: run - 1, sequence: Infinity })
   }
 
-  /** Spreads the changes of our own state after a version. */
+  /** Gossips the changes to the local state after version `since`. */
   spreadState(since: number): void {
     this.rumours.queue(this.parts.id, since)
     this.wake()
@@ -180,13 +196,13 @@ export class Spreader {
     this.wake()
   }
 
-  /** A member has joined, or is back. */
+  /** Records that a member has joined or rejoined. */
   joined(id: string): void {
     this.places.note(id)
     this.inTurn.meet(id)
   }
 
-  /** A member has been forgotten. */
+  /** Discards everything that is stored about a member that has been forgotten. */
   forget(id: string): void {
     this.broadcasts.forget(id)
     this.inTurn.forget(id)
@@ -204,14 +220,17 @@ export class Spreader {
     this.inTurn.stop()
   }
 
-  /** Has gossip bring a broadcast to members that the tree has missed, if a datagram can take it. */
+  /**
+   * Falls back to gossip for a broadcast that the tree could not deliver, provided that it fits
+   * into a datagram.
+   */
   private gossip(broadcast: codec.Broadcast): void {
     if (codec.broadcastBytes(broadcast) > this.parts.node.messageBytesMax) return
     this.broadcasts.spread(this.parts.runtime.now(), broadcast, this.arrival())
     this.wake()
   }
 
-  /** How a broadcast comes in now. */
+  /** Describes the circumstances of a broadcast that arrives now. */
   private arrival(isLate: boolean = false): Arrival {
     const { node, runtime, roster } = this.parts
     const startedAt = node.epochSeconds(runtime.now()) - STARTING_SECONDS
@@ -220,9 +239,10 @@ export class Spreader {
   }
 
   /**
-   * Picks the broadcasts that a member should get. If its process has started since they were sent, it is not
-   * meant; or an earlier run of it was there, and has handled them: a second time, "restart" would never end.
-   * Only while a cluster starts, members that come later get what was sent before, in their first run.
+   * Selects the broadcasts that a member should receive. Broadcasts sent before its process started
+   * are skipped. Otherwise, a member that restarts in response to a "restart" broadcast would
+   * receive it again and loop forever. The exception is a member that joins for the first time
+   * while the cluster is starting.
    */
   private isFor(id: string): (kept: KeptBroadcast) => boolean {
     const { metAt, runAt } = this.parts.roster.seen(id)
@@ -230,7 +250,8 @@ export class Spreader {
   }
 
   private answerBroadcasts(digest: Uint8Array, from: string): Uint8Array {
-    // Who keeps none asks for none. We may have missed the only one.
+    // The repair timer runs only while we retain broadcasts. If the peer has some and we have none,
+    // fetch them now, because nothing else will.
     if (digest.length > 0 && !this.broadcasts.keeping) void this.fetchMissed(from)
     const isFor = this.isFor(from)
     const before = this.parts.runtime.now() - UNDER_WAY_MS
@@ -238,7 +259,7 @@ export class Spreader {
     return codec.encodeBroadcasts(this.broadcasts.lacking(digest, REPAIR_BYTES, lacks))
   }
 
-  /** Schedules the jobs for which there is something to do. */
+  /** Schedules a gossip round and a repair if they have work to do. */
   private wake(): void {
     const waiting = this.broadcasts.waiting || this.rumours.waiting
     if (waiting) this.jobs.round.schedule(this.parts.protocol.gossipIntervalMs)
@@ -257,13 +278,14 @@ export class Spreader {
         this.parts.messenger.post(to, codec.encodeUserPacket({ broadcasts, facts }))
       }
     }
-    // When alone, what waits is kept for members that join later.
+    // A member without peers keeps its queue for members that join later, and does not schedule
+    // another round.
     if (node.liveCount > 1) this.wake()
   }
 
   /**
-   * Takes in another member's broadcast. Returns whether it is new here. `passOn`: has gossip pass it on.
-   * `isLate`: another member had kept it.
+   * Processes a broadcast from another member, and returns whether it was new. `passOn` queues it
+   * for gossip, and `isLate` marks a broadcast that was fetched in a repair.
    */
   private takeIn(
     broadcast: codec.Broadcast,
@@ -285,7 +307,7 @@ export class Spreader {
     return true
   }
 
-  /** Asks a random member for the recent broadcasts that have not come here. */
+  /** Asks a random peer for recent broadcasts that this member has missed. */
   private async repair(): Promise<void> {
     this.broadcasts.expire(this.parts.runtime.now())
     for (const to of this.parts.roster.sample(1)) await this.fetchMissed(to)
@@ -319,7 +341,7 @@ export class Spreader {
         const passOn = areFew && codec.broadcastBytes(broadcast) <= this.parts.node.messageBytesMax
         if (this.takeIn(broadcast, { passOn, isLate: true })) this.counters.broadcastsRepaired++
       }
-      // There may be more, if these were many.
+      // A large response may have been truncated, so request more.
       isMore = missed.length > REPAIR_BYTES / 2 && this.counters.broadcastsRepaired > repaired
       repaired = this.counters.broadcastsRepaired
     }
@@ -327,7 +349,10 @@ export class Spreader {
     return isFetched
   }
 
-  /** Takes in facts and passes them on, or notes that there are more. Returns whether they were new. */
+  /**
+   * Merges and gossips a member's state updates, or schedules a fetch if earlier updates are
+   * missing. Returns whether the updates were new.
+   */
   private learn(facts: Facts, from: string, passOn: boolean = true): boolean {
     const { owner } = facts
     if (!this.parts.roster.isKnown(owner) || !this.mayBeRun(facts.run)) return false
@@ -335,7 +360,8 @@ export class Spreader {
     const verdict = this.states.classify(facts)
     if (verdict === 'gap') this.catchUp.lacks(owner, from)
     if (verdict === 'wrong') this.counters.messagesMalformed++
-    // The state came in a page before its rumour: passed on now, as if the rumour had come first.
+    // This state was fetched before it arrived by gossip. Forward it now, as if the gossip had
+    // arrived first.
     if (verdict === 'old' && passOn && this.untold.delete(owner)) this.pass(facts)
     if (verdict !== 'fits') return false
     this.catchUp.changed()
@@ -349,7 +375,10 @@ export class Spreader {
     return true
   }
 
-  /** A run has the incarnation with which it started: no member has one that is more than a day ahead. */
+  /**
+   * Validates a run number. It is the incarnation at process start, which is based on the clock, so
+   * it cannot be more than a day in the future.
+   */
   private mayBeRun(run: number): boolean {
     const { node, runtime } = this.parts
     const mayBe = run <= node.epochSeconds(runtime.now()) + SKEW_SECONDS_MAX
@@ -363,9 +392,12 @@ export class Spreader {
   }
 }
 
-/** The topic of the calls. */
+/**
+ * The internal topic on which a member requests its starting position in a sender's ordered
+ * broadcasts.
+ */
 const PLACE = 'place'
-/** A sender may hear of us later than we hear from it. */
+/** The request is retried because the sender may not have discovered this member yet. */
 const TRIES = 5
 const AGAIN_MS = 1_000
 
@@ -379,8 +411,9 @@ interface PlacesParts {
 }
 
 /**
- * How far we were with our ordered broadcasts when each member joined, or was found alive again. It asks for
- * that, so that it does not wait for what it cannot get.
+ * Records this member's position in its ordered broadcasts at the time each peer joined or
+ * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
+ * will never receive.
  */
 export class JoinOffsets {
   private readonly parts: PlacesParts
@@ -391,7 +424,7 @@ export class JoinOffsets {
     parts.messenger.handlers.addInternal(PLACE, (_body, from) => this.answer(from))
   }
 
-  /** A member has joined, or is back. */
+  /** Records the current position for a member that has joined or rejoined. */
   note(id: string): void {
     this.places.set(id, this.parts.broadcasts.place)
   }
@@ -414,7 +447,7 @@ export class JoinOffsets {
     }
   }
 
-  /** A place goes out as its broadcast, without what is in it. */
+  /** Returns the position for a peer, encoded as a broadcast with an empty topic and body. */
   private answer(from: string): Uint8Array {
     const place = this.places.get(from)
     return codec.encodeBroadcasts(place ? [{ ...place, topic: '', body: NO_BYTES }] : [])

@@ -1,41 +1,52 @@
 import type { Runtime } from '../../runtime/index.js'
 import type { Broadcast } from '../../wire/index.js'
 
-/** Upper bound for holding back an ordered broadcast while an earlier one is missing. */
+/** How long an ordered broadcast is held back while an earlier one is missing. */
 const HELD_MS = 10_000
-/** The most bytes of one sender's broadcasts that are held back. */
+/** Maximum number of bytes that are held back for one sender. */
 const WAITING_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** How far a member is with its ordered broadcasts: the last one it has sent; 0: none in this run. */
+/**
+ * A position in a member's sequence of ordered broadcasts. `sequence` is 0 if the process instance
+ * has sent none.
+ */
 export type SequencePoint = Pick<Broadcast, 'origin' | 'run' | 'sequence'>
 
-/** The ordered broadcasts of one run of one member. */
+/** The delivery state for the ordered broadcasts of one process instance. */
 interface OrderedSender {
   readonly origin: string
   readonly run: number
-  /** The highest sequence number that was handled, or sent before our time. */
+  /** The highest sequence number that has been delivered or skipped. */
   last: number
-  /** Sequence number at which we joined: broadcasts up to it are skipped. */
+  /**
+   * The sender's sequence number when this member joined. Broadcasts up to this number are skipped.
+   */
   before: number
-  /** True until the first delivery after its sender joined: earlier numbers may never come. */
+  /**
+   * True from the time the sender joins until the next delivery. During that time, missing
+   * broadcasts may never arrive.
+   */
   hasMet: boolean
-  /** Broadcasts that wait, each by the number of the one before it. */
+  /** The broadcasts that are held back, keyed by the sequence number of their predecessor. */
   readonly waiting: Map<number, Broadcast>
   bytes: number
-  /** Ends the wait for the broadcasts that are missing. */
+  /** Cancels the timeout for the missing broadcasts. */
   stopTimer: () => void
 }
 
 interface DeliveryParts {
   readonly runtime: Pick<Runtime, 'after'>
   readonly handOn: (broadcast: Broadcast) => void
-  /** Asks a member for its place when it met us; `enter` may follow. */
+  /** Requests the position that a sender had reached when it discovered this member. */
   readonly ask: (origin: string) => void
   /** Reports that delivery continues without some of a member's ordered broadcasts. */
   readonly skipped: (origin: string) => void
 }
 
-/** Hands on broadcasts: the ordered ones of each member in the order in which it sent them. */
+/**
+ * Delivers each member's ordered broadcasts in the order in which they were sent. Unordered
+ * broadcasts are delivered immediately.
+ */
 export class OrderedDelivery {
   private readonly parts: DeliveryParts
   private readonly lines = new Map<string, OrderedSender>()
@@ -46,7 +57,7 @@ export class OrderedDelivery {
     this.parts = parts
   }
 
-  /** Hands on a broadcast now, or once those before it have come. */
+  /** Delivers a broadcast, or holds it back until its predecessors have arrived. */
   take(broadcast: Broadcast): void {
     const { after = 0, sequence } = broadcast
     if (after === 0) return this.parts.handOn(broadcast)
@@ -56,14 +67,14 @@ export class OrderedDelivery {
     else this.wait(line, after, broadcast)
   }
 
-  /** A member has joined, or is back. */
+  /** Records that a member has joined or rejoined. */
   meet(origin: string): void {
     this.hasReturned.set(origin, this.hasReturned.has(origin))
     const line = this.lines.get(origin)
     if (line !== undefined) line.hasMet = true
   }
 
-  /** Whether something is held back. */
+  /** Returns whether any broadcasts from the sender are being held back. */
   waits(origin: string): boolean {
     return (this.lines.get(origin)?.waiting.size ?? 0) > 0
   }
@@ -91,7 +102,7 @@ export class OrderedDelivery {
     }
   }
 
-  /** A member has been forgotten. */
+  /** Delivers any held broadcasts of a forgotten member, and discards its state. */
   forget(origin: string): void {
     const line = this.lines.get(origin)
     if (line !== undefined) this.giveUp(line)
@@ -106,7 +117,7 @@ export class OrderedDelivery {
   private lineOf({ origin, run }: SequencePoint): OrderedSender {
     const known = this.lines.get(origin)
     if (known?.run === run) return known
-    // What an earlier run has sent comes first.
+    // Deliver the broadcasts of the sender's previous process instance first.
     if (known !== undefined) this.giveUp(known)
     const line: OrderedSender = {
       origin,
@@ -131,7 +142,7 @@ export class OrderedDelivery {
     if (line.bytes > WAITING_BYTES_MAX) this.giveUp(line)
   }
 
-  /** Hands on this one, and those that have waited for it. */
+  /** Delivers a broadcast, followed by any held broadcasts that were waiting for it. */
   private advance(line: OrderedSender, broadcast: Broadcast): void {
     line.hasMet = false
     let next: Broadcast | undefined = broadcast
@@ -143,7 +154,7 @@ export class OrderedDelivery {
       line.waiting.delete(sequence)
       line.bytes -= next?.body.length ?? 0
     }
-    // What is missing now has its own time.
+    // Restart the timeout for the next gap.
     line.stopTimer()
     if (line.waiting.size > 0) this.hold(line)
   }
@@ -158,7 +169,7 @@ export class OrderedDelivery {
     for (const broadcast of this.takeOut(line)) this.advance(line, broadcast)
   }
 
-  /** Takes out all that wait, the earliest first. */
+  /** Removes all held broadcasts and returns them in sequence order. */
   private takeOut(line: OrderedSender): Broadcast[] {
     line.stopTimer()
     const waiting = [...line.waiting.values()].toSorted((one, next) => one.sequence - next.sequence)

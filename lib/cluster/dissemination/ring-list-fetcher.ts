@@ -4,9 +4,9 @@ import type { RingLists } from '../members/traits.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
-/** The topic of the calls. */
+/** The internal topic on which a member requests a peer's ring list. */
 const RINGS = 'rings'
-/** Pause between two calls to one member: at first, and at most. */
+/** The initial and maximum delay between requests to one member. */
 const AGAIN_MS = 100
 const AGAIN_MS_MAX = 5_000
 const NO_BYTES = new Uint8Array(0)
@@ -21,10 +21,13 @@ interface RingInquiryParts {
   readonly notifier: EventNotifier
 }
 
-/** Asks members for the lists of their rings, where these do not fit into their traits. */
+/**
+ * Fetches the list of rings that a member has joined when that list is too long to be gossiped in
+ * the member's metadata.
+ */
 export class RingInquiry {
   private readonly parts: RingInquiryParts
-  /** Members that are being asked. */
+  /** The fetches in progress, by member id. */
   private readonly asking = new Map<string, Promise<void>>()
   private stopped = false
 
@@ -34,14 +37,14 @@ export class RingInquiry {
     messenger.handlers.addInternal(RINGS, () => lists.bytesOf(id))
   }
 
-  /** Asks a member for its list, if that is not here. */
+  /** Starts fetching a member's ring list if the local copy is missing or outdated. */
   follow(id: string): void {
     if (this.asking.has(id) || !this.lacks(id)) return
     const asked = this.ask(id).finally(() => this.asking.delete(id))
     this.asking.set(id, asked)
   }
 
-  /** Resolves once no list is missing, or after `atMostMs`. */
+  /** Resolves when the fetches in progress have finished or the timeout has elapsed. */
   async whole(atMostMs: number): Promise<void> {
     if (this.asking.size === 0) return
     await waitAtMost(this.parts.runtime, atMostMs, Promise.all(this.asking.values()))
@@ -60,14 +63,17 @@ export class RingInquiry {
     const { messenger, lists, runtime } = this.parts
     for (let pauseMs = AGAIN_MS; this.lacks(id); pauseMs = Math.min(2 * pauseMs, AGAIN_MS_MAX)) {
       const bytes = await messenger.callInternal(id, RINGS, NO_BYTES).catch(() => undefined)
-      // It may have gone meanwhile.
+      // The member may have left while the request was in flight.
       if (bytes !== undefined && this.lacks(id) && lists.take(id, bytes)) this.came(id)
-      // The hash and the list may come in any order.
+      // The fetched list may be newer or older than the gossiped hash, so retry until they match.
       if (this.lacks(id)) await sleep(runtime, pauseMs)
     }
   }
 
-  /** Users and rings are told as of any change of a member. */
+  /**
+   * Notifies listeners and rings of a new ring list in the same way as for any other change to a
+   * member.
+   */
   private came(id: string): void {
     const { roster, notifier, driver } = this.parts
     const member = roster.updateRings(id)

@@ -4,14 +4,19 @@ import type { Facts, SharedStateStore } from '../../state/index.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
-/** Mean interval of comparing our hash over all states with a random member's. */
+/**
+ * The mean interval at which the hash of all shared state is compared with a random peer's hash.
+ */
 const STATE_HASH_MS = 10_000
-/** Mean interval of that while states change: gossip may just have missed one. */
+/**
+ * The mean interval between comparisons while state is changing, when gossip is more likely to have
+ * missed an update.
+ */
 const BUSY_HASH_MS = 2_000
-/** Pause between two pages of state. */
+/** The delay between fetching two pages of shared state. */
 const PAGE_MS = 100
 const PAGE_BYTES = 65_536
-/** The topic of the calls. */
+/** The internal topic on which pages of shared state are requested. */
 const STATE = 'state'
 const NO_BYTES = new Uint8Array(0)
 
@@ -20,26 +25,26 @@ interface CatchUpParts {
   readonly roster: Roster
   readonly messenger: Messenger
   readonly states: SharedStateStore
-  /** Takes in facts. Returns whether they were new. */
+  /** Merges state updates from a peer, and returns whether they contained anything new. */
   readonly learn: (facts: Facts, from: string, passOn: boolean) => boolean
 }
 
 /**
- * Finds out which states of others gossip has missed, by comparing hashes with random members, and fetches
- * them page by page.
+ * Performs anti-entropy for shared state. It compares hashes with random peers to find updates that
+ * gossip has missed, and fetches them page by page.
  */
 export class StateSync {
   private readonly parts: CatchUpParts
-  /** Members whose state we do not have in full, each with the member that told us so. */
+  /** The members whose state is incomplete here, each mapped to the peer that revealed the gap. */
   private readonly gaps = new Map<string, string>()
-  /** When another member's state has changed here for the last time. */
+  /** The time at which another member's state last changed locally. */
   private changedAt = -Infinity
-  /** Whether our hash over all states differed at the last comparison. */
+  /** Whether the hashes differed in the last comparison. */
   private different = false
   private readonly jobs: Readonly<Record<'page' | 'hash' | 'fetch', CoalescingTimer>>
-  /** The member from which the next page is to be fetched; undefined: none. */
+  /** The peer from which to fetch the next page, if any. */
   private fetchFrom: string | undefined
-  /** Whether a page is on its way. */
+  /** Whether a request to fill a gap is in flight. */
   private filling = false
 
   constructor(parts: CatchUpParts) {
@@ -55,8 +60,8 @@ export class StateSync {
 
   start(): void {
     this.jobs.hash.schedule(BUSY_HASH_MS)
-    // The comparison of hashes would bring the states of others too, but a joiner should not have to
-    // wait for it.
+    // Hash comparisons would eventually fetch the state as well, but a new member should not have
+    // to wait for them.
     for (const to of this.parts.roster.sample(1)) this.fetchFirst(to)
   }
 
@@ -64,18 +69,23 @@ export class StateSync {
     for (const job of Object.values(this.jobs)) job.stop()
   }
 
-  /** Another member's state has changed here. */
+  /**
+   * Records that another member's state has changed, which makes comparisons more frequent for a
+   * while.
+   */
   changed(): void {
     this.changedAt = this.parts.runtime.now()
   }
 
-  /** A member has told us of a state that we do not have in full. */
+  /**
+   * Schedules a fetch because the peer `from` has updates to `owner`'s state that are missing here.
+   */
   lacks(owner: string, from: string): void {
     this.gaps.set(owner, from)
     this.wake()
   }
 
-  /** A member has been forgotten. */
+  /** Stops fetching the state of a member that has been forgotten. */
   forget(id: string): void {
     this.gaps.delete(id)
   }
@@ -86,16 +96,16 @@ export class StateSync {
 
   private answerState(page: Uint8Array): Uint8Array {
     const { facts: digest, all } = codec.decodeFactsPage(page)
-    // Not the states of dead members: a joiner does not know these members, would drop the states,
-    // and ask again and again.
+    // Omit the state of departed members. A new member does not know them, so it would discard
+    // their state and request it again forever.
     const others = (owner: string): boolean => all && this.parts.roster.isLive(owner)
     const facts = this.parts.states.missing(digest, others, PAGE_BYTES)
     return codec.encodeFactsPage({ facts, all })
   }
 
-  /** Fetches a page of state that we lack, from the member that told us of it. */
+  /** Fetches one page of missing state from the peer that revealed the gap. */
   private async fillGap(): Promise<void> {
-    // There may be no gap any more: its member may have been forgotten meanwhile.
+    // The map may be empty if the member was forgotten after this job was scheduled.
     const [[, to] = ['', '']] = this.gaps
     this.filling = true
     const asked = [...this.gaps].filter(([, from]) => from === to).map(([of]) => of)
@@ -105,19 +115,20 @@ export class StateSync {
       const { run, upto } = this.parts.states.known(before.owner)
       return run !== before.run || upto !== before.upto
     })
-    // Without anything new, that member has no more or is gone; gossip or a hash will name another.
+    // If nothing new arrived, the peer has no more updates or is gone. Gossip or a hash comparison
+    // will reveal another source.
     for (const { owner } of filled.length > 0 ? filled : digest) this.gaps.delete(owner)
     this.filling = false
     this.wake()
   }
 
-  /** Fetches one page. Returns whether it held anything new. */
+  /** Fetches one page of state, and returns whether it contained anything new. */
   private async page(to: string, facts: readonly Facts[], all: boolean): Promise<boolean> {
     const { messenger } = this.parts
     const asked = messenger.callInternal(to, STATE, codec.encodeFactsPage({ facts, all }))
     const page = codec.decodeFactsPage(await asked.catch(() => NO_BYTES))
     if (page.facts.length > 0) messenger.counters.statePages++
-    // With `all` we fetch what most other members have already: that is not passed on.
+    // A full fetch returns state that most members already have, so it is not gossiped further.
     return page.facts.filter((one) => this.parts.learn(one, to, !all)).length > 0
   }
 
@@ -140,8 +151,8 @@ export class StateSync {
   }
 
   /**
-   * Compares another member's hash over all states with ours. One difference may be a change that is
-   * still spreading; after two in a row we fetch the member's states.
+   * Compares a peer's hash of all shared state with the local hash. A single mismatch may be an
+   * update that is still spreading, so the state is fetched only after two mismatches in a row.
    */
   compare(from: string, low: number, high: number): void {
     const [ownLow, ownHigh] = this.hash()
@@ -161,7 +172,10 @@ export class StateSync {
     await this.fetch(from)
   }
 
-  /** Fetches everything that a member has and we lack, page by page. */
+  /**
+   * Fetches the next page of any state that the peer has and this member lacks, and schedules
+   * another fetch if the page was useful.
+   */
   private async fetch(from: string): Promise<void> {
     if (await this.page(from, this.parts.states.digest(), true)) {
       this.fetchFrom ??= from
@@ -171,21 +185,22 @@ export class StateSync {
   }
 }
 
-/** The most bytes that encoding adds to a member's changes, and to each of them. */
+/** The maximum encoding overhead for one member's updates and for each entry, in bytes. */
 const FACTS_BYTES = 30
 const FACT_BYTES = 24
-/** How many members are passed over whose changes do not fit into a packet, not even announced. */
+/** The number of members whose updates may fail to fit before a packet is considered full. */
 const MISFITS_MAX = 4
 
 interface StateRumour {
-  /** Changes after this version are sent. */
+  /** Updates after this version are sent. */
   since: number
   sends: number
 }
 
 /**
- * Members whose changes of state are still to be sent, and how often they have been. A packet takes a
- * few of them, however many wait: after a start there can be a thousand, with 64 KiB each.
+ * Queues the shared state updates that still have to be gossiped, by owner. Filling a packet
+ * examines only a few of them, because after startup there can be a thousand owners with 64 KiB
+ * each.
  */
 export class StateRumours {
   private readonly states: SharedStateStore
@@ -201,7 +216,7 @@ export class StateRumours {
     return this.rumours.size > 0
   }
 
-  /** Queues the changes of a member's state after version `since`. */
+  /** Queues the updates to a member's state after version `since`. */
   queue(owner: string, since: number): void {
     const known = this.rumours.get(owner)
     this.drop(owner)
@@ -216,8 +231,8 @@ export class StateRumours {
   }
 
   /**
-   * Picks changes for one packet, the least sent first, and counts them as sent. Changes too long for
-   * the packet are only announced: members that lack them ask for them.
+   * Selects updates for one packet, least sent first, and counts them as sent. Updates that are too
+   * large for the packet are only announced, and members that lack them fetch them.
    */
   pick(roomBytes: number, budget: number): Facts[] {
     const picked: Facts[] = []
@@ -241,7 +256,10 @@ export class StateRumours {
     for (const owners of this.told) yield* owners
   }
 
-  /** A member's changes, or only their announcement if they are too long; undefined: neither fits. */
+  /**
+   * Returns a member's updates if they fit, or otherwise an announcement of them. Returns undefined
+   * if neither fits.
+   */
   private fitting(owner: string, room: number): Facts | undefined {
     const { since } = this.rumours.get(owner) as StateRumour
     const facts = this.states.of(owner)?.after(since)

@@ -24,24 +24,33 @@ import type { Stream, Transport } from '../../transport/index.js'
 import { EngineLoop } from './engine-loop.js'
 import { Lines, Reception, type StreamServices } from './stream-driver.js'
 
-/** Notes that the journal keeps, of all members together: 20 bytes each. */
+/** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */
 const JOURNAL_NOTES = 16_384
 
-/** Reports of the driver to the cluster, always after the engine has returned. */
+/** The callbacks through which the network driver reports events to the cluster. */
 export interface DriverListener extends StreamServices {
   changed(member: MemberIndex, from: Standing, to: Standing): void
   superseded(by: Endpoint): void
-  /** See `Paths.fromStandby`. */
+  /**
+   * Requests a connection over a member's standby connection. Returns undefined if the member has
+   * none.
+   */
   fromStandby(member: string): Promise<Stream> | undefined
-  /** All changes that one input has caused have been reported. */
+  /** Called after all changes caused by one engine input have been reported. */
   settled(): void
-  /** The engine has failed, and does nothing any more. */
+  /** Called when the engine has failed and stopped. */
   failed(error: unknown): void
-  /** A users' message from a live member. The bytes are valid only during the call. */
+  /**
+   * Called with an application message from a live member. The bytes are valid only during the
+   * call.
+   */
   message(from: string, bytes: Uint8Array): void
 }
 
-/** Creates the protocol engine: `new SwimNode(options)`, or one that the simulator can observe. */
+/**
+ * A factory for the protocol engine. The simulator supplies its own so that it can observe the
+ * engine.
+ */
 export type EngineOf = (options: SwimNodeOptions) => SwimNode
 
 const newEngine: EngineOf = (options) => new SwimNode(options)
@@ -59,19 +68,25 @@ interface DriverOptions {
   readonly endpoint: Endpoint
   readonly meta: Uint8Array
   readonly identity: Identity | undefined
-  /** From the snapshot: our last incarnation, and the genesis; 0 if unknown. */
+  /** The last incarnation and the cluster id from the snapshot. Each is 0 if unknown. */
   readonly past: { readonly incarnation: number; readonly genesis: number }
   readonly versions?: WireVersions
 }
 
-/** Connects the pure engine to the network: sends what is in its outbox, and gives it what arrives. */
+/**
+ * Connects the protocol engine to the network by sending the engine's output and passing it the
+ * traffic that arrives.
+ */
 export class Driver implements Outbox {
   readonly node: SwimNode
   readonly loop: EngineLoop
   readonly journal: Journal = new Journal(JOURNAL_NOTES)
   readonly transport: Transport
   readonly conversations: ConversationManager
-  /** Set by the merge detector. See `ConversationParts.metOtherCluster`. */
+  /**
+   * Called when a sync reveals a different cluster with the same name. The merge detector sets this
+   * callback.
+   */
   onOtherCluster!: (at: Endpoint, oldest: string) => void
   private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
     this.onOtherCluster(at, oldest)
@@ -80,7 +95,7 @@ export class Driver implements Outbox {
   private readonly runtime: Runtime
   private readonly protocol: ProtocolOptions
   private listener!: DriverListener
-  /** Sees each datagram, in clear; the bytes are valid only during the call. */
+  /** Observes every datagram in plaintext. The bytes are valid only during the call. */
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined
 
   constructor({ transport, runtime, engineOf = newEngine }: DriverParts, options: DriverOptions) {
@@ -90,9 +105,10 @@ export class Driver implements Outbox {
     this.protocol = protocol
     const epochSeconds = runtime.epochSeconds()
     const seed = [runtime.random(), runtime.random()] as const
-    // Above our last incarnation, even if the clock was set back: with a lower one, others would
-    // ignore us as an outdated record of ourselves. But one far ahead was written when the clock was wrong:
-    // with it they would refuse us. If one of them has heard of it after all, it will tell us.
+    // Start above the last incarnation even if the clock was set back, or peers would ignore our
+    // record as outdated. An incarnation far in the future was saved while the clock was wrong, and
+    // peers would reject it, so it is discarded. If a peer did accept it, we learn it from that
+    // peer.
     const isAhead = past.incarnation > epochSeconds + SKEW_SECONDS_MAX / 2
     const incarnation = isAhead ? epochSeconds : Math.max(epochSeconds, past.incarnation + 1)
     const record = { ...own, incarnation, epochSeconds, seed }
@@ -111,7 +127,9 @@ export class Driver implements Outbox {
     )
   }
 
-  /** Starts receiving datagrams and streams, and reports to the listener what they cause. */
+  /**
+   * Starts receiving datagrams and connections, and reports the resulting events to the listener.
+   */
   listen(listener: DriverListener): void {
     const { loop, node, transport, lines, conversations } = this
     this.listener = listener
@@ -125,12 +143,18 @@ export class Driver implements Outbox {
     })
   }
 
-  /** Serves a stream on which another member speaks first, whichever of the two has opened it. */
+  /**
+   * Serves a connection on which the peer sends the first message, regardless of which side opened
+   * it.
+   */
   serve(stream: Stream): Promise<void> {
     return this.reception.serve(stream)
   }
 
-  /** Starts the engine though no member has let us in: as a cluster's founder, or to wait for one. */
+  /**
+   * Starts the engine without having joined, either to found a new cluster or to wait for an
+   * existing one.
+   */
   start(founds: boolean): void {
     if (founds) this.node.adoptGenesis(this.runtime.random() | 1)
     this.loop.input((now) => this.node.start(now))
@@ -141,24 +165,27 @@ export class Driver implements Outbox {
     this.loop.stop()
   }
 
-  /** Has another member change its keys. Resolves with the reason why not, or ''. */
+  /**
+   * Asks another member to change its keys. Resolves with the reason for a failure, or '' on
+   * success.
+   */
   async askKeyChange(endpoint: Endpoint, change: KeyChange, timeoutMs: number): Promise<string> {
     let why = ''
     for (const keyId of this.transport.keyIds as readonly string[]) {
       const opener = new KeyChangeInitiator(change, timeoutMs)
       const refused = await this.lines.hold(endpoint, opener, keyId)
       why = refused?.message ?? opener.refusal
-      // A joiner may know only a key that we no longer use.
+      // A member that has just joined may know only an older key, so try each key in turn.
       if (refused?.reason !== 'UNKNOWN_KEY') break
     }
     return why
   }
 
   /**
-   * Syncs with the member at an endpoint, as a joiner or as a member. `keyId`: the key that
-   * encrypts the stream; by default the one in use. `expectedIds` is set if the address comes from
-   * the snapshot, so that the sync continues only with a member of this cluster.
-   * @returns false if it could not be reached.
+   * Exchanges the member list with the member at an endpoint. `keyId` selects the encryption key
+   * and defaults to the active key. `expectedIds` is set if the address comes from the snapshot, so
+   * that the sync continues only with a member of this cluster.
+   * @returns false if the endpoint could not be reached
    * @throws GyreError `JOIN_REFUSED` or `CLOCK_SKEW`
    */
   async syncWith(
@@ -187,13 +214,15 @@ export class Driver implements Outbox {
     return opener.hasSucceeded
   }
 
-  /** Sends a users' message to a member in a datagram; does nothing where no member has the id. */
+  /**
+   * Sends an application message to a member in a datagram. Does nothing if the member is unknown.
+   */
   post(to: string, bytes: Uint8Array): void {
     const member = this.node.table.findId(to)
     if (member !== NO_MEMBER) this.loop.input((now) => this.node.message(now, member, bytes))
   }
 
-  // The engine's outbox.
+  // The following methods implement the engine's `Outbox` interface.
 
   send(to: Endpoint, bytes: Uint8Array, length: number): void {
     this.tap?.(true, to, bytes.subarray(0, length))

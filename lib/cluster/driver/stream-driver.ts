@@ -29,19 +29,25 @@ import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { EngineLoop } from './engine-loop.js'
 
 /**
- * Runs an input with the current time, and has the engine plan its next tick. Without an engine the
- * time is 0.
+ * Runs a callback with the engine's current time, and then reschedules the engine's next tick.
+ * Clients without an engine pass a time of 0.
  */
 type Input = (run: (now: number) => void) => void
 
 interface LinesParts {
   readonly loop: EngineLoop
   readonly transport: Pick<Transport, 'connect'>
-  /** See `Paths.fromStandby`. */
+  /**
+   * Requests a connection over a member's standby connection. Returns undefined if the member has
+   * none.
+   */
   readonly fromStandby: (member: string) => Promise<Stream> | undefined
 }
 
-/** Drives conversations over the streams of a transport. */
+/**
+ * Runs the protocol's request/response exchanges, such as syncs and TCP pings, over the connections
+ * of a transport.
+ */
 export class Lines implements Dialer {
   private readonly parts: LinesParts
 
@@ -53,7 +59,10 @@ export class Lines implements Dialer {
     void this.hold(to, opener, undefined, member)
   }
 
-  /** As `dial`, but resolves once it is over: with the reason if the two sides have no key in common. */
+  /**
+   * Opens a connection and runs an exchange to completion. Resolves with the peer's refusal if the
+   * two sides have no encryption key in common.
+   */
   async hold(
     to: Endpoint,
     opener: Initiator,
@@ -70,9 +79,7 @@ export class Lines implements Dialer {
     return undefined
   }
 
-  /**
-   * Holds the answering side of a conversation, on a stream that another process opened with `first`.
-   */
+  /** Runs the responding side of an exchange that a peer has started with the message `first`. */
   async answer(stream: Stream, answerer: Conversation, first: StreamMessage): Promise<void> {
     const line = new StreamLine({ stream })
     this.input((now) => answerer.receive(now, first, line))
@@ -88,7 +95,10 @@ export class Lines implements Dialer {
   }
 }
 
-/** Holds a conversation over a stream that we have opened. Resolves once it is over, as `Lines.hold`. */
+/**
+ * Runs the initiating side of an exchange on an open connection. Resolves with the peer's refusal
+ * if the two sides have no encryption key in common.
+ */
 export function open(
   stream: Stream,
   opener: Initiator,
@@ -138,26 +148,32 @@ class StreamLine implements Connection {
   }
 }
 
-/** Evidence in a failed connect: the host refuses the stream, or does not answer at all. */
+/**
+ * Converts a connection error to evidence for the failure detector, which distinguishes a refused
+ * connection from a silent host.
+ */
 function evidenceOf(failure: unknown): Evidence | undefined {
   if (failure instanceof StreamRefused) return EVIDENCE.refused
   return failure instanceof StreamUnanswered ? EVIDENCE.unheard : undefined
 }
 
-/** Services for other processes over a stream, besides the protocol itself. */
+/** The services that a member offers over TCP in addition to the membership protocol. */
 export interface StreamServices {
-  /** Serves the stream as a channel, which carries calls, until it ends. */
+  /** Serves RPC calls on the connection until it closes. */
   channel(stream: Stream, open: ChannelOpen): Promise<void>
   /**
-   * Serves a stream that leads around a broken link. Resolves with true if it goes on in other hands, so that
-   * it must not be closed.
+   * Serves a connection that belongs to a fallback path. Resolves with true if the connection has
+   * been handed over and must stay open.
    */
   path(stream: Stream, first: PathMessage): Promise<boolean>
-  /** An operator asks about a member, by id; empty: about ourselves. */
+  /** Explains a member's state to an operator. An empty id refers to this member. */
   explain(about: string): Told
-  /** An operator asks for all that a member knows, by id; empty: for what we know. */
+  /** Returns a member's status for an operator. An empty id refers to this member. */
   statusAsJson(of: string): Promise<Uint8Array>
-  /** A holder of one of our keys wants us to change keys. Resolves with the reason why not, or ''. */
+  /**
+   * Applies a key change from an authenticated peer. Resolves with the reason for a failure, or ''
+   * on success.
+   */
   keyChange(change: KeyChange): Promise<string>
 }
 
@@ -168,13 +184,16 @@ interface ReceptionParts {
   readonly services: StreamServices
 }
 
-/** Serves the streams that others open to us, each by what its first message asks for. */
+/** Accepts inbound connections and dispatches each one according to its first message. */
 export class Reception {
   constructor(parts: ReceptionParts) {
     this.parts = parts
   }
 
-  /** Serves one stream, and closes it, unless we have asked for it ourselves. */
+  /**
+   * Serves one connection and then closes it, unless it has been handed to a local caller that
+   * requested it.
+   */
   async serve(stream: Stream): Promise<void> {
     const first = await stream.receive(MESSAGE_TIMEOUT_MS)
     if (first && isEncryptedFrame(first)) stream.send(NO_KEYS_REFUSAL)
@@ -196,7 +215,8 @@ export class Reception {
       if (!message.ask.status) return stream.send(encodeStream({ told: services.explain(about) }))
       return stream.send(encodeStream({ status: { json: await services.statusAsJson(about) } }))
     }
-    // Who has no key may talk with us while the cluster is given its first ones, but may not give us another.
+    // Plaintext peers are accepted while encryption is being rolled out, but they must not be able
+    // to change our keys.
     const changeKeys: ChangeKeys = async (change, done) => {
       done(stream.isClear ? 'this stream is not encrypted' : await services.keyChange(change))
     }

@@ -6,16 +6,22 @@ import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
 
-/** Seeds that are tried together; and the longest wait for them before the next ones are tried, too. */
+/**
+ * The number of seeds that are contacted concurrently, and how long to wait for them before also
+ * contacting the next batch.
+ */
 const SEEDS_AT_ONCE = 10
 const NEXT_SEEDS_MS = 500
-/** The wait before the first retry; doubled each time, up to the maximum. */
+/** The initial and maximum delay of the exponential backoff between join attempts. */
 const RETRY_MS = 200
 const RETRY_MS_MAX = 5_000
 
 interface JoinerParts {
   readonly discovery: Discovery
-  /** The seeds of the options: `discovery` has those of the snapshot, too. */
+  /**
+   * The configured seeds only. In contrast, `discovery` also returns the addresses from the
+   * snapshot.
+   */
   readonly given: Discovery
   /** Whether the options name any seed or discovery source. */
   readonly hasSources: boolean
@@ -29,8 +35,8 @@ interface JoinerParts {
 }
 
 /**
- * Joins the cluster through its seeds, and again whenever we are alone. Each attempt asks the
- * discovery for seeds anew; attempts go on for ever, with growing pauses.
+ * Joins the cluster through its seeds, and rejoins whenever this member is left without peers. Each
+ * attempt resolves the seeds again, and attempts continue indefinitely with exponential backoff.
  */
 export class Joiner {
   /** Whether other members may exist. An empty answer from discovery means that they are not known yet. */
@@ -69,8 +75,8 @@ export class Joiner {
   }
 
   /**
-   * Tries all seeds, until one lets us in. Returns whether one has.
-   * @throws GyreError the first refusal, if seeds answered and none let us in.
+   * Tries every seed until one accepts this member, and returns whether one did.
+   * @throws GyreError the first rejection, if seeds responded but none accepted this member
    */
   async attempt(): Promise<boolean> {
     const { table, self } = this.parts.driver.node
@@ -80,7 +86,8 @@ export class Joiner {
     const seeds = endpoints.filter((endpoint) => !this.isSelf(endpoint))
     const isUnknown = this.parts.hasSources && endpoints.length === 0
     this.expectsOthers = isUnknown || seeds.length + failures.length > 0
-    // The others may have changed the key since our list of keys was written: then theirs comes later in it.
+    // The cluster may have rotated its key since this member was configured, so try each configured
+    // key in turn.
     const { transport } = this.parts.driver
     const refusals = new Map<Endpoint, Error>()
     const [, ...otherKeys] = transport.keyIds ?? []
@@ -90,7 +97,8 @@ export class Joiner {
       if (result === true || result.size === 0) return result === true
       for (const [seed, refusal] of result) if (!refusals.has(seed)) refusals.set(seed, refusal)
     }
-    // An address that only the snapshot knows may belong to another cluster by now.
+    // Ignore rejections from addresses that only the snapshot lists, because they may belong to
+    // another cluster by now.
     const { endpoints: given } = await this.parts.given.find()
     const counting = given.find((seed) => refusals.has(seed))
     if (counting !== undefined) throw refusals.get(counting) as Error
@@ -98,8 +106,9 @@ export class Joiner {
   }
 
   /**
-   * Tries all seeds with one of our keys. Resolves with true as soon as one has let us in, whatever the
-   * others do: one that hangs may take seconds. If none does, resolves with the refusals.
+   * Tries every seed with one encryption key. Resolves with true as soon as a seed accepts this
+   * member, without waiting for seeds that hang. If no seed accepts it, resolves with the
+   * rejections.
    */
   private async tryAll(
     seeds: readonly Endpoint[],
@@ -130,7 +139,10 @@ export class Joiner {
     return refusals
   }
 
-  /** Joins over this seed, besides those of the options. @throws GyreError as `Cluster.join` */
+  /**
+   * Joins through an additional seed.
+   * @throws GyreError the same errors as `Cluster.join`
+   */
   async joinOver(seed: Seed): Promise<void> {
     const { endpoints, failures } = await seedsOf([seed]).find()
     const others = endpoints.filter((endpoint) => !this.isSelf(endpoint))
@@ -143,7 +155,10 @@ export class Joiner {
     throw new GyreError('SEED_UNREACHED', `${String(seed)} ${why}`, { cause })
   }
 
-  /** Repeats `attempt` in the background for as long as we are alone. May be called at any time. */
+  /**
+   * Retries the join in the background for as long as this member has no peers. It is safe to call
+   * this method repeatedly.
+   */
   keepTrying(): void {
     if (this.trying || this.stopped) return
     this.trying = true
@@ -152,9 +167,8 @@ export class Joiner {
   }
 
   /**
-   * From now on syncs with one seed each interval, picked at random among those that are no live
-   * member's address. So clusters that grew apart, or never knew each other, merge through their
-   * seeds.
+   * Starts syncing periodically with a random seed that is not the address of a live member. This
+   * merges clusters that were partitioned or that started separately.
    */
   watch(intervalMs: number): void {
     if (this.stopped) return
@@ -168,7 +182,7 @@ export class Joiner {
     this.cancelWatch = this.parts.runtime.after(intervalMs, () => this.heal(intervalMs))
   }
 
-  /** Tries other seeds: the discovery says that there may be some. */
+  /** Contacts the seeds again after the discovery source has reported a change. */
   private async look(): Promise<void> {
     if (this.isAlone)
       await this.attempt().catch((error: GyreError) => this.parts.notifier.fault(error))
@@ -184,7 +198,10 @@ export class Joiner {
     this.stopDiscovery = this.withdraw = () => {}
   }
 
-  /** Ends a user's discovery: an error of it must not keep us from ending. */
+  /**
+   * Calls a cleanup function of a discovery source. The function may be user code, and an error in
+   * it must not prevent the shutdown.
+   */
   private end(call: (() => void) | undefined): void {
     try {
       call?.()
@@ -194,7 +211,7 @@ export class Joiner {
   }
 
   private async heal(intervalMs: number): Promise<void> {
-    // When alone, `retry` tries all seeds anyway.
+    // A member without peers is already retrying all its seeds.
     if (!this.isAlone) await this.tryMissing()
     this.healLater(intervalMs)
   }
@@ -204,11 +221,14 @@ export class Joiner {
     const live = new Set(this.parts.roster.live().map(({ endpoint }) => endpoint))
     const missing = endpoints.filter((seed) => !live.has(seed) && !this.isSelf(seed))
     const seed = missing[(this.parts.runtime.random() >>> 0) % missing.length]
-    // A refusal was reported when we joined, and is nothing new.
+    // Ignore a rejection, because it was already reported during the initial join.
     if (seed !== undefined && !this.stopped) await this.sync(seed).catch(() => false)
   }
 
-  /** Syncs with a seed; false if it cannot be reached. @throws GyreError if it refuses */
+  /**
+   * Syncs with a seed, and returns false if the seed cannot be reached.
+   * @throws GyreError if the seed rejects this member
+   */
   private sync(seed: Endpoint, keyId?: string, isExplicit = false): Promise<boolean> {
     const { driver, remembered } = this.parts
     const expectedIds = isExplicit ? undefined : remembered.expectedAt(seed)
@@ -225,7 +245,7 @@ export class Joiner {
   }
 
   private later(): void {
-    // Random, or the members of a starting cluster would all try at the same moments.
+    // Add jitter so that the members of a starting cluster do not all retry at the same time.
     const spread = 0.5 + (this.parts.runtime.random() >>> 0) / 2 ** 32
     this.cancelRetry = this.parts.runtime.after(this.retryMs * spread, () => this.retry())
     this.retryMs = Math.min(RETRY_MS_MAX, this.retryMs * 2)

@@ -10,7 +10,7 @@ export class RememberedPeers {
   /** Finds the configured seeds and the remembered addresses. */
   readonly discovery: Discovery
   private readonly past: Remembered
-  /** The latest answer of the configured discovery. */
+  /** The latest result of the configured discovery source. */
   private seeds: readonly Endpoint[] = []
 
   constructor({ given }: { readonly given: Discovery }, past: Remembered) {
@@ -28,7 +28,7 @@ export class RememberedPeers {
   expectedAt(endpoint: Endpoint): readonly string[] | undefined {
     const { endpoints, ids, genesis } = this.past
     if (!endpoints.includes(endpoint) || this.seeds.includes(endpoint)) return undefined
-    // A snapshot with neither ids nor a genesis offers nothing to compare.
+    // A snapshot with neither member ids nor a cluster id provides nothing to verify against.
     return ids ?? (genesis === 0 ? undefined : [])
   }
 }

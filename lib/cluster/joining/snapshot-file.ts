@@ -12,14 +12,14 @@ import type { VoterMemory } from '../../ownership/index.js'
 import type { SigningIdentity, TrustedKeys } from '../../encryption/index.js'
 import type { Roster, SnapshotContent } from '../members/member-roster.js'
 
-/** Least interval of two writes. */
+/** Minimum interval between routine writes of the snapshot. */
 const WRITE_MS = 5_000
 /**
- * Upper bound for one write. A disk that hangs must not keep the member from ending, nor have others wait for
- * the answer of a voter for longer than a lease lasts.
+ * The timeout for one write. A hanging disk must not block the shutdown, or delay a voter's
+ * response for longer than a lease lasts.
  */
 const WRITE_MS_MAX = 2_000
-/** The most endpoints that are kept. */
+/** Maximum number of peer addresses in a snapshot. */
 const ENDPOINTS_MAX = 100
 const VERSION = 1
 
@@ -33,8 +33,8 @@ export const NOTHING: SnapshotContent = {
 }
 
 /**
- * Reads what an earlier run of this member wrote. A missing file is no failure; one that cannot be read
- * or understood is reported as a `fault`, and ignored.
+ * Reads the snapshot that a previous process instance wrote. A missing file is not an error. An
+ * unreadable or invalid file is reported as a `fault` and ignored.
  */
 export function readSnapshot(
   path: string,
@@ -53,7 +53,7 @@ export function readSnapshot(
 }
 
 function contentOf(text: string, cluster: string): SnapshotContent {
-  // An empty file was made to be mounted.
+  // An empty file is valid, because it may have been created as a mount point.
   if (text === '') return NOTHING
   const found = JSON.parse(text) as Record<string, unknown>
   const { version, cluster: name, incarnation, genesis, termMs = 0, endpoints } = found
@@ -77,27 +77,36 @@ function contentOf(text: string, cluster: string): SnapshotContent {
   }
 }
 
-/** The part of our rings that is kept. */
+/** The ring state that is persisted in the snapshot. */
 interface RingsKept {
-  /** When the latest term was minted that they have seen. */
+  /** The creation time of the latest term that any ring has seen. */
   readonly latestTermMs: number
-  /** The memory of their voters, by the ring's name. */
+  /** This member's voter state, by ring name. */
   readonly voters: ReadonlyMap<string, VoterMemory>
 }
 
-/** Writes terms as digits: they have more bits than a number in JSON. */
+/**
+ * A JSON replacer that writes terms as decimal strings, because they are too large for a JSON
+ * number.
+ */
 function termsAsDigits(_name: string, value: unknown): unknown {
   return typeof value === 'bigint' ? value.toString() : value
 }
 
-/** Checks public keys. @throws Error for an invalid one */
+/**
+ * Validates the pinned public keys in a snapshot.
+ * @throws Error if a key is invalid
+ */
 function pinsIn(found: object): TrustedKeys {
   const keys = Object.entries(found)
   if (keys.every(([, key]) => /^[A-Za-z0-9+/]{43}=$/.test(String(key)))) return found as TrustedKeys
   throw new Error('pins: invalid public key')
 }
 
-/** Checks the memories of voters. @throws Error for an invalid one */
+/**
+ * Validates and decodes the voter state in a snapshot.
+ * @throws Error if the state is invalid
+ */
 function votersIn(found: object): Map<string, VoterMemory> {
   const isList = (list: unknown): boolean => {
     return Array.isArray(list) && list.every((id) => typeof id === 'string')
@@ -125,28 +134,34 @@ interface SnapshotParts {
 
 interface SnapshotOptions {
   readonly path: string
-  /** The cluster's name. */
+  /** The name of the cluster. */
   readonly cluster: string
-  /** The content of the file when we started. */
+  /** The content of the file at startup. */
   readonly past: SnapshotContent
   readonly writeMsMax?: number
 }
 
-/** Keeps our incarnation and the addresses of others in a file; writes changes at most once in 5 s. */
+/**
+ * Persists this member's incarnation, peer addresses and voter state in a file. Routine changes are
+ * written at most once every 5 seconds.
+ */
 export class Snapshot {
   private readonly parts: SnapshotParts
   private readonly options: SnapshotOptions
   private readonly saving: CoalescingTimer
-  /** The text that the file is to hold. */
+  /** The latest content, which may not have been written yet. */
   private text = ''
-  /** Whether a write waits for the one before it: it will write the latest text. */
+  /**
+   * Whether a write is already queued behind the current one. The queued write uses the latest
+   * content.
+   */
   private isQueued = false
   private endpoints: readonly Endpoint[]
   private ids: readonly string[] | undefined
   private lastText = ''
   private failing = false
   private stopped = false
-  /** Resolves when all writes that were begun so far have ended, with whether the last one has worked. */
+  /** Resolves when all writes started so far have finished, with true if the last one succeeded. */
   private writes: Promise<boolean> = Promise.resolve(true)
 
   constructor(parts: SnapshotParts, options: SnapshotOptions) {
@@ -157,14 +172,14 @@ export class Snapshot {
     this.saving = new CoalescingTimer(parts.runtime, () => this.write())
   }
 
-  /** To be called when what the file holds may have changed: has it written within 5 s. */
+  /** Schedules a write within 5 seconds. Call this whenever the content may have changed. */
   touch(): void {
     if (!this.stopped) this.saving.schedule(WRITE_MS)
   }
 
   /**
-   * Writes at once. Resolves with whether all of it outlasts a loss of power now: false after an error, and
-   * after 2 s without an answer of the disk.
+   * Writes the snapshot immediately. Resolves with true once it is durable, or with false if the
+   * write fails or takes longer than 2 seconds.
    */
   async keep(): Promise<boolean> {
     if (this.stopped) return false
@@ -172,7 +187,10 @@ export class Snapshot {
     return this.written()
   }
 
-  /** Writes for the last time. Resolves when that is done, or with a `fault` if the disk takes too long. */
+  /**
+   * Writes the snapshot one last time. If the disk is too slow, reports a `fault` and resolves
+   * anyway.
+   */
   async stop(): Promise<void> {
     this.saving.stop()
     this.write()
@@ -180,7 +198,7 @@ export class Snapshot {
     await this.written()
   }
 
-  /** Leaves the file to the process that has taken our id. */
+  /** Stops writing, because the file belongs to the process that has taken this member's id. */
   giveUp(): void {
     this.saving.stop()
     this.stopped = true
@@ -189,7 +207,8 @@ export class Snapshot {
   private write(): void {
     if (this.stopped) return
     const { incarnation, genesis, endpoints, ids } = this.parts.roster.remember()
-    // When alone, we keep the endpoints known before: the others may still be there.
+    // If there are no live peers, keep the previous addresses, because those peers may still be
+    // running.
     if (endpoints.length > 0) {
       this.endpoints = endpoints.slice(0, ENDPOINTS_MAX)
       this.ids = ids?.slice(0, ENDPOINTS_MAX)
@@ -206,7 +225,7 @@ export class Snapshot {
     this.writes = this.writes.then(() => this.replace())
   }
 
-  /** Resolves with whether the writes that were begun so far have worked, within the time that they have. */
+  /** Waits for the pending writes, and resolves with whether they succeeded before the timeout. */
   private async written(): Promise<boolean> {
     const { writeMsMax = WRITE_MS_MAX } = this.options
     return withWriteTimeout(writeMsMax, this.writes).catch(({ code }: NodeJS.ErrnoException) => {
@@ -219,10 +238,11 @@ export class Snapshot {
     const { text } = this
     this.isQueued = false
     if (text === this.lastText) return true
-    // After an error the file may have the old text or the new one.
+    // After a failed write, the file may contain either the old or the new content.
     this.lastText = ''
     try {
-      // On a full disk a whole block can still be overwritten.
+      // Pad the content to a whole block, so that the file can still be overwritten in place when
+      // the disk is full.
       const blanks = ' '.repeat(Math.max(0, BLOCK_BYTES - Buffer.byteLength(text)))
       await replaceFile(this.options.path, text + blanks)
       this.lastText = text
@@ -235,7 +255,7 @@ export class Snapshot {
     }
   }
 
-  /** Reports the first of several failures in a row. */
+  /** Reports a failed write, unless the previous write failed too. */
   private fail(why: string, cause?: unknown): void {
     const sentence = `cannot write ${this.options.path}: ${why}`
     const error = new GyreError('SNAPSHOT_UNWRITABLE', sentence, { cause })
@@ -245,19 +265,22 @@ export class Snapshot {
 }
 
 /**
- * Memories of the voters of our rings, by the ring's name. A snapshot keeps them across restarts.
+ * Holds this member's voter state for each ring, and persists it in the snapshot so that it
+ * survives a restart.
  */
 export class VoterMemories {
   private readonly known: Map<string, VoterMemory>
   private readonly keep: (() => Promise<boolean>) | undefined
   /**
-   * Number of changes, and of those that are certainly on the disk: what we found there may not be synced.
+   * The number of changes made and the number known to be durable. The count starts at 1 because
+   * the state read at startup may not have been synced to disk.
    */
   private changes = 1
   private written = 0
 
   /**
-   * `keep` writes the snapshot; resolves with whether that has worked. Undefined: this member keeps nothing.
+   * `keep` writes the snapshot and resolves with whether that succeeded. It is undefined if this
+   * member has no snapshot file.
    */
   constructor(
     { keep }: { readonly keep: (() => Promise<boolean>) | undefined },
@@ -271,7 +294,7 @@ export class VoterMemories {
     return this.known
   }
 
-  /** Whether changes are still to be written; never without a snapshot. */
+  /** Whether any changes have yet to be persisted. Always false without a snapshot file. */
   get isUnwritten(): boolean {
     return this.keep !== undefined && this.written < this.changes
   }
@@ -285,7 +308,7 @@ export class VoterMemories {
     this.changes++
   }
 
-  /** Calls back once all of it is safe, or with false if it cannot be. */
+  /** Persists the current state, and then calls back with whether it is durable. */
   async whenKept(then: (isKept: boolean) => void): Promise<void> {
     const { changes } = this
     const isKept = (await this.keep?.()) ?? false

@@ -2,12 +2,15 @@ import type { StateName } from '../../core/index.js'
 import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
 
-/** Most lines a second about single members: if half of a large cluster goes, one line tells of the rest. */
+/**
+ * Maximum number of log entries per second about individual members. If much of a large cluster
+ * fails, the remainder is summarised in one entry.
+ */
 const LINES_MAX = 20
-/** For how long things are counted that are told together. */
+/** The time window over which similar events are aggregated. */
 const TOGETHER_MS = 1_000
 
-/** Things that are told in one line. */
+/** A count of similar events that will be logged as one entry. */
 interface Lot {
   count: number
   readonly tell: (count: number) => void
@@ -18,13 +21,16 @@ interface LogParts {
   readonly notifier: EventNotifier
 }
 
-/** Logs what happens to members and slots: in few lines, however much happens. */
+/** Logs membership and slot changes, and aggregates them so that the log volume stays bounded. */
 export class OperatorLog {
   private readonly parts: LogParts
   private readonly lots = new Map<string, Lot>()
-  /** False while we join: then we hear of all members at once, which is no news. */
+  /**
+   * False during the initial join, when every existing member is discovered at once and should not
+   * be logged.
+   */
   private isOpen = false
-  /** The lines about single members since `since`. */
+  /** The number of entries about individual members in the current time window, by log level. */
   private lines = { debug: 0, info: 0 }
   private since = -Infinity
   private cancel: (() => void) | undefined
@@ -33,7 +39,7 @@ export class OperatorLog {
     this.parts = parts
   }
 
-  /** Logs that we have joined: from now on members are news. */
+  /** Logs that this member has joined, and enables logging of member changes. */
   open({ endpoint }: Member, members: number): void {
     this.isOpen = true
     const sentence = `joined as ${endpoint}, ${members} live`
@@ -50,13 +56,13 @@ export class OperatorLog {
     this.tellOne(level, fields, `${was} → ${state}`)
   }
 
-  /** Logs that a member says that it is slow, or no longer slow. */
+  /** Logs that a member has become slow or has recovered. */
   degraded({ id, degraded }: Member): void {
     const fields = { event: 'degraded', member: id, degraded }
     this.tellOne('info', fields, degraded ? 'slow' : 'no longer slow')
   }
 
-  /** Logs slots that this member has acquired or released, or that another member claims as well. */
+  /** Logs slots that this member has acquired or released, or that another member also claims. */
   slots(ring: string, what: SlotsWhat, count: number, reason: string): void {
     this.count(`${ring} ${what} ${reason}`, count, (slots) => {
       const sentence = `the ring ${ring}: ${slots} slots ${what} (${reason})`
@@ -64,7 +70,7 @@ export class OperatorLog {
     })
   }
 
-  /** Tells what has been counted. */
+  /** Logs all aggregated events immediately. */
   flush(): void {
     this.cancel?.()
     this.cancel = undefined
@@ -73,7 +79,7 @@ export class OperatorLog {
     for (const { count, tell } of lots) tell(count)
   }
 
-  /** Tells what has happened to one member; if that is so for many, counts them. */
+  /** Logs an event about one member, or aggregates it if the rate limit has been reached. */
   private tellOne(level: 'debug' | 'info', fields: LogFields, what: string): void {
     if (!this.isOpen) return
     const now = this.parts.runtime.now()

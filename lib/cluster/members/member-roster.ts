@@ -5,28 +5,33 @@ import type { TrustedKeys } from '../../encryption/index.js'
 import { isLiveMember, isOther, isSameToUsers, memberAt, type Member } from './member.js'
 import type { RingLists } from './traits.js'
 
-/** A member's memory of its cluster across restarts. */
+/** The membership information that a member persists across restarts. */
 export interface Remembered {
-  /** The member's last incarnation; 0: unknown. */
+  /** The member's last incarnation, or 0 if unknown. */
   readonly incarnation: number
-  /** The number that the cluster's founder drew: tells clusters of one name apart; 0: unknown. */
+  /**
+   * The cluster id, which the founding member chose at random to distinguish clusters with the same
+   * name. It is 0 if unknown.
+   */
   readonly genesis: number
-  /** Where the other live members were. */
+  /** The addresses of the other live members. */
   readonly endpoints: readonly Endpoint[]
-  /** The ids of those members. Snapshots of earlier releases have none. */
+  /** The ids of the other live members. Snapshots from earlier releases do not include them. */
   readonly ids?: readonly string[] | undefined
 }
 
 /** The content of a snapshot. */
 export interface SnapshotContent extends Remembered {
   /**
-   * When the latest term was minted that the member's rings have seen, in milliseconds since 1970; 0:
-   * none.
+   * The creation time of the latest term that the member's rings have seen, in milliseconds since
+   * the Unix epoch, or 0 if there is none.
    */
   readonly termMs: number
-  /** The voters of its rings, by the ring's name. */
+  /** The member's voter state, by ring name. */
   readonly voters: ReadonlyMap<string, VoterMemory>
-  /** With identities: the keys that were seen with ids, in base64. */
+  /**
+   * The base64 public key that was first seen with each member id, if the cluster uses identities.
+   */
   readonly pins: TrustedKeys
 }
 
@@ -36,27 +41,39 @@ interface RosterParts {
   readonly lists: RingLists
 }
 
-/** When a member, and the run of its process that is known last, were first seen, on the runtime's clock. */
+/**
+ * The times at which a member and its latest process instance were first seen, on the runtime's
+ * clock.
+ */
 interface Sighting {
   readonly metAt: number
   readonly runAt: number
-  /** The incarnation that the run had then. */
+  /** The incarnation that the process instance had when it was first seen. */
   readonly incarnation: number
 }
 
 const UNSEEN = { metAt: Infinity, runAt: Infinity }
-/** A run younger than this is taken to go on, whatever its incarnation does: many changes come early. */
+/**
+ * A process instance younger than this is assumed not to have restarted, because incarnations
+ * change often just after startup.
+ */
 const EARLY_MS = 5_000
-/** How much later than its start a run may have been seen first. */
+/** The allowance for the delay between a process starting and first being seen. */
 const SEEN_LATE_SECONDS = 2
 
-/** The members that are known, as immutable values: a change of a member makes a new one. */
+/**
+ * Holds an immutable `Member` object for every known member, and replaces it whenever the member
+ * changes.
+ */
 export class Roster {
-  /** Rises when a member comes, goes, or changes in what its users and rings can see. */
+  /**
+   * Increases whenever a member is added or removed, or changes in a way that the application or a
+   * ring can observe.
+   */
   version = 0
   private readonly parts: RosterParts
   private readonly known = new Map<string, Member>()
-  /** When each member got its present state. */
+  /** The time at which each member entered its current state. */
   private readonly changedAt = new Map<string, number>()
   private readonly sightings = new Map<string, Sighting>()
   private liveMembers: readonly Member[] | undefined
@@ -75,13 +92,16 @@ export class Roster {
     return [...this.known.values()]
   }
 
-  /** All live members, ourselves included, sorted by id. */
+  /** Returns all live members, including this one, sorted by id. */
   live(): readonly Member[] {
     this.liveMembers ??= this.all().filter(isLiveMember).sort(byId)
     return this.liveMembers
   }
 
-  /** The lowest incarnation of a live member: a cluster is about as old as the member that has it. */
+  /**
+   * The lowest incarnation of any live member. Incarnations start from the clock, so this
+   * approximates when the cluster started.
+   */
   get oldestIncarnation(): number {
     this.oldest ??= Math.min(...this.live().map(({ incarnation }) => incarnation))
     return this.oldest
@@ -100,8 +120,8 @@ export class Roster {
   }
 
   /**
-   * Reads a member again after a change. `before`: what it was, if it was known; `isNews`: whether users can
-   * see a difference.
+   * Reloads a member from the engine after a change. The result includes the previous record, if
+   * any, and whether the change is visible to the application.
    */
   update(
     slot: MemberIndex,
@@ -115,7 +135,10 @@ export class Roster {
     return { member, before, isNews: !looksSame || was !== member.state }
   }
 
-  /** Takes over the list of a member's rings, which has come by itself. Returns the member. */
+  /**
+   * Applies a ring list that was fetched separately from the member's metadata, and returns the
+   * updated member.
+   */
   updateRings(id: string): Member {
     const member = this.known.get(id) as Member
     const updated = { ...member, rings: this.parts.lists.last(id) }
@@ -124,7 +147,7 @@ export class Roster {
     return updated
   }
 
-  /** Another process has taken our id: from now on it is the member of that name. */
+  /** Replaces the local member's record with that of the process that has taken its id. */
   supersede(by: Endpoint): void {
     this.put({ ...this.at(this.parts.node.self), endpoint: by, isSelf: false })
   }
@@ -134,17 +157,17 @@ export class Roster {
     return member !== undefined && isLiveMember(member)
   }
 
-  /** Whether we know a member with this id, also a faulty one or one that has left. */
+  /** Returns whether a member is known, even if it is faulty or has left. */
   isKnown(id: string): boolean {
     return this.known.has(id)
   }
 
-  /** Where a live member is reached; undefined: no live member has this id. */
+  /** Returns the address of a live member, or undefined if no live member has this id. */
   endpointOf(id: string): Endpoint | undefined {
     return this.isLive(id) ? this.known.get(id)?.endpoint : undefined
   }
 
-  /** The ids of a random sample of at most `count` other live members. */
+  /** Returns the ids of up to `count` other live members, chosen at random. */
   sample(count: number): string[] {
     const others = this.live().filter(({ isSelf }) => !isSelf)
     const picked: string[] = []
@@ -155,7 +178,7 @@ export class Roster {
     return picked
   }
 
-  /** Returns the part that a snapshot keeps: our incarnation, and where the other live members are. */
+  /** Returns the membership information to persist in the snapshot. */
   remember(): Remembered {
     const others = this.live().filter(isOther)
     const endpoints = others.map(({ endpoint }) => endpoint)
@@ -165,19 +188,23 @@ export class Roster {
     return { incarnation: this.at(node.self).incarnation, genesis, endpoints, ids }
   }
 
-  /** When a known member got its present state, on the runtime's clock. */
+  /** Returns the time at which a known member entered its current state, on the runtime's clock. */
   since(id: string): number {
     return this.changedAt.get(id) as number
   }
 
-  /** When a member, and its present run, were first seen, on the runtime's clock; Infinity: not yet. */
+  /**
+   * Returns the times at which a member and its current process instance were first seen. Both are
+   * Infinity for an unknown member.
+   */
   seen(id: string): Pick<Sighting, 'metAt' | 'runAt'> {
     return this.sightings.get(id) ?? UNSEEN
   }
 
   /**
-   * Notes when a run of a member's process is first seen. Its incarnation began with the seconds of the wall
-   * clock, and rises by one at a time: where it has risen with the clock, the process is another one.
+   * Detects when a member's process has restarted. An incarnation starts at the wall clock time in
+   * seconds and then increases by one at a time, so a jump that keeps pace with the clock indicates
+   * a new process.
    */
   private sight({ id, state, incarnation }: Member): void {
     const now = this.parts.runtime.now()

@@ -1,41 +1,46 @@
 import { gyre } from '#proto/gyre'
 import type { Mode } from '../../ownership/index.js'
 
-// The options that all members of a ring must agree on: as a record, as data on the wire, and as the text
-// that members of the first release send and read.
+// Encodes and decodes the options that all members of a ring must agree on. They are sent both as
+// protobuf data and in the text format that the first release uses.
 
-/** Options that all members of a ring must agree on; but for the voters, which can be changed. */
+/**
+ * The options that all members of a ring must agree on. The voters are not included, because they
+ * can be changed.
+ */
 export interface RingRules {
   readonly generation: number
   readonly slots: number
   readonly replicas: number
   readonly loadBound: number
-  /** Points of a member of weight 1 in placement by virtual nodes; 0: placement by rendezvous hashing. */
+  /** The number of virtual nodes for a member of weight 1, or 0 to use rendezvous hashing. */
   readonly vnodes: number
   readonly mode: Mode
   readonly stopAfterMs: number
-  /** In modes `majority` and `lease`; else 0. */
+  /** Applies in `majority` and `lease` mode, and is 0 otherwise. */
   readonly takeAfterMs: number
   readonly suspectOwns: boolean
-  /** Empty: all members take part. */
+  /**
+   * The role that a member needs in order to own slots, or an empty string if no role is required.
+   */
   readonly role: string
 }
 
-/** Rules as a member has sent them. */
+/** The ring rules that a member has announced. */
 export interface SentRules {
-  /** Equal for two members if their rules are. */
+  /** A canonical string that is equal for two members if their rules are equal. */
   readonly key: string
   readonly generation: number
-  /** Undefined: a mode of a later release. */
+  /** Undefined if the mode was introduced by a later release. */
   readonly mode: Mode | undefined
-  /** Undefined: they have a rule that this release does not know, or cannot be read. */
+  /** Undefined if the rules are unreadable or include a rule that this release does not know. */
   readonly rules: RingRules | undefined
 }
 
 /**
- * Values of the rules that data and text leave out. They belong to the wire and never change: a release with
- * other defaults for its users would otherwise read another ring out of the same bytes. See RingRules in
- * proto/gyre.proto.
+ * The values of rules that are omitted from the encoding. They are part of the wire format and must
+ * never change, even if the user-facing defaults do, or two releases would decode the same bytes
+ * differently. See RingRules in proto/gyre.proto.
  */
 const LEFT_OUT = {
   generation: 0,
@@ -48,13 +53,15 @@ const LEFT_OUT = {
   suspectOwns: true,
   role: '',
 } as const satisfies Partial<RingRules>
-/** `takeAfterMs` is left out if it is this many times `stopAfterMs`. */
+/**
+ * `takeAfterMs` is omitted from the encoding if it equals `stopAfterMs` multiplied by this factor.
+ */
 const TAKE_AFTER_STOP = 1.5
 
-/** Modes by their number on the wire. */
+/** The ring modes, indexed by their number on the wire. */
 const MODES: readonly Mode[] = ['available', 'majority', 'lease']
 
-/** Encodes rules; in hexadecimal, so that equal rules are equal texts. */
+/** Encodes rules as protobuf data in hexadecimal, so that equal rules produce equal strings. */
 export function rulesAsData(rules: RingRules): string {
   const { mode, suspectOwns, stopAfterMs, takeAfterMs } = rules
   const said = <K extends 'generation' | 'slots' | 'replicas' | 'loadBound' | 'vnodes' | 'role'>(
@@ -76,11 +83,14 @@ export function rulesAsData(rules: RingRules): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-/** Reads the rules that a member has sent: the data, or the text of a member that sends no data. */
+/**
+ * Decodes the rules that a member has announced. The text format is used only if the member sent no
+ * protobuf data.
+ */
 export function readRules(text: string, data: string | undefined): SentRules {
   if (data !== undefined) return rulesInData(data)
   const rules = rulesInText(text)
-  // No data begins like this.
+  // The prefix is not hexadecimal, so this key cannot collide with encoded data.
   if (rules === undefined) return { ...UNREADABLE, key: `text ${text}` }
   return { key: rulesAsData(rules), generation: rules.generation, mode: rules.mode, rules }
 }
@@ -110,14 +120,15 @@ function rulesInData(data: string): SentRules {
     suspectOwns: !sent.suspectsLose,
     role,
   }
-  // What a later release adds is lost when we encode them again.
+  // Re-encoding drops any field that a later release has added, so a difference reveals unknown
+  // rules.
   return { key: data, generation, mode, rules: rulesAsData(rules) === data ? rules : undefined }
 }
 
 /**
- * Writes rules as the first release does, byte for byte: its members compare the text, and a hash over it is
- * part of the ring's name in datagrams. A rule that a later release adds belongs here as well, or members of
- * the first release would take part under other rules.
+ * Formats rules exactly as the first release does. Its members compare this text, and include its
+ * hash in the ring name in datagrams. Any new rule must be added here too, or those members would
+ * join the ring with different rules.
  */
 export function rulesAsText(rules: RingRules): string {
   const { generation, slots, replicas, loadBound, vnodes, mode } = rules
@@ -137,9 +148,11 @@ export function rulesAsText(rules: RingRules): string {
   return words.filter((word) => word !== false).join(', ')
 }
 
-/** Reads what `rulesAsText` writes; undefined: it is something else. */
+/**
+ * Parses the text format of the first release. Returns undefined if the text is not in that format.
+ */
 function rulesInText(text: string): RingRules | undefined {
-  // A role can have any characters, and comes last.
+  // The role comes last because it may contain any character.
   const [, words, role = ''] = /^(.*?)(?:, role (.*))?$/s.exec(text) as unknown as string[]
   const numbers = new Map(
     words.split(', ').map((word) => {

@@ -10,41 +10,48 @@ import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
 import type { OwnTraits } from './traits.js'
 
-/** How many accusations the deputy can answer in each stage. */
+/** The number of suspicions that the heartbeat thread can refute in each stage of a stall. */
 const DENIALS = 4
 
 interface StallRecordsParts {
   readonly deputy: Pick<HeartbeatThread, 'foretell'>
   readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
-  /** The cluster's name. */
+  /** The name of the cluster. */
   readonly cluster: string
   readonly identity: Identity | undefined
   readonly traits: Pick<OwnTraits, 'hanging'>
-  /** The rings that we take part in, each with its `hangMs`. */
+  /** Returns the rings that this member has joined, each with its `hangMs`. */
   readonly waits: () => readonly (readonly [ring: string, hangMs: number])[]
 }
 
 /**
- * Prepares the records that the deputy sends while this process stalls. After a ring's `hangMs` they say that
- * we hang there: others take over our slots, and we stay a member. When the process goes on, its own record
- * outranks them again.
+ * Prepares the member records that the heartbeat thread sends while the event loop is blocked. Once
+ * a ring's `hangMs` has elapsed, the records mark this member as stalled in that ring, so that
+ * peers take over its slots without declaring it faulty. When the event loop resumes, the member
+ * overrides these records with a higher incarnation.
  */
 export class StallRecords {
   private readonly parts: StallRecordsParts
-  /** This member's state and incarnation when the stages were made. */
+  /**
+   * This member's status word (its packed incarnation and state) when the records were last
+   * prepared.
+   */
   private word: Word | undefined
 
   constructor(parts: StallRecordsParts) {
     this.parts = parts
   }
 
-  /** Prepares the records anew if our own has changed: they must outrank it. */
+  /**
+   * Prepares new records if this member's own record has changed, because they need higher
+   * incarnations than that record.
+   */
   look(): void {
     const { node } = this.parts.driver
     const word = node.table.word(node.self)
     if (word === this.word) return
     this.word = word
-    // One that leaves must not be called alive again.
+    // A member that is leaving must not be announced as alive again.
     if (node.state !== ALIVE) return this.foretell([])
     const waits = this.parts.waits()
     const times = [0, ...new Set(waits.map(([, hangMs]) => hangMs))].toSorted((a, b) => a - b)
@@ -52,7 +59,8 @@ export class StallRecords {
     const stages = times.flatMap((afterMs) => {
       const hanging = waits.filter(([, hangMs]) => hangMs <= afterMs).map(([ring]) => ring)
       const meta = this.parts.traits.hanging(hanging)
-      // With very many rings, all of them wait for the longest `hangMs`.
+      // If the ring list does not fit into the metadata, skip this stage, so that all rings wait
+      // for the longest `hangMs`.
       if (meta === undefined) return []
       const records = Array.from({ length: DENIALS }, () => this.record(++incarnation, meta))
       return [{ afterMs, records }]
@@ -67,7 +75,7 @@ export class StallRecords {
     })
   }
 
-  /** Our record with other metadata. */
+  /** Encodes this member's record with the given incarnation and metadata. */
   private record(incarnation: number, meta: Uint8Array): BlockedStage['records'][number] {
     const { cluster, identity, driver } = this.parts
     const { table, self } = driver.node

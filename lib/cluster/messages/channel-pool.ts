@@ -12,7 +12,10 @@ const SILENCE: ChannelOpened = { refusal: 'silence' }
 const OPEN_MS = 5_000
 /** A channel that has not been used for this long is closed. */
 const IDLE_MS = 60_000
-/** With more channels than this, each new one closes the one that has not been used for longest. */
+/**
+ * Maximum number of open channels. Beyond it, opening a channel closes the least recently used idle
+ * one.
+ */
 const CHANNELS_MAX = 768
 
 interface ChannelsParts {
@@ -25,7 +28,7 @@ interface ChannelsParts {
 /** A channel that is open, or being opened. */
 interface Opening {
   readonly channel: Promise<Channel>
-  /** Ends it; who waits for it to open gets `UNREACHABLE`. */
+  /** Closes the channel. Callers that are waiting for it to open receive `UNREACHABLE`. */
   readonly drop: () => void
   /** Adds a connection attempt. The first attempt to succeed or fail decides the outcome. */
   readonly race: (attempt: Promise<Channel>) => void
@@ -57,11 +60,11 @@ function newOpening(id: string): Opening {
   return { channel, drop, race: (attempt) => void attempt.then(win, lose) }
 }
 
-/** Our channels to other members. Each is opened for the first call to its member. */
+/** Maintains one RPC channel to each peer, which is opened on the first call to that peer. */
 export class Channels {
   private readonly parts: ChannelsParts
   private readonly channels = new Map<string, Opening>()
-  /** Channels that are open: nothing need wait for them. */
+  /** The channels that are already open, so that calls can use them without awaiting a promise. */
   private readonly opened = new Map<string, Channel>()
   /** The member of every open channel, including replaced channels that still have calls in flight. */
   private readonly peers = new Map<Channel, string>()
@@ -73,7 +76,10 @@ export class Channels {
     this.closingIdle = new CoalescingTimer(parts.runtime, () => this.closeIdle())
   }
 
-  /** Calls a member. @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and as a channel does */
+  /**
+   * Sends a call to a member.
+   * @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`, and any error of `RpcChannel.call`
+   */
   call(id: string, outgoing: Outgoing): Promise<Uint8Array> {
     const opened = this.opened.get(id)
     if (opened?.isSilent) {
@@ -86,11 +92,14 @@ export class Channels {
     return this.opened.get(id)?.call(outgoing) ?? this.callFirst(id, outgoing)
   }
 
-  /** Waits for the channel, and has less time for the answer then. */
+  /**
+   * Waits for the channel to open and then sends the call. The wait counts towards the call's
+   * timeout.
+   */
   private async callFirst(id: string, outgoing: Outgoing): Promise<Uint8Array> {
     const { runtime } = this.parts
     const from = runtime.now()
-    // The caller may use its bytes again meanwhile.
+    // Copy the body, because the caller may reuse its buffer while the channel is opening.
     const body = Buffer.from(outgoing.body)
     const channel = await this.open(id, outgoing)
     const timeoutMs = Math.max(1, outgoing.timeoutMs - (runtime.now() - from))
@@ -137,7 +146,10 @@ export class Channels {
     )
   }
 
-  /** A member has left: it answers the calls under way, but opens no channel any more. */
+  /**
+   * Stops using the channel to a member that has left. The member still responds to calls in
+   * flight, but accepts no new channels.
+   */
   leave(id: string): void {
     const opened = this.opened.get(id)
     if (opened === undefined) return this.closeCurrent(id)
@@ -145,7 +157,10 @@ export class Channels {
     this.retire(id)
   }
 
-  /** No more calls over this channel; those under way are answered, or end with their stream. */
+  /**
+   * Stops sending new calls over a member's current channel. Calls in flight continue until they
+   * finish or the connection closes.
+   */
   private retire(id: string): void {
     this.channels.delete(id)
     this.opened.delete(id)
@@ -158,7 +173,9 @@ export class Channels {
     for (const channel of this.peers.keys()) channel.close()
   }
 
-  /** Opens the channel to a member, or waits for it to open, at most for the time-out of the call. */
+  /**
+   * Opens a channel to a member, or waits for one that is being opened, within the call's timeout.
+   */
   private open(id: string, { topic, timeoutMs, signal }: Outgoing): Promise<Channel> {
     const { channel: opening } = this.channels.get(id) ?? this.begin(id)
     return new Promise((resolve, reject) => {
@@ -181,7 +198,10 @@ export class Channels {
     })
   }
 
-  /** Resolves with the channel if its link still carries, else with a new one. */
+  /**
+   * Pings an idle channel, and resolves with that channel if it still works or with a new one
+   * otherwise.
+   */
   private async proven(id: string, channel: Channel): Promise<Channel> {
     if (await channel.prove()) return channel
     channel.retire()
@@ -224,7 +244,7 @@ export class Channels {
     return new Channel({ stream, runtime, stranded }, { peer: id })
   }
 
-  /** Removes a channel that has ended, or was never opened, unless another one has taken its place. */
+  /** Removes a channel that has closed or failed to open, unless it has already been replaced. */
   private forget(id: string, opening: Opening): void {
     if (this.channels.get(id) === opening) this.retire(id)
   }

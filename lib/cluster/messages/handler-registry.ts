@@ -13,7 +13,7 @@ import { failedReply, thrownReply } from './remote-error.js'
 import { randomBytes } from 'node:crypto'
 import type { Roster } from '../members/member-roster.js'
 
-/** Answers an internal call. */
+/** Handles an internal call from another member, and returns the response. */
 export type InternalHandler = (body: Uint8Array, from: string) => Uint8Array | Promise<Uint8Array>
 
 interface HandlersParts {
@@ -22,12 +22,12 @@ interface HandlersParts {
   readonly tracing?: Tracing | undefined
 }
 
-/** The handlers of topics, for users' messages and for internal calls. */
+/** Registers and invokes the handlers for application topics and internal topics. */
 export class Handlers {
   private readonly parts: HandlersParts
   private readonly handlers = new Map<string, M.Handler>()
   private readonly internal = new Map<string, InternalHandler>()
-  /** The signals of messages that are being handled. */
+  /** The abort signals of the one-way messages that are being handled. */
   private readonly delivering = new Set<LazyAbortSignal>()
 
   constructor(parts: HandlersParts) {
@@ -35,8 +35,8 @@ export class Handlers {
   }
 
   /**
-   * Registers the handler of a topic, and returns a function that removes it.
-   * @throws GyreError `BAD_OPTION` for a bad topic, or one that has a handler already
+   * Registers the handler for a topic, and returns a function that removes it.
+   * @throws GyreError `BAD_OPTION` if the topic is invalid or already has a handler
    */
   add(topic: string, handler: M.Handler): () => void {
     checkTopic(topic)
@@ -50,16 +50,13 @@ export class Handlers {
     }
   }
 
-  /**
-   * Registers the function that answers other members' `callInternal` with this topic. Returns a
-   * function that removes it.
-   */
+  /** Registers the handler for an internal topic, and returns a function that removes it. */
   addInternal(topic: string, handler: InternalHandler): () => void {
     this.internal.set(topic, handler)
     return () => void (this.internal.get(topic) === handler && this.internal.delete(topic))
   }
 
-  /** Hands a message that expects no answer to its handler. */
+  /** Passes a one-way message to its handler. */
   async deliver(topic: string, body: Uint8Array, from: string, kind: M.MessageKind): Promise<void> {
     const handler = this.handlers.get(topic)
     if (handler === undefined) {
@@ -67,7 +64,8 @@ export class Handlers {
       return
     }
     this.parts.counters.messagesReceived++
-    // One for each message, so that what listens to it goes with the message.
+    // Each message gets its own signal, so that abort listeners are garbage-collected with the
+    // message.
     const ended = new LazyAbortSignal()
     this.delivering.add(ended)
     try {
@@ -79,7 +77,7 @@ export class Handlers {
     }
   }
 
-  /** Answers a call of another member, or of this one. Never rejects. */
+  /** Runs the handler for a remote or local call, and resolves with the reply. Never rejects. */
   async answer(call: Call, from: string, asked: Abortable): Promise<Omit<Reply, 'id'>> {
     const { kind, topic, body } = call
     if (kind === KIND.internal) return this.answerInternal(topic, body, from)
@@ -116,7 +114,10 @@ export class Handlers {
     }
   }
 
-  /** Builds the reply for a handler's error. A `RelayedError` needs no report, or has had one. */
+  /**
+   * Builds the reply for an error that a handler threw. Errors that gyre raises for the caller are
+   * not reported as local faults.
+   */
   private failure(topic: string, error: unknown): Omit<Reply, 'id'> {
     if (error instanceof RelayedError) {
       const { code, message, cause } = error
@@ -126,7 +127,9 @@ export class Handlers {
     return thrownReply(error)
   }
 
-  /** Our member ends: aborts the signals of messages that are being handled. */
+  /**
+   * Aborts the signals of the messages that are being handled, because the member is shutting down.
+   */
   stop(): void {
     for (const ended of this.delivering) ended.abort()
   }
@@ -147,14 +150,17 @@ interface TokensParts {
 }
 
 /**
- * Secrets by which members recognise each other outside the cluster's own streams, in HTTP requests for
- * example. Each member tells its token to live members only.
+ * Secret tokens with which members authenticate each other outside the cluster's own connections,
+ * for example in HTTP requests. A member reveals its token only to live members.
  */
 export class PeerTokens {
-  /** Our token: a request that carries it comes from a member. */
+  /** This member's token. A request that carries it must have come from a member of the cluster. */
   readonly own: string = randomBytes(18).toString('base64url')
   private readonly parts: TokensParts
-  /** By the member's id; a process that takes its place has another incarnation. */
+  /**
+   * The cached tokens by member id. Each is stored with an incarnation, because a restarted process
+   * has a new token.
+   */
   private readonly known = new Map<
     string,
     { incarnation: number | undefined; token: Promise<string> }
@@ -167,9 +173,10 @@ export class PeerTokens {
   }
 
   /**
-   * The token of another member. If it does not tell it, the last one that it has told: its incarnation rises
-   * also when the same process changes its weight, and who has left gets no answer any more.
-   * @throws GyreError as a request to it does, if it has never told one
+   * Returns another member's token, fetching it if necessary. If the fetch fails, the last known
+   * token is returned. That token may still be valid, because an incarnation also changes without a
+   * restart, and fetches always fail after this member has left.
+   * @throws GyreError the errors of `Cluster.request`, if the member's token has never been fetched
    */
   of(id: string): Promise<string> {
     const incarnation = this.parts.roster.get(id)?.incarnation
@@ -188,8 +195,9 @@ export class PeerTokens {
   }
 
   /**
-   * Asks all live members whose token is not known, if any was ever needed: a member that has left gets no
-   * answers, and still passes requests on until its server is closed. Never rejects.
+   * Fetches the missing tokens of all live members, provided that tokens are in use. A member
+   * cannot fetch tokens after it has left, but keeps forwarding requests until its server closes.
+   * Never rejects.
    */
   async learnAll(): Promise<void> {
     if (this.known.size === 0) return

@@ -10,7 +10,7 @@ const REPLY_CODES: readonly string[] = ['NO_HANDLER', 'BUSY', 'MESSAGE_TOO_LARGE
 
 type Failure = Omit<Reply, 'id'>
 
-/** The properties of a thrown value that travel to the caller. */
+/** The properties of a thrown value that are sent to the caller. */
 interface Cause {
   readonly name: string
   readonly message: string
@@ -37,7 +37,10 @@ export function errorOfReply({ failure, reason, body }: Failure, prefix: string)
   return new GyreError('HANDLER_FAILED', message, { cause })
 }
 
-/** Returns undefined if the body is not JSON. Members of earlier releases send an empty body. */
+/**
+ * Parses the body of a failed reply, or returns undefined if it is not JSON. Members of earlier
+ * releases send an empty body.
+ */
 function parsed(body: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(body).toString())

@@ -17,58 +17,67 @@ import { ENVELOPE_BYTES_MAX, ENVELOPE_TOPIC, aborted } from './message.js'
 import { errorOfReply } from './remote-error.js'
 
 /**
- * The values of `Call.kind`. `internal` calls are between parts of gyre on two members, not for
- * users' handlers.
+ * The values of `Call.kind`. Calls of the kind `internal` are used by gyre itself and never reach
+ * application handlers.
  */
 export const KIND = { request: 0, send: 1, query: 2, internal: 3 } as const
-/** The names of those for users' handlers, by value. */
+/** The names of the call kinds that application handlers see, indexed by value. */
 export const KINDS: readonly TracedCall['kind'][] = ['request', 'send', 'query']
 
 /**
- * Calls under way at one time in a channel, and bytes of their bodies. Of further ones, forwarded requests
- * wait for their turn, and others are turned away.
+ * Maximum number of calls in flight on a channel, and the maximum total size of their bodies.
+ * Beyond these limits, forwarded requests are queued and other calls are rejected.
  */
 const CALLS_MAX = 1_024
 const CALL_BYTES_MAX = 64 * 1_024 * 1_024
-/** As many more of each are kept for internal calls, so that broadcasts do not wait for users' calls. */
+/**
+ * Additional capacity that is reserved for internal calls, so that application calls cannot block
+ * broadcasts.
+ */
 const INTERNAL_CALLS_MAX = 256
 const INTERNAL_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** While calls wait, a channel on which nothing has come for this long is asked for a sign of life. */
+/** A channel with pending calls is pinged after it has received nothing for this long. */
 const QUIET_MS = 1_000
-/** After this time without a word, a channel has to give one before the next call is risked on it. */
+/**
+ * An idle channel that has received nothing for this long must respond to a ping before it is used
+ * again.
+ */
 const UNPROVEN_MS = 5_000
-/** Topic of the question: any answer will do, also that there is no such handler. */
+/**
+ * The topic of the liveness ping. It has no handler, because even an error reply proves that the
+ * connection works.
+ */
 const ALIVE = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
 /** A call that waits for its reply. */
 interface PendingCall
   extends HasDeadline, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
-  /** Of its body. */
+  /** The size of the call's body in bytes. */
   readonly length: number
   readonly resolve: (reply: Uint8Array) => void
   readonly reject: (error: GyreError) => void
-  /** Listens to the caller's signal, if there is one. */
+  /** The listener on the caller's abort signal, if there is a signal. */
   readonly abort: (() => void) | undefined
   isSent: boolean
 }
 
-/** A call that waits for its turn. */
+/** A call that is queued until the channel has capacity. */
 interface QueuedCall {
   readonly id: number
   readonly outgoing: Outgoing
   next: QueuedCall | undefined
 }
 
-/** A call to another member, with its limits. */
+/** An outgoing call, with its timeout and abort signal. */
 export interface Outgoing {
   readonly kind: number
   readonly topic: string
   readonly body: Uint8Array
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
-  /** The context for the handler's trace; empty: none. */
+  /** The trace context to pass to the handler. Empty if the call is not traced. */
   readonly trace?: string
   /**
    * Whether the caller can safely send the call again. Such a call fails with `CALL_LOST` as soon as its
@@ -84,16 +93,22 @@ interface ChannelParts {
   readonly stranded?: (channel: Channel) => void
 }
 
-/** Our calls to one member, over one stream: many at a time, answered in any order. */
+/**
+ * Multiplexes concurrent calls to one member over a single connection. Replies may arrive in any
+ * order.
+ */
 export class Channel {
-  /** When it was used last. */
+  /** The time at which the channel was last used. */
   usedAt: number
-  /** Whether nothing has come since a call was sent that had no answer in time: the stream may be dead. */
+  /**
+   * Whether a call or ping has timed out with nothing received since it was sent, which suggests
+   * that the connection is dead.
+   */
   isSilent = false
   private heardAt: number
   private isRetired = false
   private readonly listening: CoalescingTimer
-  /** When we have asked for a sign of life. */
+  /** The time at which the last liveness ping was sent. */
   private askedAt = -Infinity
   private ended: Promise<void> | undefined
   private readonly stream: Stream
@@ -102,12 +117,12 @@ export class Channel {
   private readonly stranded: ChannelParts['stranded']
   private readonly waiting = new IntegerMap<PendingCall>()
   private readonly deadlines: DeadlineTimer<PendingCall>
-  /** How many of them have been sent, and the bytes of their bodies. */
+  /** The number of calls in flight, and the total size of their bodies. */
   private sent = 0
   private bytes = 0
   /**
-   * Ends of the list of calls that wait for their turn; some may have ended meanwhile. Not an array: taking
-   * the first of very many would move all others.
+   * The head and tail of the queue of unsent calls, which may include cancelled calls. It is a
+   * linked list because removing the first element of a large array is slow.
    */
   private first: QueuedCall | undefined
   private last: QueuedCall | undefined
@@ -132,16 +147,16 @@ export class Channel {
 
   get idle(): boolean {
     const isIdle = this.waiting.size === 0
-    // What is left over would count towards the limit for ever, until each call is turned away as `BUSY`.
+    // Leaked bytes would count towards the limit forever, until every call was rejected as `BUSY`.
     assert(!isIdle || this.bytes === 0, 'no bytes under way without a call', this.bytes)
     return isIdle
   }
 
   /**
-   * Sends a call, and resolves with the body of its reply. Where too many are under way, a forwarded request
-   * waits for its turn; its body must not change then.
-   * @throws GyreError `UNREACHABLE` if the channel is closed, `BUSY` if there was no turn in time,
-   *   `DEADLINE`, `ABORTED`, `CALL_LOST`, and the failure that the reply names
+   * Sends a call and resolves with the body of its reply. If the channel is full, a forwarded
+   * request is queued, and its body must not be modified until it has been sent.
+   * @throws GyreError `UNREACHABLE` if the channel is closed, `BUSY` if the call could not be sent
+   * in time, `DEADLINE`, `ABORTED`, `CALL_LOST`, or the error in the reply
    */
   call(outgoing: Outgoing): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
@@ -194,13 +209,14 @@ export class Channel {
     this.last = one
   }
 
-  /** Sends the calls whose turn has come. */
+  /** Sends queued calls for as long as the channel has capacity. */
   private sendNext(): void {
     for (let one = this.first; one !== undefined; one = this.first) {
       const call = this.waiting.get(one.id)
       if (call !== undefined && this.isFull(one.outgoing)) return
       this.first = one.next
-      // Otherwise, once this one is old, garbage collection would keep all that came after it.
+      // Unlink the node. Otherwise, once it has been promoted to the old generation, it would keep
+      // every later node alive.
       one.next = undefined
       if (this.first === undefined) this.last = undefined
       if (call === undefined) continue
@@ -210,7 +226,10 @@ export class Channel {
     }
   }
 
-  /** Has the calls that wait for their turn made again, over another channel or to another member. */
+  /**
+   * Rejects all queued calls as unsent, so that their callers can retry over another channel or
+   * with another member.
+   */
   giveBack(): void {
     let one = this.first
     this.first = this.last = undefined
@@ -221,16 +240,19 @@ export class Channel {
     return new GyreError('BUSY', `too many calls to ${this.peer} are under way: slow down`)
   }
 
-  /** The error of a call that was not sent. */
+  /** Creates the error for a call that was never sent and is therefore safe to retry. */
   private ungiven(): GyreError {
     return new GyreError('UNREACHABLE', `the stream to ${this.peer} has ended`)
   }
-  /** Whether the link may have broken since it was used: a stream does not say so by itself. */
+  /**
+   * Whether the channel has been idle for so long that the link may have broken. TCP does not
+   * report that on an idle connection.
+   */
   get isUnproven(): boolean {
     return this.waiting.size === 0 && this.heardAt <= this.runtime.now() - UNPROVEN_MS
   }
 
-  /** Asks for a sign of life. Resolves with whether one has come in time. */
+  /** Pings the peer, and resolves with whether anything was received in time. */
   async prove(): Promise<boolean> {
     const asked = { kind: KIND.internal, topic: ALIVE, body: NO_BYTES, signal: undefined }
     const from = this.heardAt
@@ -238,7 +260,7 @@ export class Channel {
     return this.heardAt > from && !this.closed
   }
 
-  /** Resolves when the stream has ended. */
+  /** Reads replies, and resolves when the connection has closed. */
   run(): Promise<void> {
     return (this.ended ??= this.read())
   }
@@ -253,7 +275,7 @@ export class Channel {
     this.close()
   }
 
-  /** Closes the stream; calls that wait fail with `CALL_LOST`. */
+  /** Closes the connection. Calls in flight fail with `CALL_LOST`. */
   close(): void {
     this.closed = true
     this.stream.close()
@@ -265,8 +287,8 @@ export class Channel {
   }
 
   /**
-   * Finds out whether the stream still gets through: a link that has broken says nothing, nor does a long
-   * call.
+   * Checks whether the connection still works while calls are pending. Without a ping, a broken
+   * link looks the same as a slow call.
    */
   private listen(): void {
     if (this.waiting.size === 0) return
@@ -288,7 +310,10 @@ export class Channel {
     this.stranded?.(this)
   }
 
-  /** Fails the calls that may be resent, unless the connection has recovered. Another connection works. */
+  /**
+   * Fails the calls that may be resent, unless this connection has recovered. Called once another
+   * connection to the member works.
+   */
   releaseStranded(): void {
     if (!this.isSilent) return
     const error = new GyreError('CALL_LOST', `the connection to ${this.peer} is unresponsive`)
@@ -299,13 +324,15 @@ export class Channel {
     return this.waiting.keys().filter((id) => (this.waiting.get(id) as PendingCall).mayResend)
   }
 
-  /** The caller waits no longer. */
+  /** Rejects a call, and notifies the peer if the call has already been sent. */
   private cancel(id: number, error: GyreError): void {
     if (this.waiting.get(id)?.isSent) this.stream.send(encodeStream({ cancel: { id } }))
     this.end(id)?.reject(error)
   }
 
-  /** A call is over; undefined: it was before. */
+  /**
+   * Removes a pending call and returns it, or returns undefined if the call has already finished.
+   */
   private end(id: number, now: number = this.runtime.now()): PendingCall | undefined {
     const waiting = this.waiting.get(id)
     if (waiting === undefined) return undefined
@@ -322,7 +349,7 @@ export class Channel {
     return waiting
   }
 
-  /** Another channel takes its place: it closes once its last call has ended. */
+  /** Marks the channel as replaced, so that it closes when its last call has finished. */
   retire(): void {
     this.giveBack()
     this.isRetired = true
@@ -342,12 +369,12 @@ function callsMax(kind: number): number {
   return kind === KIND.internal ? CALLS_MAX + INTERNAL_CALLS_MAX : CALLS_MAX
 }
 
-/** Whether a call has an id of its own, and a body that a member may send. */
+/** Returns whether an inbound call has an unused id and a body within the size limit. */
 function isFair({ id, body }: Call, running: IntegerMap<Answering>): boolean {
   return running.get(id) === undefined && body.length <= ENVELOPE_BYTES_MAX
 }
 
-/** A call that is being answered. */
+/** The abort signal and deadline of an inbound call that is being handled. */
 class Answering extends LazyAbortSignal implements HasDeadline {
   readonly endsAt: number
 
@@ -357,10 +384,13 @@ class Answering extends LazyAbortSignal implements HasDeadline {
   }
 }
 
-/** Answers one call that came over a channel: resolves with the reply, and never rejects. */
+/** Handles one inbound call and resolves with the reply. Never rejects. */
 export type Serve = (call: Call, asked: Abortable) => Promise<Omit<Reply, 'id'>>
 
-/** Serves a channel: answers calls until the stream ends; then those under way are aborted. */
+/**
+ * Serves inbound calls until the connection closes, and then aborts the calls that are still
+ * running.
+ */
 export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve): Promise<void> {
   const running = new IntegerMap<Answering>()
   const cancel = (id: number): void => {
@@ -375,7 +405,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     stream.inUse = true
     deadlines.watch(answering.endsAt)
     const { failure, reason, body } = await serve(call, answering)
-    // Long answers go one after another.
+    // Wait for the send buffer to drain, so that large replies are written one at a time.
     for (
       let taken = stream.taken?.();
       taken !== undefined && running.get(id) !== undefined;
@@ -383,12 +413,12 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     ) {
       await Promise.race([taken, once(answering.signal, 'abort')])
     }
-    // No reply if the call was cancelled meanwhile.
+    // Do not reply if the call has been cancelled in the meantime.
     if (running.delete(id)) stream.send(encodeStream({ reply: { id, failure, reason, body } }))
     if (running.size === 0) stream.inUse = false
   }
   for (;;) {
-    // A caller that does not read its answers gets no further calls served.
+    // Apply backpressure by reading no further calls while the caller is not reading its replies.
     const taken = stream.taken?.()
     if (taken !== undefined) await taken
     const bytes = await stream.receive(Infinity)

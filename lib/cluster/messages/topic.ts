@@ -13,17 +13,17 @@ import {
   takeAnswer,
 } from './message.js'
 
-/** A message of a topic, with its body as a value. */
+/** A message whose body has been decoded to a value. */
 export interface TypedMessage<T> extends Omit<Message, 'body'> {
   readonly body: T
 }
 
-/** The answer of a member to a query, or why there is none. */
+/** One member's decoded response to a query, or the error that occurred instead. */
 export type TypedAnswer<R> =
   | { readonly member: string; readonly body: R; readonly error?: undefined }
   | { readonly member: string; readonly body?: undefined; readonly error: Error }
 
-/** The methods of a cluster that a topic calls. */
+/** The `Cluster` methods that a topic delegates to. */
 interface Messages {
   handle(topic: string, handler: Handler): () => void
   send(to: Member | string, topic: string, body: Uint8Array, options?: SendOptions): Promise<void>
@@ -44,8 +44,9 @@ interface TopicOptions<T, R> {
 }
 
 /**
- * The messages of one topic, with values instead of bytes: `T` are the messages, `R` their answers. Made by
- * `Cluster.topic`. Its methods do, and throw, what those of `Cluster` with the same names do.
+ * A typed view of one topic, as returned by `Cluster.topic`. `T` is the type of the messages and
+ * `R` is the type of the responses. Each method encodes or decodes values, and otherwise behaves
+ * like the `Cluster` method with the same name.
  */
 export class Topic<T, R = T> {
   readonly name: string
@@ -76,7 +77,11 @@ export class Topic<T, R = T> {
     return this.cluster.send(to, this.name, this.codec.encode(value), options)
   }
 
-  /** @throws GyreError also `BAD_BODY` */
+  /**
+   * Sends a request and resolves with the decoded response.
+   * @throws GyreError `BAD_BODY` if the response cannot be decoded, and any error of
+   * `Cluster.request`
+   */
   async request(to: Member | string, value: T, options: CallOptions = {}): Promise<R> {
     const answer = await this.cluster.request(to, this.name, this.codec.encode(value), options)
     return decodeWith(this.answers, answer, `the answer to ${this.name}`)
