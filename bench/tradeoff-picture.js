@@ -16,11 +16,11 @@ const COLOURS = { 8: '#1f6fb2', 32: '#b2571f' }
 const points = new Map()
 for (const { what, measured } of rows) {
   const [, n, name, figure] =
-    /^n (\d+), (.+?): (a hang known to all, median s|pause borne, s)$/.exec(what) ?? []
+    /^n (\d+), (.+?): (hang detected by all, median s|pause tolerated, s)$/.exec(what) ?? []
   if (n === undefined) continue
   const key = `${n} ${name}`
   const point = points.get(key) ?? { n: Number(n), name }
-  point[figure.startsWith('a hang') ? 'seconds' : 'pause'] = Number(measured)
+  point[figure.startsWith('hang') ? 'seconds' : 'pause'] = Number(measured)
   points.set(key, point)
 }
 const x = (pause) => LEFT + (pause / 4.5) * (WIDTH - LEFT - 30)

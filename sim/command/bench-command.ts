@@ -32,7 +32,7 @@ export function bench(
   const wanted = workloads.filter(({ name }) => names.includes(name))
   if (wanted.length === 0) {
     const known = WORKLOADS.map(({ name }) => name).join(', ')
-    throw new SimError('USAGE', `--only: expected one of ${known}, got '${flags.only}'`)
+    throw new SimError('USAGE', `--only: expected one of ${known}, got "${flags.only}"`)
   }
   const alone = wanted.length === 1
   const results = wanted.map((workload) => {
@@ -51,7 +51,7 @@ export function bench(
   else {
     const million = (events / 1e6).toFixed(1)
     terminal.out(
-      `averaging, n = 10,000: ${million} M events a CPU second (PeerSim ${PEERSIM_EVENTS_PER_SECOND / 1e6} M)`,
+      `averaging protocol, n = 10,000: ${million} M events per CPU second (reference value for PeerSim: ${PEERSIM_EVENTS_PER_SECOND / 1e6} M)`,
     )
   }
   return benchExitCode(ok)
@@ -89,10 +89,10 @@ function meetsGate(workload: Workload, speed: Speed): boolean {
 export function formatWorkload(workload: Workload, speed: Speed): string[] {
   const { nodes, crashes, least, megabytes } = workload
   const what = `n = ${nodes.toLocaleString('en')}, ${crashes} crashes, ${workload.seconds} s`
-  const each = `${speed.relative.toFixed(2)} for this machine (at least ${least})`
-  const rate = `${speed.rate.toFixed(1)} virtual s a CPU s, ${each}`
-  const memory = `${Math.round(speed.megabytes)} MB${megabytes === Infinity ? '' : ` (at most ${megabytes})`}`
+  const each = `${speed.relative.toFixed(2)} relative to machine speed (minimum ${least})`
+  const rate = `${speed.rate.toFixed(1)} virtual seconds per CPU second, ${each}`
+  const memory = `${Math.round(speed.megabytes)} MB${megabytes === Infinity ? '' : ` (limit ${megabytes})`}`
   const events = `${(speed.eventsPerSecond / 1e6).toFixed(2)} M events/s`
-  const verdict = meetsGate(workload, speed) ? '' : '  BELOW ITS GATE'
+  const verdict = meetsGate(workload, speed) ? '' : '  OUTSIDE LIMITS'
   return [`${what.padEnd(28)} ${rate}, ${memory}, ${events}${verdict}`]
 }

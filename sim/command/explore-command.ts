@@ -76,28 +76,30 @@ export function ownershipLines(
 ): string[] {
   const { steps, lost, doubled, late, disasters } = bounds
   const number = (value: number): string => value.toLocaleString('en')
-  const covered = complete ? 'all that there are' : `all within ${depth} moves, and some beyond`
+  const covered = complete
+    ? 'search complete'
+    : `state limit reached, search complete up to ${depth} moves`
   return [
-    'ownership: 3 voters and one slot, which moves from one to another',
-    `  within ${steps} gossip intervals; datagrams lost ${lost}, doubled ${doubled}, late ${late};`,
-    `  members cut off or crashed: ${disasters}`,
+    'ownership: handoff of one slot in a ring with 3 voters',
+    `  limits: ${steps} gossip intervals; ${lost} lost, ${doubled} duplicated and ${late} delayed datagrams`,
+    `  maximum number of partitioned or crashed members: ${disasters}`,
     `  ${number(states)} states, ${number(moves)} moves: ${covered}`,
     ...(failure === undefined
-      ? ['  none broken']
-      : [`  FAILED after ${failure.path.length} moves, by no fewer: ${failure.what}`]),
+      ? ['  no violations found']
+      : [`  FAILED after ${failure.path.length} moves (shortest counterexample): ${failure.what}`]),
     ...(failure?.path ?? []).map((move, i) => `  ${String(i + 1).padStart(4)}. ${move}`),
   ]
 }
 
 function membershipLines({ runs, failed }: Explored, depth: number): string[] {
-  const what = 'datagrams lost, doubled or late; crashes, leaves, joins, stalls'
+  const what = 'lost, duplicated or delayed datagrams; crashes, leaves, joins and stalls'
   const head = `membership: 3 nodes; ${what}`
   if (failed === undefined)
     return [head, `  ${runs} runs with at most ${depth} faults, none failed`]
   const { faults } = failed.plan
   return [
     head,
-    `  run ${runs} failed, with ${faults.length} faults; none with fewer does`,
+    `  run ${runs} failed with ${faults.length} faults; no run with fewer faults fails`,
     ...outcomeLines(failed),
   ]
 }

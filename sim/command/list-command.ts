@@ -29,19 +29,23 @@ export function listCommand(
     terminal.out(JSON.stringify({ scenarios: scenarios.map(entry), experiments, checks }))
     return EXIT.pass
   }
-  terminal.out('scenarios: faults, then a healthy core that must come to rest')
+  terminal.out('scenarios: faults are injected, and the cluster must then recover')
   for (const one of scenarios) printEntry(one, terminal)
   terminal.out('')
-  terminal.out('simulations: real clusters with a service on top')
+  terminal.out('simulations: real clusters that run an example service')
   for (const [name, { says }] of USER_CODE_SWEEPS) terminal.out(`  ${name.padEnd(26)} ${says}`)
   terminal.out('')
-  terminal.out('experiments: measured against published or modelled figures')
+  terminal.out('experiments: measurements that are compared with published or theoretical results')
   for (const one of EXPERIMENTS) printEntry(one, terminal)
   terminal.out('')
-  terminal.out('checks: S and R must hold throughout a run, L at its end')
+  terminal.out(
+    'checks: safety (S) and ring (R) checks apply throughout a run, and liveness (L) checks at its end',
+  )
   for (const [name, says] of CHECK_DESCRIPTIONS) terminal.out(`  ${name.padEnd(4)} ${says}`)
   terminal.out('')
-  terminal.out(`bugs to plant (--plant): ${PLANTS.map(({ name }) => name).join(', ')}`)
+  terminal.out(
+    `bugs that can be injected with --plant: ${PLANTS.map(({ name }) => name).join(', ')}`,
+  )
   return EXIT.pass
 }
 

@@ -19,7 +19,10 @@ export function mergeCommand(
   const files = paths.flatMap(filesAt)
   if (files.length === 0) {
     const where = paths.map((path) => ` in ${path}`).join()
-    throw new SimError('USAGE', `expected the files that sweeps with --shard have written${where}`)
+    throw new SimError(
+      'USAGE',
+      `no result files to merge${where}; create them with 'gyre sim sweep --shard I/N --result FILE'`,
+    )
   }
   const shards = files.map((file) => readSweepReport(file))
   const [{ scenario, seeds, shard, sometimes, expect, budget }] = shards
@@ -28,13 +31,17 @@ export function mergeCommand(
     const isSame =
       one.scenario === scenario && one.seeds === seeds && one.shard.endsWith(`/${count}`)
     if (isSame) return
-    const expected = `${scenario}, seeds ${seeds}, of ${count} shards`
+    const expected = `${scenario}, seeds ${seeds}, in ${count} shards`
     const got = `${one.scenario}, seeds ${one.seeds}, shard ${one.shard}`
-    throw new SimError('USAGE', `${files[i]}: expected ${expected}, got ${got}`)
+    throw new SimError(
+      'USAGE',
+      `${files[i]} belongs to a different sweep: expected ${expected}, got ${got}`,
+    )
   })
   const numbers = shards.map((one) => Number(one.shard.split('/')[0]))
   const twice = numbers.find((number, i) => numbers.indexOf(number) < i)
-  if (twice !== undefined) throw new SimError('USAGE', `shard ${twice}/${count} is there twice`)
+  if (twice !== undefined)
+    throw new SimError('USAGE', `shard ${twice}/${count} was given more than once`)
   const missing = Array.from({ length: count }, (_, i) => i + 1).filter((n) => !numbers.includes(n))
   if (missing.length > 0) {
     throw new SimError(
@@ -77,5 +84,8 @@ function readSweepReport(file: string): SweepReport {
     throw new SimError('USAGE', `cannot read ${file}: ${(error as Error).message}`)
   }
   if (typeof report?.shard === 'string' && Array.isArray(report.runs)) return report
-  throw new SimError('USAGE', `${file}: expected what 'gyre sim sweep --result' writes`)
+  throw new SimError(
+    'USAGE',
+    `${file}: expected a result file written by 'gyre sim sweep --result'`,
+  )
 }

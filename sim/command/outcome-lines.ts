@@ -30,9 +30,11 @@ export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): strin
     ...Object.keys(figures).map((figure) => {
       return `  ${figure.padEnd(14)} ${formatMeasured(outcome, figure)}`
     }),
-    `  ${events} events, trace ${hash}${met.length > 0 ? `, met ${met.length} situations` : ''}`,
+    `  ${events} events, trace ${hash}${met.length > 0 ? `, ${met.length} situations covered` : ''}`,
     ...failureLines(violations),
-    ...(violations.length > 0 ? [`  again: gyre sim replay ${tokenOf(outcome)}`] : ['  pass']),
+    ...(violations.length > 0
+      ? [`  to reproduce: gyre sim replay ${tokenOf(outcome)}`]
+      : ['  pass']),
   ]
 }
 

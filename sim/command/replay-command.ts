@@ -12,7 +12,10 @@ import { EXIT } from './exit-codes.js'
 
 function tokenFrom(text: string | undefined) {
   if (text === undefined) {
-    throw new SimError('USAGE', 'expected a token, as failed runs and reports have it')
+    throw new SimError(
+      'USAGE',
+      'missing replay token; copy it from the output or the report of a run',
+    )
   }
   return decodeToken(text)
 }
@@ -34,7 +37,9 @@ export async function replayCommand(
   printOutcome(outcome, flags, terminal, outputs.events)
   // The token has no trace hash if the original run was terminated, for example by `--wall`.
   if (hash !== '' && outcome.hash !== hash) {
-    terminal.err(`gyre sim: not the same run: trace ${outcome.hash}, expected ${hash}`)
+    terminal.err(
+      `gyre sim: the replay differs from the original run: its trace hash is ${outcome.hash}, but the token has ${hash}`,
+    )
     return EXIT.chance
   }
   if (!flags.quiet && !flags.json && check !== '') {
@@ -54,7 +59,8 @@ export async function shrinkCommand(
   terminal: Terminal,
 ): Promise<number> {
   const { plan, seed, check, expect } = tokenFrom(text)
-  if (check === '') throw new SimError('USAGE', 'no check failed in this run: nothing to shrink')
+  if (check === '')
+    throw new SimError('USAGE', 'cannot shrink this run, because no check failed in it')
   const small = await shrink(plan, seed, check, expect)
   const outcome = await perform(small.plan, seed, { expect })
   const { hash } = outcome
@@ -69,7 +75,7 @@ export async function shrinkCommand(
     )
     terminal.out(`  ${plan.durationMs} → ${durationMs} ms, in ${small.runs} runs`)
     for (const fault of faults) terminal.out(`  ${JSON.stringify(fault)}`)
-    terminal.out(`  again: gyre sim replay ${token}`)
+    terminal.out(`  to reproduce: gyre sim replay ${token}`)
   }
   return failed ? exitCodeOf(outcome) : EXIT.unknown
 }

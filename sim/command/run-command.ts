@@ -34,7 +34,7 @@ async function runTarget(
 ): Promise<number> {
   const plan = target.planFor(seed)
   if (flags.twins && plan.module !== undefined) {
-    throw new SimError('USAGE', '--twins is for scenarios: a simulation has one way to run')
+    throw new SimError('USAGE', '--twins is for scenarios and cannot be used with a simulation')
   }
   const outputs = prepareOutputs(flags, target)
   const { observers } = outputs
@@ -84,8 +84,8 @@ async function runExperiment(
 ): Promise<number> {
   const extra = SINGLE_RUN_FLAGS.find((flag) => flags[flag] !== undefined && flags[flag] !== false)
   if (extra !== undefined) {
-    const what = `${experiment.name} is an experiment, which takes no --${extra}`
-    throw new SimError('USAGE', `${what}: --json has its table`)
+    const what = `"${experiment.name}" is an experiment and does not accept --${extra}`
+    throw new SimError('USAGE', `${what}; use --json to export its results`)
   }
   const parameters = parametersOf(experiment, flags.set)
   const before = process.cpuUsage()
@@ -101,13 +101,13 @@ async function runExperiment(
     terminal.out(`  expected: ${expected}`)
     for (const line of formatTable(rows)) terminal.out(line)
     const failed = rows.filter((row) => !row.ok).length
-    terminal.out(ok ? '  pass' : `  ${failed} of ${rows.length} outside their gates`)
+    terminal.out(ok ? '  pass' : `  ${failed} of ${rows.length} results are outside their limits`)
   }
   return ok ? EXIT.pass : EXIT.gate
 }
 
 function formatTable(rows: readonly Row[]): string[] {
-  const head = { what: '', expected: 'expected', measured: 'measured', gate: 'gate', ok: true }
+  const head = { what: '', expected: 'expected', measured: 'measured', gate: 'limit', ok: true }
   const all = [head, ...rows]
   const width = (of: (row: Row) => string): number => Math.max(...all.map((row) => of(row).length))
   const widths = [width((r) => r.what), width((r) => r.expected), width((r) => r.measured)]

@@ -24,7 +24,7 @@ export interface Changes {
  */
 export function parseAssignment(text: string): readonly [path: string, value: string] {
   const at = text.indexOf('=')
-  if (at < 1) throw new SimError('USAGE', `--set: expected path=value, got '${text}'`)
+  if (at < 1) throw new SimError('USAGE', `--set: expected path=value, got "${text}"`)
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
@@ -35,7 +35,7 @@ export function parseAssignment(text: string): readonly [path: string, value: st
 export function numberOf(name: string, value: string): number {
   const number = Number(value)
   if (value !== '' && number >= 0 && Number.isFinite(number)) return number
-  throw new SimError('USAGE', `--set ${name}: expected a number, got '${value}'`)
+  throw new SimError('USAGE', `--set ${name}: expected a number, got "${value}"`)
 }
 
 /**
@@ -53,11 +53,14 @@ export function parseSetFlags(sets: readonly string[]): Changes {
     else if (path === 'network.loss') {
       loss = numberOf(path, value)
       if (loss > 1) {
-        throw new SimError('USAGE', `--set ${path}: expected a part of 1, got '${value}'`)
+        throw new SimError(
+          'USAGE',
+          `--set ${path}: expected a fraction from 0 to 1, got "${value}"`,
+        )
       }
     } else {
       const paths = [...Object.keys(SIZES), 'network.loss', 'protocol.<option>'].join(', ')
-      throw new SimError('USAGE', `--set: expected one of ${paths}, got '${path}'`)
+      throw new SimError('USAGE', `--set: expected one of ${paths}, got "${path}"`)
     }
   }
   return { sizes, protocol, ...(loss !== undefined && { loss }) }
@@ -69,7 +72,7 @@ function sizeOf(path: Size, value: string): number {
   if (Number.isInteger(number) && number >= least && number <= most) return number
   throw new SimError(
     'USAGE',
-    `--set ${path}: expected a whole number in ${least}…${most}, got '${value}'`,
+    `--set ${path}: expected an integer from ${least} to ${most}, got "${value}"`,
   )
 }
 
@@ -86,5 +89,5 @@ function parseOptionValue(value: string): unknown {
 export function checkPlant(plant: string | undefined): void {
   if (plant === undefined || PLANTS.some(({ name }) => name === plant)) return
   const names = PLANTS.map(({ name }) => name).join(', ')
-  throw new SimError('USAGE', `--plant: expected one of ${names}, got '${plant}'`)
+  throw new SimError('USAGE', `--plant: expected one of ${names}, got "${plant}"`)
 }

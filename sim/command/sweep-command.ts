@@ -25,7 +25,10 @@ export async function sweepCommand(
 ): Promise<number> {
   const target = await targetOf(name, { ...flags, sets: flags.set })
   if (isExperiment(target)) {
-    throw new SimError('USAGE', `${target.name} is an experiment with seeds of its own: run it`)
+    throw new SimError(
+      'USAGE',
+      `"${target.name}" is an experiment and chooses its own seeds; use 'gyre sim run' instead`,
+    )
   }
   const [first, last] = parseSeeds(flags.seeds ?? '1..20')
   const [shard, shards] = parseShard(flags.shard ?? '1/1')
@@ -91,7 +94,10 @@ export function parseSeeds(text: string): readonly [first: number, last: number]
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(text) ?? []
   const [from, to] = [Number(first), Number(last)]
   if (first !== undefined && from <= to && to <= MAX_SEED && to - from < 1e7) return [from, to]
-  throw new SimError('USAGE', `--seeds: expected A..B, at most ten million of them, got '${text}'`)
+  throw new SimError(
+    'USAGE',
+    `--seeds: expected a range such as 1..100, with at most ten million seeds, got "${text}"`,
+  )
 }
 
 function parseShard(text: string): readonly [shard: number, shards: number] {
@@ -100,7 +106,10 @@ function parseShard(text: string): readonly [shard: number, shards: number] {
   if (first !== undefined && shard >= 1 && shard <= shards && shards <= 10_000) {
     return [shard, shards]
   }
-  throw new SimError('USAGE', `--shard: expected i/n with i in 1…n, as 3/16, got '${text}'`)
+  throw new SimError(
+    'USAGE',
+    `--shard: expected I/N with I from 1 to N, such as 3/16, got "${text}"`,
+  )
 }
 
 /**

@@ -51,7 +51,7 @@ export function reportLines(
   const checks = failedRunsByCheck(report)
   const failed = [...checks.values()].flat()
   const virtual = runs.reduce((total, { virtualMs }) => total + virtualMs, 0) / 1_000
-  const rate = `${Math.round(virtual / cpuSeconds)} virtual seconds a CPU second`
+  const rate = `${Math.round(virtual / cpuSeconds)} virtual seconds per CPU second`
   const shown = new Set(failed.slice(0, MAX_FAILED_RUNS_SHOWN))
   const more = failed.length - shown.size
   return [
@@ -63,7 +63,7 @@ export function reportLines(
     }),
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...spent.map((one) => `  ${formatBudgetResult(one)}`),
-    ...unmet.map((situation) => `  never met: ${situation}`),
+    ...unmet.map((situation) => `  required situation never occurred: ${situation}`),
   ]
 }
 
@@ -71,6 +71,6 @@ function runLines({ seed, first, token }: FailedRun): string[] {
   const [what] = first.what.split('\n', 1)
   return [
     `    seed ${seed}, ${formatLocation(first)}: ${printable(what)}`,
-    `      again: gyre sim replay ${token}`,
+    `      to reproduce: gyre sim replay ${token}`,
   ]
 }

@@ -52,7 +52,10 @@ export async function targetOf(
 
 async function moduleTarget(path: string, overrides: Overrides): Promise<Target> {
   if (overrides.profile !== undefined) {
-    throw new SimError('USAGE', `--profile: the options of ${path} say which profile it has`)
+    throw new SimError(
+      'USAGE',
+      `--profile cannot be used with a simulation; set the profile option in ${path} instead`,
+    )
   }
   if (overrides.prelude !== undefined) {
     throw new SimError('USAGE', `--prelude is for scenarios, and ${path} is a simulation`)
@@ -60,7 +63,10 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
   const { sizes, loss, protocol } = parseSetFlags(overrides.sets)
   const [option] = Object.keys(protocol)
   if (option !== undefined) {
-    throw new SimError('USAGE', `--set protocol.${option}: the code of ${path} joins its clusters`)
+    throw new SimError(
+      'USAGE',
+      `--set protocol.${option} cannot be used with a simulation; pass the option where ${path} joins the cluster instead`,
+    )
   }
   checkPlant(overrides.plant)
   const { options, ...simulation } = await simulationOf(path)
@@ -69,7 +75,7 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
   const changed = { ...simulation, options: { ...options, nodes, durationMs, network } }
   return {
     name: basename(path),
-    says: USER_CODE_SWEEPS.get(path)?.says ?? `the simulation of ${path}`,
+    says: USER_CODE_SWEEPS.get(path)?.says ?? `the simulation defined in ${path}`,
     planFor: (seed) => ({ ...modulePlan(path, changed, seed), plant: overrides.plant }),
     expect: {},
     budget: {},

@@ -15,7 +15,10 @@ export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
   const [, number, unit] = /^(\d+)(ms|s|m|h)$/.exec(wall) ?? []
   const ms = Number(number) * UNITS[unit]
   if (ms > 0) return ms
-  throw new SimError('USAGE', `--wall: expected a time with its unit, as 60s or 5m, got '${wall}'`)
+  throw new SimError(
+    'USAGE',
+    `--wall: expected a duration with a unit, such as 60s or 5m, got "${wall}"`,
+  )
 }
 
 /** A message from the worker thread. `ready` means that the command is about to start. */
@@ -37,7 +40,7 @@ export async function runWithTimeLimit(
   const code = await new Promise<number>((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined
     const late = (): void => {
-      terminal.err(`gyre sim: still running after ${wallMs / 1_000} s: ${args.join(' ')}`)
+      terminal.err(`gyre sim: timed out after ${wallMs / 1_000} s (--wall): ${args.join(' ')}`)
       resolve(EXIT.liveness)
     }
     worker.on('message', (message: WorkerMessage) => {

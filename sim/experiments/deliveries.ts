@@ -112,9 +112,9 @@ async function runWorkload(seed: number): Promise<MessagingWorkload> {
 
 export const deliveries: E.Experiment = {
   name: 'deliveries',
-  says: 'messages sent in every way, while the network splits, doubles, and processes stop and restart',
+  says: 'counts deliveries for every messaging method under partitions, duplicated packets, crashes and restarts',
   source: 'gyre',
-  expected: 'no process handles a broadcast or a call twice',
+  expected: 'no process handles a broadcast, request or reliable message twice',
   takes: { runs: 30 },
   tiny: { runs: 1 },
   async measure({ runs }) {
@@ -126,8 +126,10 @@ export const deliveries: E.Experiment = {
         handled.reduce((total, one) => total + of(one), 0)
       const twice = sum((one) => one.twice)
       return [
-        E.atLeast(`${way}: handled a run`, 100, sum((one) => one.all) / runs),
-        way === 'send' ? E.ungated(`${way}: twice`, twice) : E.atMost(`${way}: twice`, 0, twice),
+        E.atLeast(`${way}: messages handled per run`, 100, sum((one) => one.all) / runs),
+        way === 'send'
+          ? E.ungated(`${way}: handled twice`, twice)
+          : E.atMost(`${way}: handled twice`, 0, twice),
       ]
     })
     const missed = posts.reduce((sum, one) => sum + one.missed, 0) / runs

@@ -77,9 +77,10 @@ function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): nu
 
 export const evidence: E.Experiment = {
   name: 'evidence',
-  says: 'a killed process is known by its refused streams; firewalls and restarts cause no death',
+  says: 'measures how quickly refused connections reveal a killed process, and checks for false positives',
   source: 'gyre',
-  expected: 'n 32: known to all within 1 s (p50); no false death',
+  expected:
+    'with 32 nodes, every member detects a kill within 1 s (p50); firewalls and restarts cause no false deaths',
   takes: { kills: 40, minutes: 10 },
   tiny: { kills: 2, minutes: 0.2 },
   measure({ kills, minutes }, seed) {
@@ -87,11 +88,13 @@ export const evidence: E.Experiment = {
     for (const nodes of [3, 8, 32, 128]) {
       const times = killDetectionTimes(nodes, kills, 0, seed)
       const most = nodes === 32 ? 1 : Infinity
-      rows.push(E.atMost(`n ${nodes}: killed, known to all after s, p50`, most, E.median(times)))
-      rows.push(E.ungated(`n ${nodes}: the same, p99`, E.percentile(times, 0.99)))
+      rows.push(E.atMost(`n ${nodes}: kill detected by all members, p50 s`, most, E.median(times)))
+      rows.push(
+        E.ungated(`n ${nodes}: kill detected by all members, p99 s`, E.percentile(times, 0.99)),
+      )
     }
     const lossy = killDetectionTimes(32, kills, 0.1, seed)
-    rows.push(E.ungated('n 32, 10 % loss: known to all after s, p50', E.median(lossy)))
+    rows.push(E.ungated('n 32, 10 % loss: kill detected by all members, p50 s', E.median(lossy)))
     for (const loss of LOSS) {
       const deaths = falseDeathsWithFirewalls(8, minutes, loss, seed)
       rows.push(E.atMost(`n 8, ${100 * loss} % loss, firewalls: false deaths`, 0, deaths))
@@ -100,10 +103,16 @@ export const evidence: E.Experiment = {
     // rows have no limit.
     for (const pauseMs of [250, 500, 1_000]) {
       const deaths = falseDeathsWithFirewalls(8, minutes, 0, seed, pauseMs)
-      rows.push(E.ungated(`n 8, firewalls and pauses of ${pauseMs} ms at once: deaths`, deaths))
+      rows.push(
+        E.ungated(`n 8, firewalls combined with ${pauseMs} ms pauses: false deaths`, deaths),
+      )
     }
     rows.push(
-      E.atMost('n 8, restarts: deaths of the new life', 0, falseDeathsAfterRestart(8, kills, seed)),
+      E.atMost(
+        'n 8, restarts: false deaths of the restarted process',
+        0,
+        falseDeathsAfterRestart(8, kills, seed),
+      ),
     )
     return rows
   },

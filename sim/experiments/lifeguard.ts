@@ -65,9 +65,10 @@ export function crashLatency(
 
 export const latency: E.Experiment = {
   name: 'lifeguard-latency',
-  says: 'n = 128, α 5, β 6, K 3: from a crash to the first who declares it, and to the last',
-  source: `${PAPER}, table 5 (12.44, 12.90 recalled); modelled`,
-  expected: 'median first 12.40 s, full 12.84 s; p99 ≤ 19 s; Lifeguard ≤ 1.02 × SWIM',
+  says: 'measures the time until the first and the last member detect a crash (n = 128, α = 5, β = 6, K = 3)',
+  source: `${PAPER}, table 5 (12.44 s and 12.90 s, quoted from memory); theoretical model`,
+  expected:
+    'median 12.40 s for the first member and 12.84 s for all; p99 ≤ 19 s; at most 2 % slower than SWIM',
   takes: { crashes: 580, nodes: 128 },
   tiny: { crashes: 12, nodes: 128 },
   measure({ crashes, nodes }, seed) {
@@ -75,11 +76,11 @@ export const latency: E.Experiment = {
     const swim = crashLatency(profile, nodes, crashes, seed, SWIM)
     const ratio = E.median(full) / E.median(swim.full)
     return [
-      E.within('first faulty, median s', 12.4, E.median(first), 0.05),
-      E.within('all know, median s', 12.84, E.median(full), 0.05),
-      E.atMost('all know, p99 s', 19, E.percentile(full, 0.99)),
-      E.ungated('all know, p99.9 s', E.percentile(full, 0.999)),
-      E.atMost('Lifeguard : SWIM, median', 1.02, ratio),
+      E.within('first detection, median s', 12.4, E.median(first), 0.05),
+      E.within('detected by all, median s', 12.84, E.median(full), 0.05),
+      E.atMost('detected by all, p99 s', 19, E.percentile(full, 0.99)),
+      E.ungated('detected by all, p99.9 s', E.percentile(full, 0.999)),
+      E.atMost('median latency, Lifeguard / SWIM', 1.02, ratio),
       E.ungated('crashes', full.length),
     ]
   },
@@ -87,9 +88,9 @@ export const latency: E.Experiment = {
 
 export const alpha: E.Experiment = {
   name: 'lifeguard-alpha',
-  says: 'the full latency by α, against α 5',
+  says: 'measures how the suspicion multiplier α affects the time until every member detects a crash',
   source: `${PAPER}, table 7`,
-  expected: 'α 5: 100 %, 4: 84.3 %, 2: 56.6 %',
+  expected: 'relative to α = 5, the latency is 84.3 % with α = 4 and 56.6 % with α = 2',
   takes: { crashes: 200, nodes: 128 },
   tiny: { crashes: 30, nodes: 32 },
   measure({ crashes, nodes }, seed) {
@@ -175,9 +176,10 @@ function sumOverGrid(
 
 export const table4: E.Experiment = {
   name: 'lifeguard-table4',
-  says: 'false positives with members that are blocked now and then',
+  says: 'counts false positives (FP), and those at healthy members (FP−), while some members are intermittently blocked',
   source: `${PAPER}, table 4`,
-  expected: 'of SWIM: Lifeguard 1.53 % (FP− 1.89), LHA-Suspicion 3.00 % (6.71)',
+  expected:
+    'relative to SWIM, Lifeguard has 1.53 % FP and 1.89 % FP−, and LHA-Suspicion has 3.00 % and 6.71 %',
   takes: { blocked: 32, seconds: 120, nodes: 128 },
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
@@ -200,9 +202,9 @@ export const table4: E.Experiment = {
 
 export const table6: E.Experiment = {
   name: 'lifeguard-table6',
-  says: 'what Lifeguard sends in the runs of table 4',
+  says: 'measures the network traffic of Lifeguard in the runs of lifeguard-table4',
   source: `${PAPER}, table 6`,
-  expected: 'messages 110.6 %, bytes 98.0 % of SWIM',
+  expected: 'Lifeguard sends 110.6 % of the messages and 98.0 % of the bytes that SWIM sends',
   takes: { blocked: 32, seconds: 120, nodes: 128 },
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
@@ -220,9 +222,10 @@ export const table6: E.Experiment = {
 
 export const stalls: E.Experiment = {
   name: 'lifeguard-stalls',
-  says: 'n = 100, members that stall on and off for 5 minutes: false positives',
+  says: 'counts false positives while some of 100 members stall intermittently for 5 minutes',
   source: `${PAPER}, figure 1`,
-  expected: 'SWIM grows to some 3,300; Lifeguard none up to 8 stalled',
+  expected:
+    'SWIM reaches about 3,300 false positives; Lifeguard has none with up to 8 stalled members',
   takes: { seconds: 300, nodes: 100, most: 32 },
   tiny: { seconds: 16, nodes: 32, most: 16 },
   measure({ seconds, nodes, most }, seed) {

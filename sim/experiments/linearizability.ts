@@ -190,9 +190,9 @@ const CONFIGS: readonly CounterConfig[] = [
 
 export const linearizability: E.Experiment = {
   name: 'linearizability',
-  says: 'counters behind a ring, while the network splits, and processes stop, stall and restart',
+  says: 'checks that counters sharded on a ring stay linearizable under partitions, crashes, stalls and restarts',
   source: 'Herlihy and Wing, TOPLAS 1990; Jepsen',
-  expected: 'with a fence, in every mode: each history has an order that explains it',
+  expected: 'with fencing tokens, every history is linearizable in every mode',
   takes: { runs: 50, seconds: 50 },
   tiny: { runs: 1, seconds: 5 },
   async measure({ runs, seconds }) {
@@ -204,12 +204,16 @@ export const linearizability: E.Experiment = {
         answered += operations.filter(({ end }) => end < Infinity).length
         odd += Number(unexplained(operations, COUNTER) !== undefined)
       }
-      const name = `${kind.mode}, ${kind.fenced ? 'fenced' : 'no fence'}, by ${kind.by}`
-      const what = `${name}: % of histories without an order`
+      const name = `${kind.mode}, ${kind.fenced ? 'fenced' : 'unfenced'}, by ${kind.by}`
+      const what = `${name}: non-linearizable histories, %`
       const percent = (100 * odd) / runs
       rows.push(kind.fenced ? E.atMost(what, 0, percent) : E.ungated(what, percent))
       rows.push(
-        E.atLeast(`${name}: answers a run`, MIN_RESPONSES_PER_SECOND * seconds, answered / runs),
+        E.atLeast(
+          `${name}: responses per run`,
+          MIN_RESPONSES_PER_SECOND * seconds,
+          answered / runs,
+        ),
       )
     }
     return rows

@@ -25,9 +25,10 @@ const CRASHES = [
 
 export const crash: E.Experiment = {
   name: 'memberlist-crash',
-  says: 'a crash under memberlist’s LAN defaults, and under ours',
-  source: 'memberlist config.go; modelled',
-  expected: 'first faulty / all know: 5.7/5.8 s (n 8) … 13.7/14.3 (1,000); lan at most half',
+  says: 'compares crash detection times with memberlist’s LAN defaults and with gyre’s lan profile',
+  source: 'memberlist config.go; theoretical model',
+  expected:
+    'memberlist’s defaults take from 5.7 s (8 nodes) to 13.7 s (1,000 nodes); lan takes at most half as long',
   takes: { crashes: 300, largest: 1_000 },
   tiny: { crashes: 30, largest: 16 },
   measure({ crashes, largest }, seed) {
@@ -38,9 +39,13 @@ export const crash: E.Experiment = {
       const stock = crashLatency(reference, nodes, count, seed)
       const lan = crashLatency('lan', nodes, count, seed)
       return [
-        E.within(`n ${nodes}: first faulty, median s`, first, E.median(stock.first), 0.07),
-        E.within(`n ${nodes}: all know, median s`, full, E.median(stock.full), 0.07),
-        E.atMost(`n ${nodes}: lan, first faulty`, 0.5 * E.median(stock.first), E.median(lan.first)),
+        E.within(`n ${nodes}: first detection, median s`, first, E.median(stock.first), 0.07),
+        E.within(`n ${nodes}: detected by all, median s`, full, E.median(stock.full), 0.07),
+        E.atMost(
+          `n ${nodes}: first detection with lan, median s`,
+          0.5 * E.median(stock.first),
+          E.median(lan.first),
+        ),
       ]
     })
   },
@@ -48,10 +53,10 @@ export const crash: E.Experiment = {
 
 export const lossMatrix: E.Experiment = {
   name: 'loss-matrix',
-  says: 'false positives per hour and node under loss, without any crash',
-  source: 'modelled',
+  says: 'counts false positives per node per hour under packet loss, with no crashes',
+  source: 'theoretical model',
   expected:
-    'memberlist-lan, n 64: 0, .03, 1.7, 7.1, 12, 48 at 1, 5, 10, 20, 30, 40 %; lan 0 to 10 %',
+    'at 1, 5, 10, 20, 30 and 40 % loss, memberlist-lan has 0, 0.03, 1.7, 7.1, 12 and 48 (64 nodes); lan has none up to 10 %',
   takes: { minutes: 10, largest: 128 },
   tiny: { minutes: 1, largest: 16 },
   measure({ minutes, largest }, seed) {
@@ -85,9 +90,10 @@ const RESIDUE = [
 
 export const residue: E.Experiment = {
   name: 'rumour-residue',
-  says: 'one rumour, without a sync to repair it: how often it does not reach every member',
-  source: 'modelled',
-  expected: 'memberlist-lan at 0, 10, 30 %: n 8 5.1, 9.6, 26.7 %; n 64 1.4, 3.5, 18.4 %',
+  says: 'measures how often gossip alone, without anti-entropy, fails to deliver a rumour to every member',
+  source: 'theoretical model',
+  expected:
+    'at 0, 10 and 30 % loss, memberlist-lan misses 5.1, 9.6 and 26.7 % with 8 nodes, and 1.4, 3.5 and 18.4 % with 64',
   takes: { rumours: 2_000, largest: 1_000 },
   tiny: { rumours: 200, largest: 8 },
   measure({ rumours, largest }, seed) {
@@ -153,9 +159,10 @@ const DEMERS = {
 
 export const demers: E.Experiment = {
   name: 'demers-tables',
-  says: 'push rumours with feedback and a counter of k, n = 1,000: the part never reached, and traffic',
+  says: 'measures the fraction of 1,000 sites that push gossip misses (residue), and its traffic, with a counter limit k',
   source: 'Demers et al., PODC 1987, table 1',
-  expected: 'residue .18 .037 .011 .0036 .0012, traffic 1.7 3.3 4.5 5.6 6.7 for k 1…5',
+  expected:
+    'for k = 1 to 5, the residue is 0.18, 0.037, 0.011, 0.0036, 0.0012, and the traffic is 1.7, 3.3, 4.5, 5.6, 6.7',
   takes: { runs: 400, nodes: 1_000 },
   tiny: { runs: 60, nodes: 1_000 },
   measure({ runs, nodes }, seed) {

@@ -46,9 +46,10 @@ const MAX_SHRUNK_NODES = 8
 
 export const negativeControls: E.Experiment = {
   name: 'negative-controls',
-  says: 'bugs planted in the engine: the checks must find each, and shrink it',
+  says: 'injects known bugs, and verifies that the checks detect each one and that its failing run shrinks',
   source: 'gyre',
-  expected: 'all found in a small sweep; ≥ 90 % shrink to ≤ 5 faults and ≤ 8 nodes',
+  expected:
+    'a small sweep finds every bug, and at least 90 % of the runs shrink to ≤ 5 faults and ≤ 8 nodes',
   takes: { seeds: 20, plants: PLANTS.length, shrinkEach: 1 },
   tiny: { seeds: 5, plants: 2 },
   async measure({ seeds, plants, shrinkEach }) {

@@ -12,17 +12,19 @@ const WAIT_MS = 60_000
 
 export const newcomers: E.Experiment = {
   name: 'newcomer-crash',
-  says: 'a process that crashes soon after it has joined is noticed as fast as an older one',
-  source: 'probes in turn, newcomers at a random place of the turn: SWIM (2002), §4.3',
-  expected: 'no later accused, under lan and under memberlist’s defaults',
+  says: 'checks that the crash of a new member is detected as quickly as that of an established member',
+  source:
+    'SWIM, DSN 2002, §4.3 (round-robin probing, with new members inserted at a random position)',
+  expected:
+    'a new member is suspected no later than an established one, with both lan and memberlist-lan',
   takes: { nodes: 32, crashes: 100 },
   tiny: { nodes: 8, crashes: 12 },
   measure({ nodes, crashes }, seed) {
     return (['lan', 'memberlist-lan'] as const).flatMap((profile) => {
       const { young, old } = suspicionDelays(profile, nodes, crashes, seed)
       return [
-        E.ungated(`${profile}: long there, mean s`, E.mean(old)),
-        E.atMost(`${profile}: just joined, mean s`, 1.1 * E.mean(old), E.mean(young)),
+        E.ungated(`${profile}: established member suspected, mean s`, E.mean(old)),
+        E.atMost(`${profile}: new member suspected, mean s`, 1.1 * E.mean(old), E.mean(young)),
       ]
     })
   },

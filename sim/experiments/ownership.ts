@@ -29,9 +29,10 @@ function settledRing(
 
 export const failover: E.Experiment = {
   name: 'failover',
-  says: 'one owner dies: how long its slots have no owner, or two',
+  says: 'measures how long slots have no owner, or two owners, after their owner dies',
   source: 'gyre',
-  expected: 'lan: unowned p50 ≤ 1 s (p99 2), a whole host ≤ 3.5 s (5.5); dual 0',
+  expected:
+    'unowned for at most 1 s (p50) and 2 s (p99) after a kill, or 3.5 s and 5.5 s after a host failure; never two owners',
   takes: { crashes: 40, largest: 64 },
   tiny: { crashes: 3, largest: 8 },
   measure({ crashes, largest }, seed) {
@@ -46,14 +47,18 @@ export const failover: E.Experiment = {
           })
           const unowned = all.flatMap((one) => one.unowned)
           return [
-            E.atMost(`${name} gone, n ${nodes}: unowned, p50 s`, usual, E.percentile(unowned, 0.5)),
             E.atMost(
-              `${name} gone, n ${nodes}: unowned, p99 s`,
+              `${name} failure, n ${nodes}: unowned, p50 s`,
+              usual,
+              E.percentile(unowned, 0.5),
+            ),
+            E.atMost(
+              `${name} failure, n ${nodes}: unowned, p99 s`,
               longest,
               E.percentile(unowned, 0.99),
             ),
             E.atMost(
-              `${name} gone, n ${nodes}: dual, slot-seconds`,
+              `${name} failure, n ${nodes}: two owners, slot-seconds`,
               0,
               E.mean(all.map((one) => one.dual)),
             ),
@@ -89,10 +94,10 @@ function failoverOf(
 
 export const fencing: E.Experiment = {
   name: 'fencing',
-  says: 'majority: an owner checks, stands still for too long, and then writes',
+  says: 'in majority mode, an owner pauses between its ownership check and its write',
   source: 'Kleppmann 2016, How to do distributed locking',
   expected:
-    'within the pause budget no late write; beyond it there are, and a guard refuses them all',
+    'a short pause causes no stale writes; a long pause does, and fencing rejects all of them',
   takes: { runs: 30 },
   tiny: { runs: 2 },
   measure({ runs }, seed) {
@@ -106,10 +111,10 @@ export const fencing: E.Experiment = {
     const within = all((takeAfterMs - stopAfterMs) / 2)
     const beyond = all(6 * takeAfterMs)
     return [
-      E.near('pause within the budget: late writes', 0, sum(within, 'late'), 0),
-      E.atLeast('pause beyond it: late writes without a guard', 1, sum(beyond, 'late')),
-      E.near('pause beyond it: late writes that a guard lets through', 0, sum(beyond, 'passed'), 0),
-      E.ungated('writes in all', sum(within, 'all') + sum(beyond, 'all')),
+      E.near('short pause: stale writes', 0, sum(within, 'late'), 0),
+      E.atLeast('long pause: stale writes without fencing', 1, sum(beyond, 'late')),
+      E.near('long pause: stale writes accepted despite fencing', 0, sum(beyond, 'passed'), 0),
+      E.ungated('total writes', sum(within, 'all') + sum(beyond, 'all')),
     ]
   },
 }

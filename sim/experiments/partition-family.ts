@@ -62,9 +62,11 @@ function longCut(nodes: number, minutes: number, seed: number): number {
 
 export const partitionFamily: E.Experiment = {
   name: 'partition-family',
-  says: 'bipartitions and isolations, complete, one-way and partial, with further events',
-  source: 'Alquraan et al., OSDI 2018: 88 % of failures need one isolated node',
-  expected: 'safe throughout; after the heal one view within the reconnect interval + 2 s',
+  says: 'tests complete, one-way and partial partitions, combined with crashes, restarts and leaves',
+  source:
+    'Alquraan et al., OSDI 2018 (isolating one node is enough to trigger 88 % of the failures studied)',
+  expected:
+    'no safety violations; after a partition heals, views converge within the reconnect interval plus 2 s',
   takes: { largest: 64, minutes: 10 },
   tiny: { largest: 5, minutes: 1 },
   measure({ largest, minutes }, seed) {
@@ -96,10 +98,15 @@ export const partitionFamily: E.Experiment = {
         const healsWithin = reconnectMs / 1_000 + 2
         const long = longCut(nodes, minutes, seed)
         return [
-          E.atMost(`n ${nodes}: halves for ${minutes} min, healed, s`, healsWithin, long),
-          E.atMost(`n ${nodes}: of ${turn} runs, unsafe`, 0, unsafe.length, unsafe.join(' ')),
-          E.atMost(`n ${nodes}: not at rest in time`, 0, stuck.length, stuck.join(' ')),
-          E.atMost(`n ${nodes}: healed, s at most`, healsWithin, Math.max(...heals) / 1_000),
+          E.atMost(`n ${nodes}: recovery from a ${minutes} min split, s`, healsWithin, long),
+          E.atMost(
+            `n ${nodes}: safety violations in ${turn} runs`,
+            0,
+            unsafe.length,
+            unsafe.join(' '),
+          ),
+          E.atMost(`n ${nodes}: liveness violations`, 0, stuck.length, stuck.join(' ')),
+          E.atMost(`n ${nodes}: longest recovery, s`, healsWithin, Math.max(...heals) / 1_000),
         ]
       })
   },

@@ -11,9 +11,10 @@ const PAPER = 'Rapid, ATC 2018'
 
 export const bootstrap: E.Experiment = {
   name: 'rapid-bootstrap',
-  says: 'one seed, all others join at 10 s: until all see all',
+  says: 'measures how long the cluster takes to converge when all members join through one seed simultaneously',
   source: `${PAPER}, §7.1`,
-  expected: 'N 2,000: memberlist 95 s and 1,858 sizes of view, Rapid 52 s and 4; gyre ≤ 10 s',
+  expected:
+    'with 2,000 nodes, gyre takes at most 10 s; the paper reports 95 s for memberlist (1,858 view sizes) and 52 s for Rapid (4)',
   takes: { largest: 2_000 },
   tiny: { largest: 50 },
   measure({ largest }, seed) {
@@ -36,8 +37,8 @@ export const bootstrap: E.Experiment = {
         for (let at = 0; at < 600 && !all(); at++) world.run(100)
         const seconds = E.onlyIf(all(), world.now / 1_000 - 10)
         return [
-          E.atMost(`N ${nodes}: all see all, s`, 10, seconds),
-          E.ungated(`N ${nodes}: sizes of view seen`, sizes.size),
+          E.atMost(`N ${nodes}: time to converge, s`, 10, seconds),
+          E.ungated(`N ${nodes}: distinct view sizes`, sizes.size),
         ]
       })
   },
@@ -45,15 +46,15 @@ export const bootstrap: E.Experiment = {
 
 export const crash: E.Experiment = {
   name: 'rapid-crash',
-  says: '10 of 1,000 crash at once: until all see 990',
+  says: 'measures how long the cluster takes to converge when 10 of 1,000 members crash simultaneously',
   source: `${PAPER}, §7.2`,
-  expected: 'all see 990 in ≤ 15 s',
+  expected: 'every survivor sees 990 members within 15 s',
   takes: { nodes: 1_000, crashes: 10 },
   tiny: { nodes: 50, crashes: 5 },
   measure({ nodes, crashes }, seed) {
     const { world, falseDeaths, seconds } = crashAtOnce(nodes, crashes, seed)
     return [
-      E.atMost(`all see ${nodes - crashes}, s`, 15, seconds),
+      E.atMost(`time until every survivor sees ${nodes - crashes} members, s`, 15, seconds),
       E.atMost('healthy members declared dead', 0, falseDeaths),
       E.ungated('views equal', Number(world.viewsEqual())),
     ]
@@ -74,9 +75,10 @@ function crashAtOnce(nodes: number, crashes: number, seed: number) {
 
 export const bandwidth: E.Experiment = {
   name: 'rapid-bandwidth',
-  says: 'KB a second and member: quiet, and with 10 of 1,000 crashing, at T′ 1 s',
+  says: 'measures the KB/s that each member sends with a 1 s probe period, when idle and when 10 of 1,000 members crash',
   source: `${PAPER}, table 2`,
-  expected: 'memberlist mean .54/.64, p99 5.6/6.4, max 7.4/8.0; gyre quiet ≤ .2, max ≤ 8',
+  expected:
+    'gyre sends at most 0.2 when idle and 8 at peak; the paper reports mean 0.54/0.64, p99 5.6/6.4 and max 7.4/8.0 for memberlist',
   takes: { nodes: 1_000, seconds: 60 },
   tiny: { nodes: 50, seconds: 10 },
   measure({ nodes, seconds }, seed) {
@@ -90,8 +92,8 @@ export const bandwidth: E.Experiment = {
     const extra = (E.mean(busy) - E.mean(quiet)) * seconds
     const hourly = E.mean(quiet) + (extra / events) * (nodes / 3_600)
     return [
-      E.atMost('quiet, mean KB/s sent', 0.2, E.mean(quiet)),
-      E.atMost('an event per node-hour, mean KB/s', 0.3, hourly),
+      E.atMost('idle, mean KB/s sent', 0.2, E.mean(quiet)),
+      E.atMost('one event per node per hour, mean KB/s', 0.3, hourly),
       E.ungated('crashes, p99 KB/s', E.percentile(busy, 0.99)),
       E.atMost('crashes, max KB/s', 8, Math.max(...busy)),
     ]
@@ -116,9 +118,10 @@ function rates(world: World, seconds: number): number[] {
 
 export const flipFlop: E.Experiment = {
   name: 'rapid-flip-flop',
-  says: '10 of 1,000 receive nothing for 20 s of every 40 s: does the view swing',
+  says: 'checks whether views flap when 10 of 1,000 members receive no packets for 20 s out of every 40 s',
   source: `${PAPER}, §7.2`,
-  expected: 'memberlist swings between 991 and 1,000 throughout; no healthy member removed',
+  expected:
+    'gyre damps the flapping and removes no healthy member; in the paper, memberlist oscillates between 991 and 1,000',
   // Changes in the first `settling` minutes are not counted, because flap damping needs time to
   // take effect.
   takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
@@ -147,7 +150,7 @@ export const flipFlop: E.Experiment = {
     const each = late / faulty / ((minutes - settling) / 5)
     return [
       E.atMost('healthy members removed', 0, watched.falseDeathsSeenByHealthy),
-      E.atMost('then changes of view a faulty member and 5 minutes', 1, each),
+      E.atMost('view changes per faulty member per 5 minutes, after settling', 1, each),
     ]
   },
 }

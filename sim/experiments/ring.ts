@@ -17,9 +17,10 @@ function shares(ring: Ring): number[] {
 
 export const balance: E.Experiment = {
   name: 'ring-balance',
-  says: 'the greatest share by slots for each member, without and with the load bound',
-  source: 'modelled: relative deviation √((n−1)/(nV+1))',
-  expected: 'unbounded, V = Q/n: as the formula; bounded: at most 1.25 of a fair share, rounded up',
+  says: 'measures how evenly slots are distributed across members, with and without the load bound',
+  source: 'theoretical model: relative deviation √((n−1)/(nV+1))',
+  expected:
+    'without the bound, the deviation matches the formula for V slots per member; with it, no member exceeds 1.25 times its share, rounded up',
   takes: { trials: 20, largest: 1_000 },
   tiny: { trials: 2, largest: 10 },
   measure({ trials, largest }, seed) {
@@ -60,9 +61,10 @@ export const balance: E.Experiment = {
 
 export const bound: E.Experiment = {
   name: 'ring-bound',
-  says: 'what the load bound costs: slots off their first choice, moves beyond the least',
-  source: 'modelled',
-  expected: 'c 1.25: 0.15 % off first choice, at most .02 extra moves',
+  says: 'measures the cost of the load bound c: slots that are not on their preferred member, and extra moves',
+  source: 'theoretical model',
+  expected:
+    'with c = 1.25, 0.15 % of the slots are displaced, and there are at most 2 % extra moves',
   takes: { nodes: 100, slots: 65_536, leaves: 10 },
   tiny: { nodes: 20, slots: 4_096, leaves: 3 },
   measure({ nodes, slots, leaves }, seed) {
@@ -86,13 +88,13 @@ export const bound: E.Experiment = {
       }
       const cap = Math.ceil((loadBound * slots) / (nodes - leaves))
       return [
-        E.atMost(`c ${loadBound}: greatest share`, cap, Math.max(...shares(ring))),
+        E.atMost(`c ${loadBound}: most slots on one member`, cap, Math.max(...shares(ring))),
         loadBound === 1.25
-          ? E.atMost(`c ${loadBound}: off first choice, %`, 0.165, 100 * off, '0.15')
-          : E.ungated(`c ${loadBound}: off first choice, %`, 100 * off),
+          ? E.atMost(`c ${loadBound}: displaced slots, %`, 0.165, 100 * off, '0.15')
+          : E.ungated(`c ${loadBound}: displaced slots, %`, 100 * off),
         loadBound === 1.25
-          ? E.atMost(`c ${loadBound}: extra moves, share`, 0.022, moved / owed - 1, '.02')
-          : E.ungated(`c ${loadBound}: extra moves, share`, moved / owed - 1),
+          ? E.atMost(`c ${loadBound}: extra moves, fraction`, 0.022, moved / owed - 1, '.02')
+          : E.ungated(`c ${loadBound}: extra moves, fraction`, moved / owed - 1),
       ]
     })
   },
@@ -100,9 +102,9 @@ export const bound: E.Experiment = {
 
 export const order: E.Experiment = {
   name: 'ring-order',
-  says: 'the same joins and leaves in any order end in the same owners',
+  says: 'checks that slot placement does not depend on the order of joins and leaves',
   source: 'gyre',
-  expected: 'identical',
+  expected: 'every order produces the same placement',
   takes: { orders: 1_000 },
   tiny: { orders: 30 },
   measure({ orders }, seed) {
@@ -119,6 +121,6 @@ export const order: E.Experiment = {
       }
       owners.add(Array.from({ length: 256 }, (_, slot) => ring.ownersOfSlot(slot)[0]).join())
     }
-    return [E.near('different results', 1, owners.size, 0)]
+    return [E.near('distinct placements', 1, owners.size, 0)]
   },
 }

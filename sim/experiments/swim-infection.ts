@@ -9,9 +9,10 @@ const profile = 'swim-2002'
 
 export const infection: E.Experiment = {
   name: 'swim-2002-infection',
-  says: 'whole periods until all know a rumour that rides on pings and acks, λ = 3',
-  source: `${PAPER}, §5, figure 4; modelled`,
-  expected: '2.31 (N 8) 3.08 (16) 3.76 (32) 4.37 (64) 4.98 (128) 6.56 (1,000) 8.26 (10,000)',
+  says: 'measures how many protocol periods a piggybacked rumour needs to reach every member (λ = 3)',
+  source: `${PAPER}, §5, figure 4; theoretical model`,
+  expected:
+    'from 2.31 periods with 8 members to 4.98 with 128, 6.56 with 1,000 and 8.26 with 10,000',
   takes: { rumours: 1_000, largest: 10_000 },
   tiny: { rumours: 100, largest: 32 },
   measure({ rumours, largest }, seed) {
@@ -33,7 +34,7 @@ export const infection: E.Experiment = {
         const { periods, missed } = spread(nodes, count, seed)
         return [
           E.within(`periods, N ${nodes}`, expected, periods, 0.05),
-          E.atMost(`did not reach all, N ${nodes}`, 0, missed),
+          E.atMost(`rumours that missed a member, N ${nodes}`, 0, missed),
         ]
       })
   },

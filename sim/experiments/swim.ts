@@ -12,9 +12,9 @@ const profile = 'swim-2002'
 
 export const load: E.Experiment = {
   name: 'swim-2002-load',
-  says: 'messages a member and period, whatever the size of the group',
+  says: 'counts the messages per member per protocol period, for several cluster sizes',
   source: `${PAPER}, §5, figure 2`,
-  expected: '2.0 sent and 2.0 received, flat in N',
+  expected: '2.0 sent and 2.0 received, independent of the cluster size N',
   takes: { periods: 1_000 },
   tiny: { periods: 60 },
   measure({ periods }, seed) {
@@ -93,9 +93,9 @@ class ProbeTargetRecorder implements Observer {
 
 export const firstDetection: E.Experiment = {
   name: 'swim-2002-first-detection',
-  says: 'rounds until any member pings a given one, counted from a random moment, as of a crash',
+  says: 'measures how many rounds pass after a crash until some member pings the crashed member',
   source: `${PAPER}, §3.1`,
-  expected: '1/(1 − (1 − 1/(N−1))^(N−1)): 1.515 at N 8, 1.582 at 1,000',
+  expected: '1/(1 − (1 − 1/(N−1))^(N−1)) rounds, which is 1.515 for N = 8 and 1.582 for N = 1,000',
   takes: { crashes: 5_000, largest: 1_000 },
   tiny: { crashes: 800, largest: 32 },
   measure({ crashes, largest }, seed) {
@@ -139,9 +139,10 @@ function roundsToFirstPing(nodes: number, crashes: number, seed: number): number
 
 export const latency: E.Experiment = {
   name: 'swim-2002-latency',
-  says: 'from a crash to its first ping and first suspicion, with free phases',
-  source: `${PAPER}, §3.1; modelled for free phases`,
-  expected: 'first ping mean 1.0 T′; first suspect mean 2.0, median 1.69 T′; lan at most 1.5 T′',
+  says: 'measures the time from a crash to the first ping and the first suspicion, in protocol periods (T′)',
+  source: `${PAPER}, §3.1; theoretical model for unsynchronised periods`,
+  expected:
+    'first ping after 1.0 T′ on average; first suspicion after 2.0 T′ (median 1.69), or at most 1.5 T′ with lan',
   takes: { crashes: 4_000 },
   tiny: { crashes: 300 },
   measure({ crashes }, seed) {
@@ -149,9 +150,9 @@ export const latency: E.Experiment = {
     const lan = crashTimes('lan', crashes, seed)
     return [
       E.within('first ping, mean in T′', 1, E.mean(swim.pings), 0.03),
-      E.within('first suspect, mean in T′', 2, E.mean(swim.suspects), 0.03),
-      E.within('first suspect, median in T′', 1.69, E.median(swim.suspects), 0.03),
-      E.atMost('lan: first suspect, mean in T′', 1.5, E.mean(lan.suspects)),
+      E.within('first suspicion, mean in T′', 2, E.mean(swim.suspects), 0.03),
+      E.within('first suspicion, median in T′', 1.69, E.median(swim.suspects), 0.03),
+      E.atMost('lan: first suspicion, mean in T′', 1.5, E.mean(lan.suspects)),
     ]
   },
 }
@@ -181,7 +182,7 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
 
 export const falsePositive: E.Experiment = {
   name: 'swim-2002-false-positive',
-  says: 'the part of probes of healthy members that fail, by loss and relays',
+  says: 'measures the fraction of probes of healthy members that fail, by packet loss and number of relays k',
   source: `${PAPER}, §3.1; formula`,
   expected: '(1 − q²)(1 − q⁴)^k with q = 1 − loss',
   takes: { probes: 1_000_000 },
@@ -217,9 +218,10 @@ export const falsePositive: E.Experiment = {
 
 export const lossyJoins: E.Experiment = {
   name: 'swim-2002-lossy-joins',
-  says: '17 join one by one under 10 % loss, k = 1: how many stay',
+  says: 'measures how many of 17 members stay in the cluster under 10 % packet loss, with one relay per probe',
   source: `${PAPER}, §5.3`,
-  expected: '12 with suspicion, 4 and 2 without; lan: 17 of 17 for 30 minutes',
+  expected:
+    'the paper reports 12 with suspicion and 2 to 4 without; lan keeps all 17 for 30 minutes',
   takes: { minutes: 30 },
   tiny: { minutes: 3 },
   measure({ minutes }, seed) {
@@ -247,10 +249,13 @@ export const lossyJoins: E.Experiment = {
     return [
       // Unlike in the original SWIM, a member that is wrongly declared dead rejoins, so views
       // shrink less than in the paper.
-      E.ungated('least view without suspicion', without, '2…4'),
-      E.ungated('least view with suspicion', suspecting, '12'),
-      { ...E.atMost('without, against with', suspecting, without), expected: 'fewer' },
-      E.near('lan: least view', 17, size('lan', {}), 0),
+      E.ungated('smallest view without suspicion', without, '2…4'),
+      E.ungated('smallest view with suspicion', suspecting, '12'),
+      {
+        ...E.atMost('without suspicion, compared with suspicion', suspecting, without),
+        expected: 'fewer',
+      },
+      E.near('lan: smallest view', 17, size('lan', {}), 0),
     ]
   },
 }

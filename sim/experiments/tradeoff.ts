@@ -91,9 +91,10 @@ function longestTolerated(killed: (ms: number) => number): number {
 
 export const tradeoff: E.Experiment = {
   name: 'detection-tradeoff',
-  says: 'how soon a hang is known, and how long a process may stand still, by suspicionMult',
+  says: 'measures how suspicionMult trades detection speed against tolerance of pauses and partitions',
   source: 'gyre',
-  expected: 'lan: half the time of memberlist; no false death by 30 % loss, a pause or cut of 2 s',
+  expected:
+    'lan detects a hang in half of memberlist’s time, and tolerates 30 % loss or a 2 s pause or partition',
   takes: { crashes: 100, minutes: 4, largest: 32 },
   tiny: { crashes: 4, minutes: 0.1, largest: 8 },
   measure({ crashes, minutes, largest }, seed) {
@@ -109,18 +110,18 @@ export const tradeoff: E.Experiment = {
         const { suspicionMult } = protocol
         const what = `n ${nodes}, ${suspicionMult ? `lan × ${suspicionMult}` : profile}`
         rows.push(
-          E.ungated(`${what}: a hang known to all, median s`, E.median(full)),
-          E.ungated(`${what}: the same, p99 s`, E.percentile(full, 0.99)),
+          E.ungated(`${what}: hang detected by all, median s`, E.median(full)),
+          E.ungated(`${what}: hang detected by all, p99 s`, E.percentile(full, 0.99)),
           E.ungated(`${what}: false deaths at 30 % loss`, lossy.falseDeaths),
-          E.ungated(`${what}: pause borne, s`, pauseMs / 1_000),
-          E.ungated(`${what}: cut borne, s`, cutMs / 1_000),
+          E.ungated(`${what}: pause tolerated, s`, pauseMs / 1_000),
+          E.ungated(`${what}: partition tolerated, s`, cutMs / 1_000),
         )
         return [E.median(full), lossy.falseDeaths, pauseMs, cutMs]
       }
       const goneS = (profile: core.ProfileName): number => {
         const { full } = crashLatency(profile, nodes, crashes, seed)
         const [median, p99] = [E.median(full), E.percentile(full, 0.99)]
-        const what = `n ${nodes}, ${profile}: a host gone`
+        const what = `n ${nodes}, ${profile}: host failure detected by all`
         rows.push(E.ungated(`${what}, median s`, median), E.ungated(`${what}, p99 s`, p99))
         return median
       }
@@ -128,15 +129,23 @@ export const tradeoff: E.Experiment = {
       for (const suspicionMult of [1, 2, 3, 5]) measureProfile('lan', { suspicionMult })
       const [lanS, lanFalse, lanPauseMs, lanCutMs] = measureProfile('lan', {})
       rows.push(
-        E.atMost(`n ${nodes}: lan, of memberlist’s time, hang`, 0.5, lanS / stockS),
-        E.atMost(`n ${nodes}: the same, host gone`, 0.5, goneS('lan') / goneS('memberlist-lan')),
+        E.atMost(`n ${nodes}: hang detection time, lan / memberlist`, 0.5, lanS / stockS),
+        E.atMost(
+          `n ${nodes}: host failure detection time, lan / memberlist`,
+          0.5,
+          goneS('lan') / goneS('memberlist-lan'),
+        ),
         E.atMost(`n ${nodes}: lan, false deaths at 30 % loss`, 0, lanFalse),
         E.atMost(
-          `n ${nodes}: lan, s short of a pause of 2 s`,
+          `n ${nodes}: lan, shortfall from a 2 s pause, s`,
           0,
           (TOLERATED_MS - lanPauseMs) / 1e3,
         ),
-        E.atMost(`n ${nodes}: lan, s short of a cut of 2 s`, 0, (TOLERATED_MS - lanCutMs) / 1e3),
+        E.atMost(
+          `n ${nodes}: lan, shortfall from a 2 s partition, s`,
+          0,
+          (TOLERATED_MS - lanCutMs) / 1e3,
+        ),
       )
     }
     return rows

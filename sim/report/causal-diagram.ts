@@ -19,15 +19,17 @@ const ROW = 30
 /** Renders a space-time diagram of the messages that could have led to the first violation. */
 export function causalDiagram({ violations }: Outcome, { messages }: MessageRecorder): string {
   const violation = violations.find(({ observer }) => observer >= 0)
-  if (violation === undefined) return '<p>No check failed at a node.</p>'
+  if (violation === undefined)
+    return '<p>The failure is not tied to a specific node, so there is no message diagram.</p>'
   const end = violation.atMs * 1_000 + 1_000
   const past = causalPast(messages, violation.observer, end)
-  if (past.length === 0) return '<p>No message had reached it yet.</p>'
+  if (past.length === 0)
+    return '<p>The node had received no recent messages when the check failed.</p>'
   const rows = past.map(({ sentAt, source, target, kind, length }) => {
     return [`${sentAt / 1_000} ms`, source, target, kind, `${length} bytes`]
   })
   const table = tableOf(['sent', 'from', 'to', 'kind', 'length'], rows)
-  const list = `<details><summary>The ${past.length} messages as a table</summary>${table}</details>`
+  const list = `<details><summary>Show the ${past.length} messages as a table</summary>${table}</details>`
   return `<div class="scroll" tabindex="0">${diagram(violation, past, end)}</div>${list}`
 }
 
@@ -62,7 +64,7 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
     const anchor = part === 1 ? 'end' : part === 0 ? 'start' : 'middle'
     return `<text x="${x(at)}" y="${height - 6}" text-anchor="${anchor}">${Math.round(at / 1_000)} ms</text>`
   })
-  const says = `What led to ${check} at node ${observer}${subject < 0 ? '' : ` about node ${subject}`}`
+  const says = `Messages that preceded ${check} at node ${observer}${subject < 0 ? '' : ` about node ${subject}`}`
   const box = `viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${escapeXml(says)}"`
   const arrow = 'viewBox="0 0 8 8" refX="8" refY="4" markerWidth="7" markerHeight="7" orient="auto"'
   const tip = `<title>${escapeXml(`${check}: ${what}`)}</title>`

@@ -27,15 +27,15 @@ export function chartsOf(outcome: Outcome): Readonly<Record<string, readonly Cha
   return {
     ...(detected(outcome).length > 0 && { detection: [convergence(outcome), detection(outcome)] }),
     health: [
-      overTime('Changes of views, and false deaths', '', {
-        'changes a second': changes,
-        'false deaths a second': falsePositives,
+      overTime('View changes and false deaths', '', {
+        'view changes per second': changes,
+        'false deaths per second': falsePositives,
       }),
-      overTime('Nodes that doubt themselves', '', { 'local health above 0': health }),
+      overTime('Nodes with degraded local health', '', { 'local health above 0': health }),
     ],
     traffic: [
-      overTime('Bytes that a node sends', ' B/s', { bytes }, each),
-      overTime('Datagrams that a node sends', '/s', { datagrams }, each),
+      overTime('Bytes sent per node', ' B/s', { bytes }, each),
+      overTime('Datagrams sent per node', '/s', { datagrams }, each),
     ],
   }
 }
@@ -64,8 +64,8 @@ function detected({ measures }: Outcome): number[] {
 function detection(outcome: Outcome): Chart {
   const xs = detected(outcome)
   const ys = xs.map((_, i) => (100 * (i + 1)) / xs.length)
-  const title = 'How soon deaths were known'
-  return { title, unit: ' %', overTime: false, xs, series: [{ name: 'of all verdicts', ys }] }
+  const title = 'Failure detection latency (cumulative)'
+  return { title, unit: ' %', overTime: false, xs, series: [{ name: 'share of detections', ys }] }
 }
 
 /**
@@ -87,10 +87,10 @@ function convergence({ measures, plan }: Outcome): Chart {
     return n / (1 + (n - 1) * Math.exp((-fanout * (x - first)) / intervalS))
   })
   const series = [
-    { name: `hold node ${death.node} faulty`, ys: xs.map((_, i) => i + 1) },
-    { name: 'logistic growth', ys: theory, dashed: true },
+    { name: `members that consider node ${death.node} faulty`, ys: xs.map((_, i) => i + 1) },
+    { name: 'theoretical gossip spread', ys: theory, dashed: true },
   ]
-  const title = `After the death of node ${death.node}`
+  const title = `Detection of the failure of node ${death.node}`
   return { title, unit: '', overTime: false, xs, series }
 }
 

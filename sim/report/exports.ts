@@ -19,7 +19,7 @@ export interface TestCase {
 export function junit(outcome: Outcome): string {
   const { plan, seed, violations, virtualMs } = outcome
   const name = `${plan.name} seed ${seed}`
-  const again = `again: gyre sim replay ${tokenOf(outcome)}`
+  const again = `to reproduce: gyre sim replay ${tokenOf(outcome)}`
   const failures = failuresOf(violations).map(({ check, rule, found }): TestCase => {
     const details = [...found.map(formatFinding), again].join('\n')
     return { name: `${name} ${check}`, failure: { rule: `${check}: ${rule}`, details } }

@@ -24,46 +24,46 @@ export interface AppliedFault {
 const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   crash: '{nodes} [crashes with its host|crash with their hosts]',
   kill: '{nodes} [is|are] killed',
-  refuse: 'a firewall refuses streams to {nodes}',
+  refuse: 'a firewall refuses connections to {nodes}',
   address: '{nodes} [advertises|advertise] a wrong address',
   restart: '{nodes} [restarts|restart]',
-  power: '{nodes} [has|have] no power',
+  power: '{nodes} [loses|lose] power',
   port: '{nodes} [restarts|restart] on another port',
   join: '{nodes} {join}',
   takeover: '{nodes} [restarts|restart] on the address of node {of}',
   leave: '{nodes} [leaves|leave]',
-  withdraw: '{nodes} [hands over its slots and leaves|hand over their slots and leave]',
+  withdraw: '{nodes} [hands off its slots and leaves|hand off their slots and leave]',
   meta: '{nodes} [changes its|change their] metadata',
-  voters: '{nodes} [is named as the voter|are named as the voters] of the ring',
-  stall: '{nodes} [stands|stand] still',
+  voters: '{nodes} [becomes the voter|become the voters] of the ring',
+  stall: '{nodes} [is|are] paused',
   suspend: '{nodes} [is|are] suspended',
-  freeze: '{nodes} [is|are] paused with all [its|their] clocks',
+  freeze: '{nodes} [is|are] frozen, including [its|their] clocks,',
   slow: '{nodes} [is|are] slow',
   cpu: '{nodes} [is|are] short of CPU',
-  jitter: '{nodes} [has|have] late timers',
-  drift: '{nodes} [has a clock|have clocks] of the wrong speed',
-  step: '{nodes} [has its clock|have their clocks] set',
+  jitter: '{nodes} [has|have] delayed timers',
+  drift: '{nodes} [has a drifting clock|have drifting clocks]',
+  step: '{nodes} [has its wall clock|have their wall clocks] changed',
   misbehave: 'callbacks misbehave on {nodes}',
-  weight: '{nodes} [has|have] another weight',
+  weight: '{nodes} [has|have] a different weight',
   partition: '{sides}',
-  bridge: 'two halves reach each other only over {nodes}',
-  majorities: 'each node reaches only the majority nearest to it',
+  bridge: 'the two halves of the cluster can reach each other only through {nodes}',
+  majorities: 'each node can reach only a majority made up of its neighbours',
   isolate: '{nodes} [is|are] cut off {way}',
   nat: '{nodes} [is|are] behind a NAT',
   swizzle: '{nodes} [is|are] cut off one by one',
-  cut: 'nothing passes {links}',
-  noudp: 'no datagram passes {links}',
-  notcp: 'no stream opens {links}',
-  reject: 'a firewall rejects all {links}',
+  cut: 'all traffic {links} is blocked',
+  noudp: 'UDP traffic {links} is blocked',
+  notcp: 'TCP traffic {links} is blocked',
+  reject: 'a firewall rejects all traffic {links}',
   loss: '{rate} of the datagrams {links} are lost',
   bursts: 'datagrams {links} are lost in bursts',
-  delay: 'packets {links} take longer',
+  delay: 'packets {links} are delayed',
   duplicate: '{rate} of the datagrams {links} arrive twice',
-  reorder: '{rate} of the datagrams {links} are overtaken by others',
-  replay: '{rate} of the datagrams {links} arrive again much later',
-  corrupt: '{rate} of the datagrams {links} are damaged',
-  truncate: '{rate} of the datagrams {links} are cut short',
-  limit: 'links {links} are narrow',
+  reorder: '{rate} of the datagrams {links} are reordered',
+  replay: '{rate} of the datagrams {links} are replayed much later',
+  corrupt: '{rate} of the datagrams {links} are corrupted',
+  truncate: '{rate} of the datagrams {links} are truncated',
+  limit: 'links {links} have limited bandwidth',
   store: 'the lease store is {how}',
   packet: 'one datagram {links} is {how}',
 }
@@ -71,8 +71,8 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
 /** Phrases for the direction in which an `isolate` fault blocks traffic. */
 const DIRECTIONS: Readonly<Record<string, string>> = {
   both: 'from all others',
-  in: 'from all that others send',
-  out: 'with all that [it sends|they send]',
+  in: 'for inbound traffic',
+  out: 'for outbound traffic',
 }
 
 /**
@@ -159,7 +159,7 @@ function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
     .replace('{rate}', () => percent(number('rate')))
     .replace('{of}', () => String(number('of')))
     .replace('{how}', () => word('how'))
-    .replace('{join}', start === 'empty' ? '[joins|join]' : '[comes|come] back')
+    .replace('{join}', start === 'empty' ? '[joins|join]' : '[rejoins|rejoin]')
     .replace('{way}', () => DIRECTIONS[word('way')])
     .replaceAll(/\[(.*?)\|(.*?)\]/g, nodes.length === 1 ? '$1' : '$2')
 }
@@ -182,11 +182,10 @@ function describeSides(all: readonly (readonly number[])[], total: number): stri
   const isWhole = sides.flat().length === total
   const [one, other] = sides
   if (!isWhole || sides.length < 2) {
-    return `${sides.map((side) => describeNodes(side, total)).join(' and ')} do not reach each other`
+    return `${sides.map((side) => describeNodes(side, total)).join(' and ')} cannot reach each other`
   }
-  if (sides.length > 2) return `the nodes are cut into ${sides.length} sides`
-  if (one.length === other.length && total > 2)
-    return 'half of the nodes is cut off from the other half'
+  if (sides.length > 2) return `the cluster is partitioned into ${sides.length} groups`
+  if (one.length === other.length && total > 2) return 'the cluster is partitioned into two halves'
   return `${describeNodes(one, total)} ${one.length === 1 ? 'is' : 'are'} cut off from all others`
 }
 

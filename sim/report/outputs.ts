@@ -118,7 +118,7 @@ function writeAtomically(path: string, content: string | Uint8Array): void {
     rmSync(part, { force: true })
     throw new SimError(
       'OUTPUT',
-      `cannot write ${path}: ${(error as Error).message}; nothing was left behind`,
+      `cannot write ${path}: ${(error as Error).message}; no partial file was left behind`,
     )
   }
 }
@@ -131,6 +131,9 @@ function readComparedRun(path: string | undefined): ComparedRun | undefined {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as ComparedRun
   } catch (error) {
-    throw new SimError('USAGE', `--diff: expected a result.json: ${(error as Error).message}`)
+    throw new SimError(
+      'USAGE',
+      `--diff: expected a JSON file written by --result: ${(error as Error).message}`,
+    )
   }
 }

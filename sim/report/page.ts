@@ -51,7 +51,7 @@ export function failedChecks(violations: Outcome['violations']): string {
   return failuresOf(violations)
     .map(({ check, rule, found }) => {
       const items = found.slice(0, MAX_FINDINGS_SHOWN).map((one) => {
-        const look = `<a href="#faults" data-at="${one.first.atMs / 1_000}">look</a>`
+        const look = `<a href="#faults" data-at="${one.first.atMs / 1_000}">show on timeline</a>`
         return `<li>${escapeXml(formatFinding(one))} ${look}</li>`
       })
       const more = found.length - MAX_FINDINGS_SHOWN

@@ -41,23 +41,25 @@ export function runPage(
   const isWell = violations.length === 0
   const charts = chartsOf(outcome)
   const first: readonly Section[] = [
-    ['faults', 'What went wrong', faultTimeline(outcome, recorder)],
+    ['faults', 'Injected faults', faultTimeline(outcome, recorder)],
     [
       'states',
-      'Who was suspected, and who was called dead',
+      'Nodes that were suspected or declared dead',
       stateTimeline(outcome, recorder) + ZOOM,
     ],
   ]
   const others: readonly Section[] = [
-    ['measured', 'Measured', figureTable(outcome)],
-    ['tried', 'The run', runDetails(outcome, about)],
-    ['health', 'Changes and false alarms', CHARTS],
+    ['measured', 'Measurements', figureTable(outcome)],
+    ['tried', 'Run details', runDetails(outcome, about)],
+    ['health', 'View changes and false positives', CHARTS],
     ['traffic', 'Traffic', CHARTS],
-    ['detection', 'Deaths', charts.detection ? CHARTS : deaths(outcome)],
-    ...(isWell ? [] : [['causes', 'What led to it', causalDiagram(outcome, recorder)] as const]),
+    ['detection', 'Failure detection', charts.detection ? CHARTS : deaths(outcome)],
+    ...(isWell
+      ? []
+      : [['causes', 'Messages before the failure', causalDiagram(outcome, recorder)] as const]),
     ...(other === undefined
       ? []
-      : [['diff', 'Against another run', diff(outcome, other)] as const]),
+      : [['diff', 'Comparison with another run', diff(outcome, other)] as const]),
   ]
   const links = others.map(([id, name]) => `<a href="#${id}">${name}</a>`).join(' ')
   const data = JSON.stringify({ seconds: virtualMs / 1_000, charts }).replaceAll('<', '\\u003c')
@@ -81,8 +83,8 @@ export function runPage(
 }
 
 const CHARTS = '<div class="charts"></div>'
-const ZOOM = `<p class="hint">Drag over a curve below to zoom into all that has the time of the run.
-  <button id="whole" type="button">whole run</button></p>`
+const ZOOM = `<p class="hint">Drag across a chart below to zoom all timelines to that period.
+  <button id="whole" type="button">reset zoom</button></p>`
 
 function sectionOf([id, name, body]: Section): string {
   return `<section id="${id}"><h2>${name}</h2>${body}</section>`
@@ -96,7 +98,7 @@ function readUplotFile(file: string): string {
 
 function failureSection(outcome: Outcome): string {
   const again = commandOf(`gyre sim replay ${tokenOf(outcome)}`)
-  const body = `${failedChecks(outcome.violations)}<p>The same run again:</p>${again}`
+  const body = `${failedChecks(outcome.violations)}<p>To reproduce this run:</p>${again}`
   return `<section id="failed" class="alarm"><h2>What failed</h2>${body}</section>`
 }
 
@@ -108,10 +110,10 @@ function runDetails(outcome: Outcome, { says, source, expected }: ScenarioInfo):
     ['expected', expected ?? ''],
     ['source', source ?? ''],
     ['size', `${size}, ${seconds(outcome.virtualMs)}`],
-    ['has met', met.join(', ')],
-    ['trace', outcome.hash],
+    ['situations covered', met.join(', ')],
+    ['trace hash', outcome.hash],
   ]
-  const again = `<p>The same run again:</p>${commandOf(`gyre sim replay ${tokenOf(outcome)}`)}`
+  const again = `<p>To reproduce this run:</p>${commandOf(`gyre sim replay ${tokenOf(outcome)}`)}`
   const known = facts.filter(([, value]) => value !== '')
   return `${tableOf(['', ''], known)}${violations.length > 0 ? '' : again}`
 }
@@ -120,9 +122,9 @@ function figureTable(outcome: Outcome): string {
   const { figures, expect } = outcome
   const rows = Object.entries(figures).map(([name, value]) => {
     const most = expect[name]
-    const verdict = value > most ? 'above' : 'kept'
+    const verdict = value > most ? 'exceeded' : 'met'
     const { label, says } = FIGURES[name]
-    const gate = most === undefined ? '' : ` (at most ${formatFigure(name, most)}: ${verdict})`
+    const gate = most === undefined ? '' : ` (limit ${formatFigure(name, most)}: ${verdict})`
     return [label, `${formatMeasured(outcome, name)}${gate}`, `${name}: ${says}`]
   })
   return tableOf(['figure', 'measured', 'what it measures'], rows)
@@ -135,7 +137,7 @@ function deaths({ measures }: Outcome): string {
       ? 'No process died'
       : `Processes that died: ${all.length}; no member declared any of them faulty`
   const wrong =
-    falseDeaths === 0 ? '' : `; members that ran were declared faulty ${falseDeaths} times`
+    falseDeaths === 0 ? '' : `; running members were declared faulty ${falseDeaths} times`
   return `<p>${real}${wrong}.</p>`
 }
 
@@ -155,5 +157,5 @@ function diff({ figures, hash, seed, virtualMs }: Outcome, other: ComparedRun): 
       return row(name, figures[name], other.figures?.[name], said)
     }),
   ]
-  return tableOf(['what', 'this run', 'the other', ''], rows)
+  return tableOf(['figure', 'this run', 'other run', ''], rows)
 }

@@ -28,7 +28,10 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
   const faults = describeFaults(played, plan, virtualMs)
   // Do not claim that a user's simulation had no faults, because its code may have injected some
   // directly.
-  const calm = plan.module === undefined ? [`Nothing fails for ${formatDuration(virtualMs)}.`] : []
+  const calm =
+    plan.module === undefined
+      ? [`The cluster runs for ${formatDuration(virtualMs)} without faults.`]
+      : []
   return [
     ...(faults.length > 0 ? faults : calm),
     ...describeDeaths(outcome),
@@ -43,9 +46,9 @@ function describeDeaths({ measures: { deaths } }: Outcome): string[] {
   const [{ node }] = deaths
   const whose = deaths.length === 1 ? `the death of node ${node}` : `the ${deaths.length} deaths`
   const seen = deaths.filter(({ seenMs }) => seenMs.length > 0)
-  if (seen.length === 0) return [`Nobody notices ${whose}.`]
+  if (seen.length === 0) return [`No member detects ${whose}.`]
   const some = seen.length === deaths.length ? whose : `${seen.length} of ${whose}`
-  return [`Others know of ${some} after ${range(seen.flatMap(({ seenMs }) => seenMs))}.`]
+  return [`The other members detect ${some} after ${range(seen.flatMap(({ seenMs }) => seenMs))}.`]
 }
 
 /** Describes whether running members were wrongly declared dead, why, and for how long. */
@@ -65,7 +68,7 @@ function describeFalseDeaths(
     return [
       isQuiet
         ? 'No running member is suspected.'
-        : 'Some running members are suspected, and none is called dead.',
+        : 'Some running members are suspected, but none is declared dead.',
     ]
   }
   const cuts = causesOf(wrongs, played, (one, falseDeath) =>
@@ -78,17 +81,25 @@ function describeFalseDeaths(
     cuts !== undefined
       ? `${describePartitions(wrongs, cuts, played, plan.nodes)} after ${after}.`
       : causes !== undefined
-        ? sentence(`${are} called dead ${after} after ${its} pause begins`)
-        : sentence(`${are} called dead though ${run}, first at ${formatDuration(wrongs[0].atMs)}`)
+        ? sentence(`${are} declared dead ${after} after ${its} pause begins`)
+        : sentence(
+            `${are} declared dead although ${run}, first at ${formatDuration(wrongs[0].atMs)}`,
+          )
   if (wronged.size > 0) {
     const left = [...wronged.keys()].map((pair) => ({ subject: pair % plan.nodes }))
-    return [first, `At the end ${subjectPhrases(left, plan.nodes)[0]} still called dead.`]
+    return [
+      first,
+      `At the end of the run, ${subjectPhrases(left, plan.nodes)[0]} still declared dead.`,
+    ]
   }
   if (causes === undefined) {
-    return [first, `From ${formatDuration(rightedMs)} on no running member is called dead.`]
+    return [first, `From ${formatDuration(rightedMs)} onwards, no running member is declared dead.`]
   }
-  const then = lives.length === 0 ? 'all see each other again' : 'nobody does so any more'
-  return [first, `${describeRecovery(wrongs, causes)} ${then}.`]
+  const then =
+    lives.length === 0
+      ? 'all members see each other again'
+      : 'no running member is considered dead any longer'
+  return [first, `${describeRecovery(wrongs, causes)}, ${then}.`]
 }
 
 /**
@@ -101,7 +112,7 @@ function subjectPhrases(
   const nodes = [...new Set(falseDeaths.map(({ subject }) => subject))]
   const isOne = nodes.length === 1
   const are = `${describeNodes(nodes, total)} ${isOne ? 'is' : 'are'}`
-  return isOne ? [are, 'it runs', 'its'] : [are, 'they run', 'their']
+  return isOne ? [are, 'it is running', 'its'] : [are, 'they are running', 'their']
 }
 
 /** Returns the start of a sentence that states how long recovery took after the faults ended. */
@@ -112,11 +123,11 @@ function describeRecovery(
   const late = falseDeaths.map(({ untilMs }, i) => Math.max(0, untilMs - causes[i].band.untilMs))
   const isPause = PAUSES.has(causes[0].fault.kind)
   const goesOn =
-    new Set(falseDeaths.map(({ subject }) => subject)).size > 1 ? 'they go on' : 'it goes on'
-  const one = isPause ? goesOn : 'the links are back'
-  const what = new Set(causes).size === 1 ? one : `such a ${isPause ? 'pause' : 'cut'} is over`
+    new Set(falseDeaths.map(({ subject }) => subject)).size > 1 ? 'they resume' : 'it resumes'
+  const one = isPause ? goesOn : 'the partition heals'
+  const what = new Set(causes).size === 1 ? one : `each ${isPause ? 'pause' : 'partition'} ends`
   const ms = largest(late)
-  return ms < 50 ? `As soon as ${what}` : `${formatDuration(ms)} after ${what}`
+  return ms < 50 ? `As soon as ${what}` : `Within ${formatDuration(ms)} after ${what}`
 }
 
 /** Describes which members declared each other dead during network partitions. */
@@ -129,7 +140,7 @@ function describePartitions(
   const cuts = played.filter(({ fault }) => sidesOf(fault, total).length > 1)
   const hit = [...new Set(causes)]
   if (hit.length < cuts.length) {
-    return `In ${hit.length} of ${cuts.length} cuts members call others beyond it dead`
+    return `In ${hit.length} of ${cuts.length} partitions, members declare the other side dead`
   }
   const isMutual = hit.every((cut) => {
     const pairs = falseDeaths.filter((_, i) => causes[i] === cut)
@@ -137,10 +148,10 @@ function describePartitions(
     const all = groups.flat().length ** 2 - groups.reduce((sum, { length }) => sum + length ** 2, 0)
     return new Set(pairs.map(({ observer, subject }) => `${observer} ${subject}`)).size === all
   })
-  if (!isMutual) return 'Members call some of those on the other side dead'
+  if (!isMutual) return 'Some members are declared dead by the other side'
   return hit.every(({ fault }) => sidesOf(fault, total).length === 2)
-    ? 'Each side calls the other dead'
-    : 'The sides call each other dead'
+    ? 'Each side declares the other dead'
+    : 'All sides declare each other dead'
 }
 
 /**
@@ -191,13 +202,13 @@ function describeOwnership(
   const isSure = plan.ring?.mode !== 'available' && bands.every(({ name }) => name !== 'freeze')
   const two = isSure && violations.every(({ check }) => check !== 'R8') ? 0 : dualMaxMs
   if (none + two === 0) {
-    const moves = moved > 0 ? `, but for hand-offs of up to ${formatDuration(moved)}` : ''
+    const moves = moved > 0 ? `, except during handoffs of up to ${formatDuration(moved)}` : ''
     return [`Each slot always has one owner${moves}.`]
   }
   const without =
     none > 0 ? `have no owner for up to ${formatDuration(none)}` : 'always have an owner'
   return [
-    `Slots ${without}, and ${two > 0 ? `two for up to ${formatDuration(two)}` : 'never two'}.`,
+    `Slots ${without}, and ${two > 0 ? `have two owners for up to ${formatDuration(two)}` : 'never have two owners'}.`,
   ]
 }
 

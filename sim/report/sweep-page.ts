@@ -33,7 +33,9 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
   const alarms = [
     ...[...checks].map(([check, failed]) => failedRuns(check, failed)),
     ...above.map((one) => `<p>${escapeXml(formatBudgetResult(one))}</p>`),
-    ...unmet.map((situation) => `<p>Never met: ${escapeXml(situation)}.</p>`),
+    ...unmet.map(
+      (situation) => `<p>A required situation never occurred: ${escapeXml(situation)}.</p>`,
+    ),
   ]
   const alarm = `<section id="failed" class="alarm"><h2>What failed</h2>${alarms.join('\n')}</section>`
   // List the figures that have a limit first.
@@ -49,7 +51,7 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
     body: [
       `<p class="lead">${escapeXml(describeSweep(report, judged))}</p>`,
       alarms.length > 0 ? alarm : '',
-      `<section id="figures"><h2>How the figures are spread</h2>${figures.join('\n')}</section>`,
+      `<section id="figures"><h2>Distribution of the measurements</h2>${figures.join('\n')}</section>`,
       situations(report),
     ].join('\n'),
   })
@@ -62,8 +64,10 @@ function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string
   const came = failed === 0 ? 'none failed' : `${failed} failed`
   const part = shard.endsWith('/1')
     ? ''
-    : ` This is shard ${shard}: gyre sim merge judges all of them.`
-  const rest = interrupted ? ` It was interrupted: ${wanted - runs.length} runs are missing.` : ''
+    : ` This is shard ${shard}. Use gyre sim merge to evaluate all shards together.`
+  const rest = interrupted
+    ? ` The sweep was interrupted, so ${wanted - runs.length} runs are missing.`
+    : ''
   return `${runs.length.toLocaleString('en')} runs, ${came}.${rest}${part}`
 }
 
@@ -74,7 +78,7 @@ function failedRuns(check: string, runs: readonly FailedRun[]): string {
     return `<details><summary>${escapeXml(says)}</summary>${commandOf(`gyre sim replay ${token}`)}</details>`
   })
   const more = runs.length - MAX_FAILED_RUNS
-  const rest = more > 0 ? `<p>and ${more} more: --csv has all seeds.</p>` : ''
+  const rest = more > 0 ? `<p>and ${more} more. Use --csv to list every seed.</p>` : ''
   const hidden = items.slice(MAX_EXPANDED_RUNS).join('') + rest
   const others = `<details><summary>${runs.length - MAX_EXPANDED_RUNS} more</summary>${hidden}</details>`
   const count = runs.length === 1 ? '1 run' : `${runs.length} runs`
@@ -106,18 +110,18 @@ function figureDistribution(
   ]
   const said = (value: number): string => formatFigure(name, value)
   const facts = [
-    ...(never > 0 ? [`never in ${never} of ${never + having.length} runs`] : []),
+    ...(never > 0 ? [`not reached in ${never} of ${never + having.length} runs`] : []),
     ...(least === most
       ? [`always ${said(most)}`]
       : [
-          `half of the runs up to ${said(values[(values.length - 1) >> 1])}`,
-          `at most ${said(most)} (seed ${sorted[sorted.length - 1].seed})`,
+          `median ${said(values[(values.length - 1) >> 1])}`,
+          `maximum ${said(most)} (seed ${sorted[sorted.length - 1].seed})`,
         ]),
   ]
   const gates = bounds.map(({ part, at, ok }) => {
-    const whose = part === 'each' ? 'each run' : part
-    const [look, verdict] = ok ? ['good', 'kept'] : ['bad', 'above']
-    return `<span class="${look}">${whose} at most ${said(at)}: ${verdict}</span>`
+    const whose = part === 'each' ? 'per-run' : part
+    const [look, verdict] = ok ? ['good', 'met'] : ['bad', 'exceeded']
+    return `<span class="${look}">${whose} limit ${said(at)}: ${verdict}</span>`
   })
   const { label, says } = FIGURES[name]
   const head = `<b>${escapeXml(label)}</b> <span class="hint">${escapeXml(`${name}: ${says}`)}</span>`
@@ -152,7 +156,7 @@ function histogram(label: string, values: readonly number[], bounds: readonly Bo
   })
   const lines = bounds.map(({ part, at, ok }) => {
     const x = Math.min(WIDTH - 1, (WIDTH * at) / end).toFixed(1)
-    const title = `<title>${part}: at most</title>`
+    const title = `<title>limit (${part})</title>`
     const look = ok ? 'gate' : 'gate above'
     return `<line class="${look}" x1="${x}" x2="${x}" y1="0" y2="${HEIGHT}">${title}</line>`
   })
@@ -163,7 +167,7 @@ function histogram(label: string, values: readonly number[], bounds: readonly Bo
 
 function situations({ met }: SweepReport): string {
   if (met.length === 0) return ''
-  return `<section id="met"><h2>Situations that were met</h2><p>${escapeXml(met.join(', '))}.</p></section>`
+  return `<section id="met"><h2>Situations covered</h2><p>${escapeXml(met.join(', '))}.</p></section>`
 }
 
 /**
@@ -175,7 +179,7 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
   const seeds = runs.map(({ seed, first, token }): TestCase => {
     const name = `${scenario} seed ${seed}`
     if (first === undefined) return { name }
-    const details = `${formatLocation(first)}: ${first.what}\nagain: gyre sim replay ${token}`
+    const details = `${formatLocation(first)}: ${first.what}\nto reproduce: gyre sim replay ${token}`
     return { name, failure: { rule: `${first.check}: ${ruleOf(first.check)}`, details } }
   })
   const budget = spent.map((one): TestCase => {
@@ -183,12 +187,15 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
     return one.ok ? { name } : { name, failure: { rule: formatBudgetResult(one), details: '' } }
   })
   const missing = unmet.map((situation): TestCase => {
-    const details = 'a sweep that never meets it is too weak'
-    return { name: `${scenario} meets: ${situation}`, failure: { rule: 'never met', details } }
+    const details = 'no run reached this situation; use more seeds or stronger faults'
+    return {
+      name: `${scenario} covers: ${situation}`,
+      failure: { rule: 'a required situation never occurred', details },
+    }
   })
   const rest = wanted - runs.length
   const unfinished = { rule: `interrupted: ${rest} of ${wanted} runs are missing`, details: '' }
-  const end = rest > 0 ? [{ name: `${scenario} to its end`, failure: unfinished }] : []
+  const end = rest > 0 ? [{ name: `${scenario} completes all runs`, failure: unfinished }] : []
   const virtualMs = runs.reduce((sum, one) => sum + one.virtualMs, 0)
   return suite('gyre sim', [...seeds, ...budget, ...missing, ...end], virtualMs)
 }

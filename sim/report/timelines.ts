@@ -33,7 +33,8 @@ export function faultTimeline(
     bars.set(name, [...(bars.get(name) ?? []), { fromMs, untilMs: end, look: 'fault', says }])
   }
   const rows = [...bars].slice(0, MAX_ROWS).map(([name, all]) => row(name, all, virtualMs))
-  const more = bars.size > MAX_ROWS ? `<p>The first ${MAX_ROWS} of ${bars.size}.</p>` : ''
+  const more =
+    bars.size > MAX_ROWS ? `<p>Showing the first ${MAX_ROWS} of ${bars.size} faults.</p>` : ''
   return rows.join('') + scale(virtualMs) + more
 }
 
@@ -59,7 +60,7 @@ export function stateTimeline(
       return spansInState(state, subject, shifts, virtualMs).map(
         ({ fromMs, untilMs, holders }): Bar => {
           const when = `${seconds(fromMs)} to ${seconds(untilMs)}`
-          const held = state === FAULTY ? 'called dead' : 'suspected'
+          const held = state === FAULTY ? 'declared dead' : 'suspected'
           const says = `node ${subject}: ${held} by ${holders} of ${others}, ${when}`
           return { fromMs, untilMs, look: STATE_NAMES[state], says, shade: holders / others }
         },
@@ -68,8 +69,8 @@ export function stateTimeline(
     return row(String(subject), bars, virtualMs, 'thin')
   })
   const legend = `<p class="legend"><span class="suspect">suspected</span>
-    <span class="faulty">called dead</span> The darker, the more of the others do.</p>`
-  const more = plan.nodes > count ? `<p>The first ${count} of ${plan.nodes} nodes.</p>` : ''
+    <span class="faulty">declared dead</span> A stronger colour means that more members held this view.</p>`
+  const more = plan.nodes > count ? `<p>Showing the first ${count} of ${plan.nodes} nodes.</p>` : ''
   return legend + rows.join('') + scale(virtualMs) + more
 }
 

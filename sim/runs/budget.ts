@@ -42,7 +42,7 @@ function quantile(sorted: readonly number[], part: number): number {
 
 /** Formats a measured statistic and its limit as one line of text. */
 export function formatBudgetResult({ figure, part, most, got, ok }: BudgetResult): string {
-  const measured = got === undefined ? 'was never measured' : formatFigure(figure, got)
-  const said = `${figure} ${part}: ${measured}, at most ${formatFigure(figure, most)}`
-  return ok ? said : `${said}  ABOVE ITS BUDGET`
+  const measured = got === undefined ? 'not measured' : formatFigure(figure, got)
+  const said = `${figure} ${part}: ${measured}, limit ${formatFigure(figure, most)}`
+  return ok ? said : `${said}  OVER BUDGET`
 }

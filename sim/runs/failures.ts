@@ -2,9 +2,9 @@ import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
 
 /** Rules for failures that do not come from the simulator's safety and liveness checks. */
 const OTHER_RULES: Readonly<Record<string, string>> = {
-  gate: 'a figure stays within what the scenario expects',
-  test: 'the code of the simulation throws nothing',
-  wall: 'a run ends in time',
+  gate: 'every measurement stays within the limit that the scenario sets',
+  test: 'the simulation code does not throw',
+  wall: 'each run finishes within its time limit',
 }
 
 /** A failed check and its findings. */

@@ -42,7 +42,7 @@ export interface Outcome {
 /** Formats one figure of a run with its unit, such as `3.4 s`. */
 export function formatMeasured({ figures, measures }: Outcome, name: string): string {
   const said = formatFigure(name, figures[name])
-  return name === 'healMs' && measures.isOpen ? `never, in ${said}` : said
+  return name === 'healMs' && measures.isOpen ? `not recovered after ${said}` : said
 }
 
 /** Returns a violation for each figure that exceeds its limit. */

@@ -158,7 +158,7 @@ class ScenarioRunner {
       this.checkLiveness()
     } catch (error) {
       const what = String(error)
-      this.checks.report('S17', -1, -1, `threw ${what}`)
+      this.checks.report('S17', -1, -1, `the run threw ${what}`)
     }
     return this.outcome()
   }

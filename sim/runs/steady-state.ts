@@ -41,7 +41,7 @@ export function problemsAfterPrelude(world: World, owners: SimulatedRing | undef
   // A single member cannot tell the death of its only peer from a partition.
   const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)
   return [
-    ...unmet.map(([rest]) => `the condition '${rest}' is not met`),
+    ...unmet.map(([rest]) => `the condition "${rest}" is not met`),
     ...outvoted.map(({ id }) => `${id} considers itself in a minority`),
   ]
 }

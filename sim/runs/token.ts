@@ -43,17 +43,20 @@ export function decodeToken(text: string): Token {
   if (body === undefined) {
     throw new SimError(
       'USAGE',
-      `expected a token as runs and reports print it, got '${text.slice(0, 40)}'`,
+      `expected a replay token from the output or the report of a run, got "${text.slice(0, 40)}"`,
     )
   }
   if (Number(version) !== VERSION) {
     const age = Number(version) < VERSION ? 'an older' : 'a newer'
-    const sentence = `the token is of ${age} build of gyre, whose runs differ: replay it with that one`
+    const sentence = `cannot replay this token because it comes from ${age} version of gyre; use the version that created it`
     throw new SimError('USAGE', sentence)
   }
   try {
     return JSON.parse(inflateRawSync(Buffer.from(body, 'base64url')).toString()) as Token
   } catch {
-    throw new SimError('USAGE', 'the token is damaged: copy all of it, without spaces')
+    throw new SimError(
+      'USAGE',
+      'the replay token is damaged; check that you copied all of it, without spaces',
+    )
   }
 }

@@ -31,7 +31,11 @@ export function compareTwins(outcome: Outcome): Twins {
   for (const options of [{ scheduler: 'heap' }, { layout: 'dense' }] as const) {
     const [[name, value]] = Object.entries(options)
     const { hash } = run(plan, seed, options)
-    compare('S21', hash === outcome.hash, `${name} ${value}: ${hash}, not ${outcome.hash}`)
+    compare(
+      'S21',
+      hash === outcome.hash,
+      `with ${name} ${value}, the trace hash is ${hash} instead of ${outcome.hash}`,
+    )
   }
   const apart: Plan = {
     ...plan,
@@ -40,10 +44,14 @@ export function compareTwins(outcome: Outcome): Twins {
   const { story } = run(apart, seed)
   if (plan.faults.some(({ kind }) => kind === 'step') && !startsProcesses(plan)) {
     const still = run({ ...apart, faults: plan.faults.map(withoutStep) }, seed)
-    compare('S23', still.story === story, 'setting a wall clock has changed who holds what')
+    compare('S23', still.story === story, 'stepping a wall clock changed the membership history')
   }
   const renamed = run(apart, seed, { idOf: (index) => `peer-${index}` })
-  compare('S24', renamed.story === story, 'other ids have changed who holds what')
+  compare(
+    'S24',
+    renamed.story === story,
+    'using different member ids changed the membership history',
+  )
   return { violations, runs: runs + 1 }
 }
 

@@ -81,7 +81,7 @@ async function runWorker(
       const endAfter = (work: SweepJob, ms: number): void => {
         const late = (): void => {
           running = undefined
-          done(unfinished(work, `still running after ${ms / 1_000} s`))
+          done(unfinished(work, `timed out after ${ms / 1_000} s`))
           end(true)
         }
         if (wallMs < Infinity) timer = setTimeout(late, ms)
@@ -98,7 +98,7 @@ async function runWorker(
       worker.on('exit', () => {
         clearTimeout(timer)
         if (running === undefined || stop.aborted) return
-        done(unfinished(running, 'it ended the thread that it ran in'))
+        done(unfinished(running, 'the simulation terminated its worker thread'))
         resolve(true)
       })
       stop.addEventListener('abort', () => end(false))

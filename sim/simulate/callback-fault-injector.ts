@@ -54,7 +54,7 @@ export class CallbackFaultInjector {
     const { how, active } = picked
     if (how === 'thenable') return lazyThenable(call)
     if (how === 'throw' || how === 'reject') {
-      const error = new Error(`The fault 'misbehave' made this callback (${group}) ${how}`)
+      const error = new Error(`the injected fault 'misbehave' made this callback (${group}) ${how}`)
       if (how === 'throw') throw error
       return Promise.reject(error)
     }

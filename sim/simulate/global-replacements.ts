@@ -135,7 +135,7 @@ export function forbiddenExit(real: AnyFunction): AnyFunction {
     if (context === undefined) return real.call(process, code)
     throw new SimError(
       'USAGE',
-      `${context.name} calls process.exit: in a simulation use world.kill`,
+      `${context.name} called process.exit, which is not allowed in a simulation; use world.kill() instead`,
     )
   }
 }
@@ -165,7 +165,7 @@ export function forbiddenSocketCall(what: string, real: AnyFunction): AnyFunctio
     if (context === undefined) return real.apply(this, args)
     throw new SimError(
       'USAGE',
-      `${context.name} uses a real socket (${what}): in a simulation use fetch, or the cluster's messages`,
+      `${context.name} tried to use a real socket (${what}), which is not allowed in a simulation; use fetch or cluster messages instead`,
     )
   }
 }

@@ -46,7 +46,7 @@ export class OwnershipMonitor {
     })
     const shown = owned.slice(0, MAX_RINGS_SHOWN)
     if (owned.length > MAX_RINGS_SHOWN)
-      shown.push(`those of ${owned.length - MAX_RINGS_SHOWN} more rings`)
+      shown.push(`slots in ${owned.length - MAX_RINGS_SHOWN} more rings`)
     return owned.length === 0 ? '' : `; owns ${shown.join(', ')}`
   }
 
@@ -55,7 +55,7 @@ export class OwnershipMonitor {
     return [...this.rings.values()].flatMap(({ name, disputed }) => {
       if (disputed.slots.size === 0) return []
       const what = `slots that had two owners: ${disputed.slots.size}`
-      return [`  ring ${name}: ${what}; the last ones met at ${disputed.atMs} ms`]
+      return [`  ring ${name}: ${what}; the last conflict was detected at ${disputed.atMs} ms`]
     })
   }
 

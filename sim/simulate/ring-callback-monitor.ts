@@ -130,7 +130,7 @@ export class RingCallbackMonitor {
   }
 
   fail(check: string, slot: number, what: string): void {
-    this.report(check, this.guest.index, -1, `slot ${slot} of ring '${this.ledger.name}': ${what}`)
+    this.report(check, this.guest.index, -1, `slot ${slot} of ring "${this.ledger.name}": ${what}`)
   }
 
   /**

@@ -132,7 +132,9 @@ async function responseOf(handler: WebHandler, request: Request): Promise<Uint8A
   try {
     const response: unknown = await handler(request)
     if (response instanceof Response) return await encodeResponse(response)
-    throw new Error(`the handler returned no Response for ${request.url}, but ${String(response)}`)
+    throw new Error(
+      `expected the handler for ${request.url} to return a Response, got ${String(response)}`,
+    )
   } catch (error) {
     return encodeResponse(new Response(String(error), { status: 500 }))
   }

@@ -20,11 +20,17 @@ export function simulationFaults(options: Options.SimulateOptions, seed: number)
   ]
   const alone = all.find((kind) => Options.ENGINE_ONLY_KINDS.includes(kind))
   if (alone !== undefined) {
-    throw new SimError('USAGE', `${alone} is a fault of gyre sim: a cluster has no call for it`)
+    throw new SimError(
+      'USAGE',
+      `the fault "${alone}" works only in scenarios and cannot be used with simulate()`,
+    )
   }
   const starting = all.find((kind) => Options.STARTING_KINDS.includes(kind))
   if (program === undefined && starting !== undefined) {
-    throw new SimError('USAGE', `${starting} starts processes: say by 'program' what they do`)
+    throw new SimError(
+      'USAGE',
+      `the fault "${starting}" starts processes, so it requires the program option`,
+    )
   }
   // Shorten any fault that would last beyond `durationMs`.
   const faults = (options.faults ?? []).map((fault) => {

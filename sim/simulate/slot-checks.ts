@@ -169,10 +169,10 @@ export class SlotChecks {
       const stranded = [...ledger.slots].find(([, slot]) => slot.isInTransit)
       const what = [
         path && `a transferred state is retained in ${path}`,
-        stranded && `the state of slot ${stranded[0]} is still packed`,
+        stranded && `the state of slot ${stranded[0]} was released but never acquired`,
         pendingCalls > 0 && !isWorking && `${pendingCalls} runs or requests are still queued`,
       ].find(Boolean)
-      if (what) return { index: guest.index, what: `ring '${ledger.name}': ${what}` }
+      if (what) return { index: guest.index, what: `ring "${ledger.name}": ${what}` }
     }
     for (const { index, alive, cluster, ends } of guests) {
       // Each peer needs up to four connections: one for requests and one for crash detection, in
@@ -188,9 +188,10 @@ export class SlotChecks {
   private checkConservation(ledger: RingStateLedger, quietSinceMs: number): void {
     for (const [slot, record] of ledger.slots) {
       for (const { index, isReported, isAvoidable, what } of record.losses(quietSinceMs)) {
-        const message = `slot ${slot} of ring '${ledger.name}': ${what}`
+        const message = `slot ${slot} of ring "${ledger.name}": ${what}`
         if (this.isPlanned && isAvoidable) this.report('R21', index, -1, message)
-        else if (!isReported) this.report('R20', index, -1, `${message}, and was not reported`)
+        else if (!isReported)
+          this.report('R20', index, -1, `${message}, and the loss was not reported`)
       }
     }
   }

@@ -107,7 +107,7 @@ export class Store {
       const held = this.data.entries.get(key)
       const seen = held?.token ?? 0n
       if (BigInt(token) < seen) {
-        const sentence = `${key} has seen token ${seen}: ${token} writes nothing`
+        const sentence = `stale fencing token for "${key}": got ${token}, but the store has already seen ${seen}`
         throw Object.assign(new GyreError('STALE_TOKEN', sentence), { seen: `${seen}` })
       }
       const value = change(structuredClone(held?.value))
@@ -132,7 +132,8 @@ export class Store {
     const { client: guest } = this
     if (!guest.alive) return NEVER
     return new Promise((resolve, reject) => {
-      const late = (): void => reject(new Error(`the store has not answered in ${TIMEOUT_MS} ms`))
+      const late = (): void =>
+        reject(new Error(`the simulated store did not respond within ${TIMEOUT_MS} ms`))
       const cancel = guest.after(TIMEOUT_MS, late)
       this.transmit(() => {
         const answer = outcomeOf(act)

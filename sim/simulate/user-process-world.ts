@@ -282,7 +282,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
 
   protected check(index: number): void {
     if (Number.isInteger(index) && index >= 0 && index < this.nodes) return
-    throw new SimError('USAGE', `expected a node below ${this.nodes}, got ${index}`)
+    throw new SimError('USAGE', `expected a node index from 0 to ${this.nodes - 1}, got ${index}`)
   }
 
   /**

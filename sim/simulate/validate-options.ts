@@ -46,7 +46,7 @@ export function checkNetwork(network: NetworkOptions): void {
   for (const name of ['latency', 'siteLatency'] as const) {
     const latency: unknown = network[name]
     if (latency === undefined || (typeof latency === 'object' && latency !== null)) continue
-    const sentence = `network.${name}: expected such as { kind: 'constant', ms: 20 }, got ${String(latency)}`
+    const sentence = `network.${name}: expected an object such as { kind: 'constant', ms: 20 }, got ${String(latency)}`
     throw new SimError('USAGE', sentence)
   }
 }
@@ -72,7 +72,11 @@ export function checkFault(fault: Fault, nodes: number): Fault {
   const { kind, atMs, forMs, from, to, groups } = fault
   checkKind(kind)
   for (const [name, ms] of Object.entries({ atMs, forMs: forMs ?? 0 })) {
-    if (!(ms >= 0)) throw new SimError('USAGE', `${kind}: ${name}: expected a time, got ${ms}`)
+    if (!(ms >= 0))
+      throw new SimError(
+        'USAGE',
+        `${kind}: ${name}: expected a non-negative number of milliseconds, got ${ms}`,
+      )
   }
   const { about } = FAULTS[kind]
   // A `store` fault needs no list of nodes, because by default it affects every node.
@@ -92,7 +96,7 @@ const EXAMPLES = { nodes: '[0]', groups: '[[0], [1, 2]]' } as const
  */
 export function checkRate(what: string, rate: number): void {
   if (rate >= 0 && rate <= 1) return
-  throw new SimError('USAGE', `${what}: expected a part in 0…1, got ${rate}`)
+  throw new SimError('USAGE', `${what}: expected a fraction from 0 to 1, got ${rate}`)
 }
 
 /**
@@ -101,10 +105,10 @@ export function checkRate(what: string, rate: number): void {
  */
 export function checkNode(what: string, node: number, nodes: number): void {
   if (Number.isInteger(node) && node >= 0 && node < nodes) return
-  throw new SimError('USAGE', `${what}: expected a node in 0…${nodes - 1}, got ${node}`)
+  throw new SimError('USAGE', `${what}: expected a node index from 0 to ${nodes - 1}, got ${node}`)
 }
 
 function checkKind(kind: string): void {
   if (Object.hasOwn(FAULTS, kind)) return
-  throw new SimError('USAGE', `unknown fault '${kind}'${didYouMean(kind, Object.keys(FAULTS))}`)
+  throw new SimError('USAGE', `unknown fault "${kind}"${didYouMean(kind, Object.keys(FAULTS))}`)
 }

@@ -33,7 +33,7 @@ export class VirtualStream implements Stream, SocketListener {
         refused: () => reject(new StreamRefused('connection refused')),
         unanswered: () => {
           unanswered()
-          reject(new StreamUnanswered('no connection in time'))
+          reject(new StreamUnanswered('connection timed out'))
         },
       })
     })

@@ -64,7 +64,7 @@ t.test('run tells what came of it', async (t) => {
     '--set',
     'largest=8',
   ])
-  t.match(outside.out.join('\n'), /n 8: first faulty/)
+  t.match(outside.out.join('\n'), /n 8: first detection/)
   const numbers = JSON.parse(
     (await call(['run', 'ring-order', '--set', 'orders=2', '--json'])).out[0],
   )
@@ -79,7 +79,7 @@ t.test('run tells what came of it', async (t) => {
     'largest=8',
   ])
   t.equal(failing.code, 5)
-  t.match(failing.out.join('\n'), /OUTSIDE[^]*1 of 1 outside/)
+  t.match(failing.out.join('\n'), /OUTSIDE[^]*1 of 1 results are outside/)
 })
 
 t.test('a failure prints the line that has it again', async (t) => {
@@ -93,14 +93,17 @@ t.test('a failure prints the line that has it again', async (t) => {
   t.equal(json.token, token)
   const small = await call(['shrink', token])
   t.equal(small.code, 1)
-  t.match(small.out.join('\n'), /S5: 6 → \d faults[^]*again: gyre sim replay/)
+  t.match(small.out.join('\n'), /S5: 6 → \d faults[^]*to reproduce: gyre sim replay/)
   const shrunk = JSON.parse((await call(['shrink', token, '--json'])).out[0])
   t.match(shrunk, { check: 'S5', failed: true })
   t.equal((await call(['replay', shrunk.token, '--quiet'])).code, 1)
   const other = await import('../../sim/runs/token.js')
   const decoded = other.decodeToken(token)
   const changed = other.encodeToken({ ...decoded, hash: 'another' })
-  t.match(await call(['replay', changed, '--quiet']), { code: 4, err: [/not the same run/] })
+  t.match(await call(['replay', changed, '--quiet']), {
+    code: 4,
+    err: [/the replay differs from the original run/],
+  })
   const innocent = { ...decoded, plan: { ...decoded.plan, plant: undefined } }
   const { hash } = run(innocent.plan, decoded.seed)
   const passing = await call(['replay', other.encodeToken({ ...innocent, hash })])
@@ -142,10 +145,10 @@ t.test('exit codes tell what failed', async (t) => {
   t.equal((await call(['run', file('stuck.yaml'), '--quiet'])).code, 3)
   const many = await call(['sweep', file('stuck.yaml'), '--seeds', '1..2', '--jobs', '1'])
   t.equal(many.code, 3)
-  t.match(many.out.join('\n'), /2 of 2 runs, 2 failed[^]*again: gyre sim replay/)
+  t.match(many.out.join('\n'), /2 of 2 runs, 2 failed[^]*to reproduce: gyre sim replay/)
   writeFileSync(file('weak.yaml'), 'for: 1s\nsometimes: [two accusers]')
   const weak = await call(['sweep', file('weak.yaml'), '--seeds', '1..2', '--jobs', '1'])
-  t.match(weak, { code: 2, out: [/2 of 2/, /never met: two accusers/] })
+  t.match(weak, { code: 2, out: [/2 of 2/, /required situation never occurred: two accusers/] })
 })
 
 t.test('a sweep is the same on one thread and on all, and shows how far it is', async (t) => {
@@ -190,19 +193,19 @@ t.test('explore', async (t) => {
   t.equal(calm.code, 0)
   t.match(
     calm.out.join('\n'),
-    /5\d\d states, .* all within \d+ moves[^]*none broken[^]*1 runs .* none/,
+    /5\d\d states, .* search complete up to \d+ moves[^]*no violations found[^]*1 runs .* none/,
   )
   const found = await call([...few, '--plant', 'no-refute'])
   t.equal(found.code, 1)
-  t.match(found.out.join('\n'), /failed, with 1 faults; none with fewer does/)
+  t.match(found.out.join('\n'), /failed with 1 faults; no run with fewer faults fails/)
   const json = JSON.parse((await call([...few, '--plant', 'no-refute', '--json'])).out[0])
   t.match(json, { ownership: { complete: false }, membership: { failed: { verdict: 'safety' } } })
   const both = await call(['explore', '--plant', 'votes-for-all', '--depth', '1'])
   t.equal(both.code, 1)
-  t.match(both.out.join('\n'), /FAILED after \d+ moves, by no fewer: .*\n +1\. /)
+  t.match(both.out.join('\n'), /FAILED after \d+ moves \(shortest counterexample\): .*\n +1\. /)
   const bounds = { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 }
   const all = ownershipLines({ states: 9, moves: 9, depth: 2, complete: true }, bounds)
-  t.match(all.join('\n'), /9 states, 9 moves: all that there are/)
+  t.match(all.join('\n'), /9 states, 9 moves: search complete/)
 })
 
 t.test('bench tells each workload against its gate', async (t) => {
@@ -210,7 +213,7 @@ t.test('bench tells each workload against its gate', async (t) => {
   const terminal = { out: (line: string) => void out.push(line) }
   const short = { ...WORKLOADS[0], name: 'short', seconds: 20 }
   bench([short], { only: 'short', json: false }, terminal)
-  t.match(out, [/virtual s a CPU s/, /averaging/])
+  t.match(out, [/virtual seconds per CPU second/, /averaging/])
   t.ok(new AveragingBenchmark(100).run(2).speed > 0)
   // Two workloads, each in a process of its own.
   const two = [WORKLOADS[1], { ...WORKLOADS[1] }]
@@ -218,9 +221,9 @@ t.test('bench tells each workload against its gate', async (t) => {
   const { results } = JSON.parse(out[2])
   t.match(results, [{ name: '1000', violations: 0 }, { violations: 0 }])
   const slow = { name: '', rate: 1, relative: 1, eventsPerSecond: 1, megabytes: 1, violations: 0 }
-  t.match(formatWorkload(WORKLOADS[0], slow), [/BELOW ITS GATE/])
+  t.match(formatWorkload(WORKLOADS[0], slow), [/OUTSIDE LIMITS/])
   t.match(formatWorkload(WORKLOADS[1], { ...slow, relative: 1_000 }), [
-    /at most 200\), 0.00 M events\/s$/,
+    /limit 200\), 0.00 M events\/s$/,
   ])
   t.same([benchExitCode(true), benchExitCode(false)], [0, 5])
 })
@@ -229,42 +232,51 @@ t.test('what is called wrongly is one line with the remedy', async (t) => {
   writeFileSync(file('bad.yaml'), 'nodes: many')
   writeFileSync(file('ring.yaml'), 'ring: { mode: majority, stopAfter: 20s, takeAfter: 1s }')
   for (const [args, message] of [
-    [[], /expected one of list, run, sweep, merge, replay, shrink, explore, bench, got ''/],
-    [['fly'], /got 'fly'/],
-    [['run'], /expected a scenario's name or file/],
-    [['run', 'nothing'], /unknown scenario 'nothing'/],
-    [['run', 'crash', 'more'], /unexpected argument 'more'/],
+    [[], /expected one of list, run, sweep, merge, replay, shrink, explore, bench, got ""/],
+    [['fly'], /got "fly"/],
+    [['run'], /missing scenario name or file/],
+    [['run', 'nothing'], /unknown scenario "nothing"/],
+    [['run', 'crash', 'more'], /unexpected argument "more"/],
     [['run', '/nowhere.yaml'], /cannot read \/nowhere.yaml: ENOENT/],
     [['run', 'crash', '--seed', 'x'], /--seed: expected a whole number in 0…2147483647, got 'x'/],
-    [['run', 'crash', '--seeds', '1..9'], /run takes no --seeds: sweep does/],
-    [['run', 'crash', '--jobs', '4'], /run takes no --jobs: sweep does/],
-    [['sweep', 'crash', '--twins'], /sweep takes no --twins: run does/],
-    [['bench', '--report', 'x'], /bench takes no --report: run, sweep, merge, replay do/],
+    [
+      ['run', 'crash', '--seeds', '1..9'],
+      /run does not accept --seeds; that flag applies to: sweep /,
+    ],
+    [['run', 'crash', '--jobs', '4'], /run does not accept --jobs; that flag applies to: sweep /],
+    [['sweep', 'crash', '--twins'], /sweep does not accept --twins; that flag applies to: run /],
+    [
+      ['bench', '--report', 'x'],
+      /bench does not accept --report; that flag applies to: run, sweep, merge, replay /,
+    ],
     [
       ['run', 'ring-order', '--report', 'x'],
-      /ring-order is an experiment, which takes no --report/,
+      /"ring-order" is an experiment and does not accept --report/,
     ],
-    [['list', 'x'], /unexpected argument 'x'/],
+    [['list', 'x'], /unexpected argument "x"/],
     [['run', file('ring.yaml')], /takeAfterMs/],
-    [['run', 'crash', '--set', 'nodes'], /--set: expected path=value, got 'nodes'/],
-    [['run', 'crash', '--set', 'nodes=1'], /--set nodes: expected a whole number in 2…100000/],
-    [['run', 'crash', '--set', 'nodes='], /--set nodes: expected a number, got ''/],
+    [['run', 'crash', '--set', 'nodes'], /--set: expected path=value, got "nodes"/],
+    [['run', 'crash', '--set', 'nodes=1'], /--set nodes: expected an integer from 2 to 100000/],
+    [['run', 'crash', '--set', 'nodes='], /--set nodes: expected a number, got ""/],
     [['run', 'crash', '--set', 'color=red'], /--set: expected one of nodes/],
-    [['run', 'crash', '--set', 'network.loss=2'], /expected a part of 1/],
+    [['run', 'crash', '--set', 'network.loss=2'], /expected a fraction from 0 to 1/],
     [['run', 'crash', '--set', 'protocol.periodMs=1'], /periodMs: expected a number in 10…60000/],
     [['run', 'crash', '--set', 'protocol.forward=2'], /forward: expected true or false/],
     [['run', 'crash', '--set', 'protocol.rumourBudget=x'], /rumourBudget/],
     [['run', 'crash', '--profile', 'moon'], /profile: expected one of local/],
     [['run', 'crash', '--plant', 'a-tree'], /--plant: expected one of no-refute/],
-    [['run', 'ring-order', '--set', 'x=1'], /ring-order takes orders, not 'x'/],
+    [
+      ['run', 'ring-order', '--set', 'x=1'],
+      /"ring-order" has no parameter "x"; its parameters are: orders/,
+    ],
     [['sweep', 'ring-order'], /is an experiment/],
-    [['sweep', 'crash', '--seeds', '9..1'], /--seeds: expected A..B/],
-    [['sweep', 'crash', '--seeds', 'few'], /--seeds: expected A..B/],
+    [['sweep', 'crash', '--seeds', '9..1'], /--seeds: expected a range such as/],
+    [['sweep', 'crash', '--seeds', 'few'], /--seeds: expected a range such as/],
     [['run', file('bad.yaml')], /bad.yaml:1:8: nodes: expected a whole number/],
     [['sweep', 'crash', '--jobs', '0'], /--jobs: expected a whole number in 1…64/],
-    [['replay'], /expected a token/],
-    [['shrink', 'x'], /expected a token/],
-    [['explore', 'x'], /unexpected argument 'x'/],
+    [['replay'], /missing replay token/],
+    [['shrink', 'x'], /expected a replay token/],
+    [['explore', 'x'], /unexpected argument "x"/],
     [['explore', '--plant', 'x'], /--plant: expected one of/],
     [['bench', '--only', 'x'], /--only: expected one of 100, 1000/],
     [['run', 'crash', '--report', file('r.html'), '--diff', '/nowhere'], /--diff: expected/],
@@ -279,7 +291,10 @@ t.test('what is called wrongly is one line with the remedy', async (t) => {
   const sets = [...set, '--set', 'network.loss=0.01', '--set', 'protocol.relays=2']
   t.equal((await call(['run', 'crash', ...sets, '--quiet'])).code, 0)
   const full = await call(['run', 'crash', '--quiet', '--report', '/proc/none/r.html'])
-  t.match(full, { code: 70, err: [/cannot write \/proc\/none\/r.html.*nothing was left behind/] })
+  t.match(full, {
+    code: 70,
+    err: [/cannot write \/proc\/none\/r.html.*no partial file was left behind/],
+  })
 })
 
 t.test('every file that a run can write', async (t) => {
@@ -319,7 +334,10 @@ t.test('every file that a run can write', async (t) => {
   }
   t.ok(packets > 100)
   const report = read('report')
-  t.match(report, /What failed[^]*S12[^]*class="lead"[^]*Measured[^]*The run[^]*What led to S12/)
+  t.match(
+    report,
+    /What failed[^]*S12[^]*class="lead"[^]*Measurements[^]*Run details[^]*Messages that preceded S12/,
+  )
   const passed = ['run', 'crash', '--seed', '3', '--set', 'nodes=90', '--quiet']
   await call([
     ...passed,
@@ -330,7 +348,10 @@ t.test('every file that a run can write', async (t) => {
     '--junit',
     file('junit'),
   ])
-  t.match(read('other'), /The first 64 of 90 nodes[^]*Against another run[^]*differs/)
+  t.match(
+    read('other'),
+    /Showing the first 64 of 90 nodes[^]*Comparison with another run[^]*differs/,
+  )
   t.match(read('junit'), /failures="0"/)
   const long = ['run', 'swarm', '--plant', 'too-long', '--quiet', '--shiviz', file('shiviz')]
   await call(long)
@@ -346,5 +367,5 @@ t.test('a bug of gyre’s own is told as such', async (t) => {
   const { encodeToken } = await import('../../sim/runs/token.js')
   const plan = { ...EMPTY_PLAN, faults: undefined } as unknown as typeof EMPTY_PLAN
   const token = encodeToken({ plan, seed: 1, check: 'S1', hash: '' })
-  t.match(await call(['replay', token]), { code: 70, err: [/a bug of gyre's: TypeError/] })
+  t.match(await call(['replay', token]), { code: 70, err: [/this is a bug in gyre.*: TypeError/] })
 })

@@ -41,7 +41,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   const thrown = await call(['run', module('endless'), '--seed', '4'])
   t.match(
     thrown.out.join('\n'),
-    /FAILED test: the code of the simulation throws nothing\n.*at 0\.02 s: a text/,
+    /FAILED test: the simulation code does not throw\n.*at 0\.02 s: a text/,
   )
   // In this thread the test's own listeners would take the error.
   const listeners = process.listeners('unhandledRejection')
@@ -55,7 +55,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   t.equal(lost.code, 1)
   t.match(lost.out.join('\n'), /2 failed/)
   t.match(lost.out.join('\n'), /seed 5, at .*: stray/)
-  t.match(lost.out.join('\n'), /seed 6, at .*: it ended the thread/)
+  t.match(lost.out.join('\n'), /seed 6, at .*: the simulation terminated its worker thread/)
 })
 
 t.test('a run of a sweep begins once its simulation is loaded', async (t) => {
@@ -80,7 +80,7 @@ t.test('nothing lasts from one run of a sweep to the next', async (t) => {
   const swept = await call(['sweep', module('remembers'), '--seeds', '1..4', '--jobs', '1'])
   t.match(swept, { code: 0 }, swept.out.join('\n'))
   const waits = await call(['run', module('remembers'), '--seed', '9'])
-  t.match(waits.out.join('\n'), /FAILED test[^]*at 0\.01 s: until: did not come true/)
+  t.match(waits.out.join('\n'), /FAILED test[^]*at 0\.01 s: until: the condition was still false/)
 })
 
 t.test('what is no simulation is refused', async (t) => {
@@ -88,15 +88,18 @@ t.test('what is no simulation is refused', async (t) => {
     [['run', module('none')], /expected 'export default simulation/],
     [['run', 'rules.js'], /expected 'export default simulation/],
     [['run', 'nowhere.js'], /cannot load nowhere.js/],
-    [['run', module('endless'), '--profile', 'lan'], /the options of .* say which profile/],
-    [['run', module('endless'), '--set', 'protocol.relays=1'], /joins its clusters/],
+    [['run', module('endless'), '--profile', 'lan'], /set the profile option in .* instead/],
+    [
+      ['run', module('endless'), '--set', 'protocol.relays=1'],
+      /pass the option where .* joins the cluster/,
+    ],
     [['run', module('endless'), '--twins'], /--twins is for scenarios/],
-    [['run', 'crash', '--wall', '5'], /--wall: expected a time with its unit/],
-    [['sweep', 'crash', '--shard', '3/2'], /--shard: expected i\/n/],
-    [['sweep', 'crash', '--shard', 'x'], /--shard: expected i\/n/],
-    [['merge'], /expected the files/],
-    [['merge', '.ci'], /have written in .ci/],
-    [['merge', 'package.json'], /expected what 'gyre sim sweep --result' writes/],
+    [['run', 'crash', '--wall', '5'], /--wall: expected a duration with a unit/],
+    [['sweep', 'crash', '--shard', '3/2'], /--shard: expected I\/N/],
+    [['sweep', 'crash', '--shard', 'x'], /--shard: expected I\/N/],
+    [['merge'], /no result files to merge/],
+    [['merge', '.ci'], /no result files to merge in .ci/],
+    [['merge', 'package.json'], /expected a result file written by 'gyre sim sweep --result'/],
     [['merge', 'nowhere'], /cannot read nowhere/],
   ]
   for (const [args, message] of refused) t.match(await call(args), { code: 64, err: [message] })
@@ -104,16 +107,19 @@ t.test('what is no simulation is refused', async (t) => {
 
 t.test('a run that never ends is ended, and named', async (t) => {
   const one = await call(['run', module('endless'), '--seed', '2', '--wall', '1s'])
-  t.match(one, { code: 3, err: [/still running after 1 s: run .*endless.sim.js --seed 2/] })
+  t.match(one, { code: 3, err: [/timed out after 1 s \(--wall\): run .*endless.sim.js --seed 2/] })
   const fine = await call(['run', 'crash', '--wall=60s'])
   t.match(fine, { code: 0 })
   t.match(fine.out.at(-1), /pass/)
-  t.match(await call(['replay', 'x', '--wall', '9s']), { code: 64, err: [/expected a token/] })
+  t.match(await call(['replay', 'x', '--wall', '9s']), {
+    code: 64,
+    err: [/expected a replay token/],
+  })
   const swept = await call(['sweep', module('endless'), '--seeds', '1..3', '--wall', '2s'])
   t.equal(swept.code, 3)
   t.match(
     swept.out.join('\n'),
-    /1 failed[^]*FAILED wall in 1 run: a run ends in time[^]*seed 2, at .* still running after 2 s/,
+    /1 failed[^]*FAILED wall in 1 run: each run finishes within its time limit[^]*seed 2, at .* timed out after 2 s/,
   )
   const ended = call(['run', module('endless'), '--seed', '2', '--wall', '1m'], {
     signal: AbortSignal.timeout(500),
@@ -139,10 +145,10 @@ t.test('shards of a sweep, merged, are the whole sweep', async (t) => {
   t.same(await call(['merge', folder, '--json']), merged, 'also given as their folder')
   t.match((await call(['merge', file('1-2.json')])).err, [/1 of 2 shards are missing: 2/])
   const twice = await call(['merge', file('1-2.json'), file('1-2.json')])
-  t.match(twice.err, [/shard 1\/2 is there twice/])
+  t.match(twice.err, [/shard 1\/2 was given more than once/])
   t.equal(await shard('1/3'), 0)
   const mixed = await call(['merge', file('1-2.json'), file('1-3.json')])
-  t.match(mixed.err, [/expected kill, seeds 1..6, of 2 shards, got .* shard 1\/3/])
+  t.match(mixed.err, [/expected kill, seeds 1..6, in 2 shards, got .* shard 1\/3/])
 })
 
 t.test('a sweep above its budget fails, and says by how much', async (t) => {
@@ -155,7 +161,7 @@ budget: { detectionMs: { p50: 1ms, mean: 9s }, conflicts: { p99: 1 } }`
   writeFileSync(file('dear.yaml'), text)
   const { code, out } = await call(['sweep', file('dear.yaml'), '--seeds', '1..2', '--jobs', '1'])
   t.equal(code, 5)
-  t.match(out.join('\n'), /detectionMs p50: \d+ ms, at most 1 ms {2}ABOVE ITS BUDGET/)
-  t.match(out.join('\n'), /detectionMs mean: [.\d]+ ms, at most 9 s\n/)
-  t.match(out.join('\n'), /conflicts p99: was never measured, at most 1 time {2}ABOVE/)
+  t.match(out.join('\n'), /detectionMs p50: \d+ ms, limit 1 ms {2}OVER BUDGET/)
+  t.match(out.join('\n'), /detectionMs mean: [.\d]+ ms, limit 9 s\n/)
+  t.match(out.join('\n'), /conflicts p99: not measured, limit 1 time {2}OVER/)
 })

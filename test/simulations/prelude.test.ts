@@ -74,7 +74,7 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   const rejected = [
     ['crash', 'old', /--prelude: expected short or long, got 'old'/],
     ['jobs.sim.js', 'long', /--prelude is for scenarios/],
-    ['negative-controls', 'long', /takes no --prelude/],
+    ['negative-controls', 'long', /does not accept --prelude/],
   ] as const
   for (const [name, prelude, message] of rejected) {
     t.match(await call(['run', name, '--prelude', prelude]), { code: 64, err: [message] })
@@ -101,7 +101,7 @@ t.test('the checks of the prelude find planted bugs', async (t) => {
   const { violations } = run({ ...plan, plant: 'rumours-for-ever' }, 1)
   t.match(
     violations.find(({ check }) => check === 'L15'),
-    { what: /'quiet' is not met/ },
+    { what: /"quiet" is not met/ },
   )
 })
 

@@ -27,18 +27,18 @@ t.test('a report of a run without faults, and of a check that names no member', 
   const { outcome, recorder } = recorded({}, 10)
   t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
   const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
-  t.match(calm, /unnamed, seed 1: pass[^]*Nothing fails for[^]*No faults\.[^]*nothing at all/)
-  t.notMatch(calm, /What failed|What led to it/)
+  t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
+  t.notMatch(calm, /What failed|Messages before the failure/)
   const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
   const nobody = { ...early, observer: -1 }
   const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
   const other = { figures: { more: 1 } }
   const report = runPage(failed, recorder, { other })
   t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
-  t.match(report, /sim replay[^]*Nothing fails for[^]*No message had reached it yet/)
+  t.match(report, /sim replay[^]*without faults[^]*had received no recent messages/)
   const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
   const all = runPage({ ...failed, violations: many }, recorder, {})
-  t.match(all, /so 9 [^]*and 2 more<[^]*No check failed at a node/)
+  t.match(all, /so 9 [^]*and 2 more<[^]*not tied to a specific node/)
   t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
 })
 
@@ -51,7 +51,7 @@ t.test('deaths that no member declared, and false deaths', async (t) => {
   const groups = [[0], [1, 2]]
   const cut = recorded({ durationMs: 20_000, faults: [{ kind: 'partition', atMs: 500, groups }] })
   const report = runPage(cut.outcome, cut.recorder, {})
-  t.match(report, /No process died; members that ran were declared faulty \d+ times/)
+  t.match(report, /No process died; running members were declared faulty \d+ times/)
   t.match(report, /partition 0 \| 1–2: 0.5 s to 20 s/)
   const links = recorded({ faults: [{ kind: 'loss', atMs: 500, from: [1] }] })
   t.match(runPage(links.outcome, links.recorder, {}), /loss 1 → all/)
@@ -71,8 +71,11 @@ t.test('what led to a violation is drawn, with kinds where there is room', async
       {},
     )
   }
-  t.match(at(700, 2), /What led to R8 at node 1 about node 2[^]*name subject[^]*class="kind"/)
-  t.match(at(700, 2), /never[^]*kept[^]*above/)
+  t.match(
+    at(700, 2),
+    /Messages that preceded R8 at node 1 about node 2[^]*name subject[^]*class="kind"/,
+  )
+  t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
   t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
   t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'the same again has one row')
   const links = Array.from({ length: 70 }, (_, i) => {
@@ -87,7 +90,7 @@ t.test('what led to a violation is drawn, with kinds where there is room', async
   const busy = recorded({ nodes: 12, faults: links as never })
   const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
   const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
-  t.match(late, /The first 64 of 70[^]*What led to S1 at node 1"/)
+  t.match(late, /Showing the first 64 of 70[^]*Messages that preceded S1 at node 1"/)
   t.notMatch(late, /class="kind"/)
 })
 

@@ -31,7 +31,7 @@ sometimes: [two accusers]`
   t.equal(code, 5)
   t.match(
     out.join('\n'),
-    /FAILED gate in 4 runs: a figure stays within .*\n +seed 1, at .* at most 1 ms, got/,
+    /FAILED gate in 4 runs: every measurement stays within .*\n +seed 1, at .* at most 1 ms, got/,
   )
   const [page, junit, csv] = ['report', 'junit', 'csv'].map(read)
   t.match(
@@ -42,19 +42,22 @@ sometimes: [two accusers]`
     page,
     /4 runs, 4 failed\.[^]*What failed[^]*gate<\/b> in 4 runs[^]*seed 3[^]*gyre sim replay/,
   )
-  t.match(page, /bytes mean: [\d.,]+ a second and node, at most 1 [^]*Never met: two accusers/)
   t.match(
     page,
-    /crashes known to all within[^]*class="gate above"[^]*each run at most 1 ms: above[^]*p50 at most 9 s: kept/,
+    /bytes mean: [\d.,]+ a second and node, limit 1 [^]*A required situation never occurred: two accusers/,
+  )
+  t.match(
+    page,
+    /crashes known to all within[^]*class="gate above"[^]*per-run limit 1 ms: exceeded[^]*p50 limit 9 s: met/,
   )
   t.notMatch(page, '<b>mine')
   t.match(
     junit,
-    /tests="7" failures="6"[^]*yours&quot; seed 1"><failure message="gate: [^]*again: gyre sim replay/,
+    /tests="7" failures="6"[^]*yours&quot; seed 1"><failure message="gate: [^]*to reproduce: gyre sim replay/,
   )
   t.match(
     junit,
-    /budget of detectionMs p50"\/>[^]*budget of bytes mean"><fail[^]*meets: two accusers"><fail/,
+    /budget of detectionMs p50"\/>[^]*budget of bytes mean"><fail[^]*covers: two accusers"><fail/,
   )
   const [head, first, ...rest] = csv.split('\n')
   t.match(head, /^seed,verdict,check,detectionMs,.*bytes/)
@@ -65,7 +68,7 @@ sometimes: [two accusers]`
     const result = file(`${shard[0]}.json`)
     await call([...sweep, '--shard', shard, '--result', result, '--report', file('shard')])
   }
-  t.match(read('shard'), /2 runs, 2 failed\. This is shard 2\/2: gyre sim merge/)
+  t.match(read('shard'), /2 runs, 2 failed\. This is shard 2\/2\. Use gyre sim merge/)
   t.equal((await call(['merge', file('1.json'), file('2.json'), ...FILES])).code, 5)
   t.same(['report', 'junit', 'csv'].map(read), [page, junit, csv])
 })
@@ -78,8 +81,14 @@ t.test('a sweep that is well says so; one that was interrupted does not', async 
   t.match(read('junit'), /failures="0"/)
   const stopped = await call(sweep, { signal: AbortSignal.abort() })
   t.equal(stopped.code, 130)
-  t.match(read('report'), /seeds 1\.\.2: failed[^]*It was interrupted: 2 runs are missing\./)
-  t.match(read('junit'), /kill to its end"><failure message="interrupted: 2 of 2 runs are missing"/)
+  t.match(
+    read('report'),
+    /seeds 1\.\.2: failed[^]*The sweep was interrupted, so 2 runs are missing\./,
+  )
+  t.match(
+    read('junit'),
+    /kill completes all runs"><failure message="interrupted: 2 of 2 runs are missing"/,
+  )
 })
 
 t.test('a page has fifty of many failed runs, and figures that are spread', async (t) => {
@@ -108,13 +117,10 @@ t.test('a page has fifty of many failed runs, and figures that are spread', asyn
   const judged = { unmet: [], spent: [], wanted: 63 }
   const page = sweepPage(report, judged)
   t.match(page, /S8<\/b> in 60 runs: [^]*seed 0, at 3.4 s, node 1 about node 2: so[^]*and 10 more/)
-  t.match(
-    page,
-    /half of the runs up to 250 a second and node, at most 300 a second and node \(seed 300\)/,
-  )
+  t.match(page, /median 250 a second and node, maximum 300 a second and node \(seed 300\)/)
   const rests = { ...report, runs: [...failed, swept(9, { figures: { restMs: 2_000 } })] }
-  t.match(sweepPage(rests, judged), /restMs[^]*never in 60 of 61 runs, always 2 s/)
-  t.match(page, /always 3 times[^]*Situations that were met[^]*refuted in time/)
+  t.match(sweepPage(rests, judged), /restMs[^]*not reached in 60 of 61 runs, always 2 s/)
+  t.match(page, /always 3 times[^]*Situations covered[^]*refuted in time/)
   const one = sweepPage({ ...report, runs: failed.slice(0, 1) }, judged)
   t.match(one, /S8<\/b> in 1 run: [^]*always 250 a second/)
   t.match(sweepCsv(report), /\n100,pass,,0,,100,3\n/)
@@ -155,7 +161,7 @@ t.test('the same run again is that very run', async (t) => {
   }
   const passed = /gyre sim replay (\S+?)</.exec(read('report'))?.[1] ?? ''
   t.match((await call(['replay', passed])).out.at(-1), /^ {2}pass$/)
-  t.match(await call(['shrink', passed]), { code: 64, err: [/no check failed in this run/] })
+  t.match(await call(['shrink', passed]), { code: 64, err: [/no check failed in it/] })
   // A check that compares runs can fail only beside others.
   const twins = encodeToken({ ...decodeToken(passed), check: 'S24' })
   t.match((await call(['replay', twins])).out.at(-1), /S24 did not fail/)

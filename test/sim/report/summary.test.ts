@@ -44,13 +44,13 @@ function said(happened: Happened): string[] {
     return { name: kind, nodes, fromMs: atMs, untilMs: atMs + forMs, up: nodes, ended: nodes }
   })
   const course = {
-    bands,
-    wrongs: wrongs.map(([atMs, observer, subject, untilMs]): FalseDeath => {
+    faultSpans: bands,
+    falseDeaths: wrongs.map(([atMs, observer, subject, untilMs]): FalseDeath => {
       return { atMs, observer, subject, untilMs }
     }),
-    wronged: new Map(held.map((pair) => [pair, undefined])),
-    rightedMs: 50_000,
-    lives: Array(lives),
+    heldFaulty: new Map(held.map((pair) => [pair, undefined])),
+    lastCorrectedMs: 50_000,
+    processEvents: Array(lives),
   } as unknown as RunEventRecorder
   return summaryOf(outcome, course)
 }
@@ -67,25 +67,38 @@ t.test('a partition is told as it went', async (t) => {
   const whole = told({ faults: [{ ...cut, forMs: 12_000 }] })
   t.match(
     whole,
-    /^Half of the nodes is cut off from the other half from 2 s to 14 s\. Each side calls/,
+    /^The cluster is partitioned into two halves from 2 s to 14 s\. Each side declares/,
   )
   t.match(
     whole,
-    /calls the other dead after [\d.]+ to [\d.]+ s\. [\d.]+ s after the links are back all see/,
+    /declares the other dead after [\d.]+ to [\d.]+ s\. Within [\d.]+ s after the partition heals, all members see/,
   )
   const late = told({ faults: [cut], settleMs: 1_000, protocol: { reconnectMs: 60_000 } })
-  t.match(late, /from 2 s to 20 s\. Each side .* At the end all nodes are still called dead\.$/)
+  t.match(
+    late,
+    /from 2 s to 20 s\. Each side .* At the end of the run, all nodes are still declared dead\.$/,
+  )
 })
 
 t.test('processes that end, come back, or never fail', async (t) => {
-  t.match(told({}), /^Nothing fails for \d+ s\. No running member is suspected\.$/)
+  t.match(
+    told({}),
+    /^The cluster runs for \d+ s without faults\. No running member is suspected\.$/,
+  )
   const killed = told({ faults: [{ kind: 'kill', atMs: 2_000, nodes: [1] }] })
-  t.match(killed, /^Node 1 is killed at 2 s\. Others know of the death of node 1 after 0\.\d+ s\./)
+  t.match(
+    killed,
+    /^Node 1 is killed at 2 s\. The other members detect the death of node 1 after 0\.\d+ s\./,
+  )
   const twice = [2_000, 9_000].map((atMs): Fault => ({ kind: 'kill', atMs, nodes: [1] }))
-  t.match(told({ faults: twice }), /^Node 1 is killed at 2 s\. Others/, 'who is dead is not killed')
+  t.match(
+    told({ faults: twice }),
+    /^Node 1 is killed at 2 s\. The other members/,
+    'who is dead is not killed',
+  )
   const back: Fault = { kind: 'join', atMs: 10_000, nodes: [1] }
   const again = told({ faults: [twice[0], back], ring: undefined })
-  t.match(again, /Node 1 comes back at 10 s\./)
+  t.match(again, /Node 1 rejoins at 10 s\./)
   const joins = told({ start: 'empty', faults: [{ kind: 'join', atMs: 1_000, nodes: [1, 2, 3] }] })
   t.match(joins, /^Nodes 1–3 join at 1 s\. No running member is suspected\.$/)
 })
@@ -94,13 +107,13 @@ t.test('each kind of fault in words', async (t) => {
   const first = (fault: Partial<Fault>, plan: Partial<Plan> = {}): string => {
     return said({ plan, faults: [{ kind: 'stall', atMs: 1_000, forMs: 500, ...fault }] })[0]
   }
-  t.equal(first({ nodes: [3] }), 'Node 3 stands still from 1 s to 1.5 s.')
-  t.equal(first({ nodes: [0, 2, 4, 6, 7] }), 'Nodes 0, 2, 4, 6–7 stand still from 1 s to 1.5 s.')
-  t.match(first({ nodes: [0, 2, 4, 6, 8] }, { nodes: 9 }), /^5 of 9 nodes stand still/)
+  t.equal(first({ nodes: [3] }), 'Node 3 is paused from 1 s to 1.5 s.')
+  t.equal(first({ nodes: [0, 2, 4, 6, 7] }), 'Nodes 0, 2, 4, 6–7 are paused from 1 s to 1.5 s.')
+  t.match(first({ nodes: [0, 2, 4, 6, 8] }, { nodes: 9 }), /^5 of 9 nodes are paused/)
   for (const [way, words] of [
     ['both', 'from all others'],
-    ['in', 'from all that others send'],
-    ['out', 'with all that it sends'],
+    ['in', 'for inbound traffic'],
+    ['out', 'for outbound traffic'],
   ]) {
     t.match(
       first({ kind: 'isolate', nodes: [1], with: { way } }),
@@ -113,15 +126,18 @@ t.test('each kind of fault in words', async (t) => {
   )
   t.match(
     first({ kind: 'cut', from: [1], to: [2, 3] }),
-    /^Nothing passes from node 1 to nodes 2–3 from/,
+    /^All traffic from node 1 to nodes 2–3 is blocked from/,
   )
   const both = { kind: 'noudp', with: { ways: 'both' } } as const
-  t.match(first({ ...both, from: [1] }), /^No datagram passes between node 1 and all others from/)
+  t.match(
+    first({ ...both, from: [1] }),
+    /^UDP traffic between node 1 and all others is blocked from/,
+  )
   t.match(
     first({ ...both, from: [1], to: [2] }),
-    /^No datagram passes between node 1 and node 2 from/,
+    /^UDP traffic between node 1 and node 2 is blocked from/,
   )
-  t.match(first(both), /^No datagram passes from 1 s/)
+  t.match(first(both), /^UDP traffic is blocked from 1 s/)
   t.match(first({ kind: 'store' }), /^The lease store is unreachable from/)
   t.match(
     first({ kind: 'takeover', nodes: [1], with: { of: 2 } }),
@@ -130,9 +146,9 @@ t.test('each kind of fault in words', async (t) => {
   const sides = (...groups: number[][]): string => first({ kind: 'partition', groups })
   t.match(sides([0], [1, 2, 3, 4, 5, 6, 7]), /^Node 0 is cut off from all others/)
   t.match(sides([0, 1], [2, 3, 4, 5, 6, 7]), /^Nodes 0–1 are cut off from all others/)
-  t.match(sides([0, 1], [2, 3, 4], [5, 6, 7]), /^The nodes are cut into 3 sides/)
-  t.match(sides([0, 1], [5]), /^Node 5 and nodes 0–1 do not reach each other/)
-  t.match(sides([0, 1, 2, 3, 4, 5, 6, 7], []), /^All nodes do not reach/)
+  t.match(sides([0, 1], [2, 3, 4], [5, 6, 7]), /^The cluster is partitioned into 3 groups/)
+  t.match(sides([0, 1], [5]), /^Node 5 and nodes 0–1 cannot reach each other/)
+  t.match(sides([0, 1, 2, 3, 4, 5, 6, 7], []), /^All nodes cannot reach/)
   const lossy = said({ plan: { network: { loss: 0.01, lossUntilMs: 9_000 } } })
   t.equal(lossy[0], '1 % of all datagrams are lost until 9 s.')
 })
@@ -153,10 +169,7 @@ t.test('several faults are told together, and many by their number', async (t) =
   const same = [at(1_000, 'meta', 1), at(2_000, 'meta', 1)]
   t.equal(said({ faults: same })[0], 'Node 1 changes its metadata 2 times between 1 s and 2 s.')
   const voters = said({ faults: [at(1_000, 'voters', 1, 2), at(2_000, 'voters', 3)] })
-  t.match(voters, [
-    /^Nodes 1–2 are named as the voters .* at 1 s/,
-    /^Node 3 is named as the voter .* at 2 s/,
-  ])
+  t.match(voters, [/^Nodes 1–2 become the voters .* at 1 s/, /^Node 3 becomes the voter .* at 2 s/])
   const many = [...each, ...same, at(3_000, 'step', 1), at(3_000, 'port', 1), at(4_000, 'leave', 3)]
   t.equal(
     said({ faults: many })[0],
@@ -164,7 +177,7 @@ t.test('several faults are told together, and many by their number', async (t) =
   )
 })
 
-t.test('who was called dead, and until when', async (t) => {
+t.test('who was declared dead, and until when', async (t) => {
   const cut = (atMs: number, groups: number[][]): Fault => {
     return { kind: 'partition', atMs, forMs: 10_000, groups }
   }
@@ -174,49 +187,64 @@ t.test('who was called dead, and until when', async (t) => {
     [5_000, 1, 0, 11_020],
   ] as const
   t.match(said({ faults, wrongs: [one, other] }).slice(1), [
-    'Each side calls the other dead after 3 to 4 s.',
-    '0.5 s after the links are back all see each other again.',
+    'Each side declares the other dead after 3 to 4 s.',
+    'Within 0.5 s after the partition heals, all members see each other again.',
   ])
   t.match(said({ faults, wrongs: [one], lives: 1 }).slice(1), [
-    'Members call some of those on the other side dead after 3 s.',
-    '0.5 s after the links are back nobody does so any more.',
+    'Some members are declared dead by the other side after 3 s.',
+    'Within 0.5 s after the partition heals, no running member is considered dead any longer.',
   ])
   const twice = [...faults, cut(21_000, [[0], [1]])]
   const later = [24_000, 0, 1, 31_010] as const
-  t.match(said({ faults: twice, wrongs: [one, other] })[1], /^In 1 of 2 cuts members call others/)
+  t.match(
+    said({ faults: twice, wrongs: [one, other] })[1],
+    /^In 1 of 2 partitions, members declare the other side/,
+  )
   const third = [cut(1_000, [[0], [1], [2]])]
   const pairs = [0, 1, 2].flatMap((a) => [0, 1, 2].filter((b) => b !== a).map((b) => [a, b]))
   const all = pairs.map(([a, b]) => [4_000, a, b, 11_010] as const)
   t.match(said({ faults: third, wrongs: all }).slice(1), [
-    'The sides call each other dead after 3 s.',
-    'As soon as the links are back all see each other again.',
+    'All sides declare each other dead after 3 s.',
+    'As soon as the partition heals, all members see each other again.',
   ])
   const alone: Fault = { kind: 'isolate', atMs: 1_000, forMs: 9_000, nodes: [0] }
-  t.match(said({ faults: [alone], wrongs: [one] })[1], /^Members call some/)
+  t.match(said({ faults: [alone], wrongs: [one] })[1], /^Some members are declared dead/)
   const deaf = { ...alone, with: { way: 'in' } }
-  t.match(said({ faults: [deaf], wrongs: [one] })[1], /^Node 1 is called dead though it runs/)
+  t.match(
+    said({ faults: [deaf], wrongs: [one] })[1],
+    /^Node 1 is declared dead although it is running/,
+  )
   const again = said({ faults: twice, wrongs: [one, other, later] }).at(-1)
-  t.equal(again, '0.5 s after such a cut is over all see each other again.')
+  t.equal(again, 'Within 0.5 s after each partition ends, all members see each other again.')
 
   const pause = (atMs: number, node: number): Fault => {
     return { kind: 'stall', atMs, forMs: 10_000, nodes: [node] }
   }
   t.match(said({ faults: [pause(1_000, 1)], wrongs: [one] }).slice(1), [
-    'Node 1 is called dead 3 s after its pause begins.',
-    '0.5 s after it goes on all see each other again.',
+    'Node 1 is declared dead 3 s after its pause begins.',
+    'Within 0.5 s after it resumes, all members see each other again.',
   ])
   const both: Fault = { ...pause(1_000, 1), nodes: [0, 1] }
-  t.match(said({ faults: [both], wrongs: [one, other] }).at(-1), /^0\.5 s after they go on all see/)
+  t.match(
+    said({ faults: [both], wrongs: [one, other] }).at(-1),
+    /^Within 0\.5 s after they resume, all members see/,
+  )
   t.match(said({ faults: [pause(1_000, 1), pause(2_000, 0)], wrongs: [one, other] }).slice(1), [
-    'Nodes 0–1 are called dead 3 s after their pause begins.',
-    '0.5 s after such a pause is over all see each other again.',
+    'Nodes 0–1 are declared dead 3 s after their pause begins.',
+    'Within 0.5 s after each pause ends, all members see each other again.',
   ])
   t.match(said({ wrongs: [one] }).slice(1), [
-    'Node 1 is called dead though it runs, first at 4 s.',
-    'From 50 s on no running member is called dead.',
+    'Node 1 is declared dead although it is running, first at 4 s.',
+    'From 50 s onwards, no running member is declared dead.',
   ])
-  t.match(said({ wrongs: [one], held: [1] }).at(-1), /^At the end node 1 is still called dead/)
-  t.match(said({ suspects: 1 })[1], /^Some running members are suspected, and none is called dead/)
+  t.match(
+    said({ wrongs: [one], held: [1] }).at(-1),
+    /^At the end of the run, node 1 is still declared dead/,
+  )
+  t.match(
+    said({ suspects: 1 })[1],
+    /^Some running members are suspected, but none is declared dead/,
+  )
 })
 
 t.test('deaths that some, or none, have noticed', async (t) => {
@@ -225,8 +253,14 @@ t.test('deaths that some, or none, have noticed', async (t) => {
     { node: 3, seenMs: [2_000, 300] },
     { node: 4, seenMs: [] },
   ]
-  t.equal(said({ plan: module, deaths })[0], 'Others know of 1 of the 2 deaths after 0.3 to 2 s.')
-  t.equal(said({ plan: module, deaths: deaths.slice(1) })[0], 'Nobody notices the death of node 4.')
+  t.equal(
+    said({ plan: module, deaths })[0],
+    'The other members detect 1 of the 2 deaths after 0.3 to 2 s.',
+  )
+  t.equal(
+    said({ plan: module, deaths: deaths.slice(1) })[0],
+    'No member detects the death of node 4.',
+  )
 })
 
 t.test('slots without an owner, or with two', async (t) => {
@@ -235,12 +269,18 @@ t.test('slots without an owner, or with two', async (t) => {
     return said({ plan: { ring: { mode } as never }, figures: spans as never, ...more }).at(-1)
   }
   t.equal(slots('available', {}), 'Each slot always has one owner.')
-  const moves = 'Each slot always has one owner, but for hand-offs of up to 2 ms.'
+  const moves = 'Each slot always has one owner, except during handoffs of up to 2 ms.'
   t.equal(slots('available', { inFlightMaxMs: 2 }), moves)
   const both = { unownedMaxMs: 340, dualMaxMs: 3_000 }
-  t.equal(slots('available', both), 'Slots have no owner for up to 0.34 s, and two for up to 3 s.')
-  t.equal(slots('majority', both), 'Slots have no owner for up to 0.34 s, and never two.')
-  const two = 'Slots always have an owner, and two for up to 3 s.'
+  t.equal(
+    slots('available', both),
+    'Slots have no owner for up to 0.34 s, and have two owners for up to 3 s.',
+  )
+  t.equal(
+    slots('majority', both),
+    'Slots have no owner for up to 0.34 s, and never have two owners.',
+  )
+  const two = 'Slots always have an owner, and have two owners for up to 3 s.'
   t.equal(slots('lease', { dualMaxMs: 3_000 }, { failed: 'R8' }), two)
   const frozen: Fault[] = [{ kind: 'freeze', atMs: 1_000, nodes: [1] }]
   t.equal(slots('lease', { dualMaxMs: 3_000 }, { faults: frozen }), two)
@@ -267,7 +307,7 @@ t.test('findings of a check are told once, with their rule', async (t) => {
     /so 1/,
     /so 2/,
     '    and 2 more',
-    /again: gyre sim replay/,
+    /to reproduce: gyre sim replay/,
   ])
   t.equal(ruleOf('of another build'), 'of another build')
 })

@@ -150,12 +150,12 @@ function runOf(yaml: string): Outcome {
 t.test('a token is the run in one word', async (t) => {
   const token = { plan: bugSearchPlan(3), seed: 3, check: 'S5', hash: 'abc' }
   t.same(decodeToken(encodeToken(token)), JSON.parse(JSON.stringify(token)))
-  t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a token/ })
+  t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a replay token/ })
   t.throws(() => decodeToken('gyre99.AAAA'), {
-    message: /of a newer build .* replay it with that one/,
+    message: /from a newer version .* use the version that created it/,
   })
   t.throws(() => decodeToken('gyre0.AAAA'), {
-    message: /of an older build of gyre, whose runs differ/,
+    message: /from an older version of gyre/,
   })
   t.throws(() => decodeToken('gyre3.AAAA'), { message: /damaged/ })
 })

@@ -62,7 +62,10 @@ t.test('other code of the program joins the real network meanwhile', async (t) =
 
 t.test('joinCluster in the test itself says what to call', async (t) => {
   const joined = simulate({ nodes: 1 }, () => joinCluster())
-  await t.rejects(joined, { code: 'USAGE', message: /^joinCluster: .*world\.joinAll/ })
+  await t.rejects(joined, {
+    code: 'USAGE',
+    message: /^joinCluster was called outside .*world\.joinAll/,
+  })
 })
 
 t.test('a failed assertion tells what the members saw', async (t) => {
@@ -83,7 +86,10 @@ t.test('a failed assertion tells what the members saw', async (t) => {
     message,
     /^five is not six\nat \d+ ms, seed 5:\n {2}node-0 sees node-0, node-1, node-2; owns/,
   )
-  t.match(message, /\n {2}ring jobs: slots that had two owners: \d; the last ones met at \d+ ms$/)
+  t.match(
+    message,
+    /\n {2}ring jobs: slots that had two owners: \d; the last conflict was detected at \d+ ms$/,
+  )
   t.match(stack, message)
 })
 

@@ -99,10 +99,10 @@ t.test('streams retransmit, time out, and are refused', async (t) => {
     await clusters[1].close()
     await t.rejects(zero.connect(one.endpoint, 5_000), { message: /refused/ })
     const heal = world.partition([[0], [3]])
-    await t.rejects(zero.connect(world.guest(3).endpoint, 500), { message: /in time/ })
+    await t.rejects(zero.connect(world.guest(3).endpoint, 500), { message: /timed out/ })
     const cut = world.partition([[0], [2]])
     world.kill(2)
-    await t.rejects(zero.connect(world.guest(2).endpoint, 500), { message: /in time/ })
+    await t.rejects(zero.connect(world.guest(2).endpoint, 500), { message: /timed out/ })
     heal()
     cut()
     await t.rejects(zero.connect(world.guest(2).endpoint, 500), { message: /refused/ })
@@ -129,13 +129,13 @@ t.test('what goes wrong in a test is told to the test', async (t) => {
     return t.rejects(simulate({ nodes: 2, limitMs: 60_000 }, main), { message })
   }
   await rejects(async () => Promise.reject(new Error('mine')), /mine/)
-  await rejects(() => new Promise(() => {}), /waits for what does not happen by 60000 ms/)
-  await rejects(async (world) => world.until(() => false, 100), /did not come true in 100 ms/)
-  await rejects(async (world) => world.join(2), /expected a node below 2, got 2/)
+  await rejects(() => new Promise(() => {}), /was still waiting at 60000 ms/)
+  await rejects(async (world) => world.until(() => false, 100), /still false after 100 ms/)
+  await rejects(async (world) => world.join(2), /expected a node index from 0 to 1, got 2/)
   await rejects(async (world) => void world.kill(-1), /got -1/)
   await t.rejects(
     simulate({ nodes: 0 }, async () => {}),
-    { message: /nodes: expected a whole/ },
+    { message: /nodes: expected an integer/ },
   )
 })
 
@@ -368,7 +368,7 @@ t.test(
       world.crash(1)
       const connecting = one.connect(other.endpoint, 1_000)
       world.stall(0, 3_000)
-      await t.rejects(connecting, { message: 'no connection in time' })
+      await t.rejects(connecting, { message: 'connection timed out' })
       t.equal(world.now, 3_000)
     })
   },

@@ -63,7 +63,7 @@ t.test('a graceful leave passes all slot checks', async (t) => {
 
 t.test('R21 finds a state that a planned handoff drops', async (t) => {
   plantInCarrier(t, dropsState)
-  await t.rejects(run(leave), { code: 'UNSAFE', message: /^R21 .*ring 'carts'.*did not arrive/ })
+  await t.rejects(run(leave), { code: 'UNSAFE', message: /^R21 .*ring "carts".*did not arrive/ })
 })
 
 t.test('R20 finds an unreported loss after an unplanned fault', async (t) => {
@@ -112,7 +112,7 @@ t.test('R23 finds a state that stays packed without a handoff', async (t) => {
   }))
   await t.rejects(
     run(() => {}),
-    { message: /^R23 .*is still packed/ },
+    { message: /^R23 .*was released but never acquired/ },
   )
 })
 

@@ -9,22 +9,28 @@ const idle = async (): Promise<void> => {}
 t.test('a misspelt fault, or one that concerns nothing, is refused', async (t) => {
   const wrong: [Record<string, unknown>, RegExp][] = [
     [{ network: { los: 0.3 } }, /network: unknown option "los"; did you mean loss\?/],
-    [{ network: { loss: 50 } }, /network\.loss: expected a part in 0…1, got 50/],
-    [{ network: { latency: 20 } }, /network\.latency: expected such as .*got 20/],
+    [{ network: { loss: 50 } }, /network\.loss: expected a fraction from 0 to 1, got 50/],
+    [{ network: { latency: 20 } }, /network\.latency: expected an object such as .*got 20/],
     [{ swarm: { fault: 3 } }, /swarm: unknown option "fault"/],
-    [{ swarm: { kinds: ['stal'] } }, /unknown fault 'stal'; did you mean stall\?/],
-    [{ faults: [{ kind: 'partiton', atMs: 1 }] }, /unknown fault 'partiton'/],
+    [{ swarm: { kinds: ['stal'] } }, /unknown fault "stal"; did you mean stall\?/],
+    [{ faults: [{ kind: 'partiton', atMs: 1 }] }, /unknown fault "partiton"/],
     [{ faults: [{ kind: 'stall', at: 1 }] }, /faults: unknown option "at"/],
-    [{ faults: [{ kind: 'stall', atMs: -1 }] }, /stall: atMs: expected a time, got -1/],
+    [
+      { faults: [{ kind: 'stall', atMs: -1 }] },
+      /stall: atMs: expected a non-negative number of milliseconds, got -1/,
+    ],
     [{ faults: [{ kind: 'partition', atMs: 1, nodes: [0] }] }, /partition: expected groups/],
-    [{ faults: [{ kind: 'stall', atMs: 1, nodes: [7] }] }, /stall: expected a node in 0…1, got 7/],
+    [
+      { faults: [{ kind: 'stall', atMs: 1, nodes: [7] }] },
+      /stall: expected a node index from 0 to 1, got 7/,
+    ],
   ]
   for (const [options, message] of wrong) {
     await t.rejects(simulate({ nodes: 2, ...options } as SimulateOptions, idle), { message })
   }
   const none = { faults: undefined, kinds: undefined }
   await simulate({ nodes: 2, swarm: none, program: idle }, async (world) => {
-    t.throws(() => world.lose(30), { message: /lose: expected a part/ })
+    t.throws(() => world.lose(30), { message: /lose: expected a fraction/ })
     t.throws(() => world.cut([5], [1]), { message: /cut: expected a node/ })
   })
 })
@@ -33,13 +39,13 @@ t.test('a condition may be a promise, and needs a time', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     await t.rejects(
       world.until(async () => false, 100),
-      { message: /did not come true in 100 ms/ },
+      { message: /still false after 100 ms/ },
     )
     await world.until(async () => world.now > 200, 1_000)
     const forgotten = world.until as (holds: () => boolean) => Promise<void>
     await t.rejects(
       forgotten.call(world, () => true),
-      { message: /expected a time in mill/ },
+      { message: /expected a timeout in mill/ },
     )
   })
 })

@@ -103,9 +103,11 @@ t.test('a real socket is an error that names it', async (t) => {
   await simulate(only, async (world) => {
     t.throws(() => connect(80, '127.0.0.1'), {
       code: 'USAGE',
-      message: /the test uses a real socket/,
+      message: /the test tried to use a real socket/,
     })
-    t.throws(() => world.node(0).run(() => connect(80)), { message: /node-0 uses .*net.connect/ })
+    t.throws(() => world.node(0).run(() => connect(80)), {
+      message: /node-0 tried to use .*net.connect/,
+    })
   })
 })
 
@@ -195,10 +197,10 @@ t.test('a process that ended while it waited for something real changes nothing'
 
 t.test('what may not be called is an error, and a handler that throws answers 500', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
-    t.throws(() => process.exit(1), { code: 'USAGE', message: /the test calls process.exit/ })
+    t.throws(() => process.exit(1), { code: 'USAGE', message: /the test called process.exit/ })
     await t.rejects(
       simulate(only, async () => {}),
-      { message: /inside another one/ },
+      { message: /inside another simulation/ },
     )
     world.node(0).serve(() => Promise.reject(new Error('mine')))
     const answer = await fetch('http://node-0/')
@@ -294,7 +296,7 @@ t.test('a store that all reach, slowly, or not at all', async (t) => {
     await a.get('k')
     t.ok(world.now - from >= 2_000)
     await world.sleep(21_000 - world.now)
-    await t.rejects(b.get('k'), { message: /has not answered in 5000 ms/ })
+    await t.rejects(b.get('k'), { message: /did not respond within 5000 ms/ })
     await world.healed()
     t.same(await b.get('k'), { n: 1 })
   })
@@ -350,12 +352,12 @@ t.test('faults of every kind befall the processes of a user', async (t) => {
   const needs = { nodes: 2, faults: [{ kind: 'join', atMs: 1 }] } as const
   await t.rejects(
     simulate(needs, async () => {}),
-    { code: 'USAGE', message: /'program'/ },
+    { code: 'USAGE', message: /requires the program option/ },
   )
   const alone = { nodes: 2, swarm: { kinds: ['meta'] } } as const
   await t.rejects(
     simulate(alone, async () => {}),
-    { message: /meta is a fault of gyre sim/ },
+    { message: /"meta" works only in scenarios/ },
   )
 })
 
@@ -368,10 +370,10 @@ t.test('what was waited for in vain is told with what each member sees', async (
     await world.until(() => clusters[0].members.length === 9, 2_000)
   })
   const message =
-    /until: did not come true in 2000 ms: \(\) => [^]*=== 9\nat \d+ ms, seed 5:\n {2}node-0 sees .*node-2 suspect; owns 16 of 16 slots\n.*\n {2}node-2 has ended/
+    /until: the condition was still false after 2000 ms: \(\) => [^]*=== 9\nat \d+ ms, seed 5:\n {2}node-0 sees .*node-2 suspect; owns 16 of 16 slots\n.*\n {2}node-2 has exited/
   await t.rejects(waits, { message })
   const never = simulate({ nodes: 1, limitMs: 1_000 }, () => new Promise(() => {}))
-  await t.rejects(never, { message: /does not happen by 1000 ms[^]*node-0 has not joined/ })
+  await t.rejects(never, { message: /still waiting at 1000 ms[^]*node-0 has not joined/ })
 })
 
 t.test('a ring that breaks its promise fails the simulation', async (t) => {
