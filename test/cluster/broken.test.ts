@@ -105,7 +105,7 @@ t.test('a placement that cannot be worked out closes the ring too', async (t) =>
     a.on('fault', ({ message }) => void faults.push(message))
     b.ring('jobs', { slots: 64 })
     await world.until(() => faults.length > 0, 10_000)
-    t.match(faults[0], /^the ring jobs is closed, because gyre is broken/)
+    t.match(faults[0], /^ring "jobs" is closed, because gyre is broken/)
   })
 })
 
@@ -121,6 +121,6 @@ t.test('a bug while the options of a ring change closes the ring', async (t) => 
     generation.leave = fails
     await a.leave()
     await world.until(() => ring.closed, 10_000)
-    t.match(faults[0], /^the ring jobs is closed, because gyre is broken/)
+    t.match(faults[0], /^ring "jobs" is closed, because gyre is broken/)
   })
 })

@@ -105,7 +105,9 @@ t.test('a leave that takes too long is cut off, and says so', async (t) => {
     const began = world.now
     await clusters[0].leave()
     t.ok(world.now - began < 3_000, `${world.now - began} ms`)
-    t.same(faults, ['the ring jobs: 1 of our slots could not be handed off in time'])
+    t.same(faults, [
+      `timed out leaving ring "jobs": 1 of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`,
+    ])
     await world.until(() => rings[1].owned.length === 16, 5_000)
   })
 })

@@ -217,7 +217,7 @@ t.test(
     })
     t.same(passed, { outcome: 'failed', sent: false })
     answer.onRequestStart(controller)
-    t.same(aborted, ['it has not taken the request in time'])
+    t.same(aborted, ['the owner did not accept the request in time'])
   },
 )
 
@@ -251,9 +251,10 @@ t.test('the log says why no owner was found', async (t) => {
   for (const owner of ['', 'm7', 'm7']) seeking.refused(cluster.self, owner)
   t.equal(
     seeking.failure.message,
-    `no owner of slot ${ring.slotOf('x')} of the ring web has taken a request within 300 ms: ` +
-      'it is ours, but we may not act for it (1×), m0 has refused it, and named no other (1×), ' +
-      'm0 has refused it, and named m7 (2×)',
+    `no owner of slot ${ring.slotOf('x')} of ring "web" accepted the request within 300 ms: ` +
+      'this member is the designated owner, but its ownership is not confirmed (1×), ' +
+      '"m0" rejected it and named no other owner (1×), ' +
+      '"m0" rejected it and redirected to "m7" (2×)',
   )
 })
 
@@ -267,7 +268,7 @@ t.test('an address that is none is reported once', async (t) => {
   const path = pathOf(all[0].ring, 'm1')
   t.match(await ask(all[0].port, 'GET', path), { status: 503 })
   t.match(await ask(all[0].port, 'GET', path), { status: 503 })
-  t.same(faults, ['addressOf(m1): expected host:port, got "http://m1"'])
+  t.same(faults, ['addressOf("m1"): expected host:port, got "http://m1"'])
 })
 
 t.test('behind a proxy on a Unix socket the way is told as far as it is known', async (t) => {

@@ -56,7 +56,7 @@ t.test(
     const target = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\n${close}`
     t.match(await raw(all[0].port, target), /^HTTP\/1.1 200 OK\r\nlink: x{100000}\r\n[^]*page/)
     length = 2_000_000
-    t.match(await raw(all[0].port, target), /^HTTP\/1.1 502 [^]*no valid HTTP, or its headers/)
+    t.match(await raw(all[0].port, target), /^HTTP\/1.1 502 [^]*not valid HTTP, or its headers/)
     t.equal(handled, 2)
     t.same(faults, ['CALL_LOST'])
   },

@@ -59,16 +59,16 @@ t.test('httpOnRing', async (t) => {
     t.same(await ask(port, 'POST', path, 'x'), { status: 200, body: 'm1' })
     other.server.closeAllConnections()
     await new Promise((resolve) => other.server.close(resolve))
-    const late = { status: 503, body: 'no owner of the key has taken the request in time\n' }
+    const late = { status: 503, body: 'no owner of the key accepted the request in time\n' }
     const faults: string[] = []
     all[0].cluster.on('fault', ({ code, message }) => void faults.push(`${code} ${message}`))
     t.same(await ask(port, 'GET', path), late)
     t.same(await ask(port, 'POST', path, 'x'.repeat(50)), late, 'nothing of it was lost')
     t.equal(faults.length, 1, 'told once in 10 s')
-    const slot = `slot ${ring.slotOf(path)} of the ring web`
+    const slot = `slot ${ring.slotOf(path)} of ring "web"`
     t.match(
       faults[0],
-      `UNOWNED no owner of ${slot} has taken a request within 400 ms: m1 could not be`,
+      `UNOWNED no owner of ${slot} accepted the request within 400 ms: "m1" could not be`,
     )
     await other.cluster.leave()
     t.same(await ask(port, 'POST', path, 'x'.repeat(50)), { status: 200, body: 'm0' }, 'now ours')

@@ -194,7 +194,7 @@ t.test('Refusals', async (t) => {
     t.equal(ring.slots, 64)
     t.throws(() => one.ring('jobs', { slots: 128 }), {
       code: 'BAD_OPTION',
-      message: /jobs has slots 64, got 128/,
+      message: /"jobs" is already open with slots: 64 and cannot be reopened with slots: 128/,
     })
     for (const other of [{ replicas: 2 }, { loadBound: 2 }, { batchMs: 5 }]) {
       t.throws(() => one.ring('jobs', other), { code: 'BAD_OPTION' })

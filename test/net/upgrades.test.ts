@@ -88,7 +88,7 @@ t.test('A connection to upgrade', async (t) => {
     gone[0].cluster.on('fault', ({ message }) => void faults.push(message))
     gone[1].server.close()
     await raw(gone[0].port, `GET ${pathOf(gone[0].ring, 'm1')} HTTP/1.1\r\n${upgrade}`)
-    t.match(faults, [/m1 could not be reached/])
+    t.match(faults, [/"m1" could not be reached/])
   })
 
   t.test('goes to the member that owns its key by then', async (t) => {

@@ -80,14 +80,15 @@ t.test('what cannot be voters is refused, with the reason', async (t) => {
   await t.rejects(a.ring.changeVoters(['x'.repeat(401)]), { message: /at most 400 bytes, got 401/ })
   await t.rejects(a.ring.changeVoters(['b'], { timeoutMs: 300 }), {
     code: 'DEADLINE',
-    message: /its voters have not agreed \(without the option snapshot: a\) within 300 ms/,
+    message:
+      /after 300 ms waiting for the voters to agree on the new list; set the snapshot option on these voters: a$/,
   })
   t.same(a.ring.voters, ['a'])
   const kept = await node(t, 'k', ['k'], { dir: directory(t) })
   await kept.ring.settled()
   t.same(kept.ring.status.voters, ['k'])
   await t.rejects(kept.ring.changeVoters(['b', 'c'], { timeoutMs: 300 }), {
-    message: /its voters have not agreed within 300 ms/,
+    message: /after 300 ms waiting for the voters to agree on the new list$/,
   })
   const plain = a.cluster.ring('plain', { slots: 16 })
   t.same(plain.voters, [])

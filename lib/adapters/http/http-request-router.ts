@@ -84,14 +84,14 @@ export class Exchange {
       key = client.request.url === '*' ? undefined : (this.peersKey ?? parts.keyOf(client.request))
       if (key !== undefined) parts.ring.slotOf(key)
     } catch {
-      return this.fail(400, 'the request has no valid key')
+      return this.fail(400, 'the request has no valid routing key')
     }
     try {
       if (key === undefined) await this.handle(undefined)
       else await this.route(key)
     } catch (error) {
       parts.ring.peers.fault(error)
-      this.fail(500, 'the request could not be passed on')
+      this.fail(500, 'the request could not be forwarded')
     } finally {
       client.onGone(() => this.body.drop())
     }
@@ -116,7 +116,7 @@ export class Exchange {
     }
     if (seeking.losses > 0) return this.failLost()
     if (!client.gone && seeking.leftMs === 0) parts.unowned.tell(seeking.failure)
-    this.fail(503, 'no owner of the key has taken the request in time')
+    this.fail(503, 'no owner of the key accepted the request in time')
   }
 
   /** Answers the request here if we own its key. Returns whether we do. */
@@ -208,14 +208,14 @@ export class Exchange {
     const passed = await parts.upstream.pass(owner, { client, key, body, leftMs, idempotent })
     if (passed.outcome === 'answered' || client.gone) return true
     if (passed.outcome === 'malformed') {
-      this.fail(400, 'the request has characters that HTTP does not allow')
+      this.fail(400, 'the request contains characters that HTTP does not allow')
       return true
     }
     if (passed.outcome === 'unreadable') {
       const { method, url } = client.request
-      const sentence = `${owner.id} has answered ${method} ${url} with what cannot be passed on`
+      const sentence = `cannot relay the response of "${owner.id}" to ${method} ${url}`
       parts.unowned.tell(new GyreError('CALL_LOST', `${sentence}: ${passed.why}`))
-      this.fail(502, 'the answer of the owner is no valid HTTP, or its headers are too long')
+      this.fail(502, 'the response from the owner is not valid HTTP, or its headers are too long')
       return true
     }
     if (passed.outcome === 'refused') seeking.refused(owner, passed.owner)
@@ -236,7 +236,7 @@ export class Exchange {
   }
 
   private failLost(): void {
-    this.fail(502, 'the owner of the key has not answered; it may have handled the request')
+    this.fail(502, 'the owner of the key did not respond; it may have handled the request')
   }
 
   private fail(status: number, why: string): void {

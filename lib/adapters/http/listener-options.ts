@@ -68,7 +68,7 @@ export function pathPart(
   place: number,
 ): (request: Pick<IncomingMessage, 'url'>) => string | undefined {
   if (!Number.isInteger(place) || place < 1) {
-    throw new GyreError('BAD_OPTION', `pathPart: expected a whole number from 1, got ${place}`)
+    throw new GyreError('BAD_OPTION', `pathPart: expected an integer of at least 1, got ${place}`)
   }
   return ({ url = '' }) => {
     const [path] = url.replace(/^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i, '').split(/[?#]/, 1)

@@ -146,7 +146,7 @@ export class Upstream {
     this.underWay.set(waiting, { id, leftAt: undefined })
     this.timer ??= setInterval(() => {
       for (const [one, awaited] of this.underWay) {
-        if (!this.mayAnswer(awaited)) one.abort(`${awaited.id} is no live member`)
+        if (!this.mayAnswer(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
         else if (this.ring.closed) one.leave()
       }
       if (this.underWay.size > 0) return
@@ -173,7 +173,7 @@ export class Upstream {
     const { ring, addressOf } = this
     const address = addressOf(owner)
     if (/^[^\s/@]+:\d+$/.test(address)) return address
-    const sentence = `addressOf(${owner.id}): expected host:port, got ${JSON.stringify(address)}`
+    const sentence = `addressOf("${owner.id}"): expected host:port, got ${JSON.stringify(address)}`
     if (!this.reported) ring.peers.fault(new GyreError('BAD_OPTION', sentence))
     this.reported = true
     return undefined

@@ -95,7 +95,7 @@ export class KeptBody implements Body {
         request.unshift(this.last)
         return this.keep(this.last)
       }
-      if (request.destroyed) throw new Error('the client has gone')
+      if (request.destroyed) throw new Error('the client disconnected')
       await this.change()
     }
   }
@@ -183,8 +183,11 @@ export class ParsedBody implements Body {
     if (typeof body === 'string') return Buffer.from(body)
     if (/[/+]json$/.test(type) && body !== undefined) return Buffer.from(JSON.stringify(body))
     if (type === FORM) return Buffer.from(new URLSearchParams(fieldsOf('', body)).toString())
-    const sentence = 'something has read the request before httpOnRing, which must come first'
-    throw new GyreError('BAD_OPTION', `${type || 'a body without a type'}: ${sentence}`)
+    const sentence = 'other code has already read it; install httpOnRing before any body parser'
+    throw new GyreError(
+      'BAD_OPTION',
+      `cannot forward a request body of type "${type || 'unknown'}" because ${sentence}`,
+    )
   }
 
   restore(): void {}

@@ -73,9 +73,12 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     const { leftMs } = options
     this.accepted = new Promise((resolve) => void (this.accept = resolve))
     if (leftMs < Infinity) {
-      this.deadline = setTimeout(() => this.abort('it has not taken the request in time'), leftMs)
+      this.deadline = setTimeout(
+        () => this.abort('the owner did not accept the request in time'),
+        leftMs,
+      )
     }
-    this.stopWaiting = parts.client.onGone(() => this.abort('the client has gone'))
+    this.stopWaiting = parts.client.onGone(() => this.abort('the client disconnected'))
   }
 
   abort(why: string): void {

@@ -56,7 +56,10 @@ class ClientSide {
         // An error event would end the connection before a slow client has read its last words.
         const done = rest.at(-1)
         if (typeof done === 'function')
-          process.nextTick(done, new Error('the client was sent away'))
+          process.nextTick(
+            done,
+            new Error('the connection was closed so that the client reconnects'),
+          )
         return false
       }
       this.add(typeof chunk === 'string' ? Buffer.from(chunk, rest[0] as 'utf8') : chunk)
@@ -257,10 +260,13 @@ export class Upgrade {
         },
         leave: (): void => void (far && waiting.abort('')),
       }
-      const deadline = setTimeout(() => waiting.abort('no answer in time'), seeking.leftMs)
+      const deadline = setTimeout(
+        () => waiting.abort('the owner did not respond in time'),
+        seeking.leftMs,
+      )
       const close = (): void => {
         upstream.forget(waiting)
-        waiting.abort('the client has gone')
+        waiting.abort('the client disconnected')
       }
       const settle = (isDone: boolean): void => {
         clearTimeout(deadline)

@@ -82,7 +82,7 @@ export class Rings {
    * @throws GyreError `BAD_OPTION`, `RING_MISMATCH`
    */
   of(name: string, wanted: ClusterRingOptions): ClusterRing {
-    checkOptionNames(RING_NAMES, wanted, `the ring ${name}`)
+    checkOptionNames(RING_NAMES, wanted, `ring "${name}"`)
     const known = this.opened.get(name)
     const refusal = this.refused.get(name)
     // Once the others are gone, or have our options, the ring can be opened again.
@@ -93,7 +93,7 @@ export class Rings {
       const has = known.options[option as keyof ClusterRingOptions]
       const isNew = option === 'voters' && known.ring.electorate?.epoch !== 0
       if (got === undefined || isNew || isSame(got, has)) continue
-      const sentence = `the ring ${name} has ${option} ${String(has)}, got ${String(got)}`
+      const sentence = `ring "${name}" is already open with ${option}: ${String(has)} and cannot be reopened with ${option}: ${String(got)}`
       throw new GyreError('BAD_OPTION', sentence)
     }
     return known.ring
@@ -168,7 +168,7 @@ export class Rings {
     }
     const left = await ring.vacate(hasHeirs, runtime.now() + leaveMs)
     if (left > 0) {
-      const sentence = `the ring ${name}: ${left} of our slots could not be handed off in time`
+      const sentence = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`
       notifier.fault(new GyreError('SLOTS_LEFT', sentence))
     }
     ring.end(false)
@@ -189,9 +189,9 @@ export class Rings {
     const live = voters.filter((voter) => voter === id || grants(voter)).length
     const hadMost = voters.includes(id) && 2 * live > voters.length
     if (!hadMost || 2 * (live - 1) > voters.length) return
-    const left = `${live - 1} of its ${voters.length} voters are ready`
-    const sentence = `after this leave ${left}, and its slots have no owner until another one is`
-    notifier.fault(new GyreError('VOTERS_LOST', `the ring ${name}: ${sentence}`))
+    const ready = `${live - 1} of ${voters.length} voters ready`
+    const sentence = `ring "${name}" will lose its quorum when this member leaves (${ready}); its slots will have no owner until another voter is ready`
+    notifier.fault(new GyreError('VOTERS_LOST', sentence))
   }
 
   /** Publishes our rings as `publish` does; reports errors, since a caller of `leave` cannot act on them. */
@@ -205,7 +205,7 @@ export class Rings {
 
   private open(name: string, wanted: ClusterRingOptions): ClusterRing {
     if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX) {
-      const sentence = `expected a name of 1…${NAME_BYTES_MAX} bytes, got ${JSON.stringify(name)}`
+      const sentence = `expected a ring name of 1…${NAME_BYTES_MAX} bytes, got ${JSON.stringify(name)}`
       throw new GyreError('BAD_OPTION', sentence)
     }
     const { id, roster, runtime } = this.parts
@@ -221,7 +221,7 @@ export class Rings {
     if (other !== undefined) throw mismatch(name, ours, other)
     this.refused.delete(name)
     const failed = (error: unknown): void =>
-      this.refuse(name, internalError(`the ring ${name}`, error))
+      this.refuse(name, internalError(`ring "${name}"`, error))
     const leave = (): Promise<void> => this.leave(name, opened)
     const votersChanged = (): void => this.announce()
     const ring = new ClusterRing(this.parts, { failed, votersChanged, leave }, name, config)
@@ -289,7 +289,7 @@ export class Rings {
     try {
       await ring.replace(next.settings, next.wireName)
     } catch (error) {
-      return this.refuse(name, internalError(`the ring ${name}`, error))
+      return this.refuse(name, internalError(`ring "${name}"`, error))
     }
     if (ring.closed) return
     Object.assign(opened, { config: next, next: undefined, isEnding: false, isWaiting: true })

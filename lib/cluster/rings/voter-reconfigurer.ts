@@ -27,14 +27,16 @@ export class RingVoters {
 
   change(ids: readonly string[], options: CallOptions): Promise<void> {
     const { ring, present } = this
-    const of = `the ring ${ring.name}`
+    const of = `ring "${ring.name}"`
     if (present().ownership.voterConfig === undefined) {
-      throw badOption(`${of}: voters: expected mode majority`)
+      throw badOption(`${of}: changeVoters() requires mode "majority"`)
     }
     checkVoters(of, ids)
     const length = Buffer.byteLength(ids.join(''))
     if (length > VOTERS_BYTES_MAX) {
-      throw badOption(`${of}: voters: expected at most ${VOTERS_BYTES_MAX} bytes, got ${length}`)
+      throw badOption(
+        `${of}: voters: expected ids of at most ${VOTERS_BYTES_MAX} bytes in total, got ${length}`,
+      )
     }
     const change = this.last.then(() => this.changeTo([...ids], options))
     this.last = change.catch(() => {})
@@ -47,8 +49,8 @@ export class RingVoters {
     const voterConfig = ownership.voterConfig as NonNullable<typeof ownership.voterConfig>
     const missing = (): string => {
       const forgetful = [...voterConfig.nonDurable].join(', ')
-      const why = forgetful === '' ? '' : ` (without the option snapshot: ${forgetful})`
-      return `its voters have not agreed${why}`
+      const why = forgetful === '' ? '' : `; set the snapshot option on these voters: ${forgetful}`
+      return `the voters to agree on the new list${why}`
     }
     ownershipDriver.changeVoters(wish)
     try {

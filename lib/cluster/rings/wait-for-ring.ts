@@ -22,7 +22,7 @@ export async function waitFor(
   const { timeoutMs = 30_000, signal } = options
   checkWait(timeoutMs, signal)
 
-  const of = `the ring ${ring.name}`
+  const of = `ring "${ring.name}"`
   const isDone = (): boolean => {
     if (holds()) return true
     if (ring.closed) throw new GyreError('CLOSED', `${of} is closed`)
@@ -30,5 +30,5 @@ export async function waitFor(
     return false
   }
   if (await waitUntil(runtime, isDone, { intervalMs: POLL_MS, timeoutMs })) return
-  throw new GyreError('DEADLINE', `${of}: ${missing()} within ${timeoutMs} ms`)
+  throw new GyreError('DEADLINE', `${of} timed out after ${timeoutMs} ms waiting for ${missing()}`)
 }

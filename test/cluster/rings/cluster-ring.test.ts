@@ -305,7 +305,7 @@ t.test('an owner that is contested says so', async (t) => {
     const empty = one.ring('jobs', { role: 'worker' })
     await t.rejects(
       empty.run('x', () => 1),
-      { code: 'NOT_OWNER', message: /has no owner: wait for ring\.settled/ },
+      { code: 'NOT_OWNER', message: /has no owner yet; wait for ring\.settled/ },
     )
     t.equal(empty.owner('x'), undefined)
   })

@@ -166,7 +166,8 @@ t.test('who comes with options of an earlier generation is refused', async (t) =
     const [late] = [await world.join(2)]
     t.throws(() => late.ring('jobs', OLD), {
       code: 'RING_MISMATCH',
-      message: /jobs is \(slots 64\) here, and \(generation 1, slots 256, .*\) on node-0/,
+      message:
+        /"jobs" has the options \(slots 64\) here but \(generation 1, slots 256, .*\) on "node-0"/,
     })
     t.equal(clusters[0].ring('jobs', { slots: 256 }), rings[0])
   })
@@ -243,6 +244,6 @@ t.test('a ring that has begun without a member says so', async (t) => {
     }
     generation.ownershipDriver.bootstrappedWithout(['node-7'])
     await world.sleep(1)
-    t.match(told, [/^MEMBER_SILENT: the ring jobs has begun without node-7: /])
+    t.match(told, [/^MEMBER_SILENT: ring "jobs" started without waiting for "node-7", because /])
   })
 })

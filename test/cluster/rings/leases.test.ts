@@ -130,7 +130,7 @@ t.test(
         await world.sleep(200)
       }
       t.match(told, [
-        /^LEASES_DOWN the store of leases of gyre\/jobs does not answer: no answer within 1000 ms$/,
+        /^LEASES_DOWN cannot acquire or renew leases for ring "gyre\/jobs" because the lease store is unavailable: no response within 1000 ms$/,
       ])
       t.ok(asked < 15, `asked ${asked} times in 20 s`)
       state.hangs = false
@@ -150,7 +150,7 @@ t.test(
       )
       t.equal(most, 8)
       t.equal(told.length, 2)
-      t.match(told[1], /answers again/)
+      t.match(told[1], /is available again/)
     })
   },
 )

@@ -138,8 +138,8 @@ t.test('a member that does not answer is asked again for its rings', async (t) =
     roster: { isLive: () => true, updateRings: (id: string) => ({ id, state: 'alive' }) },
     driver: { loop: { input: () => {} } },
     notifier: {
-      later: (tell: () => void) => tell(),
-      tell: (event: string) => void told.push(event),
+      enqueue: (tell: () => void) => tell(),
+      emit: (event: string) => void told.push(event),
     },
   } as unknown as ConstructorParameters<typeof RingInquiry>[0])
   inquiry.follow('x')

@@ -52,7 +52,7 @@ t.test('a ring with other options is refused, and both are named', async (t) => 
     await world.until(() => b.member('node-0')?.rings.length === 1, 5_000)
     t.throws(() => b.ring('jobs', { slots: 128 }), {
       code: 'RING_MISMATCH',
-      message: /jobs is \(slots 128\) here, and \(slots 64\) on node-0/,
+      message: /"jobs" has the options \(slots 128\) here but \(slots 64\) on "node-0"/,
     })
     const faults: string[] = []
     c.on('fault', (error) => void faults.push((error as Error & { code: string }).code))
@@ -88,7 +88,7 @@ t.test('one member with a wrong option ends the ring on no other', async (t) => 
     await world.until(() => faults.length > 0, 30_000)
     t.equal(odd.owned.length, 0)
     t.throws(() => clusters[0].ring('jobs'), {
-      message: /is \(slots 128\) here, and \(slots 64\) on/,
+      message: /has the options \(slots 128\) here but \(slots 64\) on/,
     })
     await world.sleep(5_000)
     t.same(faults, ['0 RING_MISMATCH'])
@@ -113,18 +113,18 @@ t.test('options of a ring are checked, and told in words', async (t) => {
         { mode: 'quorum' as 'lease' },
         /mode: expected "available" or "majority" or "lease", got "quorum"/,
       ],
-      [{ mode: 'majority' }, /majority: expected voters/],
-      [{ voters: ['a'] }, /voters: expected mode majority/],
+      [{ mode: 'majority' }, /mode "majority" requires the voters option/],
+      [{ voters: ['a'] }, /the voters option requires mode "majority"/],
       [{ mode: 'majority', voters: ['a', 'a'] }, /distinct/],
-      [{ mode: 'majority', voters: ['a', ''] }, /expected ids, got ""/],
+      [{ mode: 'majority', voters: ['a', ''] }, /expected member ids, got ""/],
       [
         { mode: 'majority', voters: Array.from({ length: 1_001 }, (_, i) => `${i}`) },
         /at most 1000/,
       ],
-      [{ mode: 'lease' }, /lease: expected leases/],
-      [{ leases }, /leases: expected mode lease/],
-      [{ stopAfterMs: 5 }, /the ring x: stopAfterMs: expected a number in 100…600000, got 5/],
-      [{ takeAfterMs: 500 }, /takeAfterMs: expected stopAfterMs \+ 1, 2001, or more, got 500/],
+      [{ mode: 'lease' }, /mode "lease" requires a lease store/],
+      [{ leases }, /the leases option requires mode "lease"/],
+      [{ stopAfterMs: 5 }, /ring "x": stopAfterMs: expected a number in 100…600000, got 5/],
+      [{ takeAfterMs: 500 }, /takeAfterMs: expected at least 2001 \(stopAfterMs \+ 1\), got 500/],
       [{ batchMs: -1 }, /batchMs/],
       [{ batchMs: null as never }, /batchMs: expected a number in .*, got null/],
       [{ mode: null as never }, /mode: expected .*, got null/],
@@ -132,14 +132,14 @@ t.test('options of a ring are checked, and told in words', async (t) => {
       [{ stopAfterMs: null as never }, /stopAfterMs: expected a number in .*, got null/],
       [{ slots: null as never }, /slots: expected/],
       [{ drainMs: NaN }, /drainMs/],
-      [{ role: '' }, /role: expected a text, got ""/],
+      [{ role: '' }, /role: expected a non-empty string, got ""/],
       [{ slots: 100 }, /slots: expected a power of two/],
     ]
     for (const [options, message] of wrong) {
       t.throws(() => one.ring('x', options), { code: 'BAD_OPTION', message })
     }
     for (const name of ['', 'x'.repeat(65), 5 as unknown as string]) {
-      t.throws(() => one.ring(name), { code: 'BAD_OPTION', message: /a name of 1…64 bytes/ })
+      t.throws(() => one.ring(name), { code: 'BAD_OPTION', message: /a ring name of 1…64 bytes/ })
     }
     const many = {
       replicas: 2,
@@ -154,7 +154,9 @@ t.test('options of a ring are checked, and told in words', async (t) => {
     t.equal(rules, 'slots 1024, replicas 2, loadBound 2, vnodes 100, not suspects, role web')
     t.equal(one.ring('many', many), ring)
     t.equal(one.ring('many'), ring)
-    t.throws(() => one.ring('many', { replicas: 3 }), { message: /has replicas 2, got 3/ })
+    t.throws(() => one.ring('many', { replicas: 3 }), {
+      message: /open with replicas: 2 and cannot be reopened with replicas: 3/,
+    })
   })
 })
 

@@ -161,9 +161,11 @@ t.test('a rule of a later release is never equal to ours, though the text is', a
     t.equal(holding(own, [other]).holds(other), false, 'and none of them takes part')
     t.throws(() => earlier('jobs', configWith({ generation: 1 }), [other]), {
       code: 'RING_MISMATCH',
-      message: /is \(generation 1, slots 1024\) here/,
+      message: /has the options \(generation 1, slots 1024\) here/,
     })
-    t.match(mismatch('jobs', 'slots 1024', other), { message: /with a rule of another release$/ })
+    t.match(mismatch('jobs', 'slots 1024', other), {
+      message: /differ in an option from another gyre release;/,
+    })
   }
   // It is told how new the options are all the same.
   t.equal(overruledBy(today({}), { ...first('slots 1024'), rulesData: '0801980601' }), 'b')

@@ -42,7 +42,7 @@ t.test('a loop that throws is told, and its slot stays', async (t) => {
     })
     await world.sleep(2_000)
     t.same(began, [0, 100, 300, 700, 1_500])
-    const message = `the loop for slot ${slot} of the ring jobs threw, and starts again: no`
+    const message = `the worker for slot ${slot} of ring "jobs" threw and will be restarted: no`
     t.same(faults.splice(0), [message], 'once')
     ring.each(({ signal }) => {
       return new Promise((_, reject) => void signal.addEventListener('abort', reject))
@@ -128,7 +128,7 @@ t.test('a run has a deadline, and can be aborted', async (t) => {
     }
     await t.rejects(ring.runSlot(slot, never, { timeoutMs: 100 }), { code: 'DEADLINE' })
     t.ok(aborted)
-    t.match(faults, [/not done within 100 ms/])
+    t.match(faults, [/did not finish within 100 ms/])
     t.ok(ring.owned.includes(slot), 'it stays ours by rule')
     const control = new AbortController()
     const waiting = ring.runSlot(slot, never, { signal: control.signal })

@@ -62,7 +62,9 @@ t.test('a leave that takes the last majority of voters says so', async (t) => {
     await clusters[0].leave()
     t.same(faults, [])
     await clusters[1].leave()
-    t.match(faults, [/^the ring jobs: after this leave 1 of its 3 voters are ready/])
+    t.match(faults, [
+      /^ring "jobs" will lose its quorum when this member leaves \(1 of 3 voters ready\)/,
+    ])
     t.same([...codes], ['VOTERS_LOST'])
   })
 })

@@ -99,7 +99,7 @@ t.test('a state that is not bytes, and a carrier without hooks, are rejected', a
     })
     a.carry({ release: () => 'text' as unknown as Uint8Array })
     b.carry()
-    t.throws(() => b.carry(), { code: 'BAD_OPTION', message: /already has a carrier/ })
+    t.throws(() => b.carry(), { code: 'BAD_OPTION', message: /already has state transfer hooks/ })
     const { owned } = a.ring
     await a.cluster.leave()
     t.same(a.lost, owned)
@@ -205,13 +205,13 @@ t.test('slots that move after their carrier was removed are reported', async (t)
     a.removeCarrier()
     await a.cluster.leave()
     t.same(a.lost, owned)
-    t.match(a.messages[0], /^the state of slots \d+, .* without a carrier/)
+    t.match(a.messages[0], /^the state of slots \d+, .* had no state transfer hooks/)
 
     const moving = b.ring.owned
     b.ring.finalize(() => world.sleep(100).then(() => c.removeCarrier()))
     await b.cluster.leave()
     await world.sleep(11_000)
-    t.ok(c.messages.some((message) => message.includes('the carrier was removed')))
+    t.ok(c.messages.some((message) => message.includes('the state transfer hooks were removed')))
     t.same(
       [...new Set([...b.lost, ...c.lost])].toSorted((x, y) => x - y),
       moving,

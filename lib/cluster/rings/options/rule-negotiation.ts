@@ -136,10 +136,14 @@ export function mismatch(
   rules: string,
   other: { readonly member: Member; readonly rules: string },
 ): GyreError {
-  const there = `(${other.rules}) on ${other.member.id}`
+  const there = `(${other.rules}) on "${other.member.id}"`
   // The text has only what the first release knows.
-  const why = rules === other.rules ? ', with a rule of another release' : ''
-  return new GyreError('RING_MISMATCH', `the ring ${name} is (${rules}) here, and ${there}${why}`)
+  const why = rules === other.rules ? ', which differ in an option from another gyre release' : ''
+  const advice = 'use the same options on every member, or raise generation to change them'
+  return new GyreError(
+    'RING_MISMATCH',
+    `ring "${name}" has the options (${rules}) here but ${there}${why}; ${advice}`,
+  )
 }
 
 /** Options of a ring, and all that follows from them. */

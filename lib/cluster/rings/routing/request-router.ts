@@ -176,7 +176,7 @@ export class Router {
     const { ring, ownerLookup } = this.parts.present()
     const slot = ring.slotOf(key)
     if (signal?.aborted) throw aborted(`slot ${slot}`, signal)
-    if (this.closed) throw new GyreError('CLOSED', `the ring ${this.name} is closed`)
+    if (this.closed) throw new GyreError('CLOSED', `ring "${this.name}" is closed`)
     return hint ?? ownerLookup.ownerOfSlot(slot)?.member.id
   }
 
@@ -199,7 +199,8 @@ export class Router {
   private async here(request: Outbound): Promise<envelope.ForwardReply> {
     const { route: name, key, body } = request
     const route = this.routes.get(name)
-    if (route === undefined) throw new GyreError('NO_HANDLER', `no handler for ${name}`)
+    if (route === undefined)
+      throw new GyreError('NO_HANDLER', `no handler is registered for route "${name}"`)
     const { ring, ownSlots } = this.parts.present()
     const slot = ring.slotOf(key)
     const work = route.workFor({ key, body, from: this.parts.id })
@@ -227,7 +228,7 @@ export class Router {
       if (reply !== undefined) return reply
       messenger.counters.messagesMalformed++
       // It may have been handled all the same.
-      const sentence = `${member} has answered ${name} with an unreadable reply`
+      const sentence = `member "${member}" sent a malformed response on route "${name}"; the request may have been handled`
       throw new GyreError('CALL_LOST', sentence)
     })
   }
@@ -299,8 +300,10 @@ export class Router {
       const why = failure?.message ?? 'earlier requests for the same key are still waiting'
       return new GyreError('BUSY', `${what}, so the request was not handled: ${why}`, about)
     }
-    const sentence = `no owner of slot ${slot} of the ring ${this.name} has taken the request`
-    const why = ringMembers.minority ? `: this member sees ${ringMembers.liveSummary}` : ''
+    const sentence = `no owner of slot ${slot} of ring "${this.name}" accepted the request`
+    const why = ringMembers.minority
+      ? `; this member may be partitioned, because it sees only ${ringMembers.liveSummary}`
+      : ''
     return new GyreError('UNOWNED', `${sentence} within ${timeoutMs} ms${why}`, about)
   }
 }

@@ -37,7 +37,10 @@ export class ServedRoute {
     this.notifier = notifier
     this.options = resolveOptions(ROUTE_ROWS, options)
     const { hedge, idempotent, exclusive, queueMax, inFlightMax } = this.options
-    if (hedge && !idempotent) throw badOption('hedge: expected idempotent too')
+    if (hedge && !idempotent)
+      throw badOption(
+        'the hedge option requires idempotent: true, because a hedged request may be handled twice',
+      )
     if (hedge && exclusive) {
       throw badOption('hedge: cannot be combined with exclusive, because a replica holds no lock')
     }

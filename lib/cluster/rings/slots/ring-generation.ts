@@ -108,9 +108,10 @@ export class RingGeneration implements SlotWork {
       work: this,
       placed: (moves) => this.tellChange({ moves }),
       begunWithout: (ids) => {
-        const sentence = `the ring ${name} has begun without ${ids.join(', ')}`
-        const why = 'most of its members have heard nothing from there for 10 s'
-        parts.notifier.fault(new GyreError('MEMBER_SILENT', `${sentence}: ${why}`))
+        const sentence = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
+        const why =
+          'most members have received no ring message from them for 10 s; check their network and their event loop'
+        parts.notifier.fault(new GyreError('MEMBER_SILENT', `${sentence}, because ${why}`))
       },
     }
     this.ownershipDriver = ownershipDriverOf(surroundings, { name, wireName, settings })

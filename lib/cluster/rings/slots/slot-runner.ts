@@ -121,8 +121,11 @@ export class SlotRunner {
   close(why: string | undefined, hasNext: boolean): void {
     this.closed = why
     const error = hasNext
-      ? new GyreError('NOT_OWNER', `the options of the ring ${this.name} have changed`)
-      : new GyreError('CLOSED', `the ring ${this.name} is closed`)
+      ? new GyreError(
+          'NOT_OWNER',
+          `ring "${this.name}" switched to new options before the run started; retry the call`,
+        )
+      : new GyreError('CLOSED', `ring "${this.name}" is closed`)
     // Work that has started is left to finish, because a retry would run it twice.
     for (const one of this.limits) if (!hasNext || !one.hasBegun) one.end(error)
     for (const slot of this.expected.keys()) this.stopExpecting(slot)
@@ -256,17 +259,17 @@ export class SlotRunner {
 
   private notOwner(slot: number): GyreError {
     if (this.closed !== undefined) {
-      const sentence = `slot ${slot} of the ring ${this.name} is not ours: ${this.closed}`
+      const sentence = `this member does not own slot ${slot} of ring "${this.name}": ${this.closed}`
       return new GyreError('NOT_OWNER', sentence)
     }
     const holder = this.parts.ownership.claims.holder(slot)
     const why =
       holder === undefined
-        ? 'has no owner: wait for ring.settled()'
+        ? 'has no owner yet; wait for ring.settled()'
         : holder === this.parts.id
-          ? 'is claimed by us, but we may not act for it now'
-          : `is owned by ${holder}, not by us`
-    return new GyreError('NOT_OWNER', `slot ${slot} of the ring ${this.name} ${why}`)
+          ? 'is assigned to this member, but its ownership is not confirmed at the moment; retry later'
+          : `is owned by "${holder}"; use ring.forward() to reach the owner`
+    return new GyreError('NOT_OWNER', `slot ${slot} of ring "${this.name}" ${why}`)
   }
 }
 
@@ -299,7 +302,7 @@ class RunLimit implements Abortable {
     // If `wait` is not called, this must not become an unhandled rejection.
     this.over.catch(() => {})
     const late = (): void => {
-      const what = `${this.subject}: ${this.hasBegun ? 'not done' : 'not started'}`
+      const what = `the run for ${this.subject} did not ${this.hasBegun ? 'finish' : 'start'}`
       const about = { ring, slots: [slot] }
       const error = new GyreError('DEADLINE', `${what} within ${timeoutMs} ms`, about)
       // A request that expires in a queue is not a fault of the owner, wherever its caller is.

@@ -134,7 +134,7 @@ export class Loops {
       const others = slots.length > MAX_LISTED_SLOTS ? ' and others' : ''
       const listed = slots.slice(0, MAX_LISTED_SLOTS).map((one) => `slot ${one}`)
       const message =
-        `the worker for ${listed.join(', ')}${others} of the ring ${ring} is still running ${drainMs} ms ` +
+        `the worker for ${listed.join(', ')}${others} of ring "${ring}" is still running ${drainMs} ms ` +
         '(drainMs) after its signal was aborted, and may overlap with the next worker; ' +
         'pass own.signal or a timeout to everything that it awaits'
       this.parts.notifier.fault(new GyreError('HANDLER_FAILED', message, { ring, slots }))
@@ -163,8 +163,8 @@ export class Loops {
   }
 
   private failed(slot: number, cause: unknown): GyreError {
-    const where = `slot ${slot} of the ring ${this.parts.name}`
-    const message = `the loop for ${where} threw, and starts again: ${errorMessage(cause)}`
+    const where = `slot ${slot} of ring "${this.parts.name}"`
+    const message = `the worker for ${where} threw and will be restarted: ${errorMessage(cause)}`
     return new GyreError('HANDLER_FAILED', message, {
       cause,
       ring: this.parts.name,

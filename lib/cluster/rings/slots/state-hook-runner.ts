@@ -118,7 +118,7 @@ export class CarrierCalls {
   ): Promise<HookResult<T>> {
     const { runtime, faults } = this
     const report = ({ problem, cause }: { problem: string; cause?: unknown }): void => {
-      faults.userCodeFailed(`the carrier's ${name}()`, [slot], problem, cause)
+      faults.userCodeFailed(`the ${name}() hook`, [slot], problem, cause)
     }
     let result = await attempt()
     if (result.status === 'threw') report(result)

@@ -44,8 +44,9 @@ interface StateTransferParts {
 }
 
 const GIVEN_UP: Partial<Record<Reason, string>> = {
-  moved: 'the handoff took place without a carrier on this member',
-  superseded: 'another member has taken over (superseded)',
+  moved:
+    'the handoff took place while this member had no state transfer hooks; register them with ring.carry()',
+  superseded: 'another member took over without a handoff (superseded)',
   leave:
     'this member left, or the generation changed, without a handoff; use ring.finalize() to save the state',
 }
@@ -81,7 +82,9 @@ export class StateTransfer {
   carry(carrier: StateTransferHooks): () => void {
     const { exchange } = this.parts
     if (this.carrier !== undefined) {
-      throw badOption(`ring "${this.parts.name}" already has a carrier; remove that one first`)
+      throw badOption(
+        `ring "${this.parts.name}" already has state transfer hooks; remove them before calling carry() again`,
+      )
     }
     const registered = this.calls.register(carrier)
     this.carrier = registered
@@ -132,7 +135,7 @@ export class StateTransfer {
       return this.inOrder(own.slot, async () => {
         const { status, state, free } = (await arrival) ?? {}
         if (status === 'incomplete') {
-          this.parts.faults.stateLost([own.slot], `it has not arrived from "${from}"`)
+          this.parts.faults.stateLost([own.slot], `it did not arrive completely from "${from}"`)
         }
         await earlier
         await this.unpack(own, custody, state)
@@ -159,7 +162,7 @@ export class StateTransfer {
     if (!this.hasCarrier) return
     const slots = [...this.takenOver]
     this.takenOver.clear()
-    this.parts.faults.stateLost(slots, 'the previous owner has gone without a handoff')
+    this.parts.faults.stateLost(slots, 'the previous owner stopped without a handoff')
   }
 
   /**
@@ -196,7 +199,7 @@ export class StateTransfer {
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
       if (custody.packed !== undefined && !(await this.parts.exchange.sender.send(transfer))) {
-        const why = `it could not be sent to "${transfer.to}", which is unreachable or has no carrier`
+        const why = `it could not be sent to "${transfer.to}", which is unreachable or has not called ring.carry()`
         custody.failure = { why, cause: transfer.cause }
       }
       custody.transfer = transfer
@@ -280,7 +283,10 @@ export class StateTransfer {
     }
     const { carrier } = this
     if (carrier === undefined) {
-      return faults.stateLost([own.slot], 'the carrier was removed before the state was unpacked')
+      return faults.stateLost(
+        [own.slot],
+        'the state transfer hooks were removed before the state was unpacked',
+      )
     }
     const result = await this.calls.open(carrier, 'acquire', own, state, isNeeded)
     custody.holder = carrier
