@@ -34,7 +34,7 @@ export class KeyChangeInitiator implements Initiator {
   readonly connectTimeoutMs: number
   readonly receiveTimeoutMs: number
   /** The reason why the key change failed, or an empty string once it has succeeded. */
-  refusal = 'it does not answer'
+  refusal = 'the member did not respond'
   private readonly change: KeyChange
   private greeted = false
 
@@ -50,17 +50,18 @@ export class KeyChangeInitiator implements Initiator {
 
   receive(_now: number, message: StreamMessage | undefined, connection: Connection): void {
     if (message !== undefined) {
-      this.refusal = 'keyDone' in message ? message.keyDone.refusal : 'it sent an unexpected answer'
+      this.refusal =
+        'keyDone' in message ? message.keyDone.refusal : 'the member sent an unexpected response'
     }
     const goesOn = message !== undefined && this.refusal === '' && !this.greeted
     if (!goesOn) return connection.close()
     this.greeted = true
-    this.refusal = 'it does not answer'
+    this.refusal = 'the member did not respond'
     connection.send({ keyChange: this.change })
   }
 
   failed(_now: number, _evidence: Evidence | undefined): void {
-    this.refusal = 'it cannot be reached'
+    this.refusal = 'the member is unreachable'
   }
 }
 
@@ -94,8 +95,9 @@ export class KeyChangeResponder implements Conversation {
       connection.send({ keyDone: { refusal } })
       connection.close()
     }
-    if (!this.greeted && request.op !== HELLO.op) return end('expected a hello first')
-    if (!this.isTarget(request)) return end('another member is meant')
+    if (!this.greeted && request.op !== HELLO.op)
+      return end('a key change must start with a hello message')
+    if (!this.isTarget(request)) return end('the key change is addressed to a different member')
     if (this.greeted) {
       this.receiveTimeoutMs = ROTATION_TIMEOUT_MS
       return this.changeKeys(request, end)

@@ -152,18 +152,27 @@ export class SyncInitiator implements Initiator {
     const { refusal, reason, from, genesis } = answer
     if (refusal !== '') {
       const code = refusal === 'CLOCK_SKEW' ? 'CLOCK_SKEW' : 'JOIN_REFUSED'
-      return new GyreError(code, `${to} refused us (${refusal}): ${reason}`, { endpoint: to })
-    }
-    if (node.isForeign(genesis)) {
-      const sentence = 'it belongs to another cluster of the same name'
-      return new GyreError('JOIN_REFUSED', `${to} is refused (FOREIGN_GENESIS): ${sentence}`, {
+      return new GyreError(code, `${to} rejected this member (${refusal}): ${reason}`, {
         endpoint: to,
       })
+    }
+    if (node.isForeign(genesis)) {
+      const sentence = 'it belongs to a different cluster with the same name; check the seeds'
+      return new GyreError(
+        'JOIN_REFUSED',
+        `refusing to sync with ${to} (FOREIGN_GENESIS): ${sentence}`,
+        {
+          endpoint: to,
+        },
+      )
     }
     const aheadSeconds = node.secondsAhead(now, from)
     if (aheadSeconds <= 0) return undefined
     const days = Math.ceil(1 + aheadSeconds / 86_400)
-    return new GyreError('CLOCK_SKEW', `the clock of ${to} is ${days} days ahead of this member's`)
+    return new GyreError(
+      'CLOCK_SKEW',
+      `the clock of ${to} is ${days} days ahead of this member's; correct the clock, preferably with NTP`,
+    )
   }
 }
 

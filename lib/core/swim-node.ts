@@ -404,7 +404,10 @@ export class SwimNode {
     checkMeta(meta, this.table.id(this.self), this.protocol.mtuBytes, this.isSigned)
     const own = W.incarnationOf(this.table.word(this.self))
     if (own > this.membership.clock.maxIncarnation(now) - SKEW_SECONDS_MAX / 2) {
-      throw new GyreError('META_TOO_OFTEN', 'expected metadata to change at most once a second')
+      throw new GyreError(
+        'META_TOO_OFTEN',
+        'cannot change the metadata because it has been changing too often; change it at most once per second',
+      )
     }
     this.membership.own.setMeta(now, meta)
     return this.schedule(now)

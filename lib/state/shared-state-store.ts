@@ -52,14 +52,18 @@ export class SharedStateStore {
    */
   set(key: string, value: Uint8Array): boolean {
     checkKey(key)
-    if (!(value instanceof Uint8Array)) throw badOption(`state ${key}: expected a Uint8Array`)
+    if (!(value instanceof Uint8Array))
+      throw badOption(`shared state entry "${key}": expected a Uint8Array`)
     const old = this.own.get(key)
     if (old !== undefined && sameBytes(old, value)) return false
     const freed = old === undefined ? 0 : factBytes({ key, value: old })
     const bytes = this.own.bytes - freed + factBytes({ key, value })
     if (bytes > MAX_STATE_BYTES) {
-      const most = `${MAX_STATE_BYTES} bytes of state per member`
-      throw new GyreError('STATE_FULL', `expected at most ${most}, got ${bytes} with ${key}`)
+      const problem = `this member's shared state would grow to ${bytes} bytes (the limit is ${MAX_STATE_BYTES})`
+      throw new GyreError(
+        'STATE_FULL',
+        `cannot set "${key}": ${problem}; delete other entries first`,
+      )
     }
     this.own.put({ key, version: this.own.upto + 1, value: new Uint8Array(value), deleted: false })
     return true

@@ -52,13 +52,13 @@ export function digestOf(bytes: Uint8Array): PacketDigest {
 
 function aboutOf(message: Uint8Array): string {
   const packet = decodeUserPacket(message)
-  if (packet === undefined) return 'nothing that can be read'
+  if (packet === undefined) return 'malformed payload'
   const { datagram, broadcasts, facts, ring } = packet
   if (datagram.topic !== '') return `topic ${datagram.topic}`
   // Strip the hash of the ring's options, which is appended to the ring's name on the wire.
   if (ring !== undefined)
     return `ring ${ring.name.replace(/#[0-9a-f]{8}$/, '')}: ${ring.message.kind}`
-  return broadcasts.length > 0 ? 'broadcasts' : facts.length > 0 ? 'state' : 'hashes of state'
+  return broadcasts.length > 0 ? 'broadcasts' : facts.length > 0 ? 'state' : 'shared state hash'
 }
 
 function textOf(id: Uint8Array | null | undefined): string {

@@ -223,7 +223,7 @@ t.test('gyre explain begins with the reason, and has the last events', async (t)
 })
 
 t.test("a system's error has its code, and words", async (t) => {
-  t.equal(describeSystemError({ code: 'EISDIR' }), 'EISDIR, it is a folder')
+  t.equal(describeSystemError({ code: 'EISDIR' }), 'EISDIR, the path is a directory')
   t.equal(describeSystemError({ code: 'EODD' }), 'EODD')
   t.equal(describeSystemError(new Error('odd')), 'odd')
 })

@@ -43,8 +43,8 @@ t.test('each kind of datagram is told in words', async (t) => {
       'broadcasts',
     ],
     [encodeUserPacket({ facts: [owner] }), 'state'],
-    [encodeUserPacket({ stateLow: 1 }), 'hashes of state'],
-    [Buffer.from('noise'), 'nothing that can be read'],
+    [encodeUserPacket({ stateLow: 1 }), 'shared state hash'],
+    [Buffer.from('noise'), 'malformed payload'],
   ] as const) {
     t.same(read({ message }), { kind: 'message', about, news })
   }

@@ -189,7 +189,10 @@ t.test('a sync is refused by either side', async (t) => {
   const refused = sync()
   talk(refused, (first) => conversations.createResponder(first, noKeys)!)
   t.match(refused, { hasSucceeded: false, isDone: true, refusal: { code: 'JOIN_REFUSED' } })
-  t.match(refused.refusal?.message, /refused us \(CLUSTER_MISMATCH\): expected the cluster "test"/)
+  t.match(
+    refused.refusal?.message,
+    /rejected this member \(CLUSTER_MISMATCH\): expected the cluster "test"/,
+  )
   const ahead = new Rig({ id: 'z', incarnation: 200 * 86_400 })
   const line = new HandLine()
   answer({ offer: ahead.node.syncOffer(false) }, line)
@@ -198,7 +201,7 @@ t.test('a sync is refused by either side', async (t) => {
   const late = sync()
   const [{ answer: told }] = line.said as [{ answer: any }]
   late.receive(0, { answer: told }, new HandLine())
-  t.match(late.refusal, { code: 'CLOCK_SKEW', message: /refused us/ })
+  t.match(late.refusal, { code: 'CLOCK_SKEW', message: /rejected this member/ })
   const early = sync()
   early.receive(0, { answer: { ...told, refusal: '', from: ahead.node.record } }, new HandLine())
   t.match(early.refusal, { code: 'CLOCK_SKEW', message: /is 200 days ahead of this member's/ })
@@ -316,11 +319,11 @@ t.test('a change of keys is asked for in two steps, and each may fail', async (t
   const done = (refusal: string): StreamMessage => ({ keyDone: { refusal } })
   for (const [replies, expected] of [
     [[done(''), done('')], ''],
-    [[undefined], 'it does not answer'],
-    [[done(''), undefined], 'it does not answer'],
+    [[undefined], 'the member did not respond'],
+    [[done(''), undefined], 'the member did not respond'],
     [[done('busy')], 'busy'],
     [[done(''), done('too many')], 'too many'],
-    [[{ ack: { sequence: 1 } }], 'it sent an unexpected answer'],
+    [[{ ack: { sequence: 1 } }], 'the member sent an unexpected response'],
   ] as const) {
     const opener = new KeyChangeInitiator(rotate, 9)
     const line = new HandLine()
@@ -331,7 +334,7 @@ t.test('a change of keys is asked for in two steps, and each may fail', async (t
   }
   const unreached = new KeyChangeInitiator(rotate, 9)
   unreached.failed(0, undefined)
-  t.equal(unreached.refusal, 'it cannot be reached')
+  t.equal(unreached.refusal, 'the member is unreachable')
 })
 
 t.test('and answered in two', async (t) => {
@@ -350,11 +353,14 @@ t.test('and answered in two', async (t) => {
   const refusals = ({ said }: HandLine): string[] => {
     return said.map((message) => ('keyDone' in message ? message.keyDone.refusal : 'no answer'))
   }
-  t.same(refusals(tell(say('rotate'))), ['expected a hello first'])
-  t.same(refusals(tell(say('hello', 'b'))), ['another member is meant'])
+  t.same(refusals(tell(say('rotate'))), ['a key change must start with a hello message'])
+  t.same(refusals(tell(say('hello', 'b'))), ['the key change is addressed to a different member'])
   t.same(refusals(tell(say('hello'), undefined)), [''])
   t.same(refusals(tell(say('hello'), { ack: { sequence: 1 } })), [''])
-  t.same(refusals(tell(say('hello'), say('use'))), ['', 'another member is meant'])
+  t.same(refusals(tell(say('hello'), say('use'))), [
+    '',
+    'the key change is addressed to a different member',
+  ])
   t.same(asked, [])
   t.same(refusals(tell(say('hello'), say('rotate'))), ['', ''])
   t.same(refusals(tell(say('hello', 'a'), say('use', 'a'))), ['', ''])

@@ -210,7 +210,10 @@ t.test('a member of a wrong version', async (t) => {
   stream.send(encodeStream({ offer }))
   const reply = decodeStream((await stream.receive(1_000)) as Uint8Array)
   t.match(reply, {
-    answer: { refusal: 'VERSION_MISMATCH', reason: /we speak the wire versions 1…1, and it 99…99/ },
+    answer: {
+      refusal: 'VERSION_MISMATCH',
+      reason: /the peer supports 1…1 and this member supports 99…99/,
+    },
   })
   stream.close()
   t.same(events, [])

@@ -261,7 +261,7 @@ t.test('gyre agent', async (t) => {
       return `${code} ${terminal.errors.join()}`
     }
     const { port } = taken.address() as AddressInfo
-    const busy = new RegExp(`^1 .*listen at 127.0.0.1:${port}: EADDRINUSE, another program listens`)
+    const busy = new RegExp(`^1 .*listen at 127.0.0.1:${port}: EADDRINUSE, address already in use`)
     t.match(await start('--observe', `localhost:${port}`), busy)
     const config = join(t.testdir(), 'gyre.yaml')
     const service = `url: http://127.0.0.1:1, listen: 127.0.0.1:${port}, key: session`

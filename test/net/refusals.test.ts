@@ -149,7 +149,7 @@ t.test('Refusals', async (t) => {
     })
     await t.rejects(join(t, { seeds: [refusing.endpoint] }), {
       code: 'CLOCK_SKEW',
-      message: /refused us \(CLOCK_SKEW\): its clock is ahead/,
+      message: /rejected this member \(CLOCK_SKEW\): its clock is ahead/,
     })
     const one = await join(t)
     const stream = await peer.connect(parseEndpoint(one.self.endpoint), 1_000)

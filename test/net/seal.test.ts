@@ -275,12 +275,14 @@ t.test('Keys', async (t) => {
       return answers
     }
     const to = member.self.endpoint
-    t.same(await asking(await client.connect(to, 999), change), ['expected a hello first'])
+    t.same(await asking(await client.connect(to, 999), change), [
+      'a key change must start with a hello message',
+    ])
     t.same(await asking(await client.connect(to, 999), hello), [''])
     t.equal(member.keys?.ids.length, 1)
     t.same(await asking(await client.connect(to, 999), hello, change), [
       '',
-      'another member is meant',
+      'the key change is addressed to a different member',
     ])
     const [m0, m9] = [Buffer.from('m0'), Buffer.from('m9')]
     const meant = (target: Uint8Array): KeyChange[] => [
@@ -288,7 +290,7 @@ t.test('Keys', async (t) => {
       { ...change, target },
     ]
     t.same(await asking(await client.connect(to, 999), ...meant(m9).slice(0, 1)), [
-      'another member is meant',
+      'the key change is addressed to a different member',
     ])
     t.same(await asking(await client.connect(to, 999), ...meant(m0)), ['', ''])
     t.equal(member.keys?.ids.length, 2)

@@ -38,7 +38,7 @@ t.test('members are updated one by one, and then all use the later version', asy
   t.equal(String(await first.request('c', 'hi', Buffer.alloc(0))), 'a, c')
   await t.rejects(join(t, LATER, { id: 'd', seeds }), {
     code: 'JOIN_REFUSED',
-    message: /VERSION_MISMATCH.*we speak the wire versions 1…1, and it 2…3/,
+    message: /VERSION_MISMATCH.*the peer supports 1…1 and this member supports 2…3/,
   })
   // A seed that would let it in does not hide that another member is too old for it.
   await t.rejects(join(t, LATER, { id: 'd', seeds: [early.self.endpoint] }), {

@@ -96,7 +96,9 @@ t.test('a request is one trace over all members that it passes', async (t) => {
   const thrown = await tracing.incoming(about, '', () => Promise.reject(nothing)).catch((e) => e)
   t.equal(thrown, nothing)
   await new Promise(setImmediate)
-  t.match(spans.getFinishedSpans(), [{ status: { message: 'a value without a text' } }])
+  t.match(spans.getFinishedSpans(), [
+    { status: { message: 'unknown error (the thrown value cannot be converted to a string)' } },
+  ])
 })
 
 t.test('baggage travels with the trace, unless it is too long', async (t) => {

@@ -11,7 +11,7 @@ import { PROOF_BYTES } from './signed-records.js'
 export function checkId(id: string): void {
   const length = utf8Length(id)
   if (length >= 1 && length <= MAX_ID_BYTES) return
-  const got = length < 0 ? 'a lone surrogate' : `${length}`
+  const got = length < 0 ? 'a lone surrogate' : `${length} bytes`
   throw new GyreError('BAD_ID', `expected an id of 1…${MAX_ID_BYTES} bytes of UTF-8, got ${got}`)
 }
 

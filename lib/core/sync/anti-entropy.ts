@@ -209,17 +209,26 @@ export class AntiEntropy {
     const theirMost = Math.max(offer.version, offer.versionMost)
     if (offer.version > most || theirMost < least) {
       const theirs = `${offer.version}…${theirMost}`
-      return ['VERSION_MISMATCH', `we speak the wire versions ${least}…${most}, and it ${theirs}`]
+      return [
+        'VERSION_MISMATCH',
+        `no common wire protocol version: the peer supports ${least}…${most} and this member supports ${theirs}; upgrade the older one`,
+      ]
     }
     if ((offer.label | 0) !== label) {
       const names = `${JSON.stringify(cluster)}, got ${JSON.stringify(offer.cluster)}`
       return ['CLUSTER_MISMATCH', `expected the cluster ${names}`]
     }
     if (this.isForeign(offer.genesis)) {
-      return ['FOREIGN_GENESIS', `another cluster, also named ${JSON.stringify(cluster)}`]
+      return [
+        'FOREIGN_GENESIS',
+        `the peer belongs to a different cluster that is also named ${JSON.stringify(cluster)}; check the seeds`,
+      ]
     }
     if (!this.isAuthentic(offer.from)) {
-      return ['BAD_IDENTITY', 'the record is not signed, or not with the key known for its id']
+      return [
+        'BAD_IDENTITY',
+        "this member's record is unsigned, or is not signed with the key that the cluster expects for its id",
+      ]
     }
     if (offer.buckets.length !== 8 * BUCKETS) {
       return ['BAD_REQUEST', `expected ${8 * BUCKETS} bytes of bucket hashes`]
@@ -227,11 +236,17 @@ export class AntiEntropy {
     const ahead = incarnationOf(offer.from.word) - membership.clock.maxIncarnation(now)
     if (ahead > 0) {
       const days = Math.ceil(1 + ahead / 86_400)
-      return ['CLOCK_SKEW', `its incarnation is ${days} days ahead of our clock`]
+      return [
+        'CLOCK_SKEW',
+        `this member's incarnation is ${days} days ahead of the peer's clock; check the clocks of both hosts`,
+      ]
     }
     const full = table.full && membership.tombstones.size === 0
     if (offer.joining && full && this.find(offer.from) < 0) {
-      return ['MEMBERS_MAX', `the cluster is full: it has ${table.size} members`]
+      return [
+        'MEMBERS_MAX',
+        `the cluster has reached its limit of ${table.size} members; raise membersMax`,
+      ]
     }
     return undefined
   }

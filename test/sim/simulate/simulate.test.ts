@@ -241,7 +241,7 @@ t.test('Two clusters of one name', async (t) => {
       const lax = await world.join(4, { seeds: [] })
       await t.rejects(driver.syncWith(lax.self.endpoint, false), {
         code: 'JOIN_REFUSED',
-        message: /is refused \(FOREIGN_GENESIS\)/,
+        message: /refusing to sync with \S+ \(FOREIGN_GENESIS\)/,
       })
     })
   })
