@@ -3,10 +3,10 @@ import { REQUEST_TIMEOUT_MS, type Status } from './data.ts'
 import { Id } from './id.tsx'
 
 const ACTIONS = {
-  drain: 'give away all of its slots',
-  weight: 'give it another weight',
-  forget: 'tell all that a faulty member will not come back',
-  leave: 'have it leave the cluster',
+  drain: 'Drain all slots from this member',
+  weight: 'Change the weight of this member',
+  forget: 'Forget a faulty member permanently',
+  leave: 'Make this member leave the cluster',
 } as const
 
 /** An action that a button elsewhere on the page proposes. */
@@ -51,7 +51,7 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
   const send = async (next: ActionRequest): Promise<void> => {
     const what = `${next.action}${next.of === '' ? '' : ` ${next.of}`}`
     const { weight = 1 } = members.find((one) => one.id === id) ?? {}
-    setResult({ text: `${what}: asking ${id} …`, isDone: true })
+    setResult({ text: `${what}: waiting for ${id} …`, isDone: true })
     try {
       const answer = await fetch(`actions/${next.action}?of=${encodeURIComponent(next.of)}`, {
         method: 'POST',
@@ -59,12 +59,12 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       })
       const text = (await answer.text()).trim()
-      if (!answer.ok) return setResult({ text: `${id} refuses to ${what}: ${text}`, isDone: false })
+      if (!answer.ok) return setResult({ text: `${id} rejected "${what}": ${text}`, isDone: false })
       const undo = next.action === 'drain' && weight !== 0 ? weight : undefined
       setResult({ text: `${what}: done by ${id}`, isDone: true, undo })
     } catch (error) {
-      const why = `no answer from ${id} (${(error as Error).message})`
-      const text = `${what}: ${why}. It may have been done all the same: look before you try again.`
+      const why = `no response from ${id} (${(error as Error).message})`
+      const text = `${what}: ${why}. The action may still have been applied, so check the status before you retry.`
       setResult({ text, isDone: false })
     }
   }
@@ -76,11 +76,11 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
   return (
     <details ref={details} class="card">
       <summary>
-        Act on <Id id={id} />
+        Manage <Id id={id} />
       </summary>
       <form onSubmit={run}>
         <label>
-          Do{' '}
+          Action{' '}
           <select
             value={action}
             onChange={(event) =>
@@ -103,7 +103,7 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
           </label>
         )}
         <label>
-          Token{' '}
+          Admin token{' '}
           <input
             ref={tokenField}
             type="password"
@@ -113,13 +113,13 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
             onInput={(event) => setToken(event.currentTarget.value)}
           />
         </label>
-        <button>Do it</button>
+        <button>Run</button>
       </form>
       <p>
         <output class={result?.isDone === false ? 'bad' : ''}>{result?.text}</output>{' '}
         {result?.undo !== undefined && (
           <button onClick={() => void send({ action: 'weight', of: `${result.undo}` })}>
-            undo: weight {result.undo} again
+            Restore weight {result.undo}
           </button>
         )}
       </p>

@@ -16,12 +16,12 @@ export function Agreement({ agreed: { views, silent } }: { readonly agreed: Agre
       <h2>Agreement</h2>
       <p role="status" class={views.length === 1 ? 'fine' : 'busy'}>
         {views.length === 1
-          ? `All ${views[0].observers.length} members that answer see the same.`
-          : `${views.length} different views: news is on its way, or members are cut off from each other.`}
+          ? `All ${views[0].observers.length} responding members have the same view.`
+          : `Members have ${views.length} different views. Either an update is still propagating or the network is partitioned.`}
         {silent.length > 0 && (
           <>
             {' '}
-            No answer from <Ids ids={silent} />.
+            No response from <Ids ids={silent} />.
           </>
         )}
       </p>
@@ -53,7 +53,9 @@ export function Agreement({ agreed: { views, silent } }: { readonly agreed: Agre
           </table>
         </div>
       )}
-      {disputed.length > COLUMNS && <p>{disputed.length - COLUMNS} more members are disputed.</p>}
+      {disputed.length > COLUMNS && (
+        <p>Views also differ on {disputed.length - COLUMNS} more members.</p>
+      )}
     </section>
   )
 }

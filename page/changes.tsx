@@ -24,16 +24,16 @@ const SHOWN = 8
 
 /** Each kind of change in people's words, behind the member's id. */
 const WORDS: Readonly<Record<string, (change: Change) => string>> = {
-  joined: () => 'has joined',
-  missing: () => 'is missing',
+  joined: () => 'joined',
+  missing: () => 'was declared faulty',
   back: ({ awayMs }) =>
-    awayMs === undefined ? 'is back' : `is back, after ${formatDuration(awayMs)} away`,
-  left: () => 'has left, as planned',
-  forgotten: () => 'was forgotten: it will not come back',
-  weight: ({ weight }) => (weight === 0 ? 'was drained' : `has weight ${weight} now`),
-  alone: () => 'sees no other member',
-  superseded: () => 'has lost its id to another process',
-  closed: () => 'has ended',
+    awayMs === undefined ? 'rejoined' : `rejoined after ${formatDuration(awayMs)}`,
+  left: () => 'left gracefully',
+  forgotten: () => 'was forgotten by an operator',
+  weight: ({ weight }) => (weight === 0 ? 'was drained' : `changed its weight to ${weight}`),
+  alone: () => 'cannot reach any other member',
+  superseded: () => 'lost its id to another process',
+  closed: () => 'shut down',
 }
 
 /** The changes of the last hour, which the member keeps, the latest first. */
@@ -59,7 +59,7 @@ export function Changes() {
   const shown = isAll ? changes : changes.slice(0, SHOWN)
   return (
     <section class="card changes">
-      <h2>What has changed</h2>
+      <h2>Recent changes</h2>
       <ol class="notes" aria-live="polite">
         {shown.map((change) => (
           <li key={change.number}>
@@ -73,12 +73,12 @@ export function Changes() {
       </ol>
       {changes.length > SHOWN && (
         <button aria-expanded={isAll} onClick={() => setAll(!isAll)}>
-          {isAll ? 'fewer' : `${changes.length - SHOWN} earlier`}
+          {isAll ? 'Show fewer' : `Show ${changes.length - SHOWN} earlier changes`}
         </button>
       )}
       {recent && (
         <p class="quiet">
-          {changes.length === 0 ? 'Nothing since' : 'This list begins at'}{' '}
+          {changes.length === 0 ? 'No changes since' : 'Showing changes since'}{' '}
           {new Date(recent.since).toLocaleTimeString()}.
         </p>
       )}

@@ -25,6 +25,8 @@ export interface RingStatus {
 export interface Trouble {
   readonly code: string
   readonly urgent: boolean
+  readonly message?: string
+  /** The same text as `message`. Members that run an older release send only this field. */
   readonly sentence: string
   readonly sinceMs: number
   readonly effect: string
@@ -79,6 +81,10 @@ export function formatDuration(ms: number): string {
 
 /** Sorts as people count: shop-2 before shop-10. */
 export const { compare } = new Intl.Collator('en', { numeric: true })
+
+export function messageOf({ message, sentence }: Trouble): string {
+  return message ?? sentence
+}
 
 export function isLive({ state }: MemberStatus): boolean {
   return state === 'alive' || state === 'suspect'

@@ -1,6 +1,14 @@
 import { useState } from 'preact/hooks'
 import type { ActionRequest } from './actions.tsx'
-import { compare, isLive, formatDuration, type Pages, type Status, type Trouble } from './data.ts'
+import {
+  messageOf,
+  compare,
+  isLive,
+  formatDuration,
+  type Pages,
+  type Status,
+  type Trouble,
+} from './data.ts'
 import { Id, Ids, Message } from './id.tsx'
 import { MemberHistory } from './members.tsx'
 
@@ -8,10 +16,10 @@ import { MemberHistory } from './members.tsx'
 const MAX_PROBLEMS = 6
 
 export function headlineOf({ members, phase, troubles }: Status): string {
-  if (troubles.length > 0) return troubles[0].sentence
+  if (troubles.length > 0) return messageOf(troubles[0])
   const live = members.filter(isLive).length
-  const leaving = phase === 'leaving' ? '; this one is leaving' : ''
-  return `${live} ${live === 1 ? 'member' : 'members'} live, all well${leaving}.`
+  const leaving = phase === 'leaving' ? '; this member is leaving' : ''
+  return `${live} ${live === 1 ? 'member' : 'members'} alive, no problems${leaving}.`
 }
 
 interface HealthSummaryProps {
@@ -39,7 +47,7 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
         <div class="more">
           <p>
             <b>
-              <Message text={trouble.sentence} ids={trouble.members} />
+              <Message text={messageOf(trouble)} ids={trouble.members} />
             </b>{' '}
             <Since trouble={trouble} />
           </p>
@@ -48,20 +56,22 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
       ))}
       {drained.length > 0 && (
         <p>
-          <b>Without work:</b> <Ids ids={drained.map(({ id }) => id)} />. Either drained on purpose,
-          which <code>gyre weight 1</code> on it ends; or its service is unwell, and its log says
-          why.{' '}
+          <b>No slots assigned (weight 0):</b> <Ids ids={drained.map(({ id }) => id)} />. If a
+          member was drained, undo that with <code>gyre weight 1</code>. Otherwise its service is
+          unhealthy, so check the agent's log.{' '}
           {drained.some(({ id }) => id === status.id) && (
-            <button onClick={() => act({ action: 'weight', of: '1' })}>undo the drain…</button>
+            <button onClick={() => act({ action: 'weight', of: '1' })}>Undo drain…</button>
           )}
         </p>
       )}
-      {troubles.length > MAX_PROBLEMS && <p>{troubles.length - MAX_PROBLEMS} more.</p>}
+      {troubles.length > MAX_PROBLEMS && (
+        <p>{troubles.length - MAX_PROBLEMS} more problems are not shown.</p>
+      )}
       {status.open && (
         <p>
-          <b>Open to the network:</b> any process that reaches a member can join.{' '}
-          <code>gyre keygen FILE</code> makes a key, <code>--key-file FILE</code> gives it to a
-          member.
+          <b>Open to the network:</b> any process that can reach a member can join. Create a key
+          with <code>gyre keygen FILE</code> and pass it to each member with{' '}
+          <code>--key-file FILE</code>.
         </p>
       )}
     </section>
@@ -92,7 +102,7 @@ function Advice({
   return (
     <>
       <p>
-        <b>For the work:</b> {effect}.
+        <b>Impact:</b> {effect}.
       </p>
       <p>
         <b>What to do:</b> <Message text={help} ids={members} isWhole />.
@@ -105,12 +115,12 @@ function Advice({
                 aria-expanded={why === id}
                 onClick={() => setWhy(why === id ? undefined : id)}
               >
-                why <Id id={id} />?
+                Show events for <Id id={id} />
               </button>{' '}
               {code === 'MEMBERS_FAULTY' && members.length === 1 && (
                 <>
                   <button onClick={() => act({ action: 'forget', of: id })}>
-                    forget <Id id={id} />…
+                    Forget <Id id={id} />…
                   </button>{' '}
                 </>
               )}
@@ -137,16 +147,16 @@ export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
     <section class="card verdict bad">
       <p class="headline">
         <span aria-hidden="true">✕ </span>
-        <b role="status">No answer from {status ? <Id id={status.id} /> : 'this member'}</b>{' '}
+        <b role="status">No response from {status ? <Id id={status.id} /> : 'this member'}</b>{' '}
         {status && `for ${formatDuration(ageMs)}`}
       </p>
       <p>
-        {status && 'What you see below is as it was then. '}It hangs, has ended, or cannot be
-        reached from here ({reason}).
+        {status && 'The last known status is shown below. '}The member is hung, has stopped, or is
+        unreachable from this browser ({reason}).
       </p>
       <p>
-        <b>What to do:</b> look from another member{Object.keys(pages).length > 0 && ':'}{' '}
-        <Links status={status} pages={pages} />
+        <b>What to do:</b> open the status page of another member
+        {Object.keys(pages).length > 0 && ':'} <Links status={status} pages={pages} />
       </p>
     </section>
   )

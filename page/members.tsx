@@ -5,12 +5,6 @@ import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
-const STATE_LABELS = {
-  alive: 'alive',
-  suspect: 'no answer',
-  faulty: 'missing',
-  left: 'left',
-} as const
 /** Rows that are shown at first, and on request; more only by a search. */
 const [ROWS, MAX_ROWS] = [40, 200]
 /** A member counts as new for so long. */
@@ -42,7 +36,7 @@ export function MemberHistory({ id }: { readonly id: string }) {
     }
   }, [id])
   return (
-    <ol class="notes" aria-label={`What was noted about ${id}`}>
+    <ol class="notes" aria-label={`Recent events for ${id}`}>
       {notes?.map(({ agoMs, what, by, rttMs }) => (
         <li>
           <time>{(agoMs / 1_000).toFixed(1)} s ago</time> {what}
@@ -56,7 +50,7 @@ export function MemberHistory({ id }: { readonly id: string }) {
           )}
         </li>
       ))}
-      {notes?.length === 0 && <li>Nothing was noted lately.</li>}
+      {notes?.length === 0 && <li>No recent events.</li>}
     </ol>
   )
 }
@@ -94,11 +88,11 @@ function Share({
   if (has === 0 && due === 0) return <span class="quiet">–</span>
   const style = { '--has': `${(100 * has) / most}%`, '--fair': `${(100 * due) / most}%` }
   return (
-    <div class="bar" title={`fair: ${due}`}>
+    <div class="bar" title={`Fair share: ${due}`}>
       <i aria-hidden="true" style={style} />
       <span>
         {has}
-        <span class="unseen">, fair would be {due}</span>
+        <span class="unseen">, fair share {due}</span>
       </span>
     </div>
   )
@@ -113,7 +107,7 @@ interface RowProps extends Pick<MembersProps, 'pages' | 'act'> {
 }
 
 function stateOf({ state, degraded, weight, sinceMs }: MemberStatus): string {
-  if (state !== 'alive') return `${STATE_LABELS[state]}, ${formatDuration(sinceMs)}`
+  if (state !== 'alive') return `${state}, ${formatDuration(sinceMs)}`
   const traits = [
     weight === 0 ? 'drained' : 'alive',
     degraded && 'slow',
@@ -137,7 +131,7 @@ function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) 
         </th>
         <td class="state">
           <span aria-hidden="true">{isDrained ? '○' : MARKS[state]}</span> {stateOf(member)}
-          {isSelf && ', this one'}
+          {isSelf && ' (this member)'}
         </td>
         {columns.map((column) => (
           <td>
@@ -159,15 +153,17 @@ function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) 
             </p>
             <p>
               {state === 'faulty' && (
-                <button onClick={() => act({ action: 'forget', of: id })}>forget it…</button>
+                <button onClick={() => act({ action: 'forget', of: id })}>Forget…</button>
               )}
               {isSelf && !isDrained && (
-                <button onClick={() => act({ action: 'drain', of: '' })}>drain it…</button>
+                <button onClick={() => act({ action: 'drain', of: '' })}>Drain…</button>
               )}
               {isSelf && isDrained && (
-                <button onClick={() => act({ action: 'weight', of: '1' })}>undo the drain…</button>
+                <button onClick={() => act({ action: 'weight', of: '1' })}>Undo drain…</button>
               )}
-              {id in pages && isLive(member) && <a href={pages[id]}>its own page, to act on it</a>}
+              {id in pages && isLive(member) && (
+                <a href={pages[id]}>Manage this member on its own status page</a>
+              )}
             </p>
             <MemberHistory id={id} />
           </td>
@@ -200,7 +196,7 @@ export function Members({ status, pages, act }: MembersProps) {
   const [search, setSearch] = useState('')
   const [isAll, setAll] = useState(false)
   const found = members.filter(({ id, state, zone = '' }) => {
-    return `${id} ${state} ${STATE_LABELS[state]} ${zone}`.includes(search)
+    return `${id} ${state} ${zone}`.includes(search)
   })
   const rows = found.toSorted(byRank).slice(0, isAll || search !== '' ? MAX_ROWS : ROWS)
   const columns = rings.map((ring) => columnOf(ring, members))
@@ -223,7 +219,9 @@ export function Members({ status, pages, act }: MembersProps) {
     <section class="card">
       <h2>Members</h2>
       {columns.length > 0 && (
-        <p class="quiet">A bar is a share of a ring; the line is what would be fair.</p>
+        <p class="quiet">
+          Each bar shows how many slots a member owns. The line marks its fair share.
+        </p>
       )}
       {members.length > 12 && (
         <label class="search">
@@ -252,7 +250,7 @@ export function Members({ status, pages, act }: MembersProps) {
                 <tr class="zone">
                   <th scope="rowgroup" colSpan={3 + columns.length}>
                     {zone === undefined ? (
-                      'need a look'
+                      'Needs attention'
                     ) : (
                       <>
                         <bdi>{zone || 'no zone'}</bdi>{' '}
@@ -280,11 +278,11 @@ export function Members({ status, pages, act }: MembersProps) {
       </div>
       {found.length > rows.length && (
         <p>
-          {found.length - rows.length} more.{' '}
+          {found.length - rows.length} more members are hidden.{' '}
           {rows.length < MAX_ROWS ? (
-            <button onClick={() => setAll(true)}>show them</button>
+            <button onClick={() => setAll(true)}>Show more</button>
           ) : (
-            'Search for them.'
+            'Use the search field to find them.'
           )}
         </p>
       )}

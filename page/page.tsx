@@ -42,7 +42,7 @@ function Page() {
     } catch (error) {
       const { name, message } = error as Error
       setLost(
-        name === 'TimeoutError' ? `nothing within ${formatDuration(REQUEST_TIMEOUT_MS)}` : message,
+        name === 'TimeoutError' ? `timed out after ${formatDuration(REQUEST_TIMEOUT_MS)}` : message,
       )
     }
     return 1_000
@@ -65,13 +65,13 @@ function Page() {
     return 1_000
   })
   if (seen === undefined) {
-    document.title = lost === undefined ? 'gyre' : 'gyre: no answer'
-    if (lost === undefined) return <p role="status">Asking the member …</p>
+    document.title = lost === undefined ? 'gyre' : 'gyre: no response'
+    if (lost === undefined) return <p role="status">Loading the cluster status …</p>
     return <NoResponse status={undefined} ageMs={0} reason={lost} pages={pages} />
   }
   const { status, at } = seen
   const ageMs = Math.max(0, now - at)
-  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no answer'}`
+  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (
     <>
@@ -83,10 +83,10 @@ function Page() {
           <NoResponse status={status} ageMs={ageMs} reason={lost} pages={pages} />
         )}
         <p class="quiet">
-          As <Id id={status.id} /> sees it, {formatDuration(ageMs)} ago.{' '}
+          As seen by <Id id={status.id} />, {formatDuration(ageMs)} ago.{' '}
           {lost === undefined && Object.keys(pages).length > 0 && (
             <>
-              Look from: <Links status={status} pages={pages} />
+              View from another member: <Links status={status} pages={pages} />
             </>
           )}
         </p>

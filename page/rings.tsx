@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { read, type MemberStatus, type RingStatus, type Status } from './data.ts'
+import { messageOf, read, type MemberStatus, type RingStatus, type Status } from './data.ts'
 import { Ids } from './id.tsx'
 import { columnOf } from './members.tsx'
 
@@ -18,9 +18,9 @@ function WhatIf({ ring }: { readonly ring: RingStatus }) {
     try {
       const { moves, loads } = await read<PlanSummary>(path)
       const most = Math.max(0, ...Object.values(loads))
-      setOutlook(`${moves} slots would move; no member would have more than ${most}.`)
+      setOutlook(`${moves} slots would move, and no member would own more than ${most}.`)
     } catch (error) {
-      setOutlook(`No answer: ${(error as Error).message}`)
+      setOutlook(`The request failed: ${(error as Error).message}`)
     }
   }
   return (
@@ -44,7 +44,7 @@ function balanceOf(ring: RingStatus, members: readonly MemberStatus[]): string {
   const { owned, fair } = columnOf(ring, members)
   const parts = [...fair].flatMap(([id, due]) => (due > 0 ? [(owned.get(id) ?? 0) / due] : []))
   const percent = Math.round(100 * (Math.max(1, ...parts) - 1))
-  return `The fullest member has ${percent} % more than is fair.`
+  return `The most loaded member owns ${percent}% more than its fair share.`
 }
 
 export function Rings({ status: { members, rings, troubles } }: { readonly status: Status }) {
@@ -52,14 +52,14 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
     <>
       {rings.map((ring) => {
         const trouble = troubles.find((one) => one.ring === ring.name)
-        const calm = ring.settled ? 'every slot is with its owner' : 'slots are on their way'
+        const calm = ring.settled ? 'all slots are settled' : 'slots are moving'
         return (
           <section class="card" key={ring.name}>
             <h2>
               Ring <bdi>{ring.name}</bdi>
             </h2>
             <p role="status" class={trouble === undefined && ring.settled ? 'fine' : 'busy'}>
-              {ring.mode}, {ring.slots} slots: {trouble?.sentence ?? calm}
+              {ring.mode}, {ring.slots} slots: {trouble ? messageOf(trouble) : calm}
             </p>
             <p>{balanceOf(ring, members)}</p>
             {ring.voters.length > 0 && (

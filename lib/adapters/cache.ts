@@ -111,8 +111,8 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   const timeout: LoadTimeout = {
     ms: loadTimeoutMs,
     report(key) {
-      const what = `loading "${key}" for the cache "${name}" of the ring ${ring.name}`
-      const message = `${what} took longer than ${loadTimeoutMs} ms (loadTimeoutMs); the next get retries it`
+      const what = `loading "${key}" into cache "${name}" of ring "${ring.name}"`
+      const message = `${what} took longer than ${loadTimeoutMs} ms (loadTimeoutMs); the next get() will retry`
       const error = new GyreError('DEADLINE', message, {
         ring: ring.name,
         slots: [ring.slotOf(key)],

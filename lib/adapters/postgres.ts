@@ -37,7 +37,10 @@ export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
   checkOptionNames({ query: true, table: true }, options)
   const { query, table = 'gyre_leases' } = options
   if (!/^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) {
-    throw new GyreError('BAD_OPTION', `table: expected a name, got ${JSON.stringify(table)}`)
+    throw new GyreError(
+      'BAD_OPTION',
+      `table: expected an SQL table name, got ${JSON.stringify(table)}`,
+    )
   }
   const acquire = (values: unknown[]): ReturnType<Query> => query(acquireRows(table), values)
   return {

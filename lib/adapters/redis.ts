@@ -66,7 +66,10 @@ export function redisLeases(options: RedisLeasesOptions): LeaseStore {
   checkOptionNames({ evaluate: true, prefix: true }, options)
   const { evaluate, prefix = 'gyre:leases:' } = options
   if (typeof evaluate !== 'function') {
-    throw new GyreError('BAD_OPTION', 'evaluate: expected a function that runs a script')
+    throw new GyreError(
+      'BAD_OPTION',
+      'evaluate: expected a function that runs a Lua script on Redis',
+    )
   }
   return {
     async acquire({ ring, holder, giver, token, ttlMs, slots }: LeaseRequest): Promise<LeaseGrant> {

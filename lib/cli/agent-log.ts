@@ -63,26 +63,26 @@ export function formatLine(id: string, event: AgentEvent): string {
 function describeEvent(event: AgentEvent): string {
   switch (event.event) {
     case 'ready':
-      return `is ready at ${event.endpoint}, sees ${event.members} live`
+      return `is ready at ${event.endpoint}, live members: ${event.members}`
     case 'observed':
-      return `can be looked at: ${event.url}`
+      return `serves the status page at ${event.url}`
     case 'serving':
-      return `answers for the service at ${event.endpoint}`
+      return `accepts requests for the service at ${event.endpoint}`
     case 'member':
-      return `sees ${event.member} ${event.state} (was ${event.was})`
+      return `sees ${event.member} as ${event.state} (was ${event.was})`
     case 'ring':
-      return `owns ${event.owned} slots of ${event.ring} (+${event.gained} −${event.lost})`
+      return `owns ${event.owned} slots of ring "${event.ring}" (+${event.gained} −${event.lost})`
     case 'action':
-      return `was asked by ${event.from}: ${`${event.action} ${event.of}`.trim()}`
+      return `ran an admin action from ${event.from}: ${`${event.action} ${event.of}`.trim()}`
     case 'keys':
-      return `changes its keys: ${event.op} ${event.key}`
+      return `changed its encryption keys: ${event.op} ${event.key}`
     case 'alone':
-      return 'is alone: no other member answers'
+      return 'is alone because no other member responds'
     case 'superseded':
-      return `is superseded: ${event.by} has taken its id`
+      return `is shutting down because the process at ${event.by} has taken over its id`
     case 'fault':
-      return `reports: ${event.message}`
+      return `reported an error: ${event.message}`
     default:
-      return 'has left'
+      return 'has left the cluster'
   }
 }

@@ -3,13 +3,16 @@ import { PROFILES } from '../core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
 import { AdminClient, addressFrom } from './admin/admin-client.js'
 
-export const COMPLETION_HELP = `gyre completion SHELL — have bash, zsh or fish complete these commands
+export const COMPLETION_HELP = `gyre completion SHELL — print a shell completion script
+
+To enable completion, run the line for your shell:
 
   bash                  source <(gyre completion bash)
   zsh                   source <(gyre completion zsh)
   fish                  gyre completion fish | source
 
-Ids of members are those that the page at GYRE_PAGE (default 127.0.0.1:9700) knows.`
+Member ids are completed by querying the admin server whose address is in the GYRE_PAGE environment
+variable (default: 127.0.0.1:9700).`
 
 /** Commands by name; each resolves with its exit code. */
 export type Commands = Readonly<
@@ -44,7 +47,7 @@ export async function completion(
   const [shell = ''] = positionals
   if (shell === IDS) return printIds(terminal)
   if (!Object.hasOwn(SCRIPTS, shell) || positionals.length > 1) {
-    throw new UsageError(`completion: expected bash, zsh or fish, got '${positionals.join(' ')}'`)
+    throw new UsageError(`completion: expected bash, zsh or fish, got "${positionals.join(' ')}"`)
   }
   terminal.out(SCRIPTS[shell](await allWords(commands)))
   return 0
@@ -113,8 +116,7 @@ async function allWords(commands: Commands): Promise<Words> {
   const after = new Map<string, readonly string[]>()
   const takingIds: string[] = []
   for (const name of Object.keys(commands)) {
-    const help =
-      name === 'help' || name === 'version' ? '' : await captureOutput(commands[name], '--help')
+    const help = await captureOutput(commands[name], '--help')
     after.set(name, wordsIn(name, help))
     if (/^gyre .*\bID\b.* — /.test(help)) takingIds.push(name)
   }

@@ -20,34 +20,36 @@ import { monitor, MONITOR_HELP } from './admin/monitor.js'
 
 const HELP = `gyre — leaderless cluster membership and work assignment
 
-New here? 'gyre demo --observe' shows a cluster at work, and 'gyre init FOLDER' begins a service of your own.
+To get started, run 'gyre demo --observe' to watch a cluster, or 'gyre init FOLDER' to create a service.
 
-  gyre agent       run one member
-  gyre init        begin a service of your own
-  gyre demo        watch a cluster of processes live through a kill, a leave and a join
-  gyre sim         run a cluster in virtual time
-  gyre doctor      find out why a member does not join
-  gyre keygen      print a new key for a cluster
-  gyre completion  have your shell complete these commands
-  gyre help        this page; 'gyre COMMAND --help' has more
-  gyre version
+  gyre agent       run one cluster member
+  gyre init        create a new service from a template
+  gyre demo        run a demo cluster in which one process is killed, one leaves and one joins
+  gyre sim         simulate a cluster in virtual time
+  gyre doctor      diagnose why a member cannot join
+  gyre keygen      generate an encryption key for a cluster
+  gyre completion  print a shell completion script
+  gyre help        show this overview; 'gyre help COMMAND' shows the help for one command
+  gyre version     print the version of gyre
 
-Any member can be asked over its own port (--member HOST:PORT), or over its page:
+These commands query a member on its cluster port or its admin server (--member HOST:PORT):
 
-  gyre status      show the members and rings of a running cluster
-  gyre top         the same, live
-  gyre links       show which members reach each other, and how
+  gyre status      show the members, rings and problems of a running cluster
+  gyre top         show the cluster's status, refreshed every second
+  gyre links       show which members can reach each other, and by which path
   gyre explain     show why a member is alive, suspect, faulty or left
-  gyre keys        change the key of a running cluster
+  gyre keys        list or rotate the encryption keys of a running cluster
 
-Members that serve a page (--observe) can be asked there (--member, with the page's port):
+These commands require a member that runs an admin server (--observe):
 
-  gyre monitor${' '.repeat(18)}what happens, as it happens
+  gyre monitor${' '.repeat(18)}print cluster events as they occur
 ${Object.entries(ADMIN_COMMANDS)
   .map(
     ([name, { usage: takes, summary: says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`,
   )
   .join('\n')}`
+
+const HELP_HELP = 'gyre help [COMMAND] — list all commands, or show the help for one command'
 
 type Command = Commands[string]
 
@@ -73,8 +75,8 @@ const COMMANDS: Commands = {
   monitor: withHelp(MONITOR_HELP, monitor),
   ...Object.fromEntries(verbs),
   completion: withHelp(COMPLETION_HELP, (args, terminal) => completion(COMMANDS, args, terminal)),
-  help: printText(HELP),
-  version: printText(version()),
+  help: withHelp(HELP_HELP, showHelp),
+  version: withHelp('gyre version — print the version of gyre', printText(version())),
 }
 
 /** Other names of commands; and the processes that `gyre demo` starts. */
@@ -90,13 +92,8 @@ const HIDDEN: Commands = {
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const [name, ...rest] = args
   try {
-    if (name === undefined) return await COMMANDS.help([], terminal)
-    const all = { ...COMMANDS, ...HIDDEN }
-    if (!Object.hasOwn(all, name)) {
-      const hint = didYouMean(name, Object.keys(COMMANDS))
-      throw new UsageError(`unknown command '${name}'${hint}`)
-    }
-    return await all[name](rest, terminal)
+    if (name === undefined) return await showHelp([], terminal)
+    return await commandNamed(name)(rest, terminal)
   } catch (error) {
     return reportError(error, terminal, Object.hasOwn(COMMANDS, name) ? `${name} --help` : 'help')
   }
@@ -114,6 +111,19 @@ function reportError(error: unknown, terminal: Terminal, help: string): number {
   terminal.err(`gyre: ${messageWithFlag(error)} [${error.code}]${advice}`)
   const callersFault = ['BAD_OPTION', 'BAD_ID', 'BAD_ENDPOINT'].includes(error.code)
   return callersFault ? EXIT_USAGE : 1
+}
+
+/** Looks up a command. @throws UsageError if there is no command with this name */
+function commandNamed(name: string): Command {
+  const all = { ...COMMANDS, ...HIDDEN }
+  if (Object.hasOwn(all, name)) return all[name]
+  throw new UsageError(`unknown command "${name}"${didYouMean(name, Object.keys(COMMANDS))}`)
+}
+
+/** Runs `gyre help [COMMAND]`. */
+function showHelp(args: readonly string[], terminal: Terminal): Promise<number> {
+  const [name, ...rest] = args
+  return (name === undefined ? printText(HELP) : commandNamed(name))([...rest, '--help'], terminal)
 }
 
 function withHelp(help: string, command: Command): Command {

@@ -17,14 +17,18 @@ import { bindUdp } from '../transport/index.js'
 import { parseEndpointFlag } from './flag-errors.js'
 import { UNAUTHENTICATED_WARNING, outsideOptions } from './key-files.js'
 
-export const DOCTOR_HELP = `gyre doctor — find out why a member does not join, or is called dead
+export const DOCTOR_HELP = `gyre doctor — diagnose why a member cannot join or is declared faulty
 
-  --seed SEED           as for gyre agent; may be given several times
-  --bind IP:PORT        where a member here is to listen
-  --key-file FILE       the cluster's keys, one a line, if it has any
-  --cluster NAME        the cluster's name (default gyre)
+Checks the key file, ports, seeds and clocks. Run it on the affected member's host, either before
+the member starts or while it is running.
 
-Run it on the host of the member, before or while it runs. Exit code: 1 if something is wrong.`
+  --seed SEED           Seed to check, in any format that 'gyre agent' accepts. Can be repeated.
+  --bind IP:PORT        Address on which the member on this host listens or will listen.
+  --key-file FILE       File with the cluster's encryption keys, one per line, if the cluster is
+                        encrypted.
+  --cluster NAME        Name of the cluster (default: gyre).
+
+The exit code is 1 if a check fails.`
 
 const FLAGS = {
   seed: { type: 'string', multiple: true },
@@ -63,7 +67,7 @@ class DoctorReport {
 
   fail([what, help]: Finding): void {
     this.hasPassed = false
-    this.terminal.out(printable(`WRONG  ${what}`))
+    this.terminal.out(printable(`FAIL   ${what}`))
     if (help !== undefined) this.terminal.out(printable(`       ${help}`))
   }
 }
@@ -79,7 +83,10 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
   if (bind !== undefined) await checkPort(bind, report)
   const { endpoints, failures } = await seedsOf((values.seed ?? []).map(withDefaultPort)).find()
   for (const { message } of failures) {
-    report.fail([message, 'correct the seed, or the service that knows it'])
+    report.fail([
+      message,
+      'check the seed, and the DNS server or discovery service that resolves it',
+    ])
   }
   let isTried = false
   for (const endpoint of endpoints.slice(0, MAX_CHECKED_MEMBERS)) {
@@ -88,28 +95,28 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
     isTried ||= status !== undefined
   }
   if (endpoints.length === 0) {
-    report.fail(['there is no address of another member', 'give one with --seed'])
+    report.fail(['no address of another member was found', 'specify a seed with --seed'])
   }
   return report.hasPassed ? 0 : 1
 }
 
 function checkMode(file: string, report: DoctorReport): void {
   const mode = permissiveMode(statSync(file), process.platform)
-  if (mode === undefined) report.pass(`${file} is not readable for all`)
-  else report.fail([`all users can read ${file} (mode ${mode})`, `chmod 600 ${file}`])
+  if (mode === undefined) report.pass(`${file} is not world-readable`)
+  else report.fail([`${file} is world-readable (mode ${mode})`, `run: chmod 600 ${file}`])
 }
 
 async function checkPort(bind: Endpoint, report: DoctorReport): Promise<void> {
   try {
     await (await bindUdp(bind)).close()
-    report.pass(`${bind} is free, for UDP and TCP`)
+    report.pass(`${bind} is available for UDP and TCP`)
   } catch (error) {
     const { code } = (error as GyreError).cause as NodeJS.ErrnoException
     if (code === 'EADDRINUSE')
-      return report.pass(`${bind} is in use: by the member, if it runs already`)
+      return report.pass(`${bind} is in use, which is expected if the member is already running`)
     report.fail([
       errorMessage(error),
-      'choose an address of this machine, and another port above 1,023',
+      "choose one of this machine's addresses and a port above 1023",
     ])
   }
 }
@@ -127,18 +134,21 @@ async function checkMember(
   const { id, cluster, members, timeMs, open } = status
   if (cluster !== options.cluster) {
     report.fail([
-      `${at} belongs to the cluster ${cluster}`,
-      `give --cluster ${shellQuote(cluster)}`,
+      `${at} belongs to a different cluster, "${cluster}"`,
+      `to join that cluster, pass --cluster ${shellQuote(cluster)}`,
     ])
     return undefined
   }
   const live = members.filter(({ state }) => state === 'alive').length
-  report.pass(`${at} is ${id}; live members: ${live}`)
+  report.pass(`${at} is member "${id}" (live members: ${live})`)
   if (open) report.note(`${id} is open to the network: ${UNAUTHENTICATED_WARNING}`)
   const apartMs = Math.abs(timeMs - Date.now())
   if (apartMs > MAX_CLOCK_SKEW_MS) {
-    const apart = `its clock and ours are ${Math.round(apartMs / 1_000)} s apart`
-    report.fail([apart, 'set them by NTP: a day is too much'])
+    const apart = `the clocks of "${id}" and this host differ by ${Math.round(apartMs / 1_000)} s`
+    report.fail([
+      apart,
+      'synchronise the clocks with NTP; a member whose clock is off by a day cannot join',
+    ])
   }
   await checkDatagrams(at, id, options, report)
   return status
@@ -151,12 +161,15 @@ async function checkDatagrams(
   report: DoctorReport,
 ): Promise<void> {
   const tripMs = await askPing(at, options, id, LONG)
-  if (tripMs !== undefined) return report.pass(`${at} answers over UDP in ${tripMs.toFixed(1)} ms`)
+  if (tripMs !== undefined) return report.pass(`${at} responds over UDP in ${tripMs.toFixed(1)} ms`)
   const isShort = (await askPing(at, options, id, SHORT)) !== undefined
   report.fail(
     isShort
-      ? [`${at}: datagrams of ${LONG} bytes are lost`, 'set protocol: { mtuBytes } to what arrives']
-      : [`${at} does not answer over UDP`, 'open its port for UDP in both directions'],
+      ? [
+          `datagrams of ${LONG} bytes do not reach ${at}, but smaller ones do`,
+          'lower the protocol.mtuBytes option to a size that the network delivers',
+        ]
+      : [`${at} does not respond over UDP`, 'allow UDP traffic on that port in both directions'],
   )
 }
 
@@ -177,7 +190,8 @@ async function checkReached(
     const status = await askStatus(endpoint, options).catch(() => undefined)
     const faults = status?.faults.filter(({ member }) => member === id) ?? []
     for (const { sentence } of faults) report.fail([`${id}: ${sentence}`])
-    if (status?.reached && faults.length === 0) report.pass(`others reach ${id} at ${endpoint}`)
+    if (status?.reached && faults.length === 0)
+      report.pass(`other members can reach ${id} at ${endpoint}`)
   }
   if (here.length > 0 || bind === undefined) return
   const { port } = splitEndpoint(bind)
@@ -187,24 +201,27 @@ async function checkReached(
     [reached.datagrams, 'UDP'],
     [reached.streams, 'TCP'],
   ] as const) {
-    if (isOpen) report.pass(`${asked} reaches port ${port} of this host over ${kind}`)
+    if (isOpen) report.pass(`${asked} can reach port ${port} of this host over ${kind}`)
     else
       report.fail([
-        `${asked} does not reach port ${port} of this host over ${kind}`,
-        `open it for ${kind}`,
+        `${asked} cannot reach port ${port} of this host over ${kind}`,
+        `allow inbound ${kind} traffic on port ${port}`,
       ])
   }
 }
 
 /** Apple's technical note TN3179. */
 const LOCAL_NETWORK =
-  'or allow this terminal under System Settings, Privacy & Security, Local Network'
+  'on macOS, also allow this terminal under System Settings > Privacy & Security > Local Network'
 
 function adviceFor(at: Endpoint, error: GyreError, { cluster }: OutsideOptions): Finding {
   if (error.code !== 'SEED_UNREACHED') {
-    return [errorMessage(error), `give the member's --cluster (now: ${cluster}) and --key-file`]
+    return [
+      errorMessage(error),
+      `check that --cluster (currently "${cluster}") and --key-file match the member's settings`,
+    ]
   }
-  const help = 'start the member, or open its port for TCP'
+  const help = 'start the member, or allow TCP traffic on its port'
   const mayBeForbidden = process.platform === 'darwin' && !isLoopback(at)
-  return [`${at} does not answer over TCP`, mayBeForbidden ? `${help}; ${LOCAL_NETWORK}` : help]
+  return [`${at} does not respond over TCP`, mayBeForbidden ? `${help}; ${LOCAL_NETWORK}` : help]
 }

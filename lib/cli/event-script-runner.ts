@@ -48,7 +48,7 @@ export class EventScriptRunner {
     for (let event = this.waiting.shift(); event; event = this.waiting.shift()) {
       await this.run(event)
       if (this.dropped > 0)
-        this.failed(`${this.path} is slow: ${this.dropped} events were left out`)
+        this.failed(`event script ${this.path} is too slow; ${this.dropped} events were dropped`)
       this.dropped = 0
     }
     this.running = undefined
@@ -56,7 +56,8 @@ export class EventScriptRunner {
 
   private async run(event: ScriptEvent): Promise<void> {
     const code = await this.spawnScript(event).catch((error: Error) => error.message)
-    if (code !== 0) this.failed(`${this.path} has failed for ${event.event}: ${code ?? 'killed'}`)
+    if (code !== 0)
+      this.failed(`event script ${this.path} failed on event "${event.event}": ${code ?? 'killed'}`)
   }
 
   /** Resolves with the program's exit code; null: it was killed. */

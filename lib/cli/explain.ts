@@ -8,13 +8,18 @@ import { MemberClient } from './admin/member-client.js'
 import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { encodeSegment } from './admin/admin-commands.js'
 
-export const EXPLAIN_HELP: string = `gyre explain [ID] — why a member has its state, as another one sees it
+export const EXPLAIN_HELP: string = `gyre explain [ID] — show why a member is alive, suspect, faulty or left
 
-  ID                    the member to explain (default the one that is asked)
+Prints the recent probes and suspicions that the queried member has recorded about another member.
+
+  ID                    Id of the member to explain (default: the queried member).
 ${ADDRESS_HELP}
-  --key-file FILE       the cluster's keys, one a line, if it has any
-  --cluster NAME        the cluster's name (default gyre)
-  --json                one JSON object`
+  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
+                        member of an encrypted cluster on its cluster port.
+  --cluster NAME        Name of the cluster (default: gyre).
+  --json                Print the explanation as one JSON object.
+
+The exit code is 1 if the member is unknown.`
 
 /** `gyre explain`. Resolves with the exit code: 1 if the asked member does not know the other one. */
 export async function explain(args: readonly string[], terminal: Terminal): Promise<number> {
@@ -37,7 +42,7 @@ export async function explain(args: readonly string[], terminal: Terminal): Prom
 export function explanationLines(explanation: Explanation): string[] {
   const { id, state, suspicion, events } = explanation
   if (state === 'absent')
-    return [`${id} is not known here: 'gyre status' lists the members that are`]
+    return [`member "${id}" is unknown; run 'gyre status' to list the known members`]
   const lines = [reasonOf(explanation)]
   if (suspicion !== undefined) {
     const { agoMs, leftMs, accusers } = suspicion
@@ -45,7 +50,7 @@ export function explanationLines(explanation: Explanation): string[] {
     lines.push(`suspected ${agoMs} ms ago by ${accusers.join(', ')}; ${rest}`)
   }
   const earlier = events.length - EVENTS_SHOWN
-  if (earlier > 0) lines.push(`  ${earlier} earlier events: --json has them`)
+  if (earlier > 0) lines.push(`  ${earlier} earlier events are omitted; use --json to see them`)
   const last = events.slice(-EVENTS_SHOWN)
   const width = Math.max(...last.map(({ agoMs }) => formatAge(agoMs).length))
   return [...lines, ...last.map((event) => eventLine(event, width))]
@@ -55,21 +60,25 @@ const EVENTS_SHOWN = 12
 
 /** Signs of a fault, the surest first, and what they mean. */
 const CAUSES: readonly (readonly [MemberEvent['what'], string])[] = [
-  ['streams refused', 'its process has ended, its host lives'],
+  ['streams refused', 'its host refuses connections, so the process has exited'],
   ['stream unanswered', 'its machine or the network is down'],
-  ['gave no answer', 'it gave no answer'],
+  ['gave no answer', 'it did not respond to probes'],
 ]
 
 /** Says in a sentence what a member is, and why. */
 function reasonOf({ id, state, degraded, events }: Explanation): string {
   const began = events.findLast(({ what }) => what === 'declared faulty')
   const isSince = state === 'faulty' && began !== undefined
-  const standing = isSince ? `has been faulty for ${formatDuration(began.agoMs)}` : `is ${state}`
+  const standing = isSince
+    ? `has been faulty for ${formatDuration(began.agoMs)}`
+    : state === 'left'
+      ? 'has left'
+      : `is ${state}`
   const recent = events.slice(events.findLastIndex(({ what }) => what === 'answered') + 1)
   const sign = CAUSES.find(([sought]) => recent.some(({ what }) => what === sought))
   const isIll = state === 'faulty' || state === 'suspect'
   const why = isIll && sign !== undefined ? `: ${sign[1]}` : ''
-  return `${id} ${standing}${degraded ? ', and says that it is slow' : ''}${why}`
+  return `${id} ${standing}${degraded ? ' and reports that it is slow' : ''}${why}`
 }
 
 /** A time in the past. What follows one after the other needs its milliseconds. */

@@ -18,11 +18,11 @@ import { newKey } from '../encryption/index.js'
 import { parse, UsageError, type Terminal } from '../terminal/index.js'
 import { writeSecret } from './key-files.js'
 
-export const INIT_HELP = `gyre init FOLDER — begin a service of your own
+export const INIT_HELP = `gyre init FOLDER — create a new service from a template
 
-Writes a service in TypeScript that runs in several processes: a ring, graceful stops, health for
-Kubernetes, a test in virtual time, a Dockerfile, a manifest, and a key for its members. FOLDER must
-be new, or empty.`
+Creates a TypeScript service that runs as several processes. The service includes a ring, graceful
+shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest and an encryption
+key. FOLDER must be empty or not exist yet, and its name becomes the name of the service.`
 
 /** Files of the template that would mean something to npm if they had their names there. */
 const RENAMED = {
@@ -50,11 +50,16 @@ export async function init(
   const name = basename(folder)
   // What names of packages and of things in Kubernetes may be.
   if (!/^[a-z]([a-z0-9-]{0,48}[a-z0-9])?$/.test(name)) {
-    throw new UsageError(`expected a folder named by a…z, 0…9 and - between them, got '${name}'`)
+    throw new UsageError(
+      `expected a folder name of up to 50 lowercase letters, digits and inner hyphens that starts with a letter, got "${name}"`,
+    )
   }
   try {
     if (existsSync(folder) && readdirSync(folder).length > 0) {
-      throw new GyreError('BAD_OPTION', `${positionals[0]} is not empty`)
+      throw new GyreError(
+        'BAD_OPTION',
+        `folder "${positionals[0]}" is not empty; choose a new or empty folder`,
+      )
     }
     copyTemplate(folder, name, gyre)
   } catch (cause) {
@@ -62,7 +67,9 @@ export async function init(
     const { code } = cause as NodeJS.ErrnoException
     throw new GyreError('BAD_OPTION', `cannot write ${positionals[0]}: ${code}`, { cause })
   }
-  terminal.out(`${positionals[0]} is ready: cd ${positionals[0]} && npm install && npm test`)
+  terminal.out(
+    `created ${positionals[0]}. To try it, run: cd ${positionals[0]} && npm install && npm test`,
+  )
   return 0
 }
 
@@ -89,8 +96,8 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
   // Many projects ignore packages, by a file in a folder above.
   edit(join(folder, '.gitignore'), (text) => `${text}!gyre-*.tgz\n`)
   const later = [
-    `\`${tarball}\` is the gyre that made this service, which is installed from there: commit it too.`,
-    'Once your registry has gyre, run `npm install gyre@latest`, and delete the file.',
+    `\`${tarball}\` contains the version of gyre that generated this service. npm installs gyre from that file, so commit it.`,
+    'Once gyre is available from your registry, run `npm install gyre@latest` and delete the file.',
   ]
   edit(join(folder, 'README.md'), (text) => `${text}\n${later.join('\n')}\n`)
 }
@@ -134,7 +141,10 @@ function pack(gyre: string, files: readonly string[], into: string): void {
     })
     if (status === 0) return
     const why = error?.message ?? String(stderr)
-    throw new GyreError('BAD_OPTION', `npm, which packs gyre for the service, failed: ${why}`)
+    throw new GyreError(
+      'BAD_OPTION',
+      `cannot bundle gyre with the service because 'npm pack' failed: ${why}`,
+    )
   } finally {
     rmSync(staging, { recursive: true, force: true })
   }

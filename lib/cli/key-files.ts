@@ -9,7 +9,7 @@ import { withFlagName } from './flag-errors.js'
 
 /** Advice for a cluster that processes without a key can join. */
 export const UNAUTHENTICATED_WARNING =
-  "any process that reaches a member can join: 'gyre keygen FILE', then --key-file FILE (docs/operations/operations.md)"
+  "any process that can reach a member can join; create a key with 'gyre keygen FILE' and pass it to each member with --key-file"
 
 /**
  * Writes a new file that only its owner can read; returns why others can, too.
@@ -22,7 +22,7 @@ export function writeSecret(file: string, text: string): string | undefined {
     const { code } = error as NodeJS.ErrnoException
     const why =
       code === 'EEXIST'
-        ? 'it is there already, perhaps with a key in use'
+        ? 'the file already exists and may contain a key that is in use'
         : describeSystemError(error)
     throw new UsageError(`cannot write ${file}: ${why}`)
   }
@@ -58,9 +58,10 @@ export function readKeys(file: string, terminal?: Terminal): string[] {
  */
 export function readSecrets(file: string, terminal?: Terminal): string[] {
   const found = keyLines(readText(file))
-  if (found.length === 0) throw new UsageError(`${file}: expected a key (gyre keygen)`)
+  if (found.length === 0)
+    throw new UsageError(`${file} contains no key; create one with 'gyre keygen'`)
   const mode = permissiveMode(statSync(file), process.platform)
-  if (mode) terminal?.err(`all users can read ${file} (mode ${mode}): chmod 600 ${file}`)
+  if (mode) terminal?.err(`${file} is world-readable (mode ${mode}); run: chmod 600 ${file}`)
   return found
 }
 

@@ -5,10 +5,14 @@ import { SigningIdentity } from '../encryption/index.js'
 import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'
 import { writeSecret } from './key-files.js'
 
-export const KEYGEN_HELP = `gyre keygen [FILE] — make a new key for a cluster: 32 random bytes in base64
+export const KEYGEN_HELP = `gyre keygen [FILE] — generate an encryption key for a cluster
 
-  FILE                  write it there, readable for its owner only; without FILE it is printed
-  --identity            an identity for one member instead: its secret, and its public key as a comment`
+The key consists of 32 random bytes, encoded in base64.
+
+  FILE                  New file to write the key to, readable only by its owner. If you omit FILE,
+                        the key is printed.
+  --identity            Generate a signing identity for one member instead. The output is the
+                        secret, followed by the public key in a comment.`
 
 /** `gyre keygen`. `output`: where its key goes without a file. */
 export async function keygen(
@@ -25,16 +29,19 @@ export async function keygen(
     for (const line of [secret, ...comment]) terminal.out(line)
     if (output.isFile() && permissiveMode(output, process.platform)) {
       terminal.err(
-        "all users can read this file: chmod 600 it; 'gyre keygen FILE' writes a closed one",
+        "the output file is world-readable; run 'chmod 600' on it, or use 'gyre keygen FILE' to create a private file",
       )
     }
     return 0
   }
   const open = writeSecret(file, [secret, ...comment, ''].join('\n'))
-  if (open) terminal.err(`who can read the folder of ${file} can read it, too: ${open}`)
+  if (open)
+    terminal.err(
+      `could not restrict access to ${file}, so anyone who can read its folder can read it: ${open}`,
+    )
   for (const line of comment) terminal.out(line.slice(2))
   const flag = values.identity ? '--identity-file' : '--key-file'
   const whose = values.identity ? 'one member' : 'each member'
-  terminal.out(`${file} is ready. Give it to ${whose}: gyre agent ${flag} FILE`)
+  terminal.out(`created ${file}. Pass it to ${whose}: gyre agent ${flag} FILE`)
   return 0
 }

@@ -7,21 +7,24 @@ import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { MEMBER_FLAGS, type ClusterStatuses, fetchStatuses } from './cluster-status.js'
 import { outsideOptions, readSecrets, checkKey } from './key-files.js'
 
-export const KEYS_HELP: string = `gyre keys — list and change the keys of a running cluster
+export const KEYS_HELP: string = `gyre keys — list or rotate the encryption keys of a running cluster
 
-  gyre keys list        which keys there are, and how many members use and understand each
-  gyre keys rotate      give the cluster a new key, and forget all others: the three steps below in one
-  gyre keys install     have all members understand a key
-  gyre keys use         have all members encrypt with it; they still understand the others
-  gyre keys remove      have all members forget a key that is not in use
+  gyre keys list        Show how many members use each key, and which members lack it.
+  gyre keys rotate      Install a new key, switch to it, and remove all other keys.
+  gyre keys install     Make all members accept traffic that is encrypted with a key.
+  gyre keys use         Make all members encrypt with an installed key. Other keys stay valid.
+  gyre keys remove      Remove a key that is not in use from all members.
 
 ${ADDRESS_HELP}
-  --key-file FILE       the cluster's present keys, one a line
-  --new-key-file FILE   the key to rotate to, install, use or remove (gyre keygen FILE)
-                        after a change put the key in use first in the members' key files
-  --force               also while members are faulty: these are locked out
-  --cluster NAME        the cluster's name (default gyre)
-  --json                the list as one JSON object for each key`
+  --key-file FILE       File with the cluster's current keys, one per line. Required.
+  --new-key-file FILE   File with the key to rotate to, install, use or remove. Create a key with
+                        'gyre keygen FILE'.
+  --force               Change keys even if some members are faulty. Those members will be locked
+                        out.
+  --cluster NAME        Name of the cluster (default: gyre).
+  --json                Print the list as one JSON object per key.
+
+After a change, update the members' key files so that the key in use is on the first line.`
 
 const FLAGS = {
   ...MEMBER_FLAGS,
@@ -32,10 +35,10 @@ const FLAGS = {
 
 /** Sentences for people after a change, by verb. */
 const DONE: Readonly<Record<KeyDeed, string>> = {
-  rotate: 'the cluster now talks with key',
-  install: 'all members now understand key',
+  rotate: 'the cluster now uses only key',
+  install: 'all members now accept key',
   use: 'all members now encrypt with key',
-  remove: 'all members have forgotten key',
+  remove: 'all members have removed key',
 }
 
 /** `gyre keys`. Resolves with the exit code. */
@@ -43,12 +46,12 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
   const { values, positionals } = parse(args, FLAGS)
   const [verb = '', ...others] = positionals
   if (verb !== 'list' && !Object.hasOwn(DONE, verb)) {
-    throw new UsageError(`keys: expected list, rotate, install, use or remove, got '${verb}'`)
+    throw new UsageError(`keys: expected list, rotate, install, use or remove, got "${verb}"`)
   }
   rejectPositionals(others)
   const needed = (flag: 'key-file' | 'new-key-file'): string => {
     const value = values[flag]
-    if (value === undefined) throw new UsageError(`keys ${verb}: expected --${flag}`)
+    if (value === undefined) throw new UsageError(`keys ${verb}: --${flag} is required`)
     return value
   }
   const member = new MemberClient(addressFrom(values))
@@ -83,12 +86,12 @@ function list(
   })
   if (json) for (const row of rows) terminal.out(jsonLine({ ...row, members: all.length }))
   else {
-    const head = ['key', 'used by', 'unknown to']
+    const head = ['key', 'used by', 'missing on']
     const lines = rows.map(({ key, used, without }) => {
       return [key, `${used} of ${all.length}`, without.join(', ') || 'none']
     })
     for (const line of table([head, ...lines])) terminal.out(printable(line))
   }
-  for (const one of silent) terminal.err(printable(`no answer from ${one}`))
+  for (const one of silent) terminal.err(printable(`no response from ${one}`))
   return silent.length === 0 && rows.some(({ used }) => used === all.length) ? 0 : 1
 }

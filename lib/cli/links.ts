@@ -7,18 +7,24 @@ import { MemberClient } from './admin/member-client.js'
 import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { summaryOf, problemLines } from './status-summary.js'
 
-export const LINKS_HELP: string = `gyre links — which members reach each other, and how
+export const LINKS_HELP: string = `gyre links — show which members can reach each other, and by which path
 
 ${ADDRESS_HELP}
-  --key-file FILE       the cluster's keys, one a line, if it has any
-  --cluster NAME        the cluster's name (default gyre)
-  --json                one JSON object for each member that was asked
+  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
+                        member of an encrypted cluster on its cluster port.
+  --cluster NAME        Name of the cluster (default: gyre).
+  --json                Print one JSON object per queried member.
 
-  ok                    directly, over UDP and TCP
-  TCP only, detour      it works; the lines below the table say which port or link to mend
-  if it calls           no other member can connect to it: it keeps streams open to them
+Each cell shows how the member in that row reaches the member in that column:
 
-Of more than 16 members only those are shown that are not reached by all.`
+  ok                    Directly, over both UDP and TCP.
+  TCP only              UDP is blocked, so all traffic uses TCP.
+  detour                Direct TCP connections fail, so traffic takes a fallback path.
+  if it calls           The member accepts no inbound traffic, so it is reachable only over
+                        connections that it opens itself.
+
+The lines below the table explain which port or link to fix. With more than 16 members, the table
+has columns only for members that have a problem. The exit code is 1 if a member is unreachable.`
 
 /** How a member reaches others for which it tells a fault. */
 const PATH_LABELS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
@@ -53,7 +59,7 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
     const lines = [...table([['from', ...columns], ...rows]), ...problemLines(all)]
     for (const line of lines) terminal.out(printable(line))
   }
-  for (const one of silent) terminal.err(printable(`no answer from ${one}`))
+  for (const one of silent) terminal.err(printable(`no response from ${one}`))
   const known = ['ok', PATH_LABELS.NO_DATAGRAMS, PATH_LABELS.NO_STREAMS]
   const areConnected = all.every(({ ways }) =>
     Object.values(ways).every((way) => known.includes(way)),

@@ -6,7 +6,7 @@ import { Sidecar, type ServiceSettings } from '../adapters/sidecar/index.js'
  * The copies of a service on this host. Each has a member, with a share, a health check and a
  * state of its own: the first copy that of the agent itself.
  */
-export class Copies {
+export class SidecarGroup {
   private readonly first: Cluster
   private readonly lost: () => void
   private readonly options: ClusterOptions

@@ -37,20 +37,20 @@ export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'
   const first = new Map<string, StatusSummary['troubles'][number]>()
   for (const { id, troubles } of all) {
     for (const trouble of troubles) {
-      const { code, ring, members, isFault, sentence } = trouble
+      const { code, ring, members, isFault, message } = trouble
       // Sentences of faults say who is meant by "this member".
-      const key = JSON.stringify([code, ring, members, isFault && sentence])
+      const key = JSON.stringify([code, ring, members, isFault && message])
       reporters.set(key, [...(reporters.get(key) ?? []), id])
       if (!first.has(key)) first.set(key, trouble)
     }
   }
-  return [...first].map(([key, { sentence, sinceMs, help, isFault, members }]) => {
+  return [...first].map(([key, { message, sinceMs, help, isFault, members }]) => {
     const by = reporters.get(key) as string[]
     const since = sinceMs < 1_000 ? '' : ` (${formatDuration(sinceMs)})`
     const isOfSelf = !isFault && by.length === 1 && members.length === 1 && by[0] === members[0]
-    // Those sentences end with what to do.
-    const advice = isFault ? '' : `: ${help}`
-    return `${by.length < all.length && !isOfSelf ? `${abbreviateIds(by)}: ` : ''}${sentence}${since}${advice}`
+    // Those messages end with what to do.
+    const advice = isFault ? '' : `; ${help}`
+    return `${by.length < all.length && !isOfSelf ? `${abbreviateIds(by)}: ` : ''}${message}${since}${advice}`
   })
 }
 

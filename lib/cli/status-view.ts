@@ -29,7 +29,7 @@ type Colour = keyof typeof COLOURS
 
 /** Says why live members have no work. */
 const IDLE =
-  "no work, since the weight is 0: drained ('gyre weight 1' there ends that), or its service is unwell"
+  "weight is 0, so no slots are assigned; the member was drained (undo with 'gyre weight 1') or its service is unhealthy"
 
 /**
  * Lines for people: what is wrong, rings, and members with their slots. In a window that is too low for all,
@@ -47,9 +47,9 @@ export function renderStatus(
   const live = members.filter(({ state }) => state === 'alive')
   const idle = live.filter(({ weight }) => weight === 0).map((one) => one.id)
   const summary: readonly (readonly [Colour | undefined, string])[] = [
-    ['bold', `${cluster}, as ${id} sees it (${alone ? 'alone' : phase})`],
+    ['bold', `${cluster}, as seen by ${id} (${alone ? 'alone' : phase})`],
     ...notes.map((note) => ['red', note] as const),
-    ...(notes.length === 0 ? [['green', `${live.length} live, all well`] as const] : []),
+    ...(notes.length === 0 ? [['green', `${live.length} alive, no problems`] as const] : []),
     ...(idle.length > 0 ? [['yellow', `${abbreviateIds(idle)}: ${IDLE}`] as const] : []),
     ...(open ? [['yellow', `open to the network: ${UNAUTHENTICATED_WARNING}`] as const] : []),
     ...ringLines(rings, rows).map((line) => [undefined, line] as const),

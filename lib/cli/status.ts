@@ -9,13 +9,18 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
 import { renderStatus } from './status-view.js'
 
-export const STATUS_HELP: string = `gyre status — members and rings, as one member sees them
+export const STATUS_HELP: string = `gyre status — show the members, rings and problems of a running cluster
 
 ${ADDRESS_HELP}
-  --all                 ask all members that it knows, too, and say where they differ
-  --key-file FILE       the cluster's keys, one a line, if it has any
-  --cluster NAME        the cluster's name (default gyre)
-  --json                one JSON object for each member that was asked (docs/status.schema.json)`
+  --all                 Query every live member, and report where their views differ.
+  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
+                        member of an encrypted cluster on its cluster port.
+  --cluster NAME        Name of the cluster (default: gyre).
+  --json                Print one JSON object per queried member (see docs/status.schema.json).
+
+The exit code is 1 if there is a problem. A slow member or a working fallback path is reported but
+does not affect the exit code.`
+
 const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 
 /** `gyre status`. Resolves with the exit code: 1 if something is wrong. */
@@ -61,7 +66,7 @@ function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
     rings.set(name, (rings.get(name) ?? -slots) + own)
   }
   const doubled = [...rings].filter(([, more]) => more > 0)
-  return doubled.map(([name, more]) => `${more} slots of the ring ${name} have two owners`)
+  return doubled.map(([name, more]) => `${more} slots of ring "${name}" have two owners`)
 }
 
 /** Faults that only the answers of several members show, for people. `silent`: those that gave none. */
@@ -71,7 +76,9 @@ export function disagreementNotes(
 ): string[] {
   const differ = all.filter(({ seen }) => seen !== all[0].seen).map(({ id }) => id)
   return [
-    ...(differ.length > 0 ? [`others see something else: ${differ.join(', ')}`] : []),
-    ...silent.map((one) => `no answer from ${one}`),
+    ...(differ.length > 0
+      ? [`these members have a different view of the cluster: ${differ.join(', ')}`]
+      : []),
+    ...silent.map((one) => `no response from ${one}`),
   ]
 }

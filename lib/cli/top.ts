@@ -10,15 +10,20 @@ import { errorMessage } from '../base/error.js'
 import { summaryOf, problemLines } from './status-summary.js'
 import { renderStatus, wrapText } from './status-view.js'
 
-export const TOP_HELP: string = `gyre top — members and rings, live
+export const TOP_HELP: string = `gyre top — show the cluster's status, refreshed every second
 
 ${ADDRESS_HELP}
-  --key-file FILE       the cluster's keys, one a line, if it has any
-  --cluster NAME        the cluster's name (default gyre)
+  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
+                        member of an encrypted cluster on its cluster port.
+  --cluster NAME        Name of the cluster (default: gyre).
 
-  q, Ctrl-C             end
-  j, k, arrows          the next members, those before; a page: space, b
-  ?                     these keys`
+Keyboard shortcuts:
+
+  j, k, arrow keys      Scroll down or up by one member.
+  space, b              Scroll down or up by ten members.
+  g                     Scroll to the top.
+  ?                     Show or hide this help.
+  q, Ctrl-C             Quit.`
 
 const REFRESH_MS = 1_000
 /** Time-out for the answer of a member. */
@@ -61,7 +66,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     const silentMs = performance.now() - (last?.at ?? 0)
     const isSilent = fault !== undefined || silentMs > RESPONSE_TIMEOUT_MS
     if (isHelp) return TOP_HELP.split('\n')
-    if (last === undefined) return wrapText(printable(fault ?? 'asking the member …'), columns)
+    if (last === undefined) return wrapText(printable(fault ?? 'waiting for the member …'), columns)
     const { told } = last
     const notes = isSilent ? [noResponseNote(told, silentMs)] : problemLines([summaryOf(told)])
     return renderStatus(told, notes, { columns, rows, hasColours, above })
@@ -92,6 +97,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
 /** Says that the member which was asked gives no answer, and whom to ask instead. */
 export function noResponseNote({ id, members }: ClusterStatus, silentMs: number): string {
   const other = members.find((one) => one.state === 'alive' && one.id !== id)
-  const advice = other && `; ask ${other.id}: gyre top --member ${other.endpoint}`
-  return `no answer from ${id} for ${formatDuration(silentMs)}, below is what it saw${advice ?? ''}`
+  const advice =
+    other && `; to watch from ${other.id} instead, run: gyre top --member ${other.endpoint}`
+  return `no response from ${id} for ${formatDuration(silentMs)}; showing its last known status${advice ?? ''}`
 }

@@ -50,7 +50,7 @@ export class YamlValue {
   /** The keys of a mapping, only these allowed. */
   fields(...allowed: readonly string[]): Map<string, YamlValue> {
     if (this.node === null && this.name === FILE)
-      this.refuse('the file is empty: expected KEY: VALUE')
+      this.refuse('the file is empty; expected lines of the form KEY: VALUE')
     if (!yaml.isMap(this.node)) {
       const isText = yaml.isScalar(this.node) && typeof this.node.value === 'string'
       return this.fail(isText ? 'KEY: VALUE, with a space after the colon' : 'a mapping')
@@ -61,7 +61,7 @@ export class YamlValue {
       const from = key.range?.[0]
       if (!allowed.includes(name)) {
         const known = allowed.join(', ')
-        this.source.refuse(from as number, `unknown key '${name}': expected one of ${known}`)
+        this.source.refuse(from as number, `unknown key "${name}"; expected one of ${known}`)
       }
       fields.set(name, new YamlValue(value, this.source, name, from))
     }
@@ -91,11 +91,11 @@ export class YamlValue {
   /** Text as it was typed, also where YAML reads a number: `007`, `1.10`, 19 digits. */
   text(): string {
     const value = this.typedNumber ?? this.scalar()
-    if (typeof value !== 'string') return this.fail('text')
-    if (value.includes('\ufffd')) return this.fail('text in UTF-8: save the file as UTF-8')
+    if (typeof value !== 'string') return this.fail('a string')
+    if (value.includes('\ufffd')) return this.fail('valid UTF-8 (save the file as UTF-8)')
     return this.source.expand(value, (name) =>
       this.refuse(
-        `${this.name}: the environment variable ${name} is not set: set it, or pass --env ${name}=VALUE`,
+        `${this.name}: the environment variable ${name} is not set; set it or pass --env ${name}=VALUE`,
       ),
     )
   }
@@ -126,7 +126,7 @@ export class YamlValue {
   number(min: number, max: number): number {
     const value = this.numeral
     if (typeof value === 'number' && value >= min && value <= max) return value
-    return this.fail(`a number in ${min}…${max}`)
+    return this.fail(`a number from ${min} to ${max}`)
   }
 
   whole(min: number, max: number): number {
@@ -134,14 +134,14 @@ export class YamlValue {
     if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) {
       return value as number
     }
-    return this.fail(`a whole number in ${min}…${max}`)
+    return this.fail(`an integer from ${min} to ${max}`)
   }
 
   /** A time with its unit, in milliseconds. */
   ms(min: number = 0, max: number = Infinity): number {
     const ms = msOf(String(this.scalar()))
-    if (ms === undefined) return this.fail('a time with its unit, as 500ms, 2s or 5m')
-    return ms >= min && ms <= max ? ms : this.fail(`a time of ${min}…${max} ms`)
+    if (ms === undefined) return this.fail('a duration with a unit, such as 500ms, 2s or 5m')
+    return ms >= min && ms <= max ? ms : this.fail(`a duration from ${min} to ${max} ms`)
   }
 
   /** A time, or a range of times such as `0.2s..3s`, in milliseconds. */
@@ -150,7 +150,7 @@ export class YamlValue {
     if (parts.length !== 2) return this.ms(min, max)
     const [from, to] = parts.map((part) => msOf(part.trim()) ?? NaN)
     if (from >= min && from <= to && to <= max) return [from, to]
-    return this.fail('a range of times that rises, as 200ms..3s')
+    return this.fail('an ascending range of durations, such as 200ms..3s')
   }
 
   /** A whole number, or a range of them such as `2..9`. */
@@ -162,7 +162,7 @@ export class YamlValue {
     }
     const [from, to] = [Number(first), Number(last)]
     if (from >= min && from <= to && to <= max) return [from, to]
-    return this.fail(`a range that rises, in ${min}…${max}`)
+    return this.fail(`an ascending range within ${min}..${max}`)
   }
 
   /** A part of 1, written `0.1` or `10%`. */
@@ -171,7 +171,7 @@ export class YamlValue {
     const [, percent] = /^(\d+(?:\.\d+)?)%$/.exec(String(value)) ?? []
     const rate = percent === undefined ? value : Number(percent) / 100
     if (typeof rate === 'number' && rate >= 0 && rate <= 1) return rate
-    return this.fail('a part of 1, as 0.1 or 10%')
+    return this.fail('a fraction, such as 0.1 or 10%')
   }
 
   scalar(): unknown {
@@ -190,34 +190,52 @@ interface YamlSource {
 /** Sentences for the errors of YAML's grammar that people make, by their codes. */
 const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'expected spaces at the start of the line, got a tab',
-  BAD_INDENT: 'expected as many spaces before it as before the lines that belong with it',
-  DUPLICATE_KEY: 'it is there twice: delete one',
-  MULTIPLE_DOCS: 'expected one document: delete the line ---',
+  BAD_INDENT: 'the indentation does not match the other lines of this block',
+  DUPLICATE_KEY: 'duplicate key; delete one of the two entries',
+  MULTIPLE_DOCS: 'expected a single YAML document; delete the "---" line',
 }
 const QUOTES =
-  'expected "KEY: VALUE"; a value that has a bracket, a quote, a # or ": " in it goes in quotes'
-const NO_BREAK = 'it has a space that does not break, as on web pages: type the spaces anew'
+  'expected "KEY: VALUE"; quote any value that contains a bracket, a quote, "#" or ": "'
+const NO_BREAK = 'the line contains a non-breaking space; replace it with a regular space'
 /** The first line with a quote that does not end there. */
 const OPEN_QUOTE = /^(?:.*?[:[,-] +)?(["'])(?:(?!\1).)*$/m
+
+/** Returns the delimiter that is missing from a quoted string or a flow collection that ends at `offset`. */
+function missingCloser(document: Yaml.Document, offset: number): 'quote' | ']' | '}' | undefined {
+  let closer: ReturnType<typeof missingCloser>
+  yaml.visit(document, {
+    Scalar(_key, { type, range }) {
+      if (range?.[1] === offset && type?.startsWith('QUOTE')) closer = 'quote'
+    },
+    Collection(_key, { srcToken: token, range }) {
+      if (token?.type !== 'flow-collection' || range?.[1] !== offset) return
+      const expected = token.start.source === '[' ? ']' : '}'
+      if (token.end[0]?.source !== expected) closer = expected
+    },
+  })
+  return closer
+}
 
 /** Says what is wrong with the grammar of a text, and where. */
 function describeSyntaxError(
   text: string,
-  { code, pos, message }: YAMLParseError,
+  { code, pos }: YAMLParseError,
+  document: Yaml.Document,
 ): [number, string] {
-  const quote = message.startsWith('Missing closing') ? OPEN_QUOTE.exec(text) : null
+  const closer = missingCloser(document, pos[0])
+  const quote = closer === 'quote' && code === 'MISSING_CHAR' ? OPEN_QUOTE.exec(text) : null
   const at = quote?.index ?? pos[0]
   const begin = text.lastIndexOf('\n', at - 1) + 1
   const [line] = text.slice(begin).split('\n', 1)
   const [, key] = /^[\s{-]*([\w-]+)\s*:/.exec(line) ?? []
-  const [, bracket] = /end with a ([\]}])/.exec(message) ?? []
+  const bracket = closer === 'quote' ? undefined : closer
   let fault = SYNTAX_MESSAGES[code] ?? QUOTES
   if (line.includes('\u00a0')) fault = NO_BREAK
   else if (quote !== null) fault = `expected a closing ${quote[1]}`
-  else if (bracket !== undefined) fault = `expected ${bracket} before this`
+  else if (bracket !== undefined) fault = `expected a closing ${bracket} before this position`
   else if (code === 'BLOCK_AS_IMPLICIT_KEY' && !/: .*: /.test(line)) {
     const isFirst = text.slice(begin, at).trim() === ''
-    fault = isFirst ? SYNTAX_MESSAGES.BAD_INDENT : 'the next line begins with too many spaces'
+    fault = isFirst ? SYNTAX_MESSAGES.BAD_INDENT : 'the next line is indented too far'
   }
   return [at, key === undefined ? fault : `${key}: ${fault}`]
 }
@@ -248,8 +266,12 @@ export function readDocument(
       )
     },
   }
-  const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false })
+  const document = yaml.parseDocument(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    keepSourceTokens: true,
+  })
   const [error] = document.errors
-  if (error !== undefined) source.refuse(...describeSyntaxError(text, error))
+  if (error !== undefined) source.refuse(...describeSyntaxError(text, error, document))
   return new YamlValue(document.contents as Node | null, source, FILE)
 }

@@ -15,6 +15,10 @@ t.test('gyre', async (t) => {
       [['-v'], /^0\.1\.0$/],
       [['agent', '--help'], /--ring NAME\[:SLOTS\]/],
       [['demo', '--help'], /--nodes N/],
+      [['help', 'agent'], /^gyre agent — [^]*--ring NAME/],
+      [['help', 'help'], /^gyre help \[COMMAND\] — /],
+      [['help', 'version'], /^gyre version — /],
+      [['help', 'sim'], /^gyre sim/],
       [['sim', 'list'], /^scenarios: faults/],
     ] as const) {
       const terminal = new FakeTerminal()
@@ -25,29 +29,47 @@ t.test('gyre', async (t) => {
 
   t.test('called wrongly it exits with 64 and one clear line', async (t) => {
     for (const [args, message] of [
-      [['dance'], /unknown command 'dance'/],
+      [['dance'], /unknown command "dance"/],
+      [['help', 'agnet'], /unknown command "agnet"; did you mean/],
+      [['agent', '--json=yes'], /--json: this flag does not take a value/],
+      [['agent', '--json', '--id=-a', '--zone', '-', 'surplus', '-x'], /unknown flag "-x"/],
       [['toString'], /unknown command/],
-      [['agent', '--bogus'], /Unknown option '--bogus'/],
-      [['agent', '--id'], /--id/],
-      [['agent', '--weight', '-1'], /^gyre: --weight: expected a value; .*--weight=-… \(see/],
-      [['agent', '--weight', 'x'], /--weight: expected a number, got 'x'/],
+      [['agent', '--bogus'], /unknown flag "--bogus"/],
+      [['agent', '--id'], /--id: expected a value \(/],
+      [['agent', '--weight', '-1'], /^gyre: --weight: expected a value; .*--weight=VALUE \(see/],
+      [['agent', '--weight', 'x'], /--weight: expected a number, got "x"/],
       [['agent', '--observe', 'x'], /--observe: expected ip:port/],
-      [['agent', 'surplus'], /unexpected argument 'surplus'/],
+      [['agent', 'surplus'], /unexpected argument "surplus"/],
       [['agent', '--key-file', ''], /^gyre: --key-file: cannot read : ENOENT/],
       [['status', '--key-file', 'none'], /^gyre: --key-file: cannot read none: ENOENT/],
-      [['agent', '--seed', 'a,b'], /^gyre: --seed: expected one seed.*: give --seed a --seed b \(/],
+      [
+        ['agent', '--seed', 'a,b'],
+        /^gyre: --seed: expected one seed.*; repeat the flag instead: --seed a --seed b \(/,
+      ],
       [['agent', '--bind', 'nonsense'], /--bind: expected ip:port.*"nonsense" \[BAD_ENDPOINT\]/],
       [['agent', '--seed', '7946'], /--seed: .*"7946" \[BAD_ENDPOINT\]/],
       [['agent', '--profile', 'moon'], /--profile.*"moon" \[BAD_OPTION\]/],
       [['agent', '--id', ''], /BAD_ID/],
-      [['agent', '--ring', ''], /--ring: expected NAME\[:SLOTS\], got ''/],
-      [['agent', '--ring', 'jobs:100'], /power of two, 64 or 128 slots, got '100'/],
-      [['agent', '--ring', 'a:8,b'], /expected one ring, got 'a:8,b': give --ring a:8 --ring b \(/],
-      [['agent', '--bind', '0.0.0.0:7946'], /--bind: others cannot reach 0.0.0.0:7946: add --adv/],
-      [['agent', '--ring', 'jobs:x'], /whole number in 1…65536, got 'x'/],
-      [['demo', '--nodes', '2'], /--nodes: expected a whole number in 3…64, got '2'/],
-      [['demo', '--slots', '100'], /--slots: expected a power of two, 64 or 128, got '100'/],
-      [['demo', '--profile', 'moon'], /--profile: expected local, lan or wan, got 'moon'/],
+      [['agent', '--ring', ''], /--ring: expected NAME\[:SLOTS\], got ""/],
+      [
+        ['agent', '--ring', 'jobs:100'],
+        /number of slots to be a power of two, such as 64 or 128, got "100"/,
+      ],
+      [
+        ['agent', '--ring', 'a:8,b'],
+        /expected one ring, got "a:8,b"; repeat the flag instead: --ring a:8 --ring b \(/,
+      ],
+      [
+        ['agent', '--bind', '0.0.0.0:7946'],
+        /--bind: other members cannot connect to .* 0.0.0.0:7946; add --adv/,
+      ],
+      [['agent', '--ring', 'jobs:x'], /an integer from 1 to 65536, got "x"/],
+      [['demo', '--nodes', '2'], /--nodes: expected an integer from 3 to 64, got "2"/],
+      [
+        ['demo', '--slots', '100'],
+        /--slots: expected a power of two, such as 64 or 128, got "100"/,
+      ],
+      [['demo', '--profile', 'moon'], /--profile: expected local, lan or wan, got "moon"/],
     ] as const) {
       const terminal = new FakeTerminal()
       t.equal(await run(args, terminal), 64, args.join(' '))
@@ -59,7 +81,7 @@ t.test('gyre', async (t) => {
   t.test('without a command it tells what there is to begin with', async (t) => {
     const terminal = new FakeTerminal()
     t.equal(await run([], terminal), 0)
-    t.match(terminal.lines.join('\n'), /New here\? .*gyre demo[^]*gyre agent/)
+    t.match(terminal.lines.join('\n'), /To get started, .*gyre demo[^]*gyre agent/)
   })
 
   t.test('a fault of its own is not dressed up', async (t) => {

@@ -167,42 +167,48 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
   const latin = (text: string): Buffer => Buffer.from(text, 'latin1')
   for (const [read, text, message] of [
     [agentFile, 'id: ${constructor}', /saved.yaml:1:5: .*constructor/],
-    [agentFile, latin('id: köln'), /saved.yaml:1:5: id: expected text in UTF-8: save the file as/],
+    [agentFile, latin('id: köln'), /saved.yaml:1:5: id: expected valid UTF-8 \(save the file as/],
     [
       agentFile,
       'id:a',
       /saved.yaml:1:1: the file: expected KEY: VALUE, with a space after the colon/,
     ],
-    [agentFile, 'id:\u00a0a\nzone: b', /saved.yaml:1:1: id: it has a space that does not break/],
-    [agentFile, '', /saved.yaml:1:1: the file is empty: expected KEY: VALUE/],
-    [restored, '{"a":{"x":{"text":null}}}', /saved.yaml: x has no value: .* --token-file/],
-    [agentFile, 'id: a\nid: b', /saved.yaml:2:1: id: it is there twice/],
-    [agentFile, 'id: a\n\tzone: b', /saved.yaml:2:1: .*expected spaces .* got a tab/],
     [
       agentFile,
-      'id: a\n  zone: b',
-      /saved.yaml:1:5: id: the next line begins with too many spaces/,
+      'id:\u00a0a\nzone: b',
+      /saved.yaml:1:1: id: the line contains a non-breaking space/,
     ],
-    [agentFile, 'seed:\n  - a\n - b', /saved.yaml:\d+:1: .*expected as many spaces/],
-    [agentFile, 'seed: [a\nzone: b', /saved.yaml:2:1: zone: expected ] before this/],
-    [agentFile, 'id: a\n---\nid: b', /saved.yaml:2:1: expected one document/],
-    [agentFile, 'bind: [::1]:7946', /saved.yaml:1:\d+: bind: .* a bracket, .* goes in quotes$/],
-    [agentFile, 'id: header: x', /saved.yaml:1:\d+: id: .* or ": " in it goes in quotes$/],
+    [agentFile, '', /saved.yaml:1:1: the file is empty; expected lines of the form KEY: VALUE/],
+    [restored, '{"a":{"x":{"text":null}}}', /saved.yaml: entry "x" has no value; .* --token-file/],
+    [agentFile, 'id: a\nid: b', /saved.yaml:2:1: id: duplicate key/],
+    [agentFile, 'id: a\n\tzone: b', /saved.yaml:2:1: .*expected spaces .* got a tab/],
+    [agentFile, 'id: a\n  zone: b', /saved.yaml:1:5: id: the next line is indented too far/],
+    [agentFile, 'seed:\n  - a\n - b', /saved.yaml:\d+:1: .*the indentation does not match/],
+    [agentFile, 'seed: [a\nzone: b', /saved.yaml:2:1: zone: expected a closing ] before this/],
+    [agentFile, 'seed: {a: 1\nzone: b', /saved.yaml:2:1: zone: expected a closing } before this/],
+    [agentFile, 'seed: ["a"]x', /saved.yaml:1:\d+: seed: .* quote any value/],
+    [agentFile, 'id: a\n---\nid: b', /saved.yaml:2:1: expected a single YAML document/],
+    [
+      agentFile,
+      'bind: [::1]:7946',
+      /saved.yaml:1:\d+: bind: .* quote any value that contains a bracket/,
+    ],
+    [agentFile, 'id: header: x', /saved.yaml:1:\d+: id: .* quote any value .* or ": "$/],
     [agentFile, 'id: "a\nzone: b', /saved.yaml:1:1: id: expected a closing "$/],
     [
       agentFile,
       'id: ${GYRE_TEST_NONE}',
       /:1:5: id: the environment variable GYRE_TEST_NONE is not set/,
     ],
-    [agentFile, `${SERVICE}, listen: true }`, /:1:\d+: listen: expected text, got true/],
+    [agentFile, `${SERVICE}, listen: true }`, /:1:\d+: listen: expected a string, got true/],
     [
       agentFile,
       `${SERVICE}, listen: 8080 }`,
-      /: listen: expected IP:PORT, as 0.0.0.0:8080, got 8080/,
+      /: listen: expected IP:PORT, such as 0.0.0.0:8080, got 8080/,
     ],
-    [agentFile, 'id: true', /:1:5: id: expected text, got true/],
-    [agentFile, 'weight: 1,5', /:1:9: weight: expected a number, as 2 or 0.5, got "1,5"/],
-    [agentFile, 'notice: 5s', /:1:9: notice: expected a number of seconds, as 5, got "5s"/],
+    [agentFile, 'id: true', /:1:5: id: expected a string, got true/],
+    [agentFile, 'weight: 1,5', /:1:9: weight: expected a number, such as 2 or 0.5, got "1,5"/],
+    [agentFile, 'notice: 5s', /:1:9: notice: expected a number of seconds, such as 5, got "5s"/],
     [seedsIn, '127.0.0.1:1\nhttp://a:1\n', /saved.yaml, line 2: expected host:port/],
     [seedsIn, latin('köln:1'), /saved.yaml, line 1: expected host:port/],
     [seedsIn, '7946', /saved.yaml, line 1: expected host:port/],
@@ -211,10 +217,10 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
       `# ours\n${key},${key}`,
       /saved.yaml, line 2: expected 32 bytes/,
     ],
-    [find, latin('says: köln'), /saved.yaml:1:7: says: expected text in UTF-8/],
-    [find, 'nodes: 3\nnodes: 4', /saved.yaml:2:1: nodes: it is there twice/],
-    [restored, latin('{"a":{"x":{"text":"köln"}}}'), /saved.yaml: expected UTF-8/],
-    [restored, '{"a":{"x":', /saved.yaml: expected what 'gyre state --json' has printed/],
+    [find, latin('says: köln'), /saved.yaml:1:7: says: expected valid UTF-8/],
+    [find, 'nodes: 3\nnodes: 4', /saved.yaml:2:1: nodes: duplicate key/],
+    [restored, latin('{"a":{"x":{"text":"köln"}}}'), /saved.yaml: the file is not valid UTF-8/],
+    [restored, '{"a":{"x":', /saved.yaml: expected the output of 'gyre state --json'/],
   ] as const) {
     writeFileSync(path, text, { mode: 0o600 })
     await t.rejects(async () => read(path), { message }, String(text))
@@ -224,9 +230,9 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
 t.test('--env gives the values of a file, and is refused where it can give none', async (t) => {
   const file = join(t.testdir({ 'gyre.yaml': 'ring: jobs:${N}' }), 'gyre.yaml')
   for (const [flags, message] of [
-    [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*'a=b'/],
-    [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got 'N'/],
-    [['--env', 'N=1'], /--env: it is for --config, which is missing/],
+    [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*"a=b"/],
+    [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got "N"/],
+    [['--env', 'N=1'], /--env can be used only together with --config/],
   ] as const) {
     await t.rejects(agent(flags, new FakeTerminal()), { message })
   }

@@ -212,13 +212,16 @@ t.test('gyre explain begins with the reason, and has the last events', async (t)
   const none = { agoMs: 745_000, what: 'gave no answer' } as const
   const silent = { agoMs: 745_000, what: 'stream unanswered' } as const
   t.equal(firstOf({}), 'a is faulty')
-  t.equal(firstOf({ state: 'left', events: [end] }), 'a is left')
-  t.equal(firstOf({ events: [none, end] }), 'a has been faulty for 12 min: it gave no answer')
+  t.equal(firstOf({ state: 'left', events: [end] }), 'a has left')
+  t.equal(
+    firstOf({ events: [none, end] }),
+    'a has been faulty for 12 min: it did not respond to probes',
+  )
   t.match(firstOf({ events: [silent, none, end] }), /: its machine or the network is down$/)
   t.equal(firstOf({ events: [silent, ...probes, end] }), 'a has been faulty for 12 min')
   const lines = explanationLines({ ...known, state: 'faulty', events: [...probes, end] })
   t.equal(lines.length, 14)
-  t.equal(lines[1], '  9 earlier events: --json has them')
+  t.equal(lines[1], '  9 earlier events are omitted; use --json to see them')
   t.equal(lines.at(-1), '  12 min ago  declared faulty')
 })
 

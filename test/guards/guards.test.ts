@@ -73,7 +73,10 @@ t.test('objects over HTTP', async (t) => {
       200,
     )
     t.equal((await guard.put(`${url}/a`, Buffer.from('two'), '100')).status, 200)
-    const stale = { code: 'STALE_TOKEN', message: /\/a has seen token 100: 99 writes nothing/ }
+    const stale = {
+      code: 'STALE_TOKEN',
+      message: /\/a": got 99, but the store has already seen 100/,
+    }
     await t.rejects(guard.put(`${url}/a`, 'late', '99'), stale)
     t.match(objects.get('/a'), { body: 'two', version: 2, token: '100' })
   })

@@ -51,7 +51,7 @@ t.test('gyre', async (t) => {
     t.equal(told.code, 0)
     t.match(
       told.lines[0],
-      /^dead has been faulty for \d+ s: (it gave no answer|its (process|machine) .*)$/,
+      /^dead has been faulty for \d+ s: (it did not respond to probes|its (host|machine) .*)$/,
     )
     t.ok(told.lines.length <= 14)
     t.match(told.lines.join('\n'), /suspected: (first|third)/)
@@ -59,7 +59,7 @@ t.test('gyre', async (t) => {
     t.match(JSON.parse(json.lines[0]), { id: 'first', state: 'alive', events: [] })
     t.match(await ask('nobody'), {
       code: 1,
-      lines: [/^nobody is not known here: 'gyre status' lists/],
+      lines: [/^member "nobody" is unknown; run 'gyre status'/],
     })
     t.match(first.metrics, { gauges: { live: 2 }, histograms: { suspicionMs: { count: 1 } } })
     const only = ['explain', '--member', sealed.self.endpoint]
@@ -74,10 +74,10 @@ t.test('gyre', async (t) => {
       return driver.node.schedule(now)
     })
     const slow = await call(...only, '--key-file', join(dir, 'key'))
-    t.match(slow, { code: 0, lines: [/^only is alive, .*says that it is slow/], errors: [] })
+    t.match(slow, { code: 0, lines: [/^only is alive and reports that it is slow/], errors: [] })
     chmodSync(join(dir, 'key'), 0o644)
     const open = await call(...only, '--key-file', join(dir, 'key'))
-    t.match(open, { code: 0, errors: [/^all users can read \S+ \(mode 644\): chmod 600 \S+$/] })
+    t.match(open, { code: 0, errors: [/^\S+ is world-readable \(mode 644\); run: chmod 600 \S+$/] })
     t.match(await call(...only), {
       code: 1,
       errors: [/with its key \(--key-file\) \[JOIN_REFUSED\]/],
@@ -156,16 +156,16 @@ t.test('gyre agent', async (t) => {
       seeds: [/at (\S+),/.exec(terminal.lines[0])![1]],
     })
     t.teardown(() => other.close())
-    for (const line of [String.raw`sees b\n12:00 a has left alive (was absent)`, 'owns 1024']) {
+    for (const line of [String.raw`sees b\n12:00 a has left as alive (was absent)`, 'owns 1024']) {
       await until(() => terminal.lines.some((one) => one.includes(line)))
     }
     terminal.interrupt()
     t.equal(await code, 0)
     const text = terminal.lines.join('\n')
-    t.match(text, /is ready at 127\.0\.0\.1:\d+, sees 1 live/)
-    t.match(text, /owns 1024 slots of jobs \(\+1024 −0\)/)
-    t.match(text, /is alone: no other member answers/)
-    t.match(text, /reports: seed no-such-host/)
+    t.match(text, /is ready at 127\.0\.0\.1:\d+, live members: 1/)
+    t.match(text, /owns 1024 slots of ring "jobs" \(\+1024 −0\)/)
+    t.match(text, /is alone because no other member responds/)
+    t.match(text, /reported an error: seed no-such-host/)
     t.match(text, /has left/)
   })
 
@@ -198,10 +198,10 @@ t.test('gyre agent', async (t) => {
       t.equal(await run(['weight', '0.5', ...operator], new FakeTerminal()), 0)
     }
     await until(() => plain.lines.length === 3 && json.lines.length === 3)
-    t.match(plain.lines[2], / a was asked by 127.0.0.1: weight 0.5$/)
+    t.match(plain.lines[2], / a ran an admin action from 127.0.0.1: weight 0.5$/)
     const keys = ['keys', 'install', '--key-file', key, '--new-key-file', next]
     t.equal(await run([...keys, '--at', String(urls[0])], new FakeTerminal()), 0)
-    t.match(plain.lines[3], / a changes its keys: install [0-9a-f]{8}$/)
+    t.match(plain.lines[3], / a changed its encryption keys: install [0-9a-f]{8}$/)
     t.match(json.events('action'), [{ id: 'a', action: 'weight', of: '0.5', from: '127.0.0.1' }])
     for (const one of [plain, json]) one.interrupt()
     t.same(await Promise.all(ends), [0, 0])
@@ -231,7 +231,7 @@ t.test('gyre agent', async (t) => {
     t.equal(await code, 0)
     t.match(terminal.errors, [
       /is open to the network, and nothing .*'gyre keygen cluster.key'.*'gyre agent --key-file cluster.key/,
-      /the page at 0.0.0.0:\d+ is open to the network.*token.*--observe 127.0.0.1:\d+.*ssh -L/,
+      /the admin server at 0.0.0.0:\d+ is open to the network.*token.*--observe 127.0.0.1:\d+.*ssh -L/,
     ])
   })
 
@@ -243,7 +243,10 @@ t.test('gyre agent', async (t) => {
     const thief = await joinCluster({ id: 'a', profile: 'local', seeds: [endpoint] })
     t.teardown(() => thief.close())
     t.equal(await code, 1)
-    t.match(terminal.lines.join('\n'), /is superseded: 127.*\n.*reports: 127.* has taken the id a/)
+    t.match(
+      terminal.lines.join('\n'),
+      /is shutting down because the process at 127.*\n.*reported an error: 127.* has taken the id a/,
+    )
   })
 
   t.test('a start that fails leaves no dead member behind', async (t) => {
@@ -261,7 +264,7 @@ t.test('gyre agent', async (t) => {
       return `${code} ${terminal.errors.join()}`
     }
     const { port } = taken.address() as AddressInfo
-    const busy = new RegExp(`^1 .*listen at 127.0.0.1:${port}: EADDRINUSE, address already in use`)
+    const busy = new RegExp(`^1 .*listen on 127.0.0.1:${port}: EADDRINUSE, address already in use`)
     t.match(await start('--observe', `localhost:${port}`), busy)
     const config = join(t.testdir(), 'gyre.yaml')
     const service = `url: http://127.0.0.1:1, listen: 127.0.0.1:${port}, key: session`

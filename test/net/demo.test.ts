@@ -38,11 +38,11 @@ t.test('gyre demo', async (t) => {
     const args = ['--nodes', '4', '--slots', '64', '--json', '--observe']
     const running = demo(args, terminal, hireHere)
     const page = (): string | undefined =>
-      terminal.errors.find((line) => line.startsWith('look at'))
+      terminal.errors.find((line) => line.startsWith('status page'))
     await until(() => page() !== undefined)
-    const url = page()?.replace('look at the cluster: ', '')
+    const url = page()?.replace('status page: ', '')
     t.match(await (await fetch(`${url}status`)).json(), { id: 'member-1' })
-    await until(() => terminal.errors.includes('the cluster goes on until Ctrl-C'))
+    await until(() => terminal.errors.includes('the cluster keeps running until you press Ctrl-C'))
     terminal.interrupt()
     t.equal(await running, 0, terminal.errors.join('\n'))
     t.equal(terminal.lines.length, 1, 'the rest is for people')
@@ -58,7 +58,7 @@ t.test('gyre demo', async (t) => {
     t.match(terminal.lines.at(-1), /"ok":true}$/)
     t.match(
       terminal.errors.join('\n'),
-      /4 members, [1-9][^]*killed member-2[^]*member-3 has left[^]*member-5 has joined and owns [1-9]/,
+      /4 members are ready, each owning [1-9][^]*killed member-2[^]*member-3 has left[^]*member-5 has joined and owns [1-9]/,
     )
   })
 
@@ -125,7 +125,10 @@ t.test('gyre demo', async (t) => {
     t.equal(outcome.kill.falseFaulty, 1)
     t.equal(outcome.doubleOwnedSlots > 0, true)
     const problems = (outcome.problems ?? []).join('; ')
-    t.match(problems, /all survivors say faulty[^]*the leaver has gone[^]*slots were owned twice/)
+    t.match(
+      problems,
+      /all survivors declare [^]*the leaving member has left[^]*slots had two owners/,
+    )
     const code = await demo(['--nodes', '3'], new FakeTerminal(), (options, report) => {
       throw new Error(`nobody to hire as ${options.id} ${typeof report}`)
     }).catch((error: Error) => error.message)
@@ -138,8 +141,8 @@ t.test('gyre demo', async (t) => {
     t.match(outcome, { ok: false, tooBusy: true, cpuWaitMs: 4_000 })
     const lines = summary(outcome).join('\n')
     t.match(lines, /this machine was too busy: processes got no CPU for up to 4\.0 s/)
-    t.match(lines, /Run it again when the machine is calmer/)
-    t.notMatch(lines, /NOT WELL/)
+    t.match(lines, /Run the demo again when the machine is less busy/)
+    t.notMatch(lines, /FAILED/)
   })
 
   t.test('on a busy machine its members are more patient, unless told otherwise', async (t) => {
@@ -156,7 +159,7 @@ t.test('gyre demo', async (t) => {
       }
       t.equal(await demo(flags, terminal, hire, 300, 0, () => 0.2), 130)
       t.same(hired, [profile])
-      t.equal(/gets 20 % of a processor/.test(terminal.lines.join()), profile === 'wan')
+      t.equal(/gets only 20% of a CPU core/.test(terminal.lines.join()), profile === 'wan')
     }
   })
 
@@ -213,7 +216,7 @@ t.test('gyre demo', async (t) => {
       problems: ['too bad'],
       ok: false,
     })
-    t.match(lines.at(-1), /NOT WELL: too bad/)
+    t.match(lines.at(-1), /FAILED: too bad/)
   })
 
   t.test('ends well where a signal ends a process at once, as on Windows', async (t) => {

@@ -54,62 +54,62 @@ t.test('what is well is told, and what is wrong with what to do about it', async
   const healthy = await examine('--seed', seed, '--key-file', keys, '--bind', '127.0.0.1:0')
   t.match(
     healthy,
-    /^0\nok +.*keys is not readable for all\nok +127.0.0.1:0 is free, for UDP and TCP/,
+    /^0\nok +.*keys is not world-readable\nok +127.0.0.1:0 is available for UDP and TCP/,
   )
-  t.match(healthy, /is m1; live members: 1\nok +.* answers over UDP in [0-9.]+ ms$/)
+  t.match(healthy, /is member "m1" \(live members: 1\)\nok +.* responds over UDP in [0-9.]+ ms$/)
   chmodSync(keys, 0o644)
-  t.match(await examine('--seed', seed, '--key-file', keys), /^1\nWRONG +all users can read.*644\)/)
+  t.match(await examine('--seed', seed, '--key-file', keys), /^1\nFAIL .* is world-readable.*644\)/)
   const there = await onWindows(() => examine('--seed', seed, '--key-file', keys))
   t.match(there, /^0\nok/, 'Windows has no such modes')
   // An address of this host that does not look like one.
   const silent = (): Promise<string> => examine('--seed', '[::ffff:127.0.0.1]:1')
-  t.match(await onWindows(silent, 'darwin'), /open its port for TCP; or allow .* Local Network$/m)
-  t.match(await silent(), /open its port for TCP$/m)
+  t.match(
+    await onWindows(silent, 'darwin'),
+    /allow TCP traffic on its port; on macOS, also allow .* Local Network$/m,
+  )
+  t.match(await silent(), /allow TCP traffic on its port$/m)
   const odd = await join(t, { cluster: '\u001b[2Jx;touch /tmp/y' })
   t.match(
     await examine('--seed', odd.self.endpoint),
-    /belongs to the cluster \\u001b\[2Jx;touch .*\n +give --cluster '\\u001b\[2Jx;touch \/tmp\/y'$/m,
+    /different cluster, "\\u001b\[2Jx;touch .*\n +to join that cluster, pass --cluster '\\u001b\[2Jx;touch \/tmp\/y'$/m,
     'names of others are shown, and run nothing',
   )
   t.match(
     await examine('--seed', seed, '--key-file', others),
-    /WRONG.*none of our keys, or .* another name\n.*--cluster \(now: gyre\)/,
+    /FAIL.*none of our keys, or .* another name\n.*--cluster \(currently "gyre"\)/,
   )
-  t.match(await examine('--seed', seed, '--bind', seed), /ok +.* is in use: by the member/)
-  t.match(
-    await examine('--bind', '192.0.2.1:80'),
-    /WRONG +cannot bind.*\n +choose an address of this/,
-  )
+  t.match(await examine('--seed', seed, '--bind', seed), /ok +.* is in use, which is expected/)
+  t.match(await examine('--bind', '192.0.2.1:80'), /FAIL +cannot bind.*\n +choose one of this/)
   t.match(
     await examine(),
-    /^1\nWRONG +there is no address of another member\n +give one with --seed$/,
+    /^1\nFAIL +no address of another member was found\n +specify a seed with --seed$/,
   )
-  t.match(await examine('--seed', '127.0.0.1:1'), /WRONG.*does not answer over TCP/)
-  t.match(await examine('--seed', 'nowhere.invalid:1'), /WRONG +seed nowhere.invalid:1: E/)
+  t.match(await examine('--seed', '127.0.0.1:1'), /FAIL.*does not respond over TCP/)
+  t.match(await examine('--seed', 'nowhere.invalid:1'), /FAIL +seed nowhere.invalid:1: E/)
 })
 
 t.test('networks that carry too little, other clusters, and clocks', async (t) => {
   const narrowed = await join(t, { transport: narrow(1_000) })
   t.match(
     await examine('--seed', narrowed.self.endpoint),
-    /datagrams of 1400 bytes are lost\n +set/,
+    /datagrams of 1400 bytes do not reach .*\n +lower the protocol.mtuBytes/,
   )
   const closed = await join(t, { transport: narrow(0) })
   t.match(
     await examine('--seed', closed.self.endpoint),
-    /does not answer over UDP\n +open its port/,
+    /does not respond over UDP\n +allow UDP traffic/,
   )
   const other = await join(t, { cluster: 'shop' })
   t.match(
     await examine('--seed', other.self.endpoint),
-    /belongs to the cluster shop\n +give --cluster/,
+    /different cluster, "shop"\n +to join that cluster, pass --cluster/,
   )
   const inside = partsOf(other) as unknown as { inbound: { parts: { runtime: Runtime } } }
   const { runtime } = inside.inbound.parts
   const { wallMs } = runtime
   Object.assign(runtime, { wallMs: () => wallMs() + 120_000 })
   const late = await examine('--seed', other.self.endpoint, '--cluster', 'shop')
-  t.match(late, /^1\n[^]*its clock and ours are 120 s apart/)
+  t.match(late, /^1\n[^]*the clocks of "m1" and this host differ by 120 s/)
 })
 
 t.test('whether others reach this host is known by its member, or tried', async (t) => {
@@ -119,12 +119,15 @@ t.test('whether others reach this host is known by its member, or tried', async 
   const { networkFaults, reachability } = partsOf(two)
   await until(() => reachability.reached !== undefined)
   const at = two.self.endpoint
-  t.match(await examine('--seed', seeds[0]), new RegExp(`^0\n[^]*ok +others reach m2 at ${at}`))
+  t.match(
+    await examine('--seed', seeds[0]),
+    new RegExp(`^0\n[^]*ok +other members can reach m2 at ${at}`),
+  )
   const sentence = 'others reach this member over TCP only: open its port'
   Object.assign(networkFaults, { present: [{ code: 'NO_DATAGRAMS', member: 'm2', sentence }] })
   t.match(
     await examine('--seed', seeds[0]),
-    /^1\n[^]*WRONG +m2: others reach this member over TCP only\n +open its port/,
+    /^1\n[^]*FAIL +m2: others reach this member over TCP only: open its port/,
   )
   const { inbound } = partsOf(seed)
   const answer = inbound.statusAsJson.bind(inbound)
@@ -149,12 +152,12 @@ t.test('whether others reach this host is known by its member, or tried', async 
   const args = ['--seed', own, '--bind', free.endpoint]
   const open = await examine(...args)
   for (const kind of ['UDP', 'TCP']) {
-    t.match(open, `ok     far reaches port ${port} of this host over ${kind}`)
+    t.match(open, `ok     far can reach port ${port} of this host over ${kind}`)
   }
   isOpen = false
   const closed = await examine(...args)
   for (const kind of ['UDP', 'TCP']) {
-    t.match(closed, `WRONG  far does not reach port ${port} of this host over ${kind}`)
+    t.match(closed, `FAIL   far cannot reach port ${port} of this host over ${kind}`)
   }
   partsOf(far).messenger.paths.serve = () => Promise.resolve(false)
   t.notMatch(await examine(...args), 'this host', 'a member of an earlier release')
@@ -176,7 +179,7 @@ t.test('gyre top looks again and again, until it is interrupted', async (t) => {
     terminal.interrupt()
     t.equal(await ended, 0)
     const lines = columns > 0 ? terminal.screens[0] : terminal.lines
-    t.match(lines[0], /^gyre, as m1 sees it/)
+    t.match(lines[0], /^gyre, as seen by m1/)
     t.ok(lines.every((line) => columns === 0 || line.length <= columns))
   }
   const terminal = new FakeTerminal()
@@ -195,8 +198,8 @@ t.test('gyre top is steered by keys, and keeps what a member saw that ends', asy
   const ended = run(['top', '--member', one.self.endpoint], terminal)
   const shown = (): string => terminal.screens.at(-1)?.join('\n') ?? ''
   terminal.press?.('x')
-  t.equal(shown(), 'asking the member …')
-  await until(() => shown().includes('all well'))
+  t.equal(shown(), 'waiting for the member …')
+  await until(() => shown().includes('no problems'))
   for (const [key, text] of [
     ['?', /^gyre top/],
     ['x', /^gyre, as/],
@@ -206,7 +209,9 @@ t.test('gyre top is steered by keys, and keeps what a member saw that ends', asy
     t.match(shown(), text)
   }
   await one.close()
-  const silence = new RegExp(`no answer from ${one.id} .*ask ${other.id}:\\s+gyre top --member`)
+  const silence = new RegExp(
+    `no response from ${one.id} .*from\\s+${other.id}\\s+instead,\\s+run:\\s+gyre top --member`,
+  )
   await until(() => silence.test(shown().replaceAll('\n', '')))
   t.match(shown(), /member +state/)
   terminal.press?.('q')

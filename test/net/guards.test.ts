@@ -40,7 +40,10 @@ t.test('SQL', { skip: noPostgres }, async (t) => {
       client.release()
     }
   }
-  const stale = { code: 'STALE_TOKEN', message: /part\/7 has seen token [0-9]+/ }
+  const stale = {
+    code: 'STALE_TOKEN',
+    message: /part\/7": got [0-9]+, but the store has already seen [0-9]+/,
+  }
 
   t.test('who comes under a lower token writes nothing', async (t) => {
     await write('a', '5')
@@ -141,7 +144,7 @@ t.test('Redis', { skip: noRedis }, async (t) => {
     t.equal(await guard.run('part', '100', 'APPEND', 'b'), 2, 'compared as numbers')
     const stale = {
       code: 'STALE_TOKEN',
-      message: 'part has seen token 100: 99 writes nothing any more',
+      message: 'stale fencing token for "part": got 99, but the store has already seen 100',
     }
     await t.rejects(guard.run('part', '99', 'SET', 'late'), stale)
     t.equal(await guard.run('part', '100', 'DEL'), 1)
@@ -205,7 +208,7 @@ t.test('Redis', { skip: noRedis }, async (t) => {
   t.test('one command takes some thousand arguments', async (t) => {
     const args = (count: number): string[] => Array.from({ length: count }, String)
     t.equal(await guard.run('long', '5', 'RPUSH', ...args(7_990)), 7_990)
-    const many = { code: 'BAD_OPTION', message: /^args: expected fewer, .* key long .*unpack/ }
+    const many = { code: 'BAD_OPTION', message: /^too many arguments .* key "long" .*unpack/ }
     await t.rejects(guard.run('long', '5', 'RPUSH', ...args(8_000)), many)
   })
 
@@ -230,7 +233,10 @@ t.test('Redis', { skip: noRedis }, async (t) => {
       t.equal(await guard.run(key, '5', 'SET', 'x'), 'OK', key)
     }
     for (const key of ['a}b', '{}bar', 'foo{}{bar}']) {
-      const refused = { code: 'BAD_OPTION', message: /^key: expected a hash tag .*CROSSSLOT/ }
+      const refused = {
+        code: 'BAD_OPTION',
+        message: /^Redis Cluster requires a hash tag.*CROSSSLOT/,
+      }
       await t.rejects(guard.run(key, '5', 'SET', 'x'), refused, key)
     }
     const request = { ring: 'c/r', holder: 'a/1', giver: '', slots: [1], token: 5n, ttlMs: 100 }

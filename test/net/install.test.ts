@@ -148,7 +148,7 @@ t.test(
   'the service that `gyre init` makes is installed, tested and put into an image',
   async (t) => {
     const cwd = join(dir, 'npm')
-    t.match(await run(cwd, 'npx', 'gyre', 'init', 'shop'), /shop is ready/)
+    t.match(await run(cwd, 'npx', 'gyre', 'init', 'shop'), /created shop/)
     const shop = join(cwd, 'shop')
     // It may go to another machine.
     const elsewhere = join(dir, 'elsewhere')

@@ -37,7 +37,7 @@ async function call(...args: string[]): Promise<FakeTerminal & { code: number }>
 
 t.test('a key that goes into a file for all to read comes with a warning', async (t) => {
   for (const [mode, errors] of [
-    [0o100644, [/^all users can read this file: chmod 600 it/]],
+    [0o100644, [/^the output file is world-readable; run 'chmod 600'/]],
     [0o100600, []],
   ] as const) {
     const terminal = new FakeTerminal()
@@ -53,12 +53,12 @@ t.test('a key is written into a new file that only its owner can read', async (t
   const path = (name: string): string => pathTo(dir, name)
   t.match(await call('keygen', path('key')), {
     code: 0,
-    lines: [/key is ready.* --key-file FILE$/],
+    lines: [/created .*key\. .* --key-file FILE$/],
   })
   t.match(readFileSync(path('key'), 'utf8'), /^[A-Za-z0-9+/]{43}=\n$/)
   t.equal(statSync(path('key')).mode & 0o777, 0o600)
   const again = await call('keygen', path('key'))
-  t.match(again, { code: 64, errors: [/it is there already, perhaps with a key in use/] })
+  t.match(again, { code: 64, errors: [/the file already exists and may contain a key/] })
   t.match(await call('keygen', path('no/key')), { code: 64, errors: [/cannot write .*ENOENT/] })
   const own = await call('keygen', path('own'), '--identity')
   const [, key] = /^public (.*)$/.exec(own.lines[0])!
@@ -71,7 +71,7 @@ t.test('a key is written into a new file that only its owner can read', async (t
   const missing = await onWindows(() => call('keygen', path('open')))
   t.match(missing, {
     code: 0,
-    errors: [/who can read the folder of .*open can read it, too: .*ENOENT/],
+    errors: [/could not restrict access to .*open, so anyone .*: .*ENOENT/],
   })
   writeFileSync(path('icacls'), '#!/bin/sh\necho denied >&2\nexit 5\n', { mode: 0o755 })
   t.match(await onWindows(() => call('keygen', path('half'))), { errors: [/it, too: denied/] })
@@ -100,7 +100,7 @@ t.test('keys come from files, and are changed by a command', async (t) => {
   const { endpoint } = agent.events('ready')[0] as { endpoint: string }
   const rotate = ['keys', 'rotate', '--member', endpoint, '--key-file', old]
   const done = await call(...rotate, '--new-key-file', next)
-  t.match(done, { code: 0, lines: [/the cluster now talks with key [0-9a-f]{8}/] })
+  t.match(done, { code: 0, lines: [/the cluster now uses only key [0-9a-f]{8}/] })
   const again = await call(...rotate, '--new-key-file', next)
   t.match(again, { code: 1, errors: [/none of our keys, .* \[KEYS_INCOMPLETE\]/] })
   const gone = ['keys', 'rotate', '--member', '127.0.0.1:1', '--key-file', old]
@@ -116,15 +116,15 @@ t.test('keys come from files, and are changed by a command', async (t) => {
       ['agent', '--key-file', file('short', 'abc')],
       /short, line 1: expected 32 bytes in base64 .*got 3/,
     ],
-    [['keygen', 'key', 'surplus'], /unexpected argument 'surplus'/],
-    [['keys'], /expected list, rotate, install, use or remove, got ''/],
-    [['keys', 'rotate'], /expected --key-file/],
-    [['keys', 'rotate', 'now'], /unexpected argument 'now'/],
+    [['keygen', 'key', 'surplus'], /unexpected argument "surplus"/],
+    [['keys'], /expected list, rotate, install, use or remove, got ""/],
+    [['keys', 'rotate'], /--key-file is required/],
+    [['keys', 'rotate', 'now'], /unexpected argument "now"/],
     [
       ['agent', '--key-file', file('empty', '').replace('empty', 'none')],
       /cannot read .*none: ENOENT/,
     ],
-    [['agent', '--key-file', file('empty', '# none\n')], /empty: expected a key/],
+    [['agent', '--key-file', file('empty', '# none\n')], /empty contains no key/],
     [['agent', '--key-file', file('bad', 'abc')], /32 bytes in base64.*got 3 characters/],
   ] as const) {
     t.match(await call(...args), { code: 64, errors: [message] }, args.join(' '))
@@ -146,7 +146,7 @@ t.test('a key is changed step by step, and a list shows how far it is', async (t
   const [a, b] = [old, next].map((key) => parseKey(key).id)
   t.match(await keys('list'), {
     code: 0,
-    lines: [/key +used by +unknown to/, `${a}  2 of 2   none`],
+    lines: [/key +used by +missing on/, `${a}  2 of 2   none`],
   })
   t.match(await keys('install', '--new-key-file', nextFile), {
     lines: [`all members now understand key ${b}`],
@@ -168,7 +168,7 @@ t.test('a key is changed step by step, and a list shows how far it is', async (t
   const far = await joinCluster({ id: 'far', profile: 'local', keys: next, seeds, advertise })
   t.teardown(() => far.close())
   const args = ['keys', 'list', '--member', first.self.endpoint, '--key-file', nextFile]
-  t.match(await call(...args), { code: 1, errors: [/^no answer from far: /] })
+  t.match(await call(...args), { code: 1, errors: [/^no response from far: /] })
   t.match(await keys('dance'), {
     code: 64,
     errors: [/expected list, rotate, install, use or remove/],
@@ -219,7 +219,7 @@ t.test('four members get their first key, then another one, and answer all reque
       if (i === 1 && 'unencrypted' in options) {
         const place = ['--member', cluster.self.endpoint, '--key-file', file('first', first)]
         const listed = await call('keys', 'list', ...place)
-        t.match(listed, { code: 1, lines: [/unknown to/, /2 of 4 +(m2, m3|m3, m2)$/] })
+        t.match(listed, { code: 1, lines: [/missing on/, /2 of 4 +(m2, m3|m3, m2)$/] })
         const rotated = await call('keys', 'rotate', ...place, '--new-key-file', file('next', next))
         t.match(
           rotated,

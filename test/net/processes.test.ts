@@ -37,7 +37,7 @@ t.test('bad arguments: exit 64 and one line', async (t) => {
   const { code, stdout, stderr } = await gyre('agent', '--rnig', 'jobs')
   t.equal(code, 64)
   t.equal(stdout, '')
-  t.equal(stderr, "gyre: Unknown option '--rnig'; did you mean --ring? (see 'gyre agent --help')\n")
+  t.equal(stderr, `gyre: unknown flag "--rnig"; did you mean --ring? (see 'gyre agent --help')\n`)
 })
 
 t.test('an agent leaves on SIGTERM and on SIGINT', async (t) => {

@@ -51,12 +51,15 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   t.match(await init(file), [64, /cannot write .*file: ENOTDIR/])
   const { PATH } = process.env
   process.env.PATH = dir
-  t.match(await init(cwd), [64, /npm, which packs gyre for the service, failed: .*ENOENT/])
+  t.match(await init(cwd), [64, /cannot bundle gyre .* 'npm pack' failed: .*ENOENT/])
   process.env.PATH = PATH
-  t.match(await init(cwd), [0, /shop is ready: cd .*shop && npm install && npm test$/])
+  t.match(await init(cwd), [
+    0,
+    /created .*shop\. To try it, run: cd .*shop && npm install && npm test$/,
+  ])
   t.match(await init(cwd), [64, /shop is not empty \[BAD_OPTION\]$/])
   t.match(await init(), [64, /expected one folder/])
-  t.match(await init('My Shop'), [64, /a folder named by a…z/])
+  t.match(await init('My Shop'), [64, /a folder name of up to 50 lowercase letters/])
   // What `npm install` would do.
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(process.cwd(), join(cwd, 'node_modules/gyre'))

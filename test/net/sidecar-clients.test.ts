@@ -159,15 +159,17 @@ t.test('a wrong path for health is said at once', async (t) => {
   })
   await until(() => lines.length > 0, 1_000)
   await sleep(600)
-  t.same(lines, ['gyre: the service answers /health with 404: it gets no slots before a 2xx'])
+  t.same(lines, [
+    'gyre: the health check /health returned status 404; the service gets no slots until its health check returns a 2xx status',
+  ])
   const asked = performance.now()
   const answer = await fetch(`http://${sidecar.endpoint}/`)
-  t.match(await answer.text(), /^no copy of the service is well: see the log of the agent/)
+  t.match(await answer.text(), /^no instance of the service is healthy; see the agent log/)
   t.same([answer.status, answer.headers.get('retry-after')], [503, '1'])
   t.ok(performance.now() - asked < 5_000, 'at once: waiting would not help')
   service.close().closeAllConnections()
   await until(() => lines.length > 1, 15_000)
-  t.match(lines[1], 'gyre: the service does not answer at http://127.0.0.1:')
+  t.match(lines[1], 'gyre: the service is not responding at http://127.0.0.1:')
 })
 
 t.test('a check that is answered after the agent has stopped changes nothing', async (t) => {
@@ -197,11 +199,11 @@ t.test('an answer that cannot be passed on is asked for once, and reported', asy
   const endpoint = `http://${sidecar.endpoint}/`
   for (let i = 0; i < 2; i++) {
     const answer = await fetch(endpoint)
-    t.match([answer.status, await answer.text()], [502, /no valid HTTP, or its headers/])
+    t.match([answer.status, await answer.text()], [502, /invalid HTTP response, or its headers/])
   }
   t.equal(asked, 2)
   t.equal(lines.length, 1, 'the first of 10 s')
-  t.match(lines[0], /answer of the service was not passed on: GET \/: /)
+  t.match(lines[0], /could not forward a response from the service: GET \/: /)
   // Without anybody to tell.
   const { port } = service.address() as AddressInfo
   const alone = new ServiceClient(`http://127.0.0.1:${port}`)
@@ -222,7 +224,7 @@ t.test('what is asked of the server itself is answered here', async (t) => {
   const paths = { health: undefined, acquire: undefined, release: undefined }
   const own = { ring: 'other', slots: 16, keyOf: () => undefined, weight: 1 }
   const second = Sidecar.start({ cluster: all[0].cluster }, { ...taken, ...paths, ...own })
-  await t.rejects(second, { code: 'BIND_FAILED', message: /cannot listen at 127/ })
+  await t.rejects(second, { code: 'BIND_FAILED', message: /cannot listen on 127/ })
 })
 
 t.test('a client gets a key also where this member owns none', (t) => {

@@ -71,21 +71,24 @@ t.test('a program for events that cannot start for want of files ends nothing', 
   // The limit is that of a process, so it needs one of its own.
   const program = `
     import { closeSync, openSync } from 'node:fs'
-    import { EventScript } from './lib/cli/event-script.ts'
-    const script = new EventScript('/bin/true', (why) => void failures.push(why), 1_000)
+    import { EventScriptRunner } from './lib/cli/event-script-runner.ts'
+    const script = new EventScriptRunner('/bin/true', (why) => void failures.push(why), 1_000)
     const [failures, files] = [[], []]
     try {
       for (;;) files.push(openSync('/dev/null'))
     } catch {}
-    script.tell({ event: 'full' })
+    script.enqueue({ event: 'full' })
     await script.end()
     files.forEach((file) => closeSync(file))
-    script.tell({ event: 'well' })
+    script.enqueue({ event: 'well' })
     await script.end()
     console.log(failures.join())`
   const node = [process.execPath, '--import=./test/typescript.mjs', '--input-type=module', '-e']
   const child = spawn('sh', ['-c', 'ulimit -n 100 && exec "$@"', 'sh', ...node, program], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-  t.match(await text(child.stdout), /^\/bin\/true has failed for full: spawn \/bin\/true EMFILE\n$/)
+  t.match(
+    await text(child.stdout),
+    /^event script \/bin\/true failed on event "full": spawn \/bin\/true EMFILE\n$/,
+  )
 })

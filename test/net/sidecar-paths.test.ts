@@ -146,9 +146,9 @@ t.test('clients cannot ask for inner paths, and the service can tell who asks', 
   const clients = guarded.asked.filter((line) => !line.includes('/healthz'))
   t.same(clients, ['POST /users gyre-slot,gyre-token'], 'the service has heard of none')
   t.match(await ask(guarded.port, '/healthz', close), /^HTTP\/1.1 200 /, 'load balancers ask it')
-  const reports = guarded.lines.filter((line) => line.includes('only the agent'))
+  const reports = guarded.lines.filter((line) => line.includes('reserved for the agent'))
   t.equal(reports.length, 1, 'one report in ten seconds')
-  t.match(reports[0], /: 1; the last one: POST \/slots\/release\?slot=1&token=2, from 127.0.0.1$/)
+  t.match(reports[0], /: 1; most recent: POST \/slots\/release\?slot=1&token=2, from 127.0.0.1$/)
   guarded.asked.length = 0
   await guarded.cluster.leave()
   t.ok(guarded.asked.includes('POST /slots/release gyre-agent'), 'the agent’s own call has a mark')

@@ -142,10 +142,10 @@ t.test('an agent of this process answers for a service', async (t) => {
   for (let i = 0; i < 12; i++) t.match(await ask(`/users/${i}`), /^200 [0-3] \/users/)
   other.interrupt()
   t.equal(await late, 0)
-  t.match(other.lines.join('\n'), / b answers for the service at 127/)
+  t.match(other.lines.join('\n'), / b accepts requests for the service at 127/)
   state.isWell = false
   await until(async () => (await ask('/users/7')).startsWith('503'))
-  t.match(await ask('/nokey'), /^503 the service is unwell/)
+  t.match(await ask('/nokey'), /^503 the service is unhealthy/)
   state.isWell = true
   await until(async () => (await ask('/users/7')).startsWith('200'))
   // One without a key, which belongs to no slot.
@@ -168,8 +168,8 @@ t.test('an agent of this process answers for a service', async (t) => {
   t.equal(await never, 'cut off')
   t.equal(await ended, 0)
   stubborn.destroy()
-  t.match(terminal.errors.join(), /\/bin\/false has failed for ready: 1/)
-  t.match(terminal.errors.join(), /the service is unwell: its slots move to others/)
+  t.match(terminal.errors.join(), /\/bin\/false failed on event "ready": 1/)
+  t.match(terminal.errors.join(), /the service is unhealthy; moving its slots to other members/)
 })
 
 t.test('what is wrong in a configuration is told with its place', async (t) => {
@@ -179,21 +179,27 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
   const taken = 'service: { url: http://127.0.0.1:1, listen: 127.0.0.1:0, key: header x'
   for (const [config, message] of [
     ['id: [a', /gyre.yaml:1:/],
-    ['idd: a', /gyre.yaml:1:1: unknown key 'idd': expected one of id, bind/],
+    ['idd: a', /gyre.yaml:1:1: unknown key "idd"; expected one of id, bind/],
     ['id: { a: 1 }', /gyre.yaml:1:5: id: expected a single value/],
-    ['id: true', /id: expected text, got true/],
-    ['ring: jobs:3', /gyre.yaml:1:7: ring: expected a power of two, 2 or 4 slots, got '3'/],
+    ['id: true', /id: expected a string, got true/],
+    [
+      'ring: jobs:3',
+      /gyre.yaml:1:7: ring: expected the number of slots to be a power of two, such as 2 or 4, got "3"/,
+    ],
     ['bind: here', /gyre.yaml:1:7: bind: expected ip:port .*"here" \[BAD_ENDPOINT\]/],
-    ['service: { key: a }', /gyre.yaml:1:10: service: expected url/],
+    ['service: { key: a }', /gyre.yaml:1:10: service: the required key "url" is missing/],
     [
       'service: { url: x }',
       /gyre.yaml:1:17: url: expected http:\/\/HOST:PORT or unix:\/PATH, got "x"/,
     ],
     ['service:\n  url: http://a:1', /gyre.yaml:2:3: service: expected key/],
-    [`${taken}, slots: 3 }`, /slots: expected a power of two, 2 or 4, got 3/],
-    [`${taken}, health: well }`, /health: expected a path that begins with \//],
+    [`${taken}, slots: 3 }`, /slots: expected a power of two, such as 2 or 4, got 3/],
+    [`${taken}, health: well }`, /health: expected a path that starts with \//],
     [`${taken}, health: { timeout: 2s } }`, /health: expected a path/],
-    [`${taken}, health: { path: /, failures: 0 } }`, /failures: expected a whole number in 1…1000/],
+    [
+      `${taken}, health: { path: /, failures: 0 } }`,
+      /failures: expected an integer from 1 to 1000/,
+    ],
     [taken.replace('header x', 'fingerprint }'), /key: expected session, header NAME, cookie NAME/],
     [taken.replace('header x', 'path 0 }'), /key: expected session, header NAME/],
   ] as const) {
@@ -221,7 +227,7 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
   await until(() => plain.events('serving').length > 0 && plain.events('ready').length > 0)
   plain.interrupt()
   t.equal(await ended, 0)
-  t.match(terminal.errors[1], /cannot listen at 127.0.0.1:.*EADDRINUSE/)
+  t.match(terminal.errors[1], /cannot listen on 127.0.0.1:.*EADDRINUSE/)
 })
 
 t.test('a service that is not there is unwell, and its clients are told', async (t) => {
@@ -235,7 +241,7 @@ t.test('a service that is not there is unwell, and its clients are told', async 
   const { port } = await service(t)
   const here = new ServiceClient(`http://127.0.0.1:${port}`)
   await t.rejects(here.callSlotHook('/missing', { slot: 1, token: '2' }), {
-    message: /\/missing with 404/,
+    message: /\/missing with status 404/,
   })
   t.equal((await here.callSlotHook(undefined, { slot: 1, token: '2' })).length, 0)
   const front = createHttp((...exchange) => void gone.answer(...exchange, undefined))
@@ -281,26 +287,26 @@ t.test('a program for events runs once for each, and never holds up too many', a
   for (let i = 0; i < 150; i++) script.enqueue({ event: `e${i}` })
   await until(() => failures.length === 102)
   t.match(failures.at(-1), /e149/, 'the first one, and the last hundred')
-  t.equal(failures[1], '/nowhere is slow: 49 events were left out')
+  t.equal(failures[1], 'event script /nowhere is too slow; 49 events were dropped')
   await script.end()
-  t.match(failures[0], /\/nowhere has failed for e0: spawn \/nowhere ENOENT/)
+  t.match(failures[0], /\/nowhere failed on event "e0": spawn \/nowhere ENOENT/)
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-script-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   writeFileSync(pathTo(folder, 'ends'), '#!/bin/sh\nkill -9 $$\n', { mode: 0o755 })
   const killed = new EventScriptRunner(pathTo(folder, 'ends'), failed)
   killed.enqueue({ event: 'last' })
   await killed.end()
-  t.match(failures.at(-1), /ends has failed for last: killed/)
+  t.match(failures.at(-1), /ends failed on event "last": killed/)
   const file = openSync(pathTo(folder, 'ends'), 'a')
   killed.enqueue({ event: 'busy' })
   await killed.end()
   closeSync(file)
-  t.match(failures.at(-1), /ends has failed for busy: spawn ETXTBSY/)
+  t.match(failures.at(-1), /ends failed on event "busy": spawn ETXTBSY/)
   writeFileSync(pathTo(folder, 'hangs'), '#!/bin/sh\nexec sleep 20\n', { mode: 0o755 })
   const hangs = new EventScriptRunner(pathTo(folder, 'hangs'), failed, 100)
   hangs.enqueue({ event: 'slow' })
   await hangs.end()
-  t.match(failures.at(-1), /hangs has failed for slow: killed/)
+  t.match(failures.at(-1), /hangs failed on event "slow": killed/)
 })
 
 t.test('a service that accepts no connection for a while still gets the state', async (t) => {
@@ -390,7 +396,7 @@ t.test('one agent serves several copies on its host, and sees to each', async (t
     const members = JSON.parse((await act('rtt', '--json'))[0]) as { id: string; weight: number }[]
     return members.map(({ id, weight }) => `${id} ${weight}`).join()
   }
-  t.match(await act('traits', '--meta', 'x'), [/meta: expected none/])
+  t.match(await act('traits', '--meta', 'x'), [/meta cannot be changed/])
   t.match(await act('traits', '--zone', 'east'), ['done'])
   t.match(await act('weight', 'much'), [/weight: expected a number/])
   await act('weight', '2')

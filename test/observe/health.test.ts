@@ -61,7 +61,7 @@ t.test('health fails for what a restart mends, and for nothing else', async (t) 
   t.match(await get('readyz'), { status: 200 })
   has('NOT_REACHED', 'a')
   await one.close()
-  t.match(await get('healthz'), { status: 503, text: /the member has ended/ })
+  t.match(await get('healthz'), { status: 503, text: /the member has shut down/ })
   t.match(await get('readyz'), { status: 503, text: /the member is closed/ })
   const { text } = await get('metrics')
   t.notMatch(text, /^gyre_(info|members|alone|ring_slots)\{/m, 'what it saw last holds no longer')
@@ -79,7 +79,7 @@ t.test('a dead member, and a rival for the id, make no other process restart', a
   for (const path of ['healthz', 'readyz']) t.match(await get(path), { status: 200 }, path)
   const rival = await join(t, { id: 'm1', seeds: [one.self.endpoint] })
   await until(() => one.closed)
-  const text = `${rival.self.endpoint} has taken the id m1: no restart mends that\n`
+  const text = `the process at ${rival.self.endpoint} has taken over the id "m1"; restarting this process would not help\n`
   t.match(await get('healthz'), { status: 200, text })
   t.match(await get('readyz'), { status: 503 })
 })
@@ -118,7 +118,7 @@ t.test('a page that is open to the network says who can read it', async (t) => {
   t.teardown(() => observer.close())
   await observer.listen('0.0.0.0:0')
   t.match(told, [
-    /the page at 0\.0\.0\.0:\d+ is open .* metrics and events\. To end this, serve it/,
+    /the admin server at 0\.0\.0\.0:\d+ is open .* metrics and events\. To restrict access, use/,
   ])
 })
 

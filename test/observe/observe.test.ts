@@ -315,7 +315,7 @@ t.test('who has the token can act; others cannot', async (t) => {
   const dir = t.testdir({ token: `${TOKEN}\n`, short: 'abc' })
   const [one, other] = await cluster(t, 2)
   for (const [tokenFile, message] of [
-    ['short', /all users can read .*: chmod 600/],
+    ['short', /is world-readable; run: chmod 600/],
     ['none', /cannot read .*none: ENOENT/],
   ] as const) {
     chmodSync(pathTo(dir, 'short'), 0o644)

@@ -56,11 +56,11 @@ t.test('rings, owners, plans and round trips in a terminal', async (t) => {
   await Promise.all(rings.map((ring) => ring.settled()))
   t.match(await ask('ring', 'jobs'), {
     code: 0,
-    out: /^jobs: available, 64 slots, settled\n {2}owner +slots +should have\n {2}m0 +\d+ +\d+\n/,
+    out: /^jobs: available, 64 slots, settled\n {2}owner +slots +target\n {2}m0 +\d+ +\d+\n/,
   })
   const owner = rings[1].owner('user:42')?.member.id
   t.match(await ask('owner', 'jobs', 'user:42'), {
-    out: new RegExp(`^${owner} at 127.0.0.1:\\d+ owns user:42, of slot \\d+ \\(settled\\)$`),
+    out: new RegExp(`^${owner} at 127.0.0.1:\\d+ owns key "user:42" in slot \\d+ \\(settled\\)$`),
   })
   const plan = await ask('plan', 'jobs', '--remove', 'm1', '--add', 'x', '--weight', 'm2:2')
   t.match(plan, {
@@ -70,14 +70,17 @@ t.test('rings, owners, plans and round trips in a terminal', async (t) => {
   await until(() => all[0].status().members.some(({ rttMs }) => rttMs !== undefined))
   t.match(await ask('rtt'), { out: /^ {2}member +round trip\n {2}m0\n[^]* \d+(\.\d+)? ms/ })
   t.match(await ask('metrics'), { out: /^gyre_members\{cluster="gyre",state="alive"\} 3$/m })
-  t.match(await ask('plan', 'jobs', '--weight', 'm2'), { code: 64, err: /expected ID:N, got m2/ })
+  t.match(await ask('plan', 'jobs', '--weight', 'm2'), { code: 64, err: /expected ID:N, got "m2"/ })
   t.match(await ask('plan', 'jobs'), { code: 0, out: /^0 slots would move/ })
   const moving = { ...rings[0].status, settled: false, moving: 3, unowned: 2 }
   t.match(
     ADMIN_COMMANDS.ring.lines?.(moving as never)[0],
-    /3 of this member are moving, 2 have no owner/,
+    /3 moving away from this member, 2 without an owner/,
   )
-  t.match(await ask('ring', 'none'), { code: 64, err: /refuses: this member has no ring none/ })
+  t.match(await ask('ring', 'none'), {
+    code: 64,
+    err: /rejected the request: .* has not opened ring "none"/,
+  })
   t.match(JSON.parse((await ask('ring', 'jobs', '--json')).out), { name: 'jobs', slots: 64 })
 })
 
@@ -93,7 +96,7 @@ t.test(
       for (const place of [...pages, own, own.replace('127.0.0.1', 'localhost')]) {
         t.match(
           await call('status', '--all', flag, place),
-          { code: 0, out: /as m0 sees it/ },
+          { code: 0, out: /as seen by m0/ },
           place,
         )
         t.match(await call('explain', 'm1', flag, place), { code: 0, out: /^m1 is alive/ }, place)
@@ -117,7 +120,10 @@ t.test(
       })
     }
     process.env.GYRE_PAGE = 'http://127.0.0.1:1'
-    const nobody = { code: 1, err: /no page at http:\/\/127.0.0.1:1\/: .*--observe, or .*--member/ }
+    const nobody = {
+      code: 1,
+      err: /cannot reach an admin server at http:\/\/127.0.0.1:1\/: .*--observe, or .*--member/,
+    }
     for (const verb of ['status', 'explain', 'links', 'rtt'])
       t.match(await call(verb), nobody, verb)
   },
@@ -154,10 +160,10 @@ t.test('messages and state from a terminal', async (t) => {
   for (const [typed, advice] of [
     [
       'load',
-      /expected KEY VALUE, got 'load': 'gyre state load' shows .*'gyre unset load' deletes it/,
+      /expected KEY VALUE, got "load"; use 'gyre state load' to show .*'gyre unset load' to delete it/,
     ],
-    ['load=2', /write 'gyre set load 2'/],
-    ['load=', /write 'gyre set load VALUE'/],
+    ['load=2', /use 'gyre set load 2'/],
+    ['load=', /use 'gyre set load VALUE'/],
   ] as const) {
     t.match(await act('set', typed), { code: 64, err: advice })
   }
@@ -165,14 +171,17 @@ t.test('messages and state from a terminal', async (t) => {
   t.match(await act('unset', 'load'), { code: 0 })
   t.equal(all[0].state.get('load'), undefined)
   all[0].state.delete('odd')
-  t.match(await act('restore', backup), { code: 0, out: '3 entries of m0 are back' })
+  t.match(await act('restore', backup), { code: 0, out: 'restored 3 entries on m0' })
   t.same(all[0].state.get('odd'), Buffer.of(255))
   t.same(all[0].state.get('load'), Buffer.from('0.7'))
   writeFileSync(backup, (await ask('state', '--json')).out)
-  t.match(await act('restore', backup), { code: 64, err: /has no value: / })
+  t.match(await act('restore', backup), { code: 64, err: /has no value; / })
   for (const wrong of ['null', '{}', '{"m1":{}}', '{"m0":{"a":{"text":"v"},"b":null}}']) {
     writeFileSync(backup, wrong)
-    t.match(await act('restore', backup), { code: 64, err: /expected entries of m0|has no value/ })
+    t.match(await act('restore', backup), {
+      code: 64,
+      err: /expected entries for member "m0"|has no value/,
+    })
   }
   t.equal(all[0].state.get('a'), undefined, 'all of it, or nothing')
   t.match(await act('state', 'toString'), { code: 0, out: /^ {2}member +key +value$/ })
@@ -181,14 +190,17 @@ t.test('messages and state from a terminal', async (t) => {
 
 t.test('a member is drained, weighed, renamed and sent away from a terminal', async (t) => {
   const { all, dir, token, ask, act } = await operated(t, 2)
-  t.match(await ask('drain'), { code: 64, err: /expected the bearer token \(--token-file\)/ })
+  t.match(await ask('drain'), {
+    code: 64,
+    err: /token is missing or wrong; pass it with --token-file/,
+  })
   const open = observe(all[1])
   t.teardown(() => open.close())
   t.match(await call('drain', '--at', await open.listen(), '--token-file', token), {
     code: 64,
-    err: /refuses: it was started without --token-file \[/,
+    err: /actions are disabled .*\(--token-file\) \[/,
   })
-  t.match(await act('drain'), { code: 0, out: /^done at 127.0.0.1:\d+$/ })
+  t.match(await act('drain'), { code: 0, out: /^done on 127.0.0.1:\d+$/ })
   t.equal(all[0].self.weight, 0)
   t.match(await act('weight', '2'), { code: 0 })
   t.equal(all[0].self.weight, 2)
@@ -199,7 +211,7 @@ t.test('a member is drained, weighed, renamed and sent away from a terminal', as
   t.same(all[0].self.meta, Buffer.from('v2'))
   t.match(await act('traits', '--zone', ''), { code: 0 })
   t.equal(all[0].self.zone, undefined)
-  t.match(await act('traits'), { code: 64, err: /expected a flag/ })
+  t.match(await act('traits'), { code: 64, err: /specify at least one of --zone/ })
   const signing = pathTo(dir, 'signing')
   writeFileSync(signing, newIdentity(), { mode: 0o600 })
   const operator = ['--operator-file', signing]
@@ -211,11 +223,11 @@ t.test('a member is drained, weighed, renamed and sent away from a terminal', as
   await stranger.leave()
   t.match(await act('join', '127.0.0.1:1'), { code: 1, err: /does not answer \[SEED_UNREACHED\]/ })
   const secret = await act('join', `file:${token}`)
-  t.match(secret, { code: 64, err: /expected a seed other than file:/ })
+  t.match(secret, { code: 64, err: /file: seeds are not allowed/ })
   t.notMatch(secret.err, TOKEN)
 
   const report = pathTo(dir, 'report.json')
-  t.match(await ask('debug', report), { code: 0, out: /has what 3 members are known for/ })
+  t.match(await ask('debug', report), { code: 0, out: /wrote diagnostics for 3 members/ })
   const told = JSON.parse(readFileSync(report, 'utf8'))
   t.match(told, { status: { id: 'm0' }, explain: { m1: { state: 'alive' } } })
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -252,7 +264,7 @@ t.test('gyre monitor tells what happens until Ctrl-C', async (t) => {
   })
   for (let i = 0; i < 300; i++) void all[0].send('m1', 'hint', Buffer.from('x'))
   await until(seen(/ message topic hint, \d+ bytes/))
-  await until(seen(/; \d+ more before it/))
+  await until(seen(/; \d+ earlier packets omitted/))
   for (const one of packets) one.interrupt()
   t.same(await Promise.all(watches), [0, 0])
   const gone = new FakeTerminal()
@@ -266,7 +278,9 @@ t.test('gyre monitor tells what happens until Ctrl-C', async (t) => {
   t.match(gone.errors, [/UNREACHABLE/])
   const lost = new FakeTerminal()
   t.equal(await run(['monitor', '--at', `http://127.0.0.1:${await freePort()}`], lost), 1)
-  t.match(lost.errors, [/no page at http:\/\/127.0.0.1:\d+\/: .*ECONNREFUSED.*--observe/])
+  t.match(lost.errors, [
+    /cannot reach an admin server at http:\/\/127.0.0.1:\d+\/: .*ECONNREFUSED.*--observe/,
+  ])
 })
 
 t.test('pages that hang, and pages of others, are told apart', async (t) => {
@@ -278,13 +292,13 @@ t.test('pages that hang, and pages of others, are told apart', async (t) => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   const page = new AdminClient({ url: `http://127.0.0.1:${port}`, timeoutMs: 50 })
-  const late = { code: 'UNREACHABLE', message: /no page at .*time/ }
+  const late = { code: 'UNREACHABLE', message: /cannot reach an admin server at .*time/ }
   await t.rejects(page.get('a'), late)
   await t.rejects(
     page.events('events', new AbortController().signal, () => {}),
     late,
   )
-  await t.rejects(page.get('b'), { code: 'UNREACHABLE', message: /is no page of a member/ })
+  await t.rejects(page.get('b'), { code: 'UNREACHABLE', message: /is not a gyre admin server/ })
 })
 
 t.test('pages of the first release are read, and those of other programs refused', async (t) => {
@@ -308,28 +322,28 @@ t.test('pages of the first release are read, and those of other programs refused
   t.match(await call('status', '--at', url), { code: 0 })
   t.match(await call('status', '--all', '--at', url), {
     code: 1,
-    out: /no answer from c: it hangs/,
+    out: /no response from c: it hangs/,
   })
   const other = await call('status', '--at', `${url}/x`)
-  t.match(other, { code: 1, err: /\/x is no page of a member \[UNREACHABLE\]/ })
+  t.match(other, { code: 1, err: /\/x is not a gyre admin server \[UNREACHABLE\]/ })
 })
 
 t.test('what is called wrongly is told in a line', async (t) => {
-  t.match(await call('monitor', 'all'), { code: 64, err: /unexpected argument 'all'/ })
-  t.match(await call('ring', '..'), { code: 64, err: /'\.\.' cannot be asked for/ })
+  t.match(await call('monitor', 'all'), { code: 64, err: /unexpected argument "all"/ })
+  t.match(await call('ring', '..'), { code: 64, err: /"\.\." cannot be sent to the admin server/ })
   const both = await call('ring', 'a', '--at', ':1', '--member', ':1')
-  t.match(both, { code: 64, err: /--at: expected --member or --at, got both/ })
+  t.match(both, { code: 64, err: /--at is an alias for --member; specify only one/ })
   t.match(await call('status', '--at', '10.0.0:1'), { code: 64, err: /--member: expected ip:port/ })
   const folder = t.testdir({ token: 'one\ntwo' })
   const lines = await call('drain', '--token-file', `${folder}/token`)
   t.match(lines, { code: 64, err: /expected one line/ })
-  t.match(await call('ring'), { code: 64, err: /ring: expected NAME, got ''/ })
+  t.match(await call('ring'), { code: 64, err: /ring: expected NAME, got ""/ })
   t.match(await call('ring', 'a', 'b'), { code: 64 })
-  t.match(await call('owner', 'jobs'), { code: 64, err: /expected RING KEY, got 'jobs' \(/ })
+  t.match(await call('owner', 'jobs'), { code: 64, err: /expected RING KEY, got "jobs" \(/ })
   t.match(await call('drain', 'now'), { code: 64, err: /drain: expected no argument/ })
   t.match(await call('ring', 'a', '--at', 'nowhere'), {
     code: 64,
-    err: /--at: expected HOST:PORT or http:\/\/HOST:PORT, got 'nowhere'/,
+    err: /--at: expected HOST:PORT or http:\/\/HOST:PORT, got "nowhere"/,
   })
   t.match(await call('drain', '--token-file', '/none'), {
     code: 64,
@@ -337,9 +351,9 @@ t.test('what is called wrongly is told in a line', async (t) => {
   })
   t.match(await call('owner', '-h'), {
     code: 0,
-    out: /^gyre owner RING KEY — which member owns a key\n\n {2}--member HOST:PORT .* by the port of its page/,
+    out: /^gyre owner RING KEY — show which member owns a routing key\n\n {2}--member HOST:PORT .* admin server/,
   })
-  t.match(await call('-h'), { out: /gyre state \[KEY\] +what members say/ })
+  t.match(await call('-h'), { out: /gyre state \[KEY\] +show the shared state/ })
 })
 
 t.test("the operator's secret stays with the operator", async (t) => {
@@ -375,7 +389,7 @@ t.test("the operator's secret stays with the operator", async (t) => {
   const old = await serve(page(first))
   t.match(await forget(old), {
     code: 64,
-    err: /first release.*needs the .* secret itself.*--send-secret/,
+    err: /first release.*requires the .* secret.*--send-secret/,
   })
   t.same(got, [undefined])
   t.match(await forget(old, '--send-secret'), { code: 0 })
@@ -398,5 +412,8 @@ t.test("the operator's secret stays with the operator", async (t) => {
   const [, port] = old.split(':')
   // This host, too, though its address does not say so.
   const far = await forget(`http://[::ffff:127.0.0.1]:${port}`, '--send-secret')
-  t.match(far, { code: 0, err: /^the token goes to .* unencrypted: .*'ssh -L 9700:/ })
+  t.match(far, {
+    code: 0,
+    err: /^warning: the admin token is sent to .* in plaintext; .*'ssh -L 9700:/,
+  })
 })

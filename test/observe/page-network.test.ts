@@ -87,13 +87,13 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
 
   await page.goto('http://127.0.0.1:9700/')
   // On a busy machine the member may say that it is slow, too.
-  await shows('All 8 members that answer see the same.')
-  await shows('every slot is with its owner')
+  await shows('All 8 responding members have the same view.')
+  await shows('all slots are settled')
 
   hosts[1].agents[3].child.kill('SIGKILL')
   await titled('gyre: m7 is missing')
-  await shows('every slot is with its owner')
-  await shows('All 7 members that answer see the same.')
+  await shows('all slots are settled')
+  await shows('All 7 responding members have the same view.')
   await picture('kill')
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme })
@@ -103,13 +103,13 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
 
   for (const host of hosts) host.rules('iifname wire drop')
   await until(async () => (await page.locator('tr.faulty').count()) === 4, 30_000)
-  await shows('All 4 members that answer see the same.')
-  await shows('every slot is with its owner')
+  await shows('All 4 responding members have the same view.')
+  await shows('all slots are settled')
   await picture('partition')
 
   for (const host of hosts) host.rules('')
   await titled('gyre: m7 is missing')
-  await shows('All 7 members that answer see the same.')
-  await shows('every slot is with its owner')
+  await shows('All 7 responding members have the same view.')
+  await shows('all slots are settled')
   await picture('heal')
 })

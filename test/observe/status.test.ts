@@ -27,7 +27,7 @@ t.test('gyre status', async (t) => {
   const member = ['--member', all[0].self.endpoint]
   const calm = await ask(...member, '--all')
   t.equal(calm.code, 0)
-  t.match(calm.out, /^gyre, as m0 sees it \(active\)\n3 live, all well\n/)
+  t.match(calm.out, /^gyre, as seen by m0 \(active\)\n3 alive, no problems\n/)
   t.match(calm.out, /ring jobs: available, 16 slots, settled\n {2}member +state +since +jobs/)
   t.match(calm.out, /\n {2}m2 +alive +\d s +\d+ /)
   const json = (await ask(...member, '--all', '--json')).out
@@ -61,7 +61,7 @@ t.test('gyre status', async (t) => {
   t.match(await ask('--member', sealed.self.endpoint, '--key-file', file), { code: 0 })
   // One that was just let in, but cannot be reached.
   await join(t, { id: 'far', seeds: [all[0].self.endpoint], advertise: '127.0.0.1:1' })
-  t.match(await ask(...member, '--all'), { code: 1, out: /no answer from far: .*127\.0\.0\.1:1/ })
+  t.match(await ask(...member, '--all'), { code: 1, out: /no response from far: .*127\.0\.0\.1:1/ })
 })
 
 t.test(
@@ -111,7 +111,7 @@ t.test(
     others.statuses = () => [{ ...theirs()[0], shares: [] }]
     t.match(await ask('status', '--all'), {
       code: 1,
-      out: /\d+ slots of the ring jobs have two owners/,
+      out: /\d+ slots of ring "jobs" have two owners/,
     })
 
     // Where the host that asks does not reach a member, another member asks it.
@@ -122,7 +122,7 @@ t.test(
     t.match(await ask('links'), { err: '' })
     t.ok(asked > 0)
     inbound.statusAsJson = async () => Buffer.from('')
-    t.match(await ask('links'), { code: 1, err: /^no answer from m2: / })
+    t.match(await ask('links'), { code: 1, err: /^no response from m2: / })
 
     // Of many members only those that not all reach.
     const first = partsOf(all[0]).inbound
@@ -146,12 +146,15 @@ t.test('trouble is told in words', async (t) => {
   const trouble = { accusers: ['a'], degraded: true, state: 'suspect', rttMs: 1.5 } as const
   const odd = { ...member, ...trouble, id: 'b' }
   const lines = renderStatus({ ...status, alone: true, members: [member, odd] }, ['oh']).join('\n')
-  t.match(lines, /as a sees it \(alone\)/)
+  t.match(lines, /as seen by a \(alone\)/)
   t.match(lines, /b +suspect by a, slow +\d+ s .* 1.5 ms/)
   t.match(lines, /slots are moving, \d+ without an owner/)
   t.match(lines, /^.*\noh\n/, 'what is wrong comes first')
   const asked = ['a', 'b', 'c'].map((id, i) => ({ id, seen: i >> 1 }))
-  t.same(disagreementNotes(asked, ['d']), ['others see something else: c', 'no answer from d'])
+  t.same(disagreementNotes(asked, ['d']), [
+    'these members have a different view of the cluster: c',
+    'no response from d',
+  ])
 })
 
 t.test('members that need a look come first, in the window that there is', async (t) => {
@@ -180,7 +183,7 @@ t.test('members that need a look come first, in the window that there is', async
   t.same(idsIn(all).slice(-3), ['pod-10', 'pod-11', 'gone'])
   const text = all.join('\n')
   t.match(text, /dead +faulty +3 d [^]*drained +alive, drained +12 min [^]*new +alive +9 s/)
-  t.match(text, /\ndrained: no work, since the weight is 0: /)
+  t.match(text, /\ndrained: weight is 0, so no slots are assigned; /)
   const low = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12 })
   t.equal(low.length, 11)
   t.match(
@@ -220,7 +223,7 @@ t.test('eighty members and two rings fit into a window of 80 x 24', async (t) =>
   t.equal(lines.length, 23)
   t.ok(lines.every((line) => line.length <= 80))
   t.match(lines.slice(1, 8), [
-    '80 live, all well',
+    '80 alive, no problems',
     /^ring jobs/,
     /^ring users/,
     /^ {2}member +state +since +jobs +users/,
@@ -270,13 +273,16 @@ t.test('a trouble names who tells it, unless all do, or it is about that member'
   inbound.status = () => ({ ...status, troubles: [lost, slow] })
   const terminal = new FakeTerminal()
   t.equal(await run(['status', '--all', '--member', all[0].self.endpoint], terminal), 1)
-  const told = ['m1: x is missing (65 s): look', 'm1 itself is slow (65 s): look']
+  const told = ['m1: x is missing (65 s); look', 'm1 itself is slow (65 s); look']
   t.same(terminal.lines.slice(1, 3), told)
 })
 
 t.test('gyre top names no other member where there is none', async (t) => {
   const status = (await join(t, { id: 'a' })).status()
-  t.equal(noResponseNote(status, 4_000), 'no answer from a for 4 s, below is what it saw')
+  t.equal(
+    noResponseNote(status, 4_000),
+    'no response from a for 4 s; showing its last known status',
+  )
 })
 
 t.test('an agent says where it can be looked at', async (t) => {
@@ -284,7 +290,7 @@ t.test('an agent says where it can be looked at', async (t) => {
   const args = ['agent', '--profile', 'local', '--observe', '127.0.0.1:0', '--notice', '1']
   const ended = run(args, terminal)
   await until(() => terminal.lines.length >= 2)
-  const [, url] = /can be looked at: (http:\/\/127\.0\.0\.1:\d+\/)/.exec(terminal.lines[0])!
+  const [, url] = /serves the status page at (http:\/\/127\.0\.0\.1:\d+\/)/.exec(terminal.lines[0])!
   const ready = async (): Promise<number> => (await fetch(`${url}readyz`)).status
   t.equal(await ready(), 200)
   terminal.interrupt()
@@ -340,6 +346,6 @@ t.test('shells complete commands and flags', async (t) => {
   })
   t.match(await call('completion', 'csh'), {
     code: 64,
-    err: /expected bash, zsh or fish, got 'csh'/,
+    err: /expected bash, zsh or fish, got "csh"/,
   })
 })

@@ -238,7 +238,7 @@ t.test('what is called wrongly is one line with the remedy', async (t) => {
     [['run', 'nothing'], /unknown scenario "nothing"/],
     [['run', 'crash', 'more'], /unexpected argument "more"/],
     [['run', '/nowhere.yaml'], /cannot read \/nowhere.yaml: ENOENT/],
-    [['run', 'crash', '--seed', 'x'], /--seed: expected a whole number in 0…2147483647, got 'x'/],
+    [['run', 'crash', '--seed', 'x'], /--seed: expected an integer from 0 to 2147483647, got "x"/],
     [
       ['run', 'crash', '--seeds', '1..9'],
       /run does not accept --seeds; that flag applies to: sweep /,
@@ -272,15 +272,15 @@ t.test('what is called wrongly is one line with the remedy', async (t) => {
     [['sweep', 'ring-order'], /is an experiment/],
     [['sweep', 'crash', '--seeds', '9..1'], /--seeds: expected a range such as/],
     [['sweep', 'crash', '--seeds', 'few'], /--seeds: expected a range such as/],
-    [['run', file('bad.yaml')], /bad.yaml:1:8: nodes: expected a whole number/],
-    [['sweep', 'crash', '--jobs', '0'], /--jobs: expected a whole number in 1…64/],
+    [['run', file('bad.yaml')], /bad.yaml:1:8: nodes: expected an integer/],
+    [['sweep', 'crash', '--jobs', '0'], /--jobs: expected an integer from 1 to 64/],
     [['replay'], /missing replay token/],
     [['shrink', 'x'], /expected a replay token/],
     [['explore', 'x'], /unexpected argument "x"/],
     [['explore', '--plant', 'x'], /--plant: expected one of/],
     [['bench', '--only', 'x'], /--only: expected one of 100, 1000/],
     [['run', 'crash', '--report', file('r.html'), '--diff', '/nowhere'], /--diff: expected/],
-    [['--bogus'], /Unknown option '--bogus'/],
+    [['--bogus'], /unknown flag "--bogus"/],
   ] as const) {
     const called = await call(args)
     t.match(called, { code: 64, err: [message] }, args.join(' '))

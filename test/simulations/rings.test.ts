@@ -20,7 +20,7 @@ t.test('a ring in a file is checked', async (t) => {
   const times = readScenario('ring: { stopAfter: 1s, takeAfter: 2s }', 'x.yaml').plan.ring
   t.match(times, { stopAfterMs: 1_000, takeAfterMs: 2_000, mode: 'available' })
   t.throws(() => readScenario('ring: { slots: 100 }', 'x.yaml'), {
-    message: /x.yaml:1:16: slots: expected a power of two, 64 or 128, got 100/,
+    message: /x.yaml:1:16: slots: expected a power of two, such as 64 or 128, got 100/,
   })
 })
 

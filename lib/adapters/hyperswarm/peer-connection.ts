@@ -224,7 +224,7 @@ export function newHyperswarm(options: HyperswarmOptions, name = 'hyperswarm'): 
   try {
     Class = require(name) as HyperswarmClass
   } catch (cause) {
-    const message = `gyre/hyperswarm needs the package ${name}: install it beside gyre`
+    const message = `gyre/hyperswarm requires the optional package "${name}"; run 'npm install ${name}'`
     throw new GyreError('PEER_MISSING', message, { cause })
   }
   return new Class(options)

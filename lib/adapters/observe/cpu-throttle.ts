@@ -14,7 +14,8 @@ export class CpuThrottle {
 
   /** @throws GyreError `BUSY` if too many wait already */
   async run<T>(work: () => T): Promise<T> {
-    if (this.waiting >= MAX_WAITING) throw new GyreError('BUSY', 'too many requests: try again')
+    if (this.waiting >= MAX_WAITING)
+      throw new GyreError('BUSY', 'the admin server has too many pending requests; retry later')
     this.waiting++
     const before = this.free
     let next!: () => void

@@ -112,7 +112,7 @@ export class Observer {
     limitConnections(server)
     await new Promise<void>((resolve, reject) => {
       const fail = (cause: NodeJS.ErrnoException): void => {
-        const message = `cannot listen at ${address}: ${describeSystemError(cause)}`
+        const message = `cannot listen on ${address}: ${describeSystemError(cause)}`
         reject(new GyreError('BIND_FAILED', message, { cause }))
       }
       server.once('error', fail)
@@ -138,14 +138,11 @@ export class Observer {
 
   private warnExposed(endpoint: string): void {
     const { port } = splitEndpoint(parseEndpoint(endpoint))
-    const acts =
-      this.actions === undefined
-        ? ''
-        : '; the token, which lets its holder act, travels unencrypted'
+    const acts = this.actions === undefined ? '' : ', and the admin token is sent in plaintext'
     const message =
-      `the page at ${endpoint} is open to the network: whoever reaches it can read members, addresses,` +
-      ` rings, metrics and events${acts}. To end this, serve it with '--observe 127.0.0.1:${port}',` +
-      ` and look at it over 'ssh -L ${port}:127.0.0.1:${port} HOST'`
+      `the admin server at ${endpoint} is open to the network: anyone who can reach it can read members, addresses,` +
+      ` rings, metrics and events${acts}. To restrict access, use '--observe 127.0.0.1:${port}'` +
+      ` and connect through 'ssh -L ${port}:127.0.0.1:${port} HOST'`
     this.cluster.log('warn', { event: 'open', endpoint }, message)
   }
 
@@ -165,20 +162,26 @@ export class Observer {
     const health = this.endpoints.health(url.pathname)
     if (health !== undefined) return send(response, ...(await health))
     if (!this.isKnownHost(headers.host)) {
-      return send(response, 421, 'expected an IP address, localhost, or a host of the option hosts')
+      return send(
+        response,
+        421,
+        'this host name is not allowed; use an IP address or localhost, or allow the name with the hosts option (--host)',
+      )
     }
     if (method === 'POST') return this.handleAction(request, response, url)
     if (method !== 'GET' && method !== 'HEAD') {
       response.setHeader('allow', 'GET, HEAD, POST')
-      return send(response, 405, 'expected GET')
+      return send(response, 405, 'method not allowed; use GET, HEAD or POST')
     }
     if (url.pathname === '/') return showPage(request, response)
     // A page of another site cannot read the answer, but could keep us busy.
-    if (headers['sec-fetch-site'] === 'cross-site') return send(response, 403, 'from another site')
+    if (headers['sec-fetch-site'] === 'cross-site')
+      return send(response, 403, 'cross-site requests are not allowed')
     if (url.pathname === '/events') {
       if (method === 'HEAD') return sendAs(response, 200, EVENTS, '')
       const wantsPackets = url.searchParams.has('packets')
-      if (!this.events.serve(response, wantsPackets)) send(response, 503, 'the member has closed')
+      if (!this.events.serve(response, wantsPackets))
+        send(response, 503, 'the member has shut down')
     } else if (url.pathname === '/metrics') {
       const text = await this.registry.metrics()
       sendAs(response, 200, this.registry.contentType, text)
@@ -208,8 +211,13 @@ export class Observer {
     url: URL,
   ): Promise<void> {
     const [, first, name = ''] = url.pathname.split('/')
-    if (first !== 'actions') return send(response, 404, 'no such page')
-    if (this.actions === undefined) return send(response, 403, 'expected the option tokenFile')
+    if (first !== 'actions') return send(response, 404, 'not found')
+    if (this.actions === undefined)
+      return send(
+        response,
+        403,
+        'actions are disabled because the member has no admin token; set the tokenFile option (--token-file)',
+      )
     const [status, content] = await this.actions.run(request, name, url.searchParams)
     if (typeof content === 'string') send(response, status, content)
     else sendAs(response, status, 'application/json', JSON.stringify(content))

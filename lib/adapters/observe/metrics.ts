@@ -28,26 +28,54 @@ export interface Family {
 
 /** Counts of `ClusterStats` that are worth an alert or a curve, with their names there. */
 const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string])[] = [
-  ['datagramsSent', 'datagrams_sent', 'Datagrams that this member has sent.'],
-  ['datagramsReceived', 'datagrams_received', 'Datagrams that have come.'],
-  ['bytesSent', 'sent_bytes', 'Bytes of the datagrams that this member has sent.'],
-  ['bytesReceived', 'received_bytes', 'Bytes of the datagrams that have come.'],
-  ['probes', 'probes', 'Probes of other members.'],
-  ['probesFailed', 'probes_failed', 'Probes without an answer.'],
-  ['probesRelayed', 'probes_relayed', 'Probes that were answered over a relay or a stream only.'],
-  ['accusations', 'accusations', 'Suspicions that this member has raised or confirmed.'],
-  ['refutations', 'refutations', 'Suspicions of this member that it has refuted.'],
-  ['verdicts', 'verdicts', 'Members that this one has declared faulty.'],
-  ['lateTicks', 'late_ticks', 'Times at which the event loop was late.'],
-  ['droppedMalformed', 'dropped_malformed', 'Datagrams that could not be read.'],
-  ['droppedKey', 'dropped_key', 'Datagrams and streams that no key opens.'],
-  ['droppedReplay', 'dropped_replay', 'Datagrams that had come before.'],
-  ['droppedDamaged', 'dropped_damaged', 'Datagrams that were changed on the way.'],
-  ['sendsDropped', 'sends_dropped', 'Datagrams not sent, since too many were waiting.'],
-  ['streamsUnopened', 'streams_unopened', 'Streams for which no file descriptor was left.'],
-  ['messagesSent', 'messages_sent', 'Messages to single members.'],
-  ['messagesReceived', 'messages_received', 'Messages that handlers have got.'],
-  ['callsFailed', 'calls_failed', 'Calls without an answer.'],
+  ['datagramsSent', 'datagrams_sent', 'Datagrams sent by this member.'],
+  ['datagramsReceived', 'datagrams_received', 'Datagrams received by this member.'],
+  ['bytesSent', 'sent_bytes', 'Total size of the datagrams sent by this member, in bytes.'],
+  [
+    'bytesReceived',
+    'received_bytes',
+    'Total size of the datagrams received by this member, in bytes.',
+  ],
+  ['probes', 'probes', 'Failure-detection probes sent to other members.'],
+  ['probesFailed', 'probes_failed', 'Failure-detection probes that received no response.'],
+  [
+    'probesRelayed',
+    'probes_relayed',
+    'Probes that succeeded only through another member or over TCP.',
+  ],
+  [
+    'accusations',
+    'accusations',
+    'Suspicions of other members that this member raised or confirmed.',
+  ],
+  ['refutations', 'refutations', 'Times this member refuted a suspicion that it had failed.'],
+  ['verdicts', 'verdicts', 'Times this member declared another member faulty.'],
+  [
+    'lateTicks',
+    'late_ticks',
+    'Times a protocol timer fired late because the event loop was delayed.',
+  ],
+  ['droppedMalformed', 'dropped_malformed', 'Datagrams dropped because they could not be decoded.'],
+  [
+    'droppedKey',
+    'dropped_key',
+    'Datagrams and connections dropped because no installed key could decrypt them.',
+  ],
+  ['droppedReplay', 'dropped_replay', 'Datagrams dropped as replays.'],
+  [
+    'droppedDamaged',
+    'dropped_damaged',
+    'Datagrams dropped because they were corrupted or modified in transit.',
+  ],
+  ['sendsDropped', 'sends_dropped', 'Outgoing datagrams dropped because the send queue was full.'],
+  [
+    'streamsUnopened',
+    'streams_unopened',
+    'Connections that could not be opened because the process ran out of file descriptors.',
+  ],
+  ['messagesSent', 'messages_sent', 'Messages sent to individual members.'],
+  ['messagesReceived', 'messages_received', 'Messages delivered to handlers.'],
+  ['callsFailed', 'calls_failed', 'Requests to other members that received no response.'],
 ]
 const FAULTS: Readonly<Record<NetworkFault['code'], true>> = {
   ADDRESS_LOST: true,
@@ -177,7 +205,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_info',
     type: 'gauge',
-    help: 'Always 1: the id of this member, and the version of gyre that it runs.',
+    help: 'Always 1. The labels give the id of this member and its gyre version.',
     samples(cluster) {
       // Only statuses from elsewhere may lack it.
       const { software } = statusOf(cluster) as Required<ClusterStatus>
@@ -189,13 +217,13 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_start_time_seconds',
     type: 'gauge',
-    help: 'When this process started, in seconds since 1970.',
+    help: 'Start time of this process, in seconds since the Unix epoch.',
     samples: ({ id }) => [{ value: performance.timeOrigin / 1_000, labels: { member: id } }],
   },
   {
     name: 'gyre_members',
     type: 'gauge',
-    help: 'Members by the state that this one sees, itself included.',
+    help: 'Number of members in each state as seen by this member, including itself.',
     samples(cluster) {
       const states = statusOf(cluster).members.map(({ state }) => state)
       return STATES.map((state) => {
@@ -206,13 +234,13 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_down',
     type: 'gauge',
-    help: `1 for each faulty member, of many for ${MAX_NAMED_MEMBERS}; 0 once it is back, has left or is forgotten.`,
+    help: `1 for each faulty member (at most ${MAX_NAMED_MEMBERS} are listed), and 0 after that member rejoins, leaves or is forgotten.`,
     samples: downMemberSamples,
   },
   {
     name: 'gyre_trouble',
     type: 'gauge',
-    help: '1 for each kind of trouble that this member sees, by its code: docs/operations/operations.md.',
+    help: '1 for each kind of problem that this member currently detects, labelled with the problem code.',
     samples(cluster) {
       const codes = new Set(statusOf(cluster).troubles.map(({ code }) => code))
       return [...codes].map((code) => ({ value: 1, labels: { code } }))
@@ -221,19 +249,19 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_health_score',
     type: 'gauge',
-    help: 'How slow or badly connected this process is: 0 well, 8 worst.',
+    help: 'Local health score, from 0 (healthy) to 8. It rises when this process is slow or poorly connected.',
     samples: ({ metrics }) => one(metrics.gauges.health),
   },
   {
     name: 'gyre_alone',
     type: 'gauge',
-    help: '1 while this member misses the others: its seeds do not answer, or all others are faulty.',
+    help: '1 if this member is isolated because its seeds do not respond or all other members are faulty, otherwise 0.',
     samples: (cluster) => one(Number(isUnexpectedlyAlone(cluster))),
   },
   {
     name: 'gyre_network_faults',
     type: 'gauge',
-    help: 'What does not work between this member and others, or only by a detour: docs/reference/errors.md.',
+    help: 'Number of current network faults, such as blocked ports or clock skew, by error code.',
     samples: ({ faults }) => {
       return Object.keys(FAULTS).map((code) => {
         return { value: faults.filter((fault) => fault.code === code).length, labels: { code } }
@@ -243,16 +271,28 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_fault',
     type: 'gauge',
-    help: `1 for each member and fault of the network that it has, ${MAX_NAMED_MEMBERS} at most.`,
+    help: `1 for each current network fault, labelled with the affected member and the error code (at most ${MAX_NAMED_MEMBERS} series).`,
     samples: ({ faults }) => {
       return faults.slice(0, MAX_NAMED_MEMBERS).map(({ member, code }) => {
         return { value: 1, labels: { member, code } }
       })
     },
   },
-  seconds('gyre_round_trip_seconds', 'Round trips of direct probes.', 'roundTripMs'),
-  seconds('gyre_event_loop_delay_seconds', 'How late timers fired.', 'lateMs'),
-  seconds('gyre_suspicion_seconds', 'How long suspicions lasted.', 'suspicionMs'),
+  seconds(
+    'gyre_round_trip_seconds',
+    'Round-trip time of direct probes, in seconds.',
+    'roundTripMs',
+  ),
+  seconds(
+    'gyre_event_loop_delay_seconds',
+    'Delay between the scheduled and actual firing of protocol timers, in seconds.',
+    'lateMs',
+  ),
+  seconds(
+    'gyre_suspicion_seconds',
+    'Time for which members remained suspect, in seconds.',
+    'suspicionMs',
+  ),
   ...COUNTS.map(([count, name, help]): Family => {
     const samples = ({ stats }: Cluster): Sample[] => one(stats[count])
     return { name: `gyre_${name}_total`, type: 'counter', help, samples }
@@ -260,55 +300,55 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_ring_slots',
     type: 'gauge',
-    help: 'Slots of a ring that this member owns.',
+    help: 'Number of slots in the ring that this member owns.',
     samples: (cluster) => byRing(cluster, (ring) => ownShare(cluster, ring).owned),
   },
   {
     name: 'gyre_ring_size',
     type: 'gauge',
-    help: 'Slots that a ring has, whoever owns them.',
+    help: 'Total number of slots in the ring.',
     samples: (cluster) => byRing(cluster, ({ slots }) => slots),
   },
   {
     name: 'gyre_ring_slots_due',
     type: 'gauge',
-    help: 'Slots of a ring that this member should own.',
+    help: 'Number of slots that this member should own once the ring is balanced.',
     samples: (cluster) => byRing(cluster, (ring) => ownShare(cluster, ring).due),
   },
   {
     name: 'gyre_ring_slots_unowned',
     type: 'gauge',
-    help: 'Slots of a ring that no live member is known to own.',
+    help: 'Number of slots in the ring that have no known live owner.',
     samples: (cluster) => byRing(cluster, ({ unowned }) => unowned),
   },
   {
     name: 'gyre_ring_slots_moving',
     type: 'gauge',
-    help: 'Slots of this member that are to move to others.',
+    help: 'Number of slots that this member owns and has yet to hand off to other members.',
     samples: (cluster) => byRing(cluster, ({ moving }) => moving),
   },
   {
     name: 'gyre_ring_minority',
     type: 'gauge',
-    help: '1 while this member sees too few others of a ring, or too few voters.',
+    help: "1 if this member sees too few of the ring's members or voters to be in the majority, otherwise 0.",
     samples: (cluster) => byRing(cluster, ({ minority }) => Number(minority)),
   },
   {
     name: 'gyre_ring_slots_acquired_total',
     type: 'counter',
-    help: 'Slots that this member has got, by reason.',
+    help: 'Slots acquired by this member, by reason.',
     samples: (cluster) => byReason(cluster, 'acquired'),
   },
   {
     name: 'gyre_ring_slots_released_total',
     type: 'counter',
-    help: 'Slots that this member has let go, by reason.',
+    help: 'Slots released by this member, by reason.',
     samples: (cluster) => byReason(cluster, 'released'),
   },
   {
     name: 'gyre_ring_conflicts_total',
     type: 'counter',
-    help: 'Claims of others on slots of this member.',
+    help: 'Times another member claimed a slot that this member owned.',
     samples: (cluster) => byRing(cluster, ({ conflicts }) => conflicts),
   },
 ]

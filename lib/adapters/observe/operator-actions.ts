@@ -33,7 +33,10 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   join: (cluster, { of }) => {
     // What is wrong in a file is told, and may be anything that this process can read.
     if (of.startsWith('file:'))
-      throw new GyreError('BAD_OPTION', 'of: expected a seed other than file:…')
+      throw new GyreError(
+        'BAD_OPTION',
+        'file: seeds are not allowed in a join action; use another kind of seed',
+      )
     return cluster.join(of)
   },
   traits: (_, { query, body, setTraits }) => {
@@ -68,7 +71,7 @@ function topicOf(query: URLSearchParams): string {
 }
 
 const BODY_ALREADY_READ =
-  'something has read the request before: put the observer before parsers of bodies'
+  'the request body has already been read; mount the observer before any body parser'
 
 /** Lets the holders of a token act on a member. */
 export class OperatorActions {
@@ -88,8 +91,9 @@ export class OperatorActions {
     } catch (cause) {
       throw fail(`cannot read ${tokenFile}: ${describeSystemError(cause)}`)
     }
-    if (mode !== undefined) throw fail(`all users can read ${tokenFile}: chmod 600 ${tokenFile}`)
-    if (this.token.length < 16) throw fail('expected a token of 16 characters or more')
+    if (mode !== undefined)
+      throw fail(`${tokenFile} is world-readable; run: chmod 600 ${tokenFile}`)
+    if (this.token.length < 16) throw fail('expected a token of at least 16 characters')
   }
 
   /**
@@ -101,8 +105,8 @@ export class OperatorActions {
     name: string,
     query: URLSearchParams,
   ): Promise<AdminResponse> {
-    if (!this.isAllowed(request)) return [401, 'expected the bearer token']
-    if (!Object.hasOwn(ACTIONS, name)) return [404, `no such action: ${name}`]
+    if (!this.isAllowed(request)) return [401, 'the admin token is missing or wrong']
+    if (!Object.hasOwn(ACTIONS, name)) return [404, `unknown action "${name}"`]
     if (request.readableDidRead) return [500, BODY_ALREADY_READ]
     const body = await bodyOf(request)
     if (body === undefined) return [413, `expected a body of at most ${MAX_BODY_BYTES} bytes`]
@@ -112,7 +116,7 @@ export class OperatorActions {
     const answer = await ACTIONS[name](cluster, { of, query, body, operator, setTraits })
     const from = String(request.socket.remoteAddress)
     const fields = { event: 'action', action: name, of, from }
-    cluster.log('info', fields, `${name} ${of}: asked for by ${from}, who has the token`)
+    cluster.log('info', fields, `ran admin action "${`${name} ${of}`.trim()}" requested by ${from}`)
     return [200, answer ?? 'done']
   }
 

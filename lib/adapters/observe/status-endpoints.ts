@@ -44,8 +44,11 @@ export class StatusEndpoints {
     if (path === '/healthz') {
       // Restarted, it would take its id back and end the other process, which would do the same in turn.
       if (!self.isSelf)
-        return [200, `${self.endpoint} has taken the id ${id}: no restart mends that`]
-      if (phase === 'closed') return [503, 'the member has ended']
+        return [
+          200,
+          `the process at ${self.endpoint} has taken over the id "${id}"; restarting this process would not help`,
+        ]
+      if (phase === 'closed') return [503, 'the member has shut down']
       const lost = faults.find(({ code, member }) => code === 'ADDRESS_LOST' && member === id)
       return lost ? [503, lost.sentence] : [200, this.healthyText()]
     }
@@ -58,7 +61,7 @@ export class StatusEndpoints {
   private healthyText(): string {
     if (performance.now() >= this.healthy.until) {
       const stuck = this.cluster.status().troubles.filter(({ code }) => code === 'WORKERS_STUCK')
-      const text = ['ok', ...stuck.map(({ sentence }) => sentence)].join('; ')
+      const text = ['ok', ...stuck.map(({ message }) => message)].join('; ')
       this.healthy = { text, until: performance.now() + HEALTH_CACHE_MS }
     }
     return this.healthy.text
@@ -129,7 +132,7 @@ export class StatusEndpoints {
     if (first === 'explain') return [200, cluster.explain(second === '' ? cluster.id : second)]
     if (first === 'state') return [200, this.state(isTrusted)]
     if (first === 'rings') return this.ring(second, third, searchParams)
-    return [404, 'no such page']
+    return [404, 'not found']
   }
 
   /** State of all members, by member and key; without the token only the size of each value. */
@@ -154,7 +157,7 @@ export class StatusEndpoints {
 
   private ring(name: string, what: string | undefined, query: URLSearchParams): AdminResponse {
     const status = this.cluster.status().rings.find((one) => one.name === name)
-    if (status === undefined) return [404, `this member has no ring ${name}`]
+    if (status === undefined) return [404, `this member has not opened ring "${name}"`]
     const ring = this.cluster.ring(name)
     if (what === undefined) {
       const owners = ring.slotOwners
@@ -164,9 +167,10 @@ export class StatusEndpoints {
     }
     if (what === 'plan') return [200, planOf(ring, query)]
     const key = query.get('key')
-    if (what !== 'owner' || key === null) return [404, 'expected owner?key=… or plan?…']
+    if (what !== 'owner' || key === null)
+      return [404, 'not found; use /rings/NAME/owner?key=KEY or /rings/NAME/plan']
     const owner = ring.owner(key)
-    if (owner === undefined) return [503, 'no member takes part in the ring']
+    if (owner === undefined) return [503, 'the ring has no members']
     const { member, slot, confidence } = owner
     const { id, endpoint } = member
     return [200, { key, slot, owner: id, endpoint, term: `${owner.term}`, confidence }]
@@ -229,7 +233,7 @@ function planOf(ring: ClusterRing, query: URLSearchParams): PlanSummary {
   }
   const weights = query.getAll('weight').map((text): [string, number] => {
     const at = text.lastIndexOf(':')
-    if (at < 0) throw new GyreError('BAD_OPTION', `weight: expected ID:N, got ${text}`)
+    if (at < 0) throw new GyreError('BAD_OPTION', `weight: expected ID:N, got "${text}"`)
     return [text.slice(0, at), Number(text.slice(at + 1))]
   })
   const { moves, loads } = ring.plan({

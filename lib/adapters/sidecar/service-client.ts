@@ -27,7 +27,7 @@ const MAX_CONCURRENT_HOOKS = 8
 /** Headers of the agent's own requests. Clients cannot send them: `takeOwnHeaders`. */
 const OWN_HEADERS = { 'gyre-agent': '1' }
 
-const UNREADABLE = 'the answer of the service is no valid HTTP, or its headers are too long\n'
+const UNREADABLE = 'the service sent an invalid HTTP response, or its headers are too large\n'
 const EMPTY_BODY = new Uint8Array(0)
 const UNIX = 'unix:'
 /** Pause before a full queue of connections is tried again. */
@@ -60,7 +60,7 @@ class HttpStatusError extends Error {
   readonly status: number
 
   constructor(status: number, path: string) {
-    super(`the service answers ${path} with ${status}`)
+    super(`the service responded to ${path} with status ${status}`)
     this.status = status
   }
 }
@@ -114,8 +114,8 @@ export class ServiceClient {
       this.listeners.failed?.(`${request.method} ${request.url}: ${passed.why}`)
       return void response.writeHead(502).end(UNREADABLE)
     }
-    if (isSent) response.writeHead(502).end('the service has not answered\n')
-    else response.writeHead(503, { 'retry-after': '1' }).end('the service is unwell\n')
+    if (isSent) response.writeHead(502).end('the service did not respond\n')
+    else response.writeHead(503, { 'retry-after': '1' }).end('the service is unhealthy\n')
   }
 
   /** Has the service take over a connection, such as a WebSocket. */
@@ -305,7 +305,7 @@ function proxyUpgrade(
 ): void {
   const { upgrade = 'websocket' } = request.headers
   let controller: Dispatcher.DispatchController | undefined
-  const stop = (): void => controller?.abort(new Error('the client has gone'))
+  const stop = (): void => controller?.abort(new Error('the client disconnected'))
   socket.once('close', stop)
   to.pool.dispatch(
     { ...optionsOf(request, to), upgrade },

@@ -3,20 +3,21 @@ import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js
 import { UsageError, readText } from '../../terminal/index.js'
 
 /** Where `gyre agent --observe 127.0.0.1:9700` serves its page. */
-const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
+export const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
 /** Flags that name the member to ask: two names of one thing, in all commands. */
 export const ADDRESS_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
 
 export const ADDRESS_HELP: string = `\
-  --member HOST:PORT    the member to ask, by its own port or that of its page (--observe);
-                        --at is the same (default GYRE_PAGE, or ${DEFAULT_ADMIN_URL})`
+  --member HOST:PORT    Cluster port or admin server of the member to query (default: the GYRE_PAGE
+                        environment variable, or ${DEFAULT_ADMIN_URL}).
+  --at HOST:PORT        Alias for --member.`
 
 /** The address of the member to ask. @throws UsageError */
 export function addressFrom(flags: { readonly member?: string; readonly at?: string }): string {
   const { member, at } = flags
   if (member !== undefined && at !== undefined) {
-    throw new UsageError('--at: expected --member or --at, got both: they name the same')
+    throw new UsageError('--at is an alias for --member; specify only one of them')
   }
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
 }
@@ -34,9 +35,6 @@ interface ParsedResponse {
 
 /** Pattern of a server-sent event; lines with a colon first only keep the connection open. */
 const EVENT = /^event: (.*)\ndata: (.*)\n/gm
-
-/** The answer of a member that has no token, and so refuses all actions. */
-const NO_TOKEN = 'expected the option tokenFile'
 
 /** Time-out of an answer: longer than the calls that the member makes for it. */
 const DEFAULT_TIMEOUT_MS = 15_000
@@ -59,7 +57,7 @@ export class AdminClient {
     const full = /^https?:\/\//i.test(url) ? url : `http://${withHost(url)}`
     const base = full.endsWith('/') ? full : `${full}/`
     if (!URL.canParse(base) || (full !== url && !/:\d+\/$/.test(base))) {
-      throw new UsageError(`--at: expected HOST:PORT or http://HOST:PORT, got '${url}'`)
+      throw new UsageError(`--at: expected HOST:PORT or http://HOST:PORT, got "${url}"`)
     }
     this.url = new URL(base)
     this.headers =
@@ -81,7 +79,7 @@ export class AdminClient {
   async get(path: string): Promise<unknown> {
     const response = await this.request(path, {})
     if (response.isData) return response.answer
-    throw new GyreError('UNREACHABLE', `${this.url.href} is no page of a member`)
+    throw new GyreError('UNREACHABLE', `${this.url.href} is not a gyre admin server`)
   }
 
   /** The metrics, as text. @throws GyreError */
@@ -103,7 +101,10 @@ export class AdminClient {
     onEvent: (event: string, data: string) => void,
   ): Promise<void> {
     const timeOut = new AbortController()
-    const timer = setTimeout(() => timeOut.abort(new Error('no answer in time')), this.timeoutMs)
+    const timer = setTimeout(
+      () => timeOut.abort(new Error('the request timed out')),
+      this.timeoutMs,
+    )
     const either = AbortSignal.any([signal, timeOut.signal])
     const answer = await this.fetch(path, { signal: either }).finally(() => clearTimeout(timer))
     const decoder = new TextDecoder()
@@ -119,7 +120,10 @@ export class AdminClient {
     // However it ends.
     await read().catch(() => {})
     if (!signal.aborted)
-      throw new GyreError('UNREACHABLE', `${this.url.host} tells no more: it has ended`)
+      throw new GyreError(
+        'UNREACHABLE',
+        `${this.url.host} closed the event stream; the member has probably stopped`,
+      )
   }
 
   private async request(path: string, init: RequestInit): Promise<ParsedResponse> {
@@ -136,19 +140,18 @@ export class AdminClient {
       throw this.unreachable(cause)
     })
     if (answer.ok) return answer
-    const why = (await answer.text())
-      .trim()
-      .replace(NO_TOKEN, 'it was started without --token-file')
-    const advice = answer.status === 401 ? ' (--token-file)' : ''
+    const why = (await answer.text()).trim()
+
+    const advice = answer.status === 401 ? '; pass it with --token-file' : ''
     const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
-    throw new GyreError(code, `${this.url.host} refuses: ${why}${advice}`)
+    throw new GyreError(code, `${this.url.host} rejected the request: ${why}${advice}`)
   }
 
   private unreachable(error: unknown): GyreError {
     // `fetch` says why only there.
     const { cause = error } = error as { readonly cause?: unknown }
-    const advice = 'start the member with --observe, or name another with --member'
-    const message = `no page at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
+    const advice = 'start the member with --observe, or choose another member with --member'
+    const message = `cannot reach an admin server at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
     return new GyreError('UNREACHABLE', message, { cause: error })
   }
 }

@@ -15,7 +15,7 @@ import {
 } from '../../terminal/index.js'
 import {
   ADDRESS_FLAGS,
-  ADDRESS_HELP,
+  DEFAULT_ADMIN_URL,
   AdminClient,
   addressFrom,
   readHeaderValue,
@@ -53,34 +53,34 @@ const REPEATABLE = { type: 'string', multiple: true } as const
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   ring: {
     usage: 'NAME',
-    summary: 'who owns how many slots of a ring, and who should',
+    summary: 'show how many slots of a ring each member owns and should own',
     run: (admin, { args }) => admin.get(`rings/${encodeSegment(args.NAME)}`),
     lines: ({ name, mode, slots, settled, unowned, moving, shares }: RingStatus) => {
-      const standing = `${moving} of this member are moving, ${unowned} have no owner`
+      const standing = `${moving} moving away from this member, ${unowned} without an owner`
       const rows = shares.map(({ id, owned, due }) => [id, `${owned}`, `${due}`])
       return [
         `${name}: ${mode}, ${slots} slots, ${settled ? 'settled' : standing}`,
-        ...table([['owner', 'slots', 'should have'], ...rows]),
+        ...table([['owner', 'slots', 'target'], ...rows]),
       ]
     },
   },
   owner: {
     usage: 'RING KEY',
-    summary: 'which member owns a key',
+    summary: 'show which member owns a routing key',
     run: (admin, { args }) =>
       admin.get(`rings/${encodeSegment(args.RING)}/owner?key=${encodeSegment(args.KEY)}`),
     lines: ({ key, slot, owner, endpoint, confidence }: Readonly<Record<string, string>>) => [
-      `${owner} at ${endpoint} owns ${key}, of slot ${slot} (${confidence})`,
+      `${owner} at ${endpoint} owns key "${key}" in slot ${slot} (${confidence})`,
     ],
   },
   plan: {
     usage: 'RING',
-    summary: 'what a change would move',
+    summary: 'preview how many slots a membership change would move',
     flags: { remove: REPEATABLE, add: REPEATABLE, weight: REPEATABLE },
     flagHelp: [
-      '--remove ID           the member leaves; all three may be given several times',
-      '--add ID              a member of this name joins',
-      '--weight ID:N         the member gets this weight',
+      '--remove ID           Assume that this member leaves. Can be repeated.',
+      '--add ID              Assume that a member with this id joins. Can be repeated.',
+      '--weight ID:N         Assume that this member has weight N. Can be repeated.',
     ],
     run: (admin, { args, flags }) => {
       const changes = new URLSearchParams()
@@ -99,7 +99,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   rtt: {
     usage: '',
-    summary: 'the round trips to the other members',
+    summary: 'show the round-trip time to each other member',
     run: (admin) => admin.get('members'),
     lines: (members: readonly MemberStatus[]) => {
       const rows = members.map(({ id, rttMs }) => [id, rttMs === undefined ? '' : `${rttMs} ms`])
@@ -108,12 +108,12 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   metrics: {
     usage: '',
-    summary: 'all metrics, as Prometheus reads them',
+    summary: 'print all metrics in the Prometheus text format',
     run: (admin) => admin.metrics(),
   },
   state: {
     usage: '[KEY]',
-    summary: 'what members say of themselves; values only with the token',
+    summary: 'show the shared state of all members (values require the admin token)',
     isSaved: true,
     run: async (admin, { args: { KEY } }) => {
       const all = (await admin.get('state')) as Readonly<Record<string, Record<string, object>>>
@@ -132,32 +132,32 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   set: {
     usage: 'KEY VALUE',
-    summary: 'set an entry of the state of the member that is asked',
+    summary: "set an entry in the member's shared state",
     advice: (key) => {
       const [, name, value] = /^([^=]+)=(.*)$/s.exec(key) ?? []
-      if (name !== undefined) return `write 'gyre set ${name} ${value || 'VALUE'}'`
-      return `'gyre state ${key}' shows the entry, 'gyre unset ${key}' deletes it`
+      if (name !== undefined) return `use 'gyre set ${name} ${value || 'VALUE'}'`
+      return `use 'gyre state ${key}' to show the entry, or 'gyre unset ${key}' to delete it`
     },
     run: (admin, { args: { KEY, VALUE } }) => admin.act(`set?of=${encodeSegment(KEY)}`, VALUE),
   },
   unset: {
     usage: 'KEY',
-    summary: 'delete an entry of the state of the member that is asked',
+    summary: "delete an entry from the member's shared state",
     run: (admin, { args: { KEY } }) => admin.act(`delete?of=${encodeSegment(KEY)}`),
   },
   restore: {
     usage: 'FILE',
-    summary: "give the member its state back, out of what 'gyre state --json' has printed",
+    summary: "restore the member's shared state from the output of 'gyre state --json'",
     run: async (admin, { args }) => {
       const { id } = (await admin.get('status')) as { readonly id: string }
       const entries = readSavedState(args.FILE, id)
       for (const [key, value] of entries) await admin.act(`set?of=${encodeSegment(key)}`, value)
-      return `${entries.length} entries of ${id} are back`
+      return `restored ${entries.length} entries on ${id}`
     },
   },
   send: {
     usage: 'ID TOPIC [BODY]',
-    summary: 'send a message to a member',
+    summary: 'send a message to one member',
     run: (admin, { args }) => {
       return admin.act(
         `send?of=${encodeSegment(args.ID)}&topic=${encodeSegment(args.TOPIC)}`,
@@ -172,7 +172,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   query: {
     usage: 'TOPIC [BODY]',
-    summary: 'ask all members, and print their answers',
+    summary: 'send a request to all members and print their responses',
     run: (admin, { args }) => admin.act(`query?topic=${encodeSegment(args.TOPIC)}`, args.BODY),
     isFailure: (answers: readonly Record<string, string>[]) => {
       return answers.every(({ error }) => error !== undefined)
@@ -184,25 +184,26 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   drain: {
     usage: '',
-    summary: 'have the member give away all of its slots, and stay',
+    summary: "move all of the member's slots to other members, without leaving the cluster",
     run: (admin) => admin.act('drain'),
   },
   weight: {
     usage: 'N',
-    summary: "the member's share of each ring, in proportion to the others'; 1 ends a drain",
+    summary: "set the member's relative share of each ring (a weight above 0 undoes a drain)",
     run: (admin, { args }) => admin.act(`weight?of=${encodeSegment(args.N)}`),
   },
   leave: {
     usage: '',
-    summary: 'have the member hand off its work, and leave',
+    summary: 'make the member hand off its slots and leave the cluster',
     run: (admin) => admin.act('leave'),
   },
   forget: {
     usage: 'ID',
-    summary: 'tell all that a faulty member will not come back',
+    summary: 'declare that a faulty member has left and will not return',
     flags: { 'send-secret': { type: 'boolean' } },
     flagHelp: [
-      '--send-secret         send that of --operator-file itself, which members of the first release need',
+      "--send-secret         Send the operator's secret instead of a signature. Only members",
+      '                      that run the first release of gyre require this.',
     ],
     run: async (admin, { args: { ID }, flags }) => {
       const file = flags['operator-file'] as string | undefined
@@ -214,7 +215,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   join: {
     usage: 'SEED',
-    summary: 'have the member join over one more seed, now',
+    summary: 'make the member contact an additional seed immediately',
     run: (admin, { args }) => admin.act(`join?of=${encodeSegment(args.SEED)}`),
   },
   traits: {
@@ -227,10 +228,10 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       meta: { type: 'string' },
     },
     flagHelp: [
-      '--zone NAME           empty: none',
-      '--host NAME           empty: none',
-      '--role NAME           instead of those that it has; may be given several times',
-      '--meta TEXT           instead of its metadata',
+      '--zone NAME           Set the zone. An empty value removes it.',
+      '--host NAME           Set the name of the host. An empty value removes it.',
+      '--role NAME           Replace the current roles. Can be repeated.',
+      '--meta TEXT           Replace the metadata.',
     ],
     run: (admin, { flags }) => {
       const { meta, role = [], zone, host } = flags
@@ -239,14 +240,14 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       for (const [name, value] of Object.entries({ zone, host, meta })) {
         if (value !== undefined) query.set(name, name === 'meta' ? '' : String(value))
       }
-      if (query.size === 0) throw new UsageError('traits: expected a flag that changes something')
+      if (query.size === 0)
+        throw new UsageError('traits: specify at least one of --zone, --host, --role and --meta')
       return admin.act(`traits?${query}`, meta as string | undefined)
     },
   },
   debug: {
     usage: 'FILE',
-    summary:
-      'write all that helps with a bug report into one file: no key, no token, no value of the state',
+    summary: 'write a diagnostics file for a bug report (without keys, tokens or state values)',
     run: async (admin, { args }) => {
       const status = (await admin.get('status')) as Pick<ClusterStatus, 'members' | 'software'>
       const { members, software } = status
@@ -257,7 +258,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       const notes = await Promise.all(members.map(async ({ id }) => [id, await explain(id)]))
       const result = { ...software, command: { node: process.version }, status, agreement, metrics }
       write(args.FILE, { ...result, explain: Object.fromEntries(notes) })
-      return `${args.FILE} has what ${members.length} members are known for`
+      return `wrote diagnostics for ${members.length} members to ${args.FILE}`
     },
   },
 }
@@ -277,8 +278,10 @@ async function signLeave(
   const { cluster = '', members = [], faults } = status
   if (faults === undefined) {
     if (isSent) return secret
-    const message = `${admin.host} is a member of the first release, which needs the operator's secret itself`
-    throw new UsageError(`${message}: ask another member, update this one, or add --send-secret`)
+    const message = `${admin.host} runs the first release of gyre, which requires the operator's secret instead of a signature`
+    throw new UsageError(
+      `${message}; use another member, upgrade this member, or add --send-secret`,
+    )
   }
   const incarnation = members.find((one) => one.id === id)?.incarnation ?? 0
   const proof = new SigningIdentity({ secret }).prove(leaveText(cluster, id, incarnation))
@@ -288,7 +291,9 @@ async function signLeave(
 /** A name as part of an address. @throws UsageError for those that would lead elsewhere */
 export function encodeSegment(name: string): string {
   if (name !== '.' && name !== '..') return encodeURIComponent(name)
-  throw new UsageError(`'${name}' cannot be asked for over a page`)
+  throw new UsageError(
+    `the name "${name}" cannot be sent to the admin server because it is not a valid URL path segment`,
+  )
 }
 
 /** The entries that `gyre state --json` has printed for a member. @throws UsageError */
@@ -298,24 +303,28 @@ function readSavedState(
 ): readonly (readonly [string, string | Uint8Array])[] {
   const content = readText(file)
   if (content.includes('\ufffd') && !isUtf8(readFileSync(file))) {
-    throw new UsageError(`${file}: expected UTF-8: save the file as UTF-8`)
+    throw new UsageError(`${file}: the file is not valid UTF-8; save it as UTF-8`)
   }
   let all: Readonly<Record<string, Readonly<Record<string, { text?: string; base64?: string }>>>>
   try {
     all = Object(JSON.parse(content))
   } catch {
-    const advice = 'it is cut off, or --json was missing'
-    throw new UsageError(`${file}: expected what 'gyre state --json' has printed: ${advice}`)
+    const advice = 'the file is truncated or was written without --json'
+    throw new UsageError(`${file}: expected the output of 'gyre state --json'; ${advice}`)
   }
   if (!Object.hasOwn(all, id)) {
     const others = Object.keys(all).join(', ') || 'no member'
-    throw new UsageError(`${file}: expected entries of ${id}, found those of ${others}`)
+    throw new UsageError(
+      `${file}: expected entries for member "${id}", but found entries for ${others}`,
+    )
   }
   return Object.entries(Object(all[id]) as (typeof all)[string]).map(([key, entry]) => {
     const { text, base64 } = Object(entry) as typeof entry
     if (typeof text === 'string') return [key, text]
     if (typeof base64 === 'string') return [key, Buffer.from(base64, 'base64')]
-    throw new UsageError(`${file}: ${key} has no value: print the state with --token-file`)
+    throw new UsageError(
+      `${file}: entry "${key}" has no value; export the state again with --token-file`,
+    )
   })
 }
 
@@ -338,10 +347,15 @@ export const COMMON_FLAGS: typeof ADDRESS_FLAGS & typeof ACTION_FLAGS = {
   ...ACTION_FLAGS,
 }
 
-export const COMMON_HELP: string = `${ADDRESS_HELP.replace('its own port or that', 'the port')}
-  --token-file FILE     its token, for all that acts or reads values
-  --operator-file FILE  with identities: the operator's secret, to forget a member
-  --json                JSON instead of lines`
+export const COMMON_HELP: string = `\
+  --member HOST:PORT    Address of the member's admin server (default: the GYRE_PAGE environment
+                        variable, or ${DEFAULT_ADMIN_URL}).
+  --at HOST:PORT        Alias for --member.
+  --token-file FILE     File with the admin token. Required for actions and for reading state
+                        values.
+  --operator-file FILE  File with the operator's secret. Required only to forget a member of a
+                        cluster that uses signed identities.
+  --json                Print JSON instead of text.`
 
 /** The help of one of these commands. */
 export function helpOf(name: string): string {
@@ -363,11 +377,13 @@ export async function runAdminCommand(
   if (admin.isPlaintextRemote && values['token-file'] !== undefined) {
     const { host } = admin
     const way = `ssh -L 9700:${host} HOST`
-    terminal.err(`the token goes to ${host} unencrypted: better ask localhost:9700 over '${way}'`)
+    terminal.err(
+      `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
+    )
   }
   const result = await command.run(admin, given)
   // Shows a GYRE_PAGE that is still set from earlier work.
-  const answer = result === 'done' && !values.json ? `done at ${admin.host}` : result
+  const answer = result === 'done' && !values.json ? `done on ${admin.host}` : result
   const lines = values.json ? [jsonOf(command, answer)] : linesOf(command, answer)
   for (const line of lines) terminal.out(line)
   return (command.isFailure as ((answer: unknown) => boolean) | undefined)?.(answer) ? 1 : 0
@@ -396,8 +412,8 @@ function nameArguments(
   const needed = names.filter((one) => !one.startsWith('['))
   if (given.length < needed.length || given.length > names.length) {
     const help = given.length > 0 && given.length < needed.length ? advice?.(...given) : undefined
-    const got = `got '${given.join(' ')}'${help === undefined ? '' : `: ${help}`}`
-    throw new UsageError(`${name}: expected ${takes || 'no argument'}, ${got}`)
+    const got = `got "${given.join(' ')}"${help === undefined ? '' : `; ${help}`}`
+    throw new UsageError(`${name}: expected ${takes || 'no arguments'}, ${got}`)
   }
   return Object.fromEntries(given.map((text, i) => [names[i].replace(/[[\]]/g, ''), text]))
 }

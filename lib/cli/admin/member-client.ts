@@ -70,6 +70,6 @@ export class MemberClient {
   private async read<T>(path: string, field: keyof T & string): Promise<T> {
     const body = Object(await this.admin.get(path)) as T
     if (Array.isArray(body[field])) return body
-    throw new GyreError('UNREACHABLE', `${this.address} is no page of a member`)
+    throw new GyreError('UNREACHABLE', `${this.address} is not a gyre admin server`)
   }
 }

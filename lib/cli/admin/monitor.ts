@@ -4,9 +4,10 @@ import { parseFlags, type Terminal } from '../../terminal/index.js'
 import { AdminClient, addressFrom } from './admin-client.js'
 import { COMMON_FLAGS, COMMON_HELP } from './admin-commands.js'
 
-export const MONITOR_HELP: string = `gyre monitor — what happens in the cluster, as it happens, until Ctrl-C
+export const MONITOR_HELP: string = `gyre monitor — print cluster events as they occur, until you press Ctrl-C
 
-  --packets             also what the member sends and receives, decoded: at most 100 a second
+  --packets             Also print the packets that the member sends and receives, decoded (at most
+                        100 per second).
 ${COMMON_HELP}`
 
 /** `gyre monitor`. Resolves with the exit code. */
@@ -32,6 +33,6 @@ function packetLine(packet: SeenPacket): string {
   const words = [sent ? '→' : '←', peer, kind, sequence, target && `of ${target}`, about]
   const line = `${words.filter((word) => word !== undefined).join(' ')}, ${bytes} bytes`
   const told = news.map(({ member, state, incarnation }) => `${member} ${state} (${incarnation})`)
-  const left = skipped > 0 ? [`${skipped} more before it`] : []
+  const left = skipped > 0 ? [`${skipped} earlier packets omitted`] : []
   return [line, ...told, ...left].join('; ')
 }

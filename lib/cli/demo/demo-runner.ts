@@ -43,7 +43,7 @@ export class DemoRunner {
   constructor(deps: DemoRunnerDeps, options: DemoOptions) {
     this.deps = deps
     this.options = options
-    this.extraMs = 2 * options.actMsMax
+    this.extraMs = 2 * options.stepTimeoutMs
     this.ledger = new OwnershipLedger(options.slots)
   }
 
@@ -72,7 +72,7 @@ export class DemoRunner {
   }
 
   private async linger(): Promise<void> {
-    this.deps.display.log('the cluster goes on until Ctrl-C')
+    this.deps.display.log('the cluster keeps running until you press Ctrl-C')
     while (!this.deps.interrupted.aborted) await pause(50)
   }
 
@@ -82,8 +82,8 @@ export class DemoRunner {
     join: Outcome['join'],
   ): Outcome {
     const { falseFaulty, problems, doublyOwned: doubleOwnedSlots } = this
-    if (falseFaulty > 0) problems.push(`${falseFaulty} times a healthy member was called faulty`)
-    if (doubleOwnedSlots > 0) problems.push(`${doubleOwnedSlots} slots were owned twice`)
+    if (falseFaulty > 0) problems.push(`a healthy member was declared faulty ${falseFaulty} times`)
+    if (doubleOwnedSlots > 0) problems.push(`${doubleOwnedSlots} slots had two owners`)
     const ok = problems.length === 0
     const { nodes, profile } = this.options
     const cpuWaitMs = this.busy.longestMs
@@ -104,11 +104,11 @@ export class DemoRunner {
       if (this.members.length % MAX_CONCURRENT_STARTS === 0)
         await this.until('the members are ready', areReady)
     }
-    await this.settle('all see all, and every slot has one owner')
+    await this.settle('all members see each other and every slot has one owner')
     const owned = [...this.ledger.loads().values()]
     const [least, most] = [Math.min(...owned), Math.max(...owned)]
     this.deps.display.log(
-      `${this.options.nodes} members, ${least}…${most} of ${this.options.slots} slots each`,
+      `${this.options.nodes} members are ready, each owning ${least} to ${most} of the ${this.options.slots} slots`,
     )
     await pause(this.options.pauseMs)
   }
@@ -122,14 +122,17 @@ export class DemoRunner {
     this.deps.display.log(`killed ${victim.id} (pid ${victim.handle.pid}) with SIGKILL`)
     const survivors = this.liveMembers()
     const seen = (): number[] => survivors.flatMap((one) => one.faultySeen.get(victim.id) ?? [])
-    await this.until('all survivors say faulty', () => seen().length === survivors.length)
+    await this.until(
+      'all survivors declare the killed member faulty',
+      () => seen().length === survivors.length,
+    )
     victim.state = 'faulty'
     await this.settle('every slot has one owner again')
     const firstFaultyMs = round(Math.min(...seen()) - killedAt)
     const allFaultyMs = round(Math.max(...seen()) - killedAt)
     const allOwnedMs = round(this.ledger.gapsSince(killedAt).allOwnedMs)
     this.deps.display.log(
-      `${victim.id} is faulty for all after ${allFaultyMs} ms, its slots have moved`,
+      `all members declared ${victim.id} faulty within ${allFaultyMs} ms, and its slots have moved`,
     )
     await pause(this.options.pauseMs)
     return { firstFaultyMs, allFaultyMs, allOwnedMs }
@@ -140,11 +143,11 @@ export class DemoRunner {
     this.dead.add(leaver.id)
     const since = unixNow()
     leaver.handle.leave()
-    await this.until('the leaver has gone', () => leaver.state === 'left')
+    await this.until('the leaving member has left', () => leaver.state === 'left')
     await this.settle('every slot has one owner after the leave')
     const unownedMs = round(this.ledger.gapsSince(since).unownedMs)
     this.deps.display.log(
-      `${leaver.id} has left, no slot was without an owner for more than ${unownedMs} ms`,
+      `${leaver.id} has left, and no slot was without an owner for more than ${unownedMs} ms`,
     )
     await pause(this.options.pauseMs)
     return { unownedMs }
@@ -152,9 +155,9 @@ export class DemoRunner {
 
   private async join(): Promise<Outcome['join']> {
     const joiner = this.add([this.members[0].endpoint])
-    await this.until('the newcomer is ready', () => joiner.readyAt > 0)
+    await this.until('the new member is ready', () => joiner.readyAt > 0)
     const owned = (): number => this.ledger.loads().get(joiner.id) ?? 0
-    await this.until('the newcomer owns slots', () => owned() > 0)
+    await this.until('the new member owns slots', () => owned() > 0)
     await this.settle('every slot has one owner after the join')
     const settledMs = round(Math.max(0, this.lastChangeAt - joiner.readyAt))
     this.deps.display.log(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
@@ -201,7 +204,7 @@ export class DemoRunner {
         member.endpoint = report.endpoint
         break
       case 'page':
-        this.deps.display.log(`look at the cluster: ${report.url}`)
+        this.deps.display.log(`status page: ${report.url}`)
         break
       case 'member':
         this.onMemberReport(member, report)
@@ -229,7 +232,9 @@ export class DemoRunner {
     if (this.dead.has(report.member)) return
     this.falseFaulty++
     this.recordFailure(report.t)
-    this.deps.display.log(`${observer.id} calls ${report.member} faulty, which is alive`)
+    this.deps.display.log(
+      `${observer.id} wrongly reported a failure of ${report.member}, which is alive`,
+    )
   }
 
   private liveMembers(): DemoMember[] {
@@ -256,19 +261,19 @@ export class DemoRunner {
   }
 
   /**
-   * Waits until `holds` is true, up to `actMsMax`, or longer while processes get no CPU; then notes `what` as
+   * Waits until `holds` is true, up to `stepTimeoutMs`, or longer while processes get no CPU; then notes `what` as
    * a problem, and goes on.
    */
   private async until(what: string, holds: () => boolean): Promise<void> {
     const since = unixNow()
-    let deadline = since + this.options.actMsMax
+    let deadline = since + this.options.stepTimeoutMs
     while (!holds()) {
       if (this.deps.interrupted.aborted) throw new DemoInterruptedError()
       const now = unixNow()
       if (now > deadline) {
         const moreMs = Math.min(this.extraMs, EXTRA_MS)
         if (moreMs === 0 || !this.busy.explains(now)) {
-          this.problems.push(`expected within ${round(deadline - since)} ms: ${what}`)
+          this.problems.push(`timed out after ${round(deadline - since)} ms waiting until ${what}`)
           return this.recordFailure(now)
         }
         this.extraMs -= moreMs
@@ -343,7 +348,7 @@ interface DemoOptions {
   /** Whether the first member serves a page, and the demo goes on until it is interrupted. */
   readonly observe: boolean
   /** How long to wait for each thing that has to happen, and the pause between two acts, in milliseconds. */
-  readonly actMsMax: number
+  readonly stepTimeoutMs: number
   readonly pauseMs: number
 }
 
