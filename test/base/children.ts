@@ -1,7 +1,7 @@
 import processOnSpawn from 'process-on-spawn'
 
-// Children run dist/, whose coverage counts for nothing, and tap's hooks cost each of them 0.3 s of CPU:
-// whatever a test file that imports this starts is left alone by tap.
+// Importing this file disables tap's coverage hooks in child processes. The children run dist/,
+// which is not measured, and the hooks cost each of them 0.3 s of CPU time.
 process.env._TAPJS_PROCESSINFO_COVERAGE_ = '0'
 processOnSpawn.addListener((child) => {
   delete child.env.NODE_OPTIONS

@@ -1,19 +1,23 @@
-// Says to which test an uncaught error belongs: to the innermost one that runs. test/typescript-hooks.mjs gives it to tap
-// instead of async-hook-domain, which follows each promise for this, and took a quarter of all tests' time.
+// Attributes an uncaught error to the innermost running test. test/typescript-hooks.mjs substitutes
+// this module for tap's async-hook-domain, which tracks every promise and used a quarter of the
+// total test time.
 import { executionAsyncResource } from 'node:async_hooks'
 
-/** Of the tests that have not ended, in the order in which they were made. */
+/** The domains of the tests that are still running, in order of creation. */
 const domains = new Set()
 
 function uncaught(error, origin) {
-  // A test that listens itself wants it for itself.
+  // If a test has installed its own listener, let that listener handle the error.
   if (process.listenerCount('uncaughtException') > 1) return
   const running = [...domains].filter(({ test }) => test?.started ?? true)
   running.at(-1).onerror(error, origin)
 }
 
 export class Domain {
-  /** Tap makes a domain in the scope of its test, and one more for the whole process. */
+  /**
+   * The test that this domain belongs to. Tap also creates one domain for the whole process, which
+   * has no test.
+   */
   test = executionAsyncResource().test
 
   #report

@@ -9,7 +9,7 @@ import {
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 
-t.test('a profile is a full set of options whose relations hold', async (t) => {
+t.test('each profile is complete and valid, and invalid overrides are rejected', async (t) => {
   for (const name of Object.keys(PROFILES) as ProfileName[]) {
     t.same(protocolOptions(name), PROFILES[name])
   }
@@ -33,9 +33,9 @@ t.test('a profile is a full set of options whose relations hold', async (t) => {
   t.throws(() => protocolOptions('moon' as ProfileName), { code: 'BAD_OPTION', message: /"moon"/ })
 })
 
-// Every option is documented as it behaves: the tables in the code are the truth.
+// These tests check that the documentation of each option matches the option tables in the code.
 
-t.test('the comment of each option names its range and its default', async (t) => {
+t.test('the comment of each option states its range and default', async (t) => {
   let seen = 0
   for (const { file, rows } of GROUPS) {
     for (const [name, row] of Object.entries(rows)) {
@@ -57,7 +57,7 @@ t.test('the comment of each option names its range and its default', async (t) =
   t.ok(seen > 45, `${seen} options`)
 })
 
-t.test('an editor shows which options of the protocol are for experiments', async (t) => {
+t.test('experimental protocol options are marked with a category', async (t) => {
   for (const { title, file, rows } of GROUPS.filter(({ profiles }) => profiles)) {
     const marked = readFileSync(file, 'utf8').matchAll(
       /@category For experiments\n   \*\/\n  (\w+)/g,
@@ -71,7 +71,7 @@ t.test('an editor shows which options of the protocol are for experiments', asyn
   }
 })
 
-t.test('every number with a default in the comments of options is in a table', async (t) => {
+t.test('every option with a documented numeric default appears in an option table', async (t) => {
   for (const file of new Set(GROUPS.map((group) => group.file))) {
     const rows = GROUPS.filter((group) => group.file === file).flatMap((group) =>
       Object.keys(group.rows),
@@ -86,11 +86,11 @@ t.test('every number with a default in the comments of options is in a table', a
   }
 })
 
-t.test('docs/reference/configuration.md is what `npm run docs` writes', async (t) => {
+t.test('docs/reference/configuration.md matches the output of `npm run docs`', async (t) => {
   t.equal(readFileSync('docs/reference/configuration.md', 'utf8'), optionsPage())
 })
 
-t.test('a value is checked against its row, and a missing one has its default', async (t) => {
+t.test('option values are validated, and missing options get their defaults', async (t) => {
   const rows = {
     size: { range: [1, 8], whole: true, default: 4 },
     order: { choices: ['up', 'down'], default: 'up' },

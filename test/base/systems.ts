@@ -1,12 +1,18 @@
 const { platform } = process
 
-/** For tests of modes, links and folders as POSIX has them: docs/reference/platforms.md says what Windows does. */
+/**
+ * Tap options that skip a test on Windows because it relies on POSIX permissions, links or folders.
+ * See docs/reference/platforms.md.
+ */
 export const posix = { skip: platform === 'win32' && 'Windows has other modes, links and folders' }
 
-/** For tests that need further addresses of this machine, such as 127.0.0.2. */
+/**
+ * Tap options that skip a test on macOS because it needs additional loopback addresses, such as
+ * 127.0.0.2.
+ */
 export const several = { skip: platform === 'darwin' && 'macOS has 127.0.0.1 only' }
 
-/** Runs `work` as on Windows, or on macOS, as far as programs are told by `process.platform`. */
+/** Runs `work` while `process.platform` reports Windows, or another given platform. */
 export async function onWindows<T>(
   work: () => T | Promise<T>,
   value: 'win32' | 'darwin' = 'win32',

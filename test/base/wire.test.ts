@@ -13,7 +13,7 @@ import { decodeUserPacket, encodeUserPacket } from '../../lib/wire/user-packet-c
 import t from 'tap'
 import { gyre } from '#proto/gyre'
 
-t.test('messages of a ring come through as they were, and nonsense does not', async (t) => {
+t.test('ring messages survive a round trip, and invalid ones are rejected', async (t) => {
   const all: RingMessage[] = [
     { kind: 'claims', claims: [{ holder: 'a', term: 2n ** 62n + 5n, slots: [0, 65_535] }] },
     { kind: 'claims', claims: [{ holder: undefined, term: 1n, slots: [] }] },
@@ -61,9 +61,10 @@ t.test('messages of a ring come through as they were, and nonsense does not', as
   t.notOk(isValidMessage({ kind: 'ask', round: 1, wants, asker: '', giver: '', voters: 0 }, 8))
 })
 
-t.test('a message made of millions of empty parts is refused before it is decoded', async (t) => {
+t.test('a message with millions of empty fields is rejected before it is decoded', async (t) => {
   const many = (tag: number, count: number): Buffer => Buffer.alloc(2 * count, Buffer.of(tag, 0))
-  // A SyncClose, field 3, of updates, field 1. Its length is a varint of four bytes.
+  // Build a SyncClose (field 3) that contains empty updates (field 1). Its length prefix is a
+  // four-byte varint.
   const updates = many((1 << 3) | 2, 4_000_000)
   const length = [0, 7, 14, 21].map((shift, i) => {
     return ((updates.length >> shift) & 127) | (i < 3 ? 128 : 0)
@@ -84,7 +85,7 @@ t.test('a message made of millions of empty parts is refused before it is decode
   }
 })
 
-t.test('calls and replies have the same bytes as the generated code makes', async (t) => {
+t.test('the fast path encodes calls and replies exactly as the generated code does', async (t) => {
   const bodies = [0, 1, 127, 128, 20_000].map((length) => Buffer.alloc(length, 7))
   for (const body of bodies) {
     for (const id of [0, 1, 127, 128, 2 ** 28, 2 ** 32 - 1]) {

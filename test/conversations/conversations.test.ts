@@ -16,7 +16,7 @@ import type {
 import { EVIDENCE, PROFILES, type Endpoint } from '../../lib/core/index.js'
 import { dead, endpointOfName, nameOf, Rig } from '../core/rig.js'
 
-/** A line whose other end is the test. */
+/** A fake connection whose remote end is controlled by the test. */
 class HandLine implements Connection {
   said: StreamMessage[] = []
   closed = false
@@ -29,13 +29,15 @@ class HandLine implements Connection {
     this.closed = true
   }
 
-  /** The kinds of what was said since the last call. */
+  /** Returns the types of the messages that were sent since the last call. */
   take(): string[] {
     return this.said.splice(0).flatMap((message) => Object.keys(message))
   }
 }
 
-/** Opens no stream by itself: the test says what becomes of each. */
+/**
+ * A fake dialer that records connection attempts, so that the test can decide how each one ends.
+ */
 class HandDialer implements Dialer {
   readonly dialled: { to: string; opener: Initiator; line: HandLine }[] = []
 
@@ -43,7 +45,7 @@ class HandDialer implements Dialer {
     this.dialled.push({ to: nameOf(to), opener, line: new HandLine() })
   }
 
-  /** The last stream to a member has opened. */
+  /** Completes the most recent connection attempt to a member. */
   open(name: string): { opener: Initiator; line: HandLine } {
     const last = this.dialled.findLast(({ to }) => to === name)!
     last.opener.begin(0, last.line)
@@ -75,7 +77,10 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
   return { rig, dialer, heard, conversations, slotOf, answer }
 }
 
-/** Has an opener and an answerer talk until one of them closes the line; what was said, in order. */
+/**
+ * Runs an initiator against a responder until one of them closes the connection. Returns the types
+ * of the messages that they exchanged, in order.
+ */
 function talk(opener: Initiator, answererOf: (first: StreamMessage) => Conversation): string[] {
   const [near, far] = [new HandLine(), new HandLine()]
   const said: string[] = []
@@ -97,7 +102,7 @@ function talk(opener: Initiator, answererOf: (first: StreamMessage) => Conversat
   }
 }
 
-t.test('a ping over a stream tells the engine what became of it', async (t) => {
+t.test('a TCP ping reports its outcome to the engine', async (t) => {
   const { dialer, heard, conversations, slotOf } = setUp()
   const ping = (sequence: number): void => conversations.ping(slotOf('b'), sequence)
   ping(1)
@@ -115,7 +120,7 @@ t.test('a ping over a stream tells the engine what became of it', async (t) => {
   t.same(heard, [1, [3, EVIDENCE.refused]], 'another ack, and an unclear failure, tell nothing')
 })
 
-t.test('at most eight stream pings are under way', async (t) => {
+t.test('at most eight TCP pings are in flight at a time', async (t) => {
   const { dialer, conversations, slotOf } = setUp()
   for (let i = 0; i < 12; i++) conversations.ping(slotOf('b'), i)
   t.equal(dialer.dialled.length, 8)
@@ -124,7 +129,7 @@ t.test('at most eight stream pings are under way', async (t) => {
   t.equal(dialer.dialled.length, 9)
 })
 
-t.test('only the member that is meant answers', async (t) => {
+t.test('only the addressed member responds', async (t) => {
   const { answer, rig } = setUp()
   const line = new HandLine()
   const to = (name: string): Uint8Array => Buffer.from(name)
@@ -138,7 +143,7 @@ t.test('only the member that is meant answers', async (t) => {
   t.equal(answer({ ping: { sequence: 7, target: to('a') } }, line), undefined)
 })
 
-t.test('views are repaired one sync at a time', async (t) => {
+t.test('only one repair sync runs at a time', async (t) => {
   const { dialer, conversations, slotOf } = setUp()
   conversations.repair(slotOf('b'))
   conversations.repair(slotOf('c'))
@@ -155,7 +160,7 @@ t.test('views are repaired one sync at a time', async (t) => {
   t.equal(dialer.dialled.length, 3)
 })
 
-t.test('a sync goes on, page by page, until all is known', async (t) => {
+t.test('a sync continues page by page until all members are known', async (t) => {
   const teacher = setUp()
   const meta = new Uint8Array(1_000)
   const records = Array.from({ length: 3_000 }, (_, i) => {
@@ -176,7 +181,7 @@ t.test('a sync goes on, page by page, until all is known', async (t) => {
   t.equal(teacher.rig.standing('z'), 0, 'the last page shows who has joined')
 })
 
-t.test('a sync is refused by either side', async (t) => {
+t.test('either side can reject a sync', async (t) => {
   const { conversations, answer } = setUp()
   const other = new Rig({ id: 'z', cluster: 'other' })
   const sync = (): SyncInitiator => {
@@ -207,7 +212,7 @@ t.test('a sync is refused by either side', async (t) => {
   t.match(early.refusal, { code: 'CLOCK_SKEW', message: /is 200 days ahead of this member's/ })
 })
 
-t.test('a peer that only sends offers is not answered for ever', async (t) => {
+t.test('a peer that keeps sending offers is eventually disconnected', async (t) => {
   const { rig, answer } = setUp()
   const offer = { offer: new Rig({ id: 'z' }).node.syncOffer(false) }
   const line = new HandLine()
@@ -217,7 +222,7 @@ t.test('a peer that only sends offers is not answered for ever', async (t) => {
   t.equal(rig.node.counters.syncsAnswered, 256)
 })
 
-t.test('a stream that ends without a goodbye is told, and opened again', async (t) => {
+t.test('a watch connection that closes unexpectedly is reported and reopened', async (t) => {
   const { dialer, heard, conversations } = setUp({ watches: 2 })
   const { watches } = conversations
   watches.tick(1_000)
@@ -235,7 +240,7 @@ t.test('a stream that ends without a goodbye is told, and opened again', async (
   t.same([opener.receiveTimeoutMs, watches.open], [Infinity, 1])
   opener.receive(2_000, undefined, line)
   t.same([heard, watches.open], [[first], 0])
-  // One that never let itself be watched has nothing to tell.
+  // A watch that never connected is not reported to the engine.
   dialer.dialled[1].opener.failed(2_000, EVIDENCE.refused)
   watches.tick(1_599)
   t.equal(dialer.dialled.length, 2)
@@ -258,34 +263,37 @@ t.test('a stream that ends without a goodbye is told, and opened again', async (
   t.same(heard, [first, [first]], 'one that its system has ended in order is told as such')
 })
 
-t.test('a member that is gone, or has a nearer neighbour, is watched no more', async (t) => {
-  const { rig, dialer, heard, conversations } = setUp({ watches: 3 })
-  const { watches } = conversations
-  watches.changed(0)
-  watches.tick(100)
-  for (const name of ['b', 'c', 'd']) {
-    const { opener, line } = dialer.open(name)
-    opener.receive(200, { watching: {} }, line)
-  }
-  rig.receive('b', { updates: [...dead('c', 10)] })
-  const [c, d] = ['c', 'd'].map((name) => dialer.dialled.find(({ to }) => to === name)!)
-  c.opener.receive(300, undefined, c.line)
-  t.same(heard, [], 'it is dead already')
-  watches.tick(1_000)
-  t.equal(dialer.dialled.length, 3, 'and not tried again')
-  rig.receive('b', { updates: [...dead('d', 10)] })
-  watches.changed(1_000)
-  watches.tick(1_100)
-  t.ok(d.line.closed)
-  watches.stop()
-  t.ok(dialer.dialled.every(({ line }) => line.closed))
-  const none = setUp({ watches: 0 })
-  none.conversations.watches.changed(0)
-  none.conversations.watches.tick(1_000)
-  t.equal(none.dialer.dialled.length, 0)
-})
+t.test(
+  'a member is no longer watched once it has failed or a closer member has joined',
+  async (t) => {
+    const { rig, dialer, heard, conversations } = setUp({ watches: 3 })
+    const { watches } = conversations
+    watches.changed(0)
+    watches.tick(100)
+    for (const name of ['b', 'c', 'd']) {
+      const { opener, line } = dialer.open(name)
+      opener.receive(200, { watching: {} }, line)
+    }
+    rig.receive('b', { updates: [...dead('c', 10)] })
+    const [c, d] = ['c', 'd'].map((name) => dialer.dialled.find(({ to }) => to === name)!)
+    c.opener.receive(300, undefined, c.line)
+    t.same(heard, [], 'it is dead already')
+    watches.tick(1_000)
+    t.equal(dialer.dialled.length, 3, 'and not tried again')
+    rig.receive('b', { updates: [...dead('d', 10)] })
+    watches.changed(1_000)
+    watches.tick(1_100)
+    t.ok(d.line.closed)
+    watches.stop()
+    t.ok(dialer.dialled.every(({ line }) => line.closed))
+    const none = setUp({ watches: 0 })
+    none.conversations.watches.changed(0)
+    none.conversations.watches.tick(1_000)
+    t.equal(none.dialer.dialled.length, 0)
+  },
+)
 
-t.test('one that is dropped while its stream opens is hung up on', async (t) => {
+t.test('a watch that is dropped while connecting closes its connection', async (t) => {
   const { dialer, conversations } = setUp({ watches: 1 })
   conversations.watches.changed(0)
   conversations.watches.tick(100)
@@ -295,7 +303,7 @@ t.test('one that is dropped while its stream opens is hung up on', async (t) => 
   t.same(line.said, [])
 })
 
-t.test('watchers are served until there are too many', async (t) => {
+t.test('watch connections are accepted up to the limit', async (t) => {
   const { answer } = setUp()
   const watch = { watch: { target: Buffer.from('a') } }
   const lines = Array.from({ length: 65 }, () => new HandLine())
@@ -315,7 +323,7 @@ const rotate: KeyChange = {
   target: new Uint8Array(0),
 }
 
-t.test('a change of keys is asked for in two steps, and each may fail', async (t) => {
+t.test('a key change is requested in two steps, and either step can fail', async (t) => {
   const done = (refusal: string): StreamMessage => ({ keyDone: { refusal } })
   for (const [replies, expected] of [
     [[done(''), done('')], ''],
@@ -337,45 +345,48 @@ t.test('a change of keys is asked for in two steps, and each may fail', async (t
   t.equal(unreached.refusal, 'the member is unreachable')
 })
 
-t.test('and answered in two', async (t) => {
-  const { conversations } = setUp()
-  const asked: string[] = []
-  const change: ChangeKeys = ({ op }, done) => done((asked.push(op), ''))
-  const tell = (...messages: (StreamMessage | undefined)[]): HandLine => {
+t.test(
+  'a key change is accepted only after a hello, and only by the addressed member',
+  async (t) => {
+    const { conversations } = setUp()
+    const asked: string[] = []
+    const change: ChangeKeys = ({ op }, done) => done((asked.push(op), ''))
+    const tell = (...messages: (StreamMessage | undefined)[]): HandLine => {
+      const line = new HandLine()
+      const answerer = conversations.createResponder(messages[0]!, change)!
+      for (const message of messages) if (!line.closed) answerer.receive(0, message, line)
+      return line
+    }
+    const say = (op: string, target = ''): StreamMessage => {
+      return { keyChange: { ...rotate, op, target: Buffer.from(target) } }
+    }
+    const refusals = ({ said }: HandLine): string[] => {
+      return said.map((message) => ('keyDone' in message ? message.keyDone.refusal : 'no answer'))
+    }
+    t.same(refusals(tell(say('rotate'))), ['a key change must start with a hello message'])
+    t.same(refusals(tell(say('hello', 'b'))), ['the key change is addressed to a different member'])
+    t.same(refusals(tell(say('hello'), undefined)), [''])
+    t.same(refusals(tell(say('hello'), { ack: { sequence: 1 } })), [''])
+    t.same(refusals(tell(say('hello'), say('use'))), [
+      '',
+      'the key change is addressed to a different member',
+    ])
+    t.same(asked, [])
+    t.same(refusals(tell(say('hello'), say('rotate'))), ['', ''])
+    t.same(refusals(tell(say('hello', 'a'), say('use', 'a'))), ['', ''])
+    t.same(asked, ['rotate', 'use'])
+    // A key change can take a while. Any further message during that time closes the connection.
     const line = new HandLine()
-    const answerer = conversations.createResponder(messages[0]!, change)!
-    for (const message of messages) if (!line.closed) answerer.receive(0, message, line)
-    return line
-  }
-  const say = (op: string, target = ''): StreamMessage => {
-    return { keyChange: { ...rotate, op, target: Buffer.from(target) } }
-  }
-  const refusals = ({ said }: HandLine): string[] => {
-    return said.map((message) => ('keyDone' in message ? message.keyDone.refusal : 'no answer'))
-  }
-  t.same(refusals(tell(say('rotate'))), ['a key change must start with a hello message'])
-  t.same(refusals(tell(say('hello', 'b'))), ['the key change is addressed to a different member'])
-  t.same(refusals(tell(say('hello'), undefined)), [''])
-  t.same(refusals(tell(say('hello'), { ack: { sequence: 1 } })), [''])
-  t.same(refusals(tell(say('hello'), say('use'))), [
-    '',
-    'the key change is addressed to a different member',
-  ])
-  t.same(asked, [])
-  t.same(refusals(tell(say('hello'), say('rotate'))), ['', ''])
-  t.same(refusals(tell(say('hello', 'a'), say('use', 'a'))), ['', ''])
-  t.same(asked, ['rotate', 'use'])
-  // A change may take its time; what is said meanwhile ends the line.
-  const line = new HandLine()
-  const slow = conversations.createResponder(say('hello'), () => {})!
-  for (const message of [say('hello'), say('rotate')]) slow.receive(0, message, line)
-  t.equal(slow.receiveTimeoutMs, 120_000)
-  t.notOk(line.closed)
-  slow.receive(0, say('rotate'), line)
-  t.ok(line.closed)
-})
+    const slow = conversations.createResponder(say('hello'), () => {})!
+    for (const message of [say('hello'), say('rotate')]) slow.receive(0, message, line)
+    t.equal(slow.receiveTimeoutMs, 120_000)
+    t.notOk(line.closed)
+    slow.receive(0, say('rotate'), line)
+    t.ok(line.closed)
+  },
+)
 
-t.test('a stream ping that is ended without an answer is sent once more', async (t) => {
+t.test('a TCP ping is retried once if the connection closes without an ack', async (t) => {
   const { dialer, heard, conversations, slotOf } = setUp()
   conversations.ping(slotOf('b'), 7)
   const { opener, line } = dialer.open('b')

@@ -5,12 +5,12 @@ import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from './rig.js
 import t from 'tap'
 
 const { ABSENT, ALIVE, FAULTY, LEFT, SUSPECT } = core
-/** A cluster of eight, and one of its members. */
+/** The local view of a cluster with eight members. */
 const EIGHT = { liveCount: 8, view: { low: 5 } }
 const peer = 3 as core.MemberIndex
 
-t.test('Agreement', async (t) => {
-  t.test('equal views are quiet; views unequal for long are repaired by a sync', async (t) => {
+t.test('comparing membership lists', async (t) => {
+  t.test('matching lists cause no sync, and a lasting mismatch triggers one', async (t) => {
     const rig = new Rig().start('b', 'c').quiet()
     const other = new Rig({ id: 'b', endpoint: endpointOfName('b'), incarnation: 10 })
     other.start('a', 'c')
@@ -23,7 +23,7 @@ t.test('Agreement', async (t) => {
     t.same(rig.syncs, [rig.node.table.findId('b')])
   })
 
-  t.test('a difference that no sync mends is known, with the peer', async (t) => {
+  t.test('a mismatch that syncs cannot repair is reported together with the peer', async (t) => {
     const rig = new Rig().start('b', 'c').quiet()
     const { node } = rig
     const [b, c] = [node.table.findId('b'), node.table.findId('c')]
@@ -45,10 +45,10 @@ t.test('Agreement', async (t) => {
     t.equal(node.difference(rig.now), undefined, 'our own view is another one')
   })
 
-  t.test('three parts that talk all the time, each of one mind, find each other', async (t) => {
+  t.test('a mismatch is detected between three groups that each agree internally', async (t) => {
     const agreement = new ViewComparator(PROFILES.lan)
     const repairs: number[] = []
-    // Equal views, and those of the two other parts, by turns: 30 a second.
+    // Alternate between our own hash and the hashes of the two other groups, 30 times per second.
     for (let now = 1_000; now < 4_000; now += 100) {
       for (const pair of [0, 7, 9]) {
         if (agreement.observe(now, pair, EIGHT, peer)) repairs.push(now)
@@ -62,7 +62,7 @@ t.test('Agreement', async (t) => {
   })
 })
 
-t.test('Syncing', async (t) => {
+t.test('syncing', async (t) => {
   const pair = (): [Rig, Rig] => {
     const a = new Rig().start('b', 'c').quiet()
     const b = new Rig({ id: 'b', endpoint: endpointOfName('b'), incarnation: 10 })
@@ -76,35 +76,38 @@ t.test('Syncing', async (t) => {
     return answer
   }
 
-  t.test('two views become one, both ways', async (t) => {
+  t.test('a sync updates the membership lists of both members', async (t) => {
     const [a, b] = pair()
     b.start('a', 'd')
     a.receive('c', { updates: [claim('c', 10, LEFT)] })
     exchange(a, b, false)
-    // Each has told the other what it lacked; b raised nothing, a learnt of d.
+    // Each side has received the records that it lacked.
     t.same([a.standing('d'), b.standing('c')], [ALIVE, ABSENT])
     t.equal(b.incarnation('a'), 100, 'the opener shows its own record')
     exchange(a, b, false)
     t.same([a.node.viewLow, a.node.viewHigh], [b.node.viewLow, b.node.viewHigh])
   })
 
-  t.test('a joiner listens first, then shows itself, and the news spreads', async (t) => {
-    const [a, b] = pair()
-    const answer = exchange(b, a, true)
-    t.equal(answer.records.length, 3)
-    t.equal(b.standing('c'), ALIVE)
-    t.equal(a.incarnation('b'), 11, 'above what was held of its past')
-    const [c, d] = [
-      new Rig().start('b').quiet(),
-      new Rig({ id: 'd', endpoint: endpointOfName('d') }),
-    ]
-    exchange(d, c, true)
-    t.equal(c.standing('d'), ALIVE)
-    c.deadline = c.node.schedule(c.now)
-    t.equal(c.deadline, c.now, 'the newcomer is gossiped on at once')
-  })
+  t.test(
+    'a joining member receives the list before it announces itself, and its record is then gossiped',
+    async (t) => {
+      const [a, b] = pair()
+      const answer = exchange(b, a, true)
+      t.equal(answer.records.length, 3)
+      t.equal(b.standing('c'), ALIVE)
+      t.equal(a.incarnation('b'), 11, 'above what was held of its past')
+      const [c, d] = [
+        new Rig().start('b').quiet(),
+        new Rig({ id: 'd', endpoint: endpointOfName('d') }),
+      ]
+      exchange(d, c, true)
+      t.equal(c.standing('d'), ALIVE)
+      c.deadline = c.node.schedule(c.now)
+      t.equal(c.deadline, c.now, 'the newcomer is gossiped on at once')
+    },
+  )
 
-  t.test('a joiner takes an incarnation above all that is held of its id', async (t) => {
+  t.test('a joining member picks an incarnation above any existing record of its id', async (t) => {
     for (const [held, expected] of [
       [12, 13],
       [10, 11],
@@ -119,14 +122,14 @@ t.test('Syncing', async (t) => {
     }
   })
 
-  t.test('what was learnt by a sync is not gossiped on', async (t) => {
+  t.test('records received in a sync are not gossiped', async (t) => {
     const [a] = pair()
     a.node.learn(a.now, [a.recordOf('d')])
     t.equal(a.node.rumourCount, 0)
     t.equal(a.standing('d'), ALIVE)
   })
 
-  t.test('a member that a sync shows to be accused is told', async (t) => {
+  t.test('a member is notified when a sync reports it as accused', async (t) => {
     const a = new Rig().start('b', 'c').quiet()
     a.take()
     a.node.learn(a.now, [a.recordOf('b', (10 << 2) | FAULTY), a.recordOf('q', (7 << 2) | SUSPECT)])
@@ -135,7 +138,7 @@ t.test('Syncing', async (t) => {
     t.equal(a.standing('q'), SUSPECT, 'a suspect in full is introduced')
   })
 
-  t.test('a member that was forgotten meanwhile is not told', async (t) => {
+  t.test('a member that was removed in the meantime is not notified', async (t) => {
     const protocol = core.protocolOptions('lan', { tombstonesMax: 1, challenge: false })
     const a = new Rig({ protocol }).start('b', 'c', 'd').quiet()
     const accused = (name: string): core.MemberRecord[] => [
@@ -146,7 +149,7 @@ t.test('Syncing', async (t) => {
     t.equal(new Set(a.take().map(({ to }) => to)).size, 1)
   })
 
-  t.test('an offer is refused with its reason', async (t) => {
+  t.test('a rejected offer includes the reason', async (t) => {
     const [a, b] = pair()
     const offer = b.node.syncOffer(true)
     const refusal = (change: Partial<core.SyncOffer>): string => {
@@ -164,7 +167,7 @@ t.test('Syncing', async (t) => {
     t.equal(a.node.secondsAhead(0, ahead), 365 * 86_400)
   })
 
-  t.test('a record out of bounds is refused alone', async (t) => {
+  t.test('an invalid record is rejected without affecting the other records', async (t) => {
     const a = new Rig().start('b').quiet()
     const good = a.recordOf('c')
     a.node.learn(0, [
@@ -180,7 +183,7 @@ t.test('Syncing', async (t) => {
     t.equal(a.standing('c'), ALIVE)
   })
 
-  t.test('our own record can be taken to another process', async (t) => {
+  t.test('our own record can be passed to another engine', async (t) => {
     const a = new Rig({ meta: Buffer.from('m') })
     const b = new Rig({ id: 'b', endpoint: endpointOfName('b') }).start().quiet()
     b.node.learn(0, [a.node.record])
@@ -188,7 +191,7 @@ t.test('Syncing', async (t) => {
   })
 })
 
-t.test('large views are synchronised page by page', async (t) => {
+t.test('large membership lists are synced page by page', async (t) => {
   const many = Array.from({ length: 4_000 }, (_, i): core.MemberRecord => {
     const endpoint = Uint8Array.of(10, 1, i >> 8, i & 255, 1, 1)
     const id = Buffer.from(`member-${i}`)
@@ -218,7 +221,8 @@ t.test('large views are synchronised page by page', async (t) => {
   t.ok(pages.every((records) => records < 1_100))
   t.equal(joiner.node.liveCount, 4_002)
   t.equal(full.node.liveCount, 4_002)
-  // The other way round: an opener that has much more brings it a page at a time.
+  // In the opposite direction, an initiator with many more records also sends them one page at a
+  // time.
   const empty = new Rig({ id: 'c', endpoint: endpointOfName('c') }).start()
   const rounds: number[] = []
   while (empty.node.viewLow !== full.node.viewLow && rounds.length < 20) {
@@ -231,9 +235,10 @@ t.test('large views are synchronised page by page', async (t) => {
   t.equal(empty.node.viewLow, full.node.viewLow)
 })
 
-t.test('views that stay unequal for longer than a rumour takes ask for a sync', async (t) => {
+t.test('a sync is requested when a mismatch outlasts the time that gossip needs', async (t) => {
   const agreement = new ViewComparator(PROFILES.lan)
-  // n = 8: the budget is 7 sends, 3 rounds of 100 ms, and 2 more.
+  // With 8 members, the limit is 7 transmissions. They take 3 rounds of 100 ms, and the margin adds
+  // 2 more.
   t.notOk(agreement.observe(0, 7, EIGHT, peer))
   t.notOk(agreement.observe(499, 8, EIGHT, peer))
   t.ok(agreement.observe(500, 9, EIGHT, peer))
@@ -243,7 +248,7 @@ t.test('views that stay unequal for longer than a rumour takes ask for a sync', 
   t.notOk(agreement.observe(5_001, 5, EIGHT, peer), 'and patient anew')
 })
 
-t.test('two parts that agree among themselves find that they differ', async (t) => {
+t.test('a mismatch is detected between two groups that each agree internally', async (t) => {
   const agreement = new ViewComparator(PROFILES.lan)
   for (let now = 0; now < 500; now += 10) {
     t.notOk(agreement.observe(now, 0, EIGHT, peer), 'one of our own part')

@@ -1,6 +1,6 @@
-// Run by allocation.test.ts in a process of its own, without coverage, which would allocate:
-// `node --expose-gc allocation-probe.js` prints the bytes of heap that one receive and one tick
-// take, in the mean of 400,000.
+// Prints the heap bytes allocated per call of `receive` and `tick`, averaged over 400,000 calls.
+// allocation.test.ts runs this script with `node --expose-gc` in a separate process, because
+// coverage instrumentation would allocate.
 import { gyre } from '#proto/gyre'
 import { parseEndpoint, protocolOptions, SwimNode } from 'gyre/core'
 
@@ -31,7 +31,10 @@ function clusterNode() {
   return node
 }
 
-/** The least of three rounds: what the compiler takes for itself comes and goes. */
+/**
+ * Measures the bytes allocated per call. It takes the minimum of three rounds, to exclude the JIT
+ * compiler's own allocations.
+ */
 function bytesPerCall(step) {
   const calls = 400_000
   for (let i = 0; i < 30_000; i++) step(i)

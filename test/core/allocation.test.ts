@@ -2,12 +2,13 @@ import { execFileSync } from 'node:child_process'
 import t from 'tap'
 import '../base/children.js'
 
-t.test('receive and tick do not allocate: the heap stays flat over 10⁶ calls', async (t) => {
+t.test('receive and tick do not allocate over a million calls', async (t) => {
   const env = { PATH: process.env.PATH, _TAPJS_PROCESSINFO_COVERAGE_: '0' }
   const args = ['--expose-gc', 'test/core/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }
   t.ok(receive < 1, `${receive} bytes a datagram`)
-  // An object for each would take 16 or more. What the compiler makes of it differs by process: 0.4 to 4.1.
+  // One object per call would take at least 16 bytes. Noise from the JIT compiler varies between
+  // 0.4 and 4.1 bytes.
   t.ok(tick < 8, `${tick} bytes a tick, suspicions and verdicts among them`)
 })

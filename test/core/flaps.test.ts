@@ -9,7 +9,7 @@ const { FAULTY, LEFT, SUSPECT } = core
 const slot = (n: number): MemberIndex => n as MemberIndex
 
 t.test(
-  'a member that flaps is declared faulty later, until it has been well for long',
+  'a flapping member is suspected for longer until it has been stable for a while',
   async (t) => {
     const span = {
       minMs: 100,
@@ -43,31 +43,34 @@ t.test(
   },
 )
 
-t.test('only who comes back from the dead flaps, and only a suspicion prolongs it', async (t) => {
-  const rig = new Rig().start('b', 'c', 'd', 'e').quiet()
-  const lasts = (name: string, incarnation: number): number => {
-    rig.receive('b', { updates: [claim(name, incarnation, SUSPECT, accuser('b'))] })
-    const { startedAt, deadline } = rig.node.inside.suspicions.of(rig.node.table.findId(name))!
-    return deadline - startedAt
-  }
-  const usual = lasts('c', 10)
-  const back = (name: string, state: core.State): void => {
-    for (const incarnation of [20, 30, 40]) {
-      const gone = state === FAULTY ? dead(name, incarnation - 1) : []
-      rig.receive('b', { updates: [...gone, claim(name, incarnation - 1, state)] })
-      rig.receive(name, { updates: [alive(name, incarnation)] })
+t.test(
+  'only a return from faulty counts as a flap, and only a suspicion extends the damping',
+  async (t) => {
+    const rig = new Rig().start('b', 'c', 'd', 'e').quiet()
+    const lasts = (name: string, incarnation: number): number => {
+      rig.receive('b', { updates: [claim(name, incarnation, SUSPECT, accuser('b'))] })
+      const { startedAt, deadline } = rig.node.inside.suspicions.of(rig.node.table.findId(name))!
+      return deadline - startedAt
     }
-  }
-  back('d', LEFT)
-  t.equal(lasts('d', 40), usual, 'restarted as planned')
-  back('e', FAULTY)
-  t.ok(lasts('e', 40) > usual)
-  // New metadata is no suspicion: ten minutes later all is forgotten.
-  rig.receive('e', { updates: [alive('e', 41)] })
-  rig.answering = true
-  rig.runTo(rig.now + 400_000)
-  for (const name of ['c', 'd']) rig.receive(name, { updates: [alive(name, 60)] })
-  rig.receive('e', { updates: [alive('e', 42, 'new')] })
-  rig.runTo(rig.now + 300_000)
-  t.equal(lasts('e', 42), usual)
-})
+    const usual = lasts('c', 10)
+    const back = (name: string, state: core.State): void => {
+      for (const incarnation of [20, 30, 40]) {
+        const gone = state === FAULTY ? dead(name, incarnation - 1) : []
+        rig.receive('b', { updates: [...gone, claim(name, incarnation - 1, state)] })
+        rig.receive(name, { updates: [alive(name, incarnation)] })
+      }
+    }
+    back('d', LEFT)
+    t.equal(lasts('d', 40), usual, 'restarted as planned')
+    back('e', FAULTY)
+    t.ok(lasts('e', 40) > usual)
+    // A metadata change does not extend the damping, so the flap history expires after ten minutes.
+    rig.receive('e', { updates: [alive('e', 41)] })
+    rig.answering = true
+    rig.runTo(rig.now + 400_000)
+    for (const name of ['c', 'd']) rig.receive(name, { updates: [alive(name, 60)] })
+    rig.receive('e', { updates: [alive('e', 42, 'new')] })
+    rig.runTo(rig.now + 300_000)
+    t.equal(lasts('e', 42), usual)
+  },
+)

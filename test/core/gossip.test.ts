@@ -10,21 +10,24 @@ const { LEFT, SUSPECT } = core
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('Gossip', async (t) => {
-  t.test('news goes on at the next turn to fanout members, then every interval', async (t) => {
-    const rig = new Rig().start('b', 'c', 'd', 'e', 'f', 'g').quiet()
-    const deadline = rig.receive('b', { updates: [claim('c', 10, LEFT)] }).deadline
-    t.equal(deadline, rig.now, 'now')
-    rig.take()
-    rig.runTo(rig.now)
-    t.equal(rig.take().length, 3)
-    rig.runTo(rig.now + 99)
-    t.equal(rig.take().filter((sent) => sent.packet.body === undefined).length, 0)
-    rig.runTo(rig.now + 1)
-    t.equal(rig.take().filter((sent) => sent.packet.body === undefined).length, 3)
-  })
+t.test('gossip', async (t) => {
+  t.test(
+    'an update is sent to `fanout` members on the next tick, and then once per interval',
+    async (t) => {
+      const rig = new Rig().start('b', 'c', 'd', 'e', 'f', 'g').quiet()
+      const deadline = rig.receive('b', { updates: [claim('c', 10, LEFT)] }).deadline
+      t.equal(deadline, rig.now, 'now')
+      rig.take()
+      rig.runTo(rig.now)
+      t.equal(rig.take().length, 3)
+      rig.runTo(rig.now + 99)
+      t.equal(rig.take().filter((sent) => sent.packet.body === undefined).length, 0)
+      rig.runTo(rig.now + 1)
+      t.equal(rig.take().filter((sent) => sent.packet.body === undefined).length, 3)
+    },
+  )
 
-  t.test('ends at its budget', async (t) => {
+  t.test('an update is dropped at its retransmit limit', async (t) => {
     const rig = new Rig().start('b', 'c', 'd', 'e', 'f', 'g').quiet()
     rig.receive('b', { updates: [claim('c', 10, LEFT)] })
     const before = rig.take().length
@@ -36,27 +39,30 @@ t.test('Gossip', async (t) => {
     t.equal(rig.node.rumourCount, 0)
   })
 
-  t.test('is sent more often where packets are lost, and to no member twice', async (t) => {
-    const names = 'bcdefghijklmnopq'.split('')
-    const told = (lossy: boolean): Sent[] => {
-      const rig = new Rig().start(...names).quiet()
-      // Found alive over a stream only: the datagrams must have been lost.
-      if (lossy) rig.answering = 'streams'
-      rig.runTo(rig.now + 20_000).take()
-      rig.receive('b', { updates: [claim('c', 10, LEFT)] })
-      rig.runTo(rig.now + 1_500)
-      return rig.take().filter(({ packet }) => packet.updates.length > 0)
-    }
-    const [calm, stormy] = [told(false), told(true)]
-    t.equal(calm.length, Math.ceil(3 * Math.log(17)))
-    t.equal(stormy.length, 2 * calm.length)
-    // A probe may go to a member that a round of gossip has reached.
-    const rounds = calm.filter(({ packet }) => packet.body === undefined).map(({ to }) => to)
-    t.ok(rounds.length > 6)
-    t.equal(new Set(rounds).size, rounds.length)
-  })
+  t.test(
+    'an update is sent more often under packet loss, and never twice to the same member',
+    async (t) => {
+      const names = 'bcdefghijklmnopq'.split('')
+      const told = (lossy: boolean): Sent[] => {
+        const rig = new Rig().start(...names).quiet()
+        // If peers respond only over TCP, the engine concludes that its datagrams are being lost.
+        if (lossy) rig.answering = 'streams'
+        rig.runTo(rig.now + 20_000).take()
+        rig.receive('b', { updates: [claim('c', 10, LEFT)] })
+        rig.runTo(rig.now + 1_500)
+        return rig.take().filter(({ packet }) => packet.updates.length > 0)
+      }
+      const [calm, stormy] = [told(false), told(true)]
+      t.equal(calm.length, Math.ceil(3 * Math.log(17)))
+      t.equal(stormy.length, 2 * calm.length)
+      // Count only gossip packets, because a probe may go to a member that has already received one.
+      const rounds = calm.filter(({ packet }) => packet.body === undefined).map(({ to }) => to)
+      t.ok(rounds.length > 6)
+      t.equal(new Set(rounds).size, rounds.length)
+    },
+  )
 
-  t.test('waits for its interval where forwarding is off', async (t) => {
+  t.test('an update waits for the gossip interval if `forward` is disabled', async (t) => {
     const rig = new Rig({ protocol: PROFILES['memberlist-lan'] }).start('b', 'c', 'd').quiet()
     rig.receive('b', { updates: [claim('c', 10, LEFT)] })
     rig.runTo(rig.now + 199)
@@ -65,7 +71,7 @@ t.test('Gossip', async (t) => {
     t.ok(rig.take().some((sent) => sent.packet.body === undefined))
   })
 
-  t.test('a node by itself keeps its news for the first newcomer', async (t) => {
+  t.test('a node without peers keeps its updates until a member joins', async (t) => {
     const rig = new Rig().start()
     rig.runTo(10_000)
     t.equal(rig.sent.length, 0)
@@ -74,7 +80,7 @@ t.test('Gossip', async (t) => {
     t.ok(rig.take().some(({ packet }) => packet.updates.some(({ word }) => word === 400)))
   })
 
-  t.test('fills a packet to the mtu, and no further', async (t) => {
+  t.test('packets are filled up to `mtuBytes` and no further', async (t) => {
     const protocol = core.protocolOptions('lan', { mtuBytes: 512 })
     const names = Array.from({ length: 60 }, (_, i) => `member-${i}`)
     const rig = new Rig({ protocol }).start('b')
@@ -90,7 +96,7 @@ t.test('Gossip', async (t) => {
   })
 })
 
-t.test('the rumour queue is what a naive list would be', async () => {
+t.test('the rumour queue behaves like a simple sorted list', async () => {
   const BUDGET = 40
   const step = fc.record({
     what: fc.constantFrom('queue', 'sent', 'drop'),
@@ -120,7 +126,7 @@ t.test('the rumour queue is what a naive list would be', async () => {
   )
 })
 
-t.test('the budget of a rumour grows with the logarithm of the cluster', async (t) => {
+t.test('the retransmit limit grows with the logarithm of the cluster size', async (t) => {
   const sizes = [1, 8, 64, 1_000, 1_000_000]
   t.same(
     sizes.map((n) => rumourBudget('ln', n)),
@@ -136,26 +142,32 @@ t.test('the budget of a rumour grows with the logarithm of the cluster', async (
   )
 })
 
-t.test('a rumour that finds no room beside a user’s message is not counted as sent', async (t) => {
-  const rig = new Rig().start('b', 'c', 'd')
-  rig.quiet()
-  rig.receive('b', { updates: [alive('c', 11, 'x'.repeat(900))] })
-  const { rumours } = rig.node.inside
-  const c = rig.node.table.findId('c')
-  t.equal(rumours.sendsOf(c), 0)
-  rig.node.message(rig.now, rig.node.table.findId('b'), new Uint8Array(1_000))
-  t.equal(rumours.sendsOf(c), 0)
-  t.equal(rig.take().at(-1)?.packet.updates.length, 0)
-})
+t.test(
+  'a rumour that does not fit next to an application message is not counted as sent',
+  async (t) => {
+    const rig = new Rig().start('b', 'c', 'd')
+    rig.quiet()
+    rig.receive('b', { updates: [alive('c', 11, 'x'.repeat(900))] })
+    const { rumours } = rig.node.inside
+    const c = rig.node.table.findId('c')
+    t.equal(rumours.sendsOf(c), 0)
+    rig.node.message(rig.now, rig.node.table.findId('b'), new Uint8Array(1_000))
+    t.equal(rumours.sendsOf(c), 0)
+    t.equal(rig.take().at(-1)?.packet.updates.length, 0)
+  },
+)
 
-t.test('news from a sync is not told on as if an earlier accuser had said it', async (t) => {
-  const rig = new Rig().start('b', 'c', 'd')
-  rig.quiet()
-  const c = rig.node.table.findId('c')
-  rig.receive('b', { updates: [{ ...claim('c', 10, SUSPECT), accuser: accuser('d') }] })
-  const { rumours } = rig.node.inside
-  t.not(rumours.accuserOf(c), 0)
-  rig.node.learn(rig.now, [rig.recordOf('c', (11 << 2) | SUSPECT)])
-  t.equal(rumours.accuserOf(c), 0)
-  t.ok(rumours.sendsOf(c) >= 0, 'the news goes on')
-})
+t.test(
+  'a state learned through a sync is not gossiped under the name of an earlier accuser',
+  async (t) => {
+    const rig = new Rig().start('b', 'c', 'd')
+    rig.quiet()
+    const c = rig.node.table.findId('c')
+    rig.receive('b', { updates: [{ ...claim('c', 10, SUSPECT), accuser: accuser('d') }] })
+    const { rumours } = rig.node.inside
+    t.not(rumours.accuserOf(c), 0)
+    rig.node.learn(rig.now, [rig.recordOf('c', (11 << 2) | SUSPECT)])
+    t.equal(rumours.accuserOf(c), 0)
+    t.ok(rumours.sendsOf(c) >= 0, 'the news goes on')
+  },
+)

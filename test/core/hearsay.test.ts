@@ -2,50 +2,62 @@ import t from 'tap'
 import * as core from '../../lib/core/index.js'
 import { alive, claim, nameOf, Rig, type Sent } from './rig.js'
 
-// What members do with accusations that they only hear of, and what the accused answers.
+// These tests cover how members handle accusations made by other members, and how the accused
+// member responds.
 
 const { ALIVE, FAULTY, SUSPECT } = core
-/** The default: who is said to be dead is asked first. */
+/**
+ * The default options, under which a member that is reported faulty first gets a chance to refute.
+ */
 const ASKS = { protocol: core.protocolOptions('lan') }
 const to = (sent: readonly Sent[]): string[] => sent.map((one) => nameOf(one.to)).toSorted()
 
-t.test('a verdict on a member that is not suspected here is asked about first', async (t) => {
-  const rig = new Rig(ASKS).start('b', 'c', 'd').quiet()
-  const verdict = { updates: [claim('c', 10, FAULTY)] }
-  rig.receive('b', verdict)
-  t.equal(rig.standing('c'), SUSPECT)
-  const [told, ...others] = rig.take()
-  t.same([nameOf(told.to), others.length], ['c', 0], 'it is told, and nobody else')
-  t.match(told.packet.updates, [{ word: (10 << 2) | SUSPECT }])
-  rig.receive('b', { updates: [alive('c', 11)] })
-  t.equal(rig.standing('c'), ALIVE)
+t.test(
+  'a member that is reported faulty gets a chance to refute if we did not suspect it',
+  async (t) => {
+    const rig = new Rig(ASKS).start('b', 'c', 'd').quiet()
+    const verdict = { updates: [claim('c', 10, FAULTY)] }
+    rig.receive('b', verdict)
+    t.equal(rig.standing('c'), SUSPECT)
+    const [told, ...others] = rig.take()
+    t.same([nameOf(told.to), others.length], ['c', 0], 'it is told, and nobody else')
+    t.match(told.packet.updates, [{ word: (10 << 2) | SUSPECT }])
+    rig.receive('b', { updates: [alive('c', 11)] })
+    t.equal(rig.standing('c'), ALIVE)
 
-  t.test('without an answer it holds, and repeats make it neither sooner nor later', async (t) => {
-    const silent = new Rig(ASKS).start('b', 'c', 'd').quiet()
-    const from = silent.now
-    silent.receive('b', verdict).runTo(from + 300)
-    silent.receive('d', verdict).runTo(from + 549)
-    t.equal(silent.standing('c'), SUSPECT)
-    silent.runTo(from + 560)
-    t.equal(silent.standing('c'), FAULTY)
-  })
+    t.test(
+      'the report is accepted if there is no refutation, and repeats do not move the deadline',
+      async (t) => {
+        const silent = new Rig(ASKS).start('b', 'c', 'd').quiet()
+        const from = silent.now
+        silent.receive('b', verdict).runTo(from + 300)
+        silent.receive('d', verdict).runTo(from + 549)
+        t.equal(silent.standing('c'), SUSPECT)
+        silent.runTo(from + 560)
+        t.equal(silent.standing('c'), FAULTY)
+      },
+    )
 
-  t.test('it is believed where the accusers are known, or `challenge` is off', async (t) => {
-    const knowing = new Rig(ASKS).start('b', 'c', 'd').quiet()
-    const from = knowing.now
-    knowing.receive('b', { updates: [claim('c', 10, SUSPECT, 8)] }).receive('b', verdict)
-    knowing.runTo(from + 549)
-    t.equal(knowing.standing('c'), SUSPECT, 'it has not had the time to refute')
-    knowing.receive('b', { updates: [claim('d', 10, SUSPECT, 8)] }).runTo(from + 1_100)
-    t.equal(knowing.standing('d'), SUSPECT)
-    knowing.receive('b', { updates: [claim('d', 10, FAULTY)] })
-    t.equal(knowing.standing('d'), FAULTY)
-    const protocol = core.protocolOptions('lan', { challenge: false })
-    t.equal(new Rig({ protocol }).start('b', 'c').receive('b', verdict).standing('c'), FAULTY)
-  })
-})
+    t.test(
+      'the report is accepted directly if the accusers are known or `challenge` is disabled',
+      async (t) => {
+        const knowing = new Rig(ASKS).start('b', 'c', 'd').quiet()
+        const from = knowing.now
+        knowing.receive('b', { updates: [claim('c', 10, SUSPECT, 8)] }).receive('b', verdict)
+        knowing.runTo(from + 549)
+        t.equal(knowing.standing('c'), SUSPECT, 'it has not had the time to refute')
+        knowing.receive('b', { updates: [claim('d', 10, SUSPECT, 8)] }).runTo(from + 1_100)
+        t.equal(knowing.standing('d'), SUSPECT)
+        knowing.receive('b', { updates: [claim('d', 10, FAULTY)] })
+        t.equal(knowing.standing('d'), FAULTY)
+        const protocol = core.protocolOptions('lan', { challenge: false })
+        t.equal(new Rig({ protocol }).start('b', 'c').receive('b', verdict).standing('c'), FAULTY)
+      },
+    )
+  },
+)
 
-t.test('a verdict by evidence is believed sooner, and says so', async (t) => {
+t.test('a report with evidence is accepted sooner, and the evidence is passed on', async (t) => {
   const [silent, ended] = [8, 16 | core.EVIDENCE.reset]
   const lasts = (verdict: number, ...accusers: readonly number[]): number => {
     const rig = new Rig(ASKS).start('b', 'c', 'd', 'e').quiet()
@@ -70,7 +82,7 @@ t.test('a verdict by evidence is believed sooner, and says so', async (t) => {
   t.equal(Number(verdict?.accuser) & 3, core.EVIDENCE.reset)
 })
 
-t.test('an accuser gets our record at once, also long after we have refuted', async (t) => {
+t.test('an accuser immediately receives our record, even long after we have refuted', async (t) => {
   const rig = new Rig(ASKS).start('b', 'c', 'd').quiet()
   for (const _ of [1, 2]) {
     rig.receive('b', { updates: [claim('a', 100, SUSPECT, 8)] })
@@ -88,7 +100,7 @@ t.test('an accuser gets our record at once, also long after we have refuted', as
   t.notOk(to(rig.take()).includes('undefined'), 'a stranger gets none')
 })
 
-t.test('a suspect is told again once a period, by some members, unless it is slow', async (t) => {
+t.test('a few members remind a suspect once per period, unless it is degraded', async (t) => {
   const told = (members: number, degraded = false): number => {
     const names = Array.from({ length: members - 1 }, (_, i) => String.fromCharCode(98 + i))
     const rig = new Rig(ASKS).start(...names)
@@ -97,7 +109,8 @@ t.test('a suspect is told again once a period, by some members, unless it is slo
     let times = 0
     while (rig.standing('c') === SUSPECT && rig.now < 10_000) rig.runTo(rig.now + 100)
     for (const { packet, to } of rig.take()) {
-      // Not the rounds of gossip, which go to three members at a time.
+      // Count only direct notices, and not the regular gossip rounds that go to three members at a
+      // time.
       if (packet.body === undefined && packet.updates.length === 1 && nameOf(to) === 'c') times++
     }
     return times

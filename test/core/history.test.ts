@@ -95,19 +95,22 @@ t.test('a departed member costs at most 300 bytes of heap', async (t) => {
   t.ok(bytes <= 300, `${Math.round(bytes)} bytes`)
 })
 
-t.test('replaced members are still tried, but do not delay attempts to heal', async (t) => {
-  const attempts = (replacements: number): string[] => {
-    const rig = new Rig().start('b', 'c').quiet()
-    replace(rig, 0, replacements, FAULTY)
-    replace(rig, 1_000, 1_001, LEFT)
-    rig.receive('b', { updates: [...dead('c', 10), ...dead('b', 10)] })
-    return rig.runTo(rig.now + 200_000).syncs.map((member) => rig.node.table.id(member))
-  }
-  const useful = (ids: string[]): number => ids.filter((id) => id.length === 1).length
-  const [fresh, aged] = [attempts(0), attempts(500)]
-  t.ok(useful(aged) >= 0.9 * useful(fresh), `${useful(aged)} against ${useful(fresh)}`)
-  t.ok(aged.includes(podId(499)))
-})
+t.test(
+  'replaced members are still contacted, but do not delay recovery from a partition',
+  async (t) => {
+    const attempts = (replacements: number): string[] => {
+      const rig = new Rig().start('b', 'c').quiet()
+      replace(rig, 0, replacements, FAULTY)
+      replace(rig, 1_000, 1_001, LEFT)
+      rig.receive('b', { updates: [...dead('c', 10), ...dead('b', 10)] })
+      return rig.runTo(rig.now + 200_000).syncs.map((member) => rig.node.table.id(member))
+    }
+    const useful = (ids: string[]): number => ids.filter((id) => id.length === 1).length
+    const [fresh, aged] = [attempts(0), attempts(500)]
+    t.ok(useful(aged) >= 0.9 * useful(fresh), `${useful(aged)} against ${useful(fresh)}`)
+    t.ok(aged.includes(podId(499)))
+  },
+)
 
 t.test('a restart is not flapping, and clears the record of the previous process', async (t) => {
   const rig = new Rig({ epochSeconds: 1_000 }).start('b', 'c', 'd', 'e').quiet()
@@ -134,7 +137,7 @@ t.test('a restart is not flapping, and clears the record of the previous process
   t.equal(suspicionMs('e', 1_003), usual, 'also if the restart came before a verdict')
 })
 
-t.test('a member that has left neither probes nor judges', async (t) => {
+t.test('a member that has left neither probes others nor declares them faulty', async (t) => {
   const rig = new Rig().start('b', 'c', 'd').quiet()
   rig.answering = false
   rig.deadline = rig.node.leave(rig.now)

@@ -10,7 +10,7 @@ import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from './rig.js'
 const { ALIVE, FAULTY, LEFT, SUSPECT, ABSENT } = core
 const NAMES = ['a', 'b', 'c', 'd']
 
-/** Engines with identities, each of whom knows all others. */
+/** Creates engines with signing identities that all know each other. */
 function signed(names: readonly string[] = NAMES): Map<string, Rig> {
   const rigs = new Map(
     names.map((id) => {
@@ -27,7 +27,7 @@ function signed(names: readonly string[] = NAMES): Map<string, Rig> {
   return rigs
 }
 
-/** The update about a member in what a node has sent of late. */
+/** Returns the update about a member from the packets that a node has recently sent. */
 function toldOf(rig: Rig, id: string): gyre.Update.$Properties | undefined {
   const updates = rig.sent.flatMap(({ packet: { updates: all } }) => all)
   return updates.findLast((update) => Buffer.from(update.id ?? []).toString() === id)
@@ -38,7 +38,7 @@ const hear = (rig: Rig, from: string, ...updates: gyre.Update.$Properties[]): vo
   rig.deadline = rig.node.receive(rig.now, endpointOfName(from), bytes, bytes.length)
 }
 
-t.test('who joins with a signed record is believed, and passed on', async (t) => {
+t.test('the signed record of a joining member is accepted and gossiped', async (t) => {
   const [a, b] = signed(['a', 'b']).values()
   t.equal(a.standing('b'), ALIVE)
   b.node.setMeta(0, Buffer.from('new'))
@@ -52,7 +52,7 @@ t.test('who joins with a signed record is believed, and passed on', async (t) =>
   t.equal(a.node.counters.refusedSignature, 0)
 })
 
-t.test('no member can be made up, moved, revived or sent away by others', async (t) => {
+t.test('other members cannot invent, move, revive or remove a member', async (t) => {
   const [a] = signed().values()
   const refused = (what: string, update: gyre.Update.$Properties): void => {
     const before = a.node.counters.refusedSignature
@@ -76,7 +76,7 @@ t.test('no member can be made up, moved, revived or sent away by others', async 
   t.equal(a.supersededBy, undefined)
   t.equal(a.standing('b'), ALIVE)
   t.equal(a.standing('z'), ABSENT)
-  // Another key under an id that is known.
+  // The forger uses a different key for an id that is already known.
   const forger = new Rig({
     id: 'b',
     endpoint: endpointOfName('c'),
@@ -85,7 +85,7 @@ t.test('no member can be made up, moved, revived or sent away by others', async 
   })
   const { word, id, endpoint, proof } = forger.node.record
   refused('a record signed by another key', { word, id, endpoint, proof })
-  // What can be said of others is that they do not answer.
+  // Accusations are the only updates that a member may make about another member.
   hear(a, 'c', claim('b', 10, SUSPECT, 4))
   t.equal(a.standing('b'), SUSPECT)
   hear(a, 'c', claim('a', 10, SUSPECT, 4))
@@ -95,7 +95,7 @@ t.test('no member can be made up, moved, revived or sent away by others', async 
 })
 
 t.test(
-  'who was ahead before its restart, and forgot it, is told by its own signature',
+  'a restarted member learns its earlier, higher incarnation from its own signed record',
   async (t) => {
     const identity = new SigningIdentity({ secret: newIdentity() })
     const run = (incarnation: number): Rig => {
@@ -108,7 +108,7 @@ t.test(
     const again = run(20)
     hear(again, 'a', claim('b', 5_000, FAULTY))
     t.equal(again.incarnation('b'), 20, 'the word of others alone changes nothing')
-    // As the healer does, which looks after faulty members.
+    // Start a sync, as the reconnector does for faulty members.
     const answer = again.node.syncAnswer(0, a.node.syncOffer(false))
     again.node.syncFinish(0, a.node.syncClose(0, answer))
     t.equal(again.incarnation('b'), 5_001)
@@ -117,7 +117,7 @@ t.test(
   },
 )
 
-t.test('old news need not be proven again', async (t) => {
+t.test('the signature of a stale update is not verified again', async (t) => {
   const [a] = signed().values()
   const b = a.node.table.findId('b')
   const endpoint = new Uint8Array(a.node.table.endpointLength(b))
@@ -126,7 +126,7 @@ t.test('old news need not be proven again', async (t) => {
   t.equal(a.node.counters.refusedSignature, 0)
 })
 
-t.test('a leave is signed, told, and synchronised', async (t) => {
+t.test('a leave is signed, gossiped and synced', async (t) => {
   const [a, b, c] = signed().values()
   b.runTo(500)
   b.node.leave(b.now)
@@ -137,7 +137,7 @@ t.test('a leave is signed, told, and synchronised', async (t) => {
   const answer = a.node.syncAnswer(0, c.node.syncOffer(false))
   c.node.syncClose(0, answer)
   t.equal(c.standing('b'), LEFT)
-  // A suspect shows what it said when it was alive.
+  // The record of a suspect carries the signature that the member made while it was alive.
   hear(a, 'c', claim('d', 10, SUSPECT, 4))
   const late = new Rig({
     id: 'e',
@@ -149,7 +149,7 @@ t.test('a leave is signed, told, and synchronised', async (t) => {
   t.equal(late.node.counters.refusedSignature, 0)
 })
 
-t.test('with a member its proofs are forgotten', async (t) => {
+t.test("a member's signatures are removed together with the member", async (t) => {
   const identities = [0, 1].map(() => new SigningIdentity({ secret: newIdentity() }))
   const protocol = core.protocolOptions('lan', { tombstoneMs: 1_000 })
   const [a, b] = identities.map((identity, i) => {
@@ -168,7 +168,7 @@ t.test('with a member its proofs are forgotten', async (t) => {
   t.equal(a.standing('b'), ABSENT)
 })
 
-t.test('a slow member signs that too', async (t) => {
+t.test('the degraded flag is covered by the signature', async (t) => {
   const [a, b] = signed(['a', 'b']).values()
   b.answering = true
   const { membership } = b.node as unknown as { membership: Membership }
@@ -180,7 +180,7 @@ t.test('a slow member signs that too', async (t) => {
   t.ok(a.node.table.degraded(a.node.table.findId('b')))
 })
 
-t.test('a joiner without the right identity is refused, and told so', async (t) => {
+t.test('a joining member without the right identity is rejected with a reason', async (t) => {
   const [a] = signed().values()
   const plain = new Rig({ id: 'p', endpoint: endpointOfName('e') })
   t.equal(a.node.syncAnswer(0, plain.node.syncOffer(true)).refusal, 'BAD_IDENTITY')
@@ -196,7 +196,7 @@ t.test('a joiner without the right identity is refused, and told so', async (t) 
   t.equal(a.node.counters.refusedBounds, refused + 1)
 })
 
-t.test('keys are believed as first seen, or by a list', async (t) => {
+t.test('keys are trusted on first use or checked against a list', async (t) => {
   const [one, two] = [
     new SigningIdentity({ secret: newIdentity() }),
     new SigningIdentity({ secret: newIdentity() }),
@@ -220,28 +220,31 @@ t.test('keys are believed as first seen, or by a list', async (t) => {
   })
 })
 
-t.test('keys that are believed can change, and those that were seen can be kept', async (t) => {
-  const [one, two] = [
-    new SigningIdentity({ secret: newIdentity() }),
-    new SigningIdentity({ secret: newIdentity() }),
-  ]
-  const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
-  const by = new SigningIdentity({ secret: newIdentity() })
-  t.ok(by.holds(id, one.prove(text), text))
-  t.ok(by.isTrusted('m') && by.isTrusted('n'), 'without a list, whoever comes first')
-  t.same(by.pins, { m: one.publicKey })
-  const later = new SigningIdentity({ secret: newIdentity() })
-  later.pin(by.pins)
-  t.notOk(later.holds(id, two.prove(text), text))
-  t.ok(later.holds(id, one.prove(text), text))
-  by.trust({ m: two.publicKey })
-  t.notOk(by.isTrusted('m') || by.isTrusted('n'))
-  t.notOk(by.holds(id, one.prove(text), text))
-  t.ok(by.holds(id, two.prove(text), text) && by.isTrusted('m'))
-  t.same(by.pins, {}, 'the list says it all')
-})
+t.test(
+  'the list of trusted keys can change, and keys that were seen can be persisted',
+  async (t) => {
+    const [one, two] = [
+      new SigningIdentity({ secret: newIdentity() }),
+      new SigningIdentity({ secret: newIdentity() }),
+    ]
+    const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
+    const by = new SigningIdentity({ secret: newIdentity() })
+    t.ok(by.holds(id, one.prove(text), text))
+    t.ok(by.isTrusted('m') && by.isTrusted('n'), 'without a list, whoever comes first')
+    t.same(by.pins, { m: one.publicKey })
+    const later = new SigningIdentity({ secret: newIdentity() })
+    later.pin(by.pins)
+    t.notOk(later.holds(id, two.prove(text), text))
+    t.ok(later.holds(id, one.prove(text), text))
+    by.trust({ m: two.publicKey })
+    t.notOk(by.isTrusted('m') || by.isTrusted('n'))
+    t.notOk(by.holds(id, one.prove(text), text))
+    t.ok(by.holds(id, two.prove(text), text) && by.isTrusted('m'))
+    t.same(by.pins, {}, 'the list says it all')
+  },
+)
 
-t.test('clusters with identities live as others do', async (t) => {
+t.test('a cluster with signed identities works like any other cluster', async (t) => {
   await simulate({ nodes: 4, network: { loss: 0.05 } }, async (world) => {
     const options = [0, 1, 2, 3].map(() => ({ identity: newIdentity() }))
     const clusters: Cluster[] = []
@@ -255,7 +258,7 @@ t.test('clusters with identities live as others do', async (t) => {
     clusters[1].setMeta(Buffer.from('x'))
     const meta = (): boolean => clusters.every((one) => one.member('node-1')?.meta.length === 1)
     await world.until(meta, 10_000)
-    // Somebody else with its id is not let in.
+    // A process that uses the same id with a different key is rejected.
     await clusters[3].leave()
     clusters.pop()
     await world.until(() => sees(3), 10_000)
@@ -269,7 +272,7 @@ t.test('clusters with identities live as others do', async (t) => {
   })
 })
 
-t.test('a proof that was not checked does not take the place of one that was', async (t) => {
+t.test('an unverified proof does not replace a verified one', async (t) => {
   const [a, b, c] = signed(['a', 'b', 'c']).values()
   b.deadline = b.node.leave(0)
   b.runTo(200)
@@ -282,7 +285,7 @@ t.test('a proof that was not checked does not take the place of one that was', a
   t.ok(c)
 })
 
-t.test('metadata leaves room for the signature', async (t) => {
+t.test('the metadata limit leaves room for the signature', async (t) => {
   const identity = new SigningIdentity({ secret: newIdentity() })
   const protocol = { ...core.PROFILES.lan, mtuBytes: 1_100 }
   const meta = new Uint8Array(1_000)
@@ -293,46 +296,43 @@ t.test('metadata leaves room for the signature', async (t) => {
   })
 })
 
-t.test(
-  'a record that another thread tells for a member is believed, and outbid later',
-  async (t) => {
-    for (const identity of [new SigningIdentity({ secret: newIdentity() }), undefined]) {
-      const b = new Rig({
-        id: 'b',
-        endpoint: endpointOfName('b'),
-        incarnation: 10,
-        identity,
-      }).start()
-      const a = new Rig({
-        identity: identity && new SigningIdentity({ secret: newIdentity() }),
-      }).start()
-      a.node.learn(0, [b.node.record])
-      const slot = a.node.table.findId('b')
-      const meta = Buffer.from('hangs')
-      const own = { cluster: CLUSTER, id: 'b', endpoint: endpointOfName('b'), identity }
-      const update = core.encodeAhead({ ...own, incarnation: 12, meta })
-      const writer = new core.PacketWriter(1_400)
-      const label = core.labelOf(CLUSTER)
-      const tell = (mtuBytes: number): void => {
-        writer.begin({ label, from: 'b', mtuBytes }, 0, 0)
-        writer.ack(7)
-        writer.add(update)
-        a.node.receive(a.now, endpointOfName('b'), writer.bytes, writer.length)
-      }
-      tell(20)
-      t.equal(a.node.table.meta(slot).length, 0, 'it did not fit')
-      tell(1_400)
-      t.same(Buffer.from(a.node.table.meta(slot)), meta)
-      t.equal(a.node.table.degraded(slot), true)
-      b.node.outbid(b.now, 12)
-      t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13)
-      b.node.outbid(b.now, 12)
-      t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13, 'it does already')
-      a.node.learn(a.now, [b.node.record])
-      t.same([a.node.table.meta(slot).length, a.node.table.degraded(slot)], [0, false])
-      b.node.leave(b.now)
-      b.node.outbid(b.now, 20)
-      t.equal(b.node.state, LEFT)
+t.test('a record sent by the heartbeat thread is accepted, and is later superseded', async (t) => {
+  for (const identity of [new SigningIdentity({ secret: newIdentity() }), undefined]) {
+    const b = new Rig({
+      id: 'b',
+      endpoint: endpointOfName('b'),
+      incarnation: 10,
+      identity,
+    }).start()
+    const a = new Rig({
+      identity: identity && new SigningIdentity({ secret: newIdentity() }),
+    }).start()
+    a.node.learn(0, [b.node.record])
+    const slot = a.node.table.findId('b')
+    const meta = Buffer.from('hangs')
+    const own = { cluster: CLUSTER, id: 'b', endpoint: endpointOfName('b'), identity }
+    const update = core.encodeAhead({ ...own, incarnation: 12, meta })
+    const writer = new core.PacketWriter(1_400)
+    const label = core.labelOf(CLUSTER)
+    const tell = (mtuBytes: number): void => {
+      writer.begin({ label, from: 'b', mtuBytes }, 0, 0)
+      writer.ack(7)
+      writer.add(update)
+      a.node.receive(a.now, endpointOfName('b'), writer.bytes, writer.length)
     }
-  },
-)
+    tell(20)
+    t.equal(a.node.table.meta(slot).length, 0, 'it did not fit')
+    tell(1_400)
+    t.same(Buffer.from(a.node.table.meta(slot)), meta)
+    t.equal(a.node.table.degraded(slot), true)
+    b.node.outbid(b.now, 12)
+    t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13)
+    b.node.outbid(b.now, 12)
+    t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13, 'it does already')
+    a.node.learn(a.now, [b.node.record])
+    t.same([a.node.table.meta(slot).length, a.node.table.degraded(slot)], [0, false])
+    b.node.leave(b.now)
+    b.node.outbid(b.now, 20)
+    t.equal(b.node.state, LEFT)
+  }
+})

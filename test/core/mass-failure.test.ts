@@ -2,19 +2,23 @@ import t from 'tap'
 import * as core from '../../lib/core/index.js'
 import { accuser, claim, nameOf, Rig } from './rig.js'
 
-// What a member does when many others fail at once: find them soon, and agree with those that are left.
+// These tests check that a member detects a mass failure quickly and converges with the other
+// survivors.
 
 const { SUSPECT } = core
 const names = 'bcdefghijklm'.split('')
 
-/** All processes but `b` have ended: their hosts refuse streams at once. */
+/**
+ * Creates a node whose peers have all exited except `b`, so that their hosts refuse connections
+ * immediately.
+ */
 function amongTheDead(): Rig {
   const rig = new Rig({ protocol: core.protocolOptions('lan') }).start(...names).quiet()
   rig.answering = false
   return rig
 }
 
-/** Lets time pass while hosts refuse the streams of this member, and `b` answers. */
+/** Advances time while `b` responds to pings and all other hosts refuse connections. */
 function refuseUntil(rig: Rig, now: number): void {
   while (rig.now < now) {
     rig.runTo(rig.now + 1)
@@ -25,7 +29,7 @@ function refuseUntil(rig: Rig, now: number): void {
   }
 }
 
-t.test('after a host that refuses, the next member is probed at once', async (t) => {
+t.test('after a refused connection, the next member is probed immediately', async (t) => {
   const rig = amongTheDead()
   refuseUntil(rig, rig.now + 2_500)
   const suspects = names.filter((name) => rig.standing(name) === SUSPECT)
@@ -35,17 +39,20 @@ t.test('after a host that refuses, the next member is probed at once', async (t)
   t.ok(alone.length > 5, 'rumours are not wasted on the dead')
 })
 
-t.test('where most hosts refuse, the one that answers makes no pause', async (t) => {
-  const rig = amongTheDead()
-  const isSuspect = (name: string): boolean => name === 'b' || rig.standing(name) === SUSPECT
-  while (names.filter(isSuspect).length < 5) refuseUntil(rig, rig.now + 1)
-  rig.take()
-  refuseUntil(rig, rig.now + 400)
-  const pinged = rig.of('ping').map(({ to }) => nameOf(to))
-  t.ok(pinged.filter((name) => name === 'b').length >= 2, pinged.join(' '))
-})
+t.test(
+  'if most hosts refuse connections, one successful probe does not slow probing down',
+  async (t) => {
+    const rig = amongTheDead()
+    const isSuspect = (name: string): boolean => name === 'b' || rig.standing(name) === SUSPECT
+    while (names.filter(isSuspect).length < 5) refuseUntil(rig, rig.now + 1)
+    rig.take()
+    refuseUntil(rig, rig.now + 400)
+    const pinged = rig.of('ping').map(({ to }) => nameOf(to))
+    t.ok(pinged.filter((name) => name === 'b').length >= 2, pinged.join(' '))
+  },
+)
 
-t.test('where most are suspected, the others hear all accusations again', async (t) => {
+t.test('if most members are suspected, accusations are gossiped again', async (t) => {
   const rig = amongTheDead()
   refuseUntil(rig, rig.now + 4_000)
   rig.take()
@@ -56,7 +63,7 @@ t.test('where most are suspected, the others hear all accusations again', async 
 })
 
 t.test(
-  'a suspicion that is confirmed late ends a round trip later, which is not being late',
+  'a suspicion that is confirmed late expires one round trip later, which is not counted as lag',
   async (t) => {
     const rig = new Rig().start(...names).quiet()
     rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b') | 1)] })
@@ -74,7 +81,7 @@ t.test(
   },
 )
 
-t.test('who introduces itself with a ping gets a bare answer', async (t) => {
+t.test('a ping from a previously unknown member gets an ack without updates', async (t) => {
   const rig = new Rig().start(...names)
   rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b'))] }).take()
   const ping = { sequence: 7, target: Buffer.from('a') }
@@ -85,7 +92,7 @@ t.test('who introduces itself with a ping gets a bare answer', async (t) => {
   t.equal(ack.packet.updates.length, 0, 'its address may be forged')
 })
 
-t.test('a suspect is told once more, shortly before its suspicion ends', async (t) => {
+t.test('a suspect gets a final notice shortly before its suspicion expires', async (t) => {
   const rig = new Rig({ protocol: core.protocolOptions('lan') }).start(...names).quiet()
   rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b'))] })
   const { suspicions } = rig.node.inside

@@ -12,8 +12,8 @@ function permutations<T>(items: readonly T[]): T[][] {
   )
 }
 
-t.test('Merging', async (t) => {
-  t.test('only a full alive record introduces a member', async (t) => {
+t.test('merging updates', async (t) => {
+  t.test('only a complete alive record adds a new member', async (t) => {
     const rig = new Rig().start()
     rig.receive('b', { updates: [...dead('x', 5), claim('y', 5, SUSPECT)] })
     t.equal(rig.standing('x'), ABSENT)
@@ -26,7 +26,7 @@ t.test('Merging', async (t) => {
     t.equal(table.endpoint(table.findId('x')), endpointOfName('x'))
   })
 
-  t.test('the greater word wins, whatever the order', async (t) => {
+  t.test('the greater incarnation and state win, regardless of arrival order', async (t) => {
     const updates = [
       alive('b', 11),
       claim('b', 11, SUSPECT, 5),
@@ -45,18 +45,23 @@ t.test('Merging', async (t) => {
     t.equal(hashes.size, 1)
   })
 
-  t.test('each change is told once, and what changes nothing is not', async (t) => {
-    const rig = new Rig().start('b')
-    const script = [alive('b', 10), claim('b', 10, SUSPECT, 5), claim('b', 10, SUSPECT, 5)]
-    rig.receive('c', { updates: [...script, alive('b', 11), claim('b', 11, LEFT), alive('b', 9)] })
-    t.same(rig.changes, [
-      { id: 'b', from: ALIVE, to: SUSPECT },
-      { id: 'b', from: SUSPECT, to: ALIVE },
-      { id: 'b', from: ALIVE, to: LEFT },
-    ])
-  })
+  t.test(
+    'each change is reported once, and updates that change nothing are not reported',
+    async (t) => {
+      const rig = new Rig().start('b')
+      const script = [alive('b', 10), claim('b', 10, SUSPECT, 5), claim('b', 10, SUSPECT, 5)]
+      rig.receive('c', {
+        updates: [...script, alive('b', 11), claim('b', 11, LEFT), alive('b', 9)],
+      })
+      t.same(rig.changes, [
+        { id: 'b', from: ALIVE, to: SUSPECT },
+        { id: 'b', from: SUSPECT, to: ALIVE },
+        { id: 'b', from: ALIVE, to: LEFT },
+      ])
+    },
+  )
 
-  t.test('a new incarnation brings its endpoint and metadata', async (t) => {
+  t.test('a new incarnation updates the endpoint and metadata', async (t) => {
     const rig = new Rig().start('b')
     const moved = { ...alive('b', 11, 'new'), endpoint: bytesOfName('k') }
     rig.receive('c', { updates: [moved] })
@@ -70,27 +75,33 @@ t.test('Merging', async (t) => {
     t.equal(rig.node.table.endpoint(slot), endpointOfName('z'))
   })
 
-  t.test('an address that an accusation overtook is taken when it comes', async (t) => {
-    const rig = new Rig().start('b')
-    rig.receive('c', { updates: [claim('b', 11, SUSPECT, 5)] })
-    const slot = rig.node.table.findId('b')
-    t.equal(rig.node.table.endpoint(slot), endpointOfName('b'))
-    rig.receive('c', { updates: [{ ...alive('b', 11, 'new'), endpoint: bytesOfName('k') }] })
-    t.equal(rig.standing('b'), SUSPECT)
-    t.equal(rig.node.table.endpoint(slot), endpointOfName('k'))
-    t.equal(rig.node.table.meta(slot).length, 3)
-  })
+  t.test(
+    'an address is applied even if an accusation of the same incarnation arrived first',
+    async (t) => {
+      const rig = new Rig().start('b')
+      rig.receive('c', { updates: [claim('b', 11, SUSPECT, 5)] })
+      const slot = rig.node.table.findId('b')
+      t.equal(rig.node.table.endpoint(slot), endpointOfName('b'))
+      rig.receive('c', { updates: [{ ...alive('b', 11, 'new'), endpoint: bytesOfName('k') }] })
+      t.equal(rig.standing('b'), SUSPECT)
+      t.equal(rig.node.table.endpoint(slot), endpointOfName('k'))
+      t.equal(rig.node.table.meta(slot).length, 3)
+    },
+  )
 
-  t.test('an incarnation more than a day ahead of our clock is refused alone', async (t) => {
-    const rig = new Rig().start('b', 'c')
-    const ceiling = 100 + 86_400
-    rig.receive('d', { updates: [claim('b', ceiling, FAULTY), ...dead('c', ceiling - 1)] })
-    t.equal(rig.standing('b'), ALIVE)
-    t.equal(rig.standing('c'), FAULTY)
-    t.equal(rig.node.counters.refusedIncarnation, 1)
-  })
+  t.test(
+    'an incarnation more than a day ahead of our clock is rejected without affecting other updates',
+    async (t) => {
+      const rig = new Rig().start('b', 'c')
+      const ceiling = 100 + 86_400
+      rig.receive('d', { updates: [claim('b', ceiling, FAULTY), ...dead('c', ceiling - 1)] })
+      t.equal(rig.standing('b'), ALIVE)
+      t.equal(rig.standing('c'), FAULTY)
+      t.equal(rig.node.counters.refusedIncarnation, 1)
+    },
+  )
 
-  t.test('a full table refuses newcomers, and counts them', async (t) => {
+  t.test('a full table rejects new members and counts them', async (t) => {
     const protocol = core.protocolOptions('lan', { membersMax: 2 })
     const rig = new Rig({ protocol }).start('b')
     rig.receive('b', { updates: [alive('c', 5)] })
@@ -102,8 +113,8 @@ t.test('Merging', async (t) => {
   })
 })
 
-t.test('Refuting', async (t) => {
-  t.test('an accusation of ourselves raises our incarnation above it, at once', async (t) => {
+t.test('refuting accusations', async (t) => {
+  t.test('an accusation against us immediately raises our incarnation above it', async (t) => {
     for (const state of [SUSPECT, FAULTY, LEFT] as const) {
       const rig = new Rig().start('b', 'c', 'd')
       rig.receive('b', { updates: [claim('a', 120, state, 5)] })
@@ -117,20 +128,20 @@ t.test('Refuting', async (t) => {
     }
   })
 
-  t.test('and costs us health', async (t) => {
+  t.test('a refutation worsens our local health score', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('b', { updates: [claim('a', 100, SUSPECT, 5)] })
     rig.runTo(rig.now)
     t.equal(rig.node.health, 1)
   })
 
-  t.test('an old one is nothing', async (t) => {
+  t.test('an accusation of an older incarnation is ignored', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('b', { updates: [claim('a', 99, FAULTY, 5), alive('a', 100)] })
     t.equal(rig.incarnation('a'), 100)
   })
 
-  t.test('an earlier run of our process under a later clock is outbid', async (t) => {
+  t.test('the higher incarnation of an earlier process at our address is superseded', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('b', { updates: [alive('a', 500)] })
     t.equal(rig.incarnation('a'), 501)
@@ -141,32 +152,35 @@ t.test('Refuting', async (t) => {
     const rig = new Rig().start('b')
     rig.take()
     const updates = [{ ...alive('a', 101), endpoint: bytesOfName('x') }, alive('q', 1)]
-    // Said twice, asked once.
+    // The report arrives twice, but the other process is pinged only once.
     return rig.receive('b', { updates }).receive('b', { updates }).runTo(rig.now)
   }
 
-  t.test('another process with our id and a later incarnation is asked, and ends us', async (t) => {
-    const rig = rivalled()
-    const asked = rig.take().filter(({ to }) => to === endpointOfName('x'))
-    t.match(asked, [{ packet: { ping: { target: Buffer.from('a') } } }])
-    t.equal(rig.supersededBy, undefined)
-    const sequence = asked[0].packet.ping!.sequence!
-    // Neither another answer in our name, nor our own ping on its way back.
-    rig.receive('a', { ack: { sequence: sequence ^ 2 } })
-    rig.receive('a', { ping: { sequence, target: Buffer.from('a') } })
-    t.same([rig.supersededBy, rig.of('ack')], [undefined, []])
-    t.equal(rig.node.counters.droppedReflected, 2)
-    rig.receive('a', { ack: { sequence } })
-    t.equal(rig.supersededBy, endpointOfName('x'))
-    t.equal(rig.deadline, Infinity)
-    rig.take()
-    rig.receive('b', { ping: { sequence: 1, target: Buffer.from('a') } })
-    t.equal(rig.node.tick(10_000), Infinity)
-    t.equal(rig.sent.length, 0)
-    t.notOk(rig.node.started)
-  })
+  t.test(
+    'we shut down if another process with our id and a higher incarnation responds to our ping',
+    async (t) => {
+      const rig = rivalled()
+      const asked = rig.take().filter(({ to }) => to === endpointOfName('x'))
+      t.match(asked, [{ packet: { ping: { target: Buffer.from('a') } } }])
+      t.equal(rig.supersededBy, undefined)
+      const sequence = asked[0].packet.ping!.sequence!
+      // Neither an unrelated ack with our id nor our own reflected ping counts as a response.
+      rig.receive('a', { ack: { sequence: sequence ^ 2 } })
+      rig.receive('a', { ping: { sequence, target: Buffer.from('a') } })
+      t.same([rig.supersededBy, rig.of('ack')], [undefined, []])
+      t.equal(rig.node.counters.droppedReflected, 2)
+      rig.receive('a', { ack: { sequence } })
+      t.equal(rig.supersededBy, endpointOfName('x'))
+      t.equal(rig.deadline, Infinity)
+      rig.take()
+      rig.receive('b', { ping: { sequence: 1, target: Buffer.from('a') } })
+      t.equal(rig.node.tick(10_000), Infinity)
+      t.equal(rig.sent.length, 0)
+      t.notOk(rig.node.started)
+    },
+  )
 
-  t.test('a member that pings from elsewhere is told where we take it to be', async (t) => {
+  t.test('a member that pings from an unexpected address is sent our record of it', async (t) => {
     const rig = new Rig().start('b').quiet()
     const bytes = packet('b', { ping: { sequence: 7, target: Buffer.from('a') } })
     for (const from of ['b', 'x']) {
@@ -177,43 +191,47 @@ t.test('Refuting', async (t) => {
     t.match(elsewhere.packet.updates, [{ id: Buffer.from('b'), endpoint: bytesOfName('b') }])
   })
 
-  t.test('where nothing has our id, the claim is outbid', async (t) => {
+  t.test('a report of an id conflict is overridden if no other process responds', async (t) => {
     const rig = rivalled()
     rig.runTo(rig.now + 10_000)
     t.same([rig.supersededBy, rig.incarnation('a')], [undefined, 102])
     t.equal(rig.of('ping').filter(({ to }) => to === endpointOfName('x')).length, 4)
-    // Nor is an answer of use that comes later.
+    // An ack that arrives after the last attempt is ignored.
     rig.receive('a', { ack: { sequence: rig.of('ping')[0].packet.ping!.sequence } })
     t.ok(rig.node.started)
-    // A claim that we have outbid for another reason meanwhile is over, too.
+    // The conflict also ends if our incarnation has meanwhile overtaken the report for another
+    // reason.
     rig.receive('b', { updates: [{ ...alive('a', 103), endpoint: bytesOfName('x') }] })
     rig.receive('b', { updates: [claim('a', 110, SUSPECT, 5)] })
     rig.runTo(rig.now + 10_000)
     t.equal(rig.incarnation('a'), 111)
   })
 
-  t.test('who asks whether we are there is answered, though it has our id', async (t) => {
+  t.test('a ping from another process with our id is acknowledged', async (t) => {
     const rig = new Rig().start('b')
     rig.take()
     rig.receive('a', { ping: { sequence: 7, target: Buffer.from('a') } })
     t.match(rig.of('ack'), [{ packet: { ack: { sequence: 7 }, updates: [] } }])
   })
 
-  t.test('of two that started in the same second, one outbids the other', async (t) => {
-    const rig = new Rig().start('b')
-    const rival = (name: string): void =>
-      void rig.receive('b', { updates: [{ ...alive('a', 100), endpoint: bytesOfName(name) }] })
-    rival('z')
-    rig.runTo(rig.now)
-    const asked = rig.of('ping').map(({ to }) => to)
-    t.ok(asked.includes(endpointOfName('z')), 'the greater endpoint stays, if it is there')
-    const high = new Rig({ endpoint: endpointOfName('z') }).start('b')
-    high.receive('b', { updates: [{ ...alive('a', 100), endpoint: bytesOfName('a') }] })
-    t.equal(high.incarnation('a'), 101)
-  })
+  t.test(
+    'if two processes with the same id started in the same second, one supersedes the other',
+    async (t) => {
+      const rig = new Rig().start('b')
+      const rival = (name: string): void =>
+        void rig.receive('b', { updates: [{ ...alive('a', 100), endpoint: bytesOfName(name) }] })
+      rival('z')
+      rig.runTo(rig.now)
+      const asked = rig.of('ping').map(({ to }) => to)
+      t.ok(asked.includes(endpointOfName('z')), 'the greater endpoint stays, if it is there')
+      const high = new Rig({ endpoint: endpointOfName('z') }).start('b')
+      high.receive('b', { updates: [{ ...alive('a', 100), endpoint: bytesOfName('a') }] })
+      t.equal(high.incarnation('a'), 101)
+    },
+  )
 })
 
-t.test('a member that flaps, and is gone for good, is forgotten as any other', async (t) => {
+t.test('a flapping member that never returns is removed like any other', async (t) => {
   const protocol = { ...core.PROFILES.lan, tombstoneMs: 60_000 }
   const rig = new Rig({ protocol }).start('b', 'c', 'd', 'e', 'f').quiet()
   for (const incarnation of [10, 11]) {

@@ -8,8 +8,8 @@ const { ABSENT, ALIVE, FAULTY, LEFT, SUSPECT } = core
 
 const accuser = (name: string): number => hash32(Buffer.from(name), 0, name.length, 0x67797265) & ~3
 
-t.test('Answering', async (t) => {
-  t.test('a ping that names us is answered to the socket that it came from', async (t) => {
+t.test('responding to pings', async (t) => {
+  t.test('a ping that is addressed to us is acknowledged at its source address', async (t) => {
     const rig = new Rig().start('b')
     const bytes = packet('b', { ping: { sequence: 7, target: Buffer.from('a') } })
     rig.node.receive(0, endpointOfName('q'), bytes, bytes.length)
@@ -19,14 +19,14 @@ t.test('Answering', async (t) => {
     t.equal(Buffer.from(reply.from).toString(), 'a')
   })
 
-  t.test('a ping that names somebody else is not', async (t) => {
+  t.test('a ping that is addressed to another member is ignored', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('b', { ping: { sequence: 7, target: Buffer.from('x') } })
     t.equal(rig.sent.length, 0)
     t.equal(rig.node.counters.droppedTarget, 1)
   })
 
-  t.test('a stranger gets a bare answer, shorter than its ping', async (t) => {
+  t.test('an unknown sender gets a bare ack that is smaller than its ping', async (t) => {
     const rig = new Rig().start('b', 'c')
     const ping = packet('stranger', { ping: { sequence: 7, target: Buffer.from('a') } })
     rig.node.receive(0, endpointOfName('z'), ping, ping.length)
@@ -35,7 +35,7 @@ t.test('Answering', async (t) => {
     t.ok(bytes.length <= ping.length, `${bytes.length} for ${ping.length}`)
   })
 
-  t.test('a ping-req makes us ping, and pass the answer on', async (t) => {
+  t.test('a relay pings the target of a ping-req and forwards the ack', async (t) => {
     const rig = new Rig().start('b', 'c')
     rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 200 } })
     const [{ to, packet: ping }] = rig.of('ping')
@@ -46,7 +46,7 @@ t.test('Answering', async (t) => {
     t.equal(ack.packet.ack?.sequence, 9)
   })
 
-  t.test('and to send a nack at 80 % of the budget if there is none', async (t) => {
+  t.test('a relay sends a nack if there is no ack after 80% of the time budget', async (t) => {
     const rig = new Rig({ seed: [77, 1] }).start('b', 'c')
     rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
     rig.runTo(79)
@@ -60,7 +60,7 @@ t.test('Answering', async (t) => {
     t.equal(rig.of('nack').length, 1)
   })
 
-  t.test('unless it is forgotten meanwhile', async (t) => {
+  t.test('a relay does not ping a target over TCP after the target has been removed', async (t) => {
     const rig = new Rig().start('b', 'c', 'd')
     rig.receive('b', { updates: [claim('c', 10, core.LEFT, 0)] })
     rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
@@ -71,7 +71,7 @@ t.test('Answering', async (t) => {
     t.same(rig.streamPings, [])
   })
 
-  t.test('and to confirm the accusation that follows, if it is of the same life', async (t) => {
+  t.test('a relay confirms a later suspicion of the same incarnation', async (t) => {
     const ownHash = accuser('a')
     const confirmed = (accusation: boolean, relaysConfirm = true): boolean => {
       const protocol = core.protocolOptions('lan', { relaysConfirm })
@@ -97,7 +97,7 @@ t.test('Answering', async (t) => {
   })
 
   t.test(
-    'for whom we do not know, from whom we do not know, or for ourselves we relay nothing',
+    'a ping-req is dropped if its sender or target is unknown, or if we are the target',
     async (t) => {
       const rig = new Rig().start('b', 'c')
       rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('nobody'), budgetMs: 100 } })
@@ -110,8 +110,8 @@ t.test('Answering', async (t) => {
   )
 })
 
-t.test('Joining, leaving, forgetting', async (t) => {
-  t.test('before the start nothing has an effect', async (t) => {
+t.test('joining, leaving and removing members', async (t) => {
+  t.test('input has no effect before the engine is started', async (t) => {
     const rig = new Rig()
     rig.receive('b', { ping: { sequence: 1, target: Buffer.from('a') } })
     t.equal(rig.deadline, Infinity)
@@ -120,7 +120,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.equal(rig.node.counters.datagramsReceived, 1)
   })
 
-  t.test('our leave is told, and outranks any accusation', async (t) => {
+  t.test('our leave is gossiped and overrides any accusation', async (t) => {
     const rig = new Rig().start('b', 'c')
     rig.deadline = rig.node.leave(rig.now)
     t.equal(rig.node.state, LEFT)
@@ -132,7 +132,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.equal(rig.node.tick(rig.now), Infinity)
   })
 
-  t.test('new metadata comes under a new incarnation', async (t) => {
+  t.test('new metadata is published under a new incarnation', async (t) => {
     const rig = new Rig().start('b')
     rig.deadline = rig.node.setMeta(rig.now, Buffer.from('v2'))
     t.equal(rig.incarnation('a'), 101)
@@ -142,7 +142,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.throws(() => rig.node.setMeta(rig.now, new Uint8Array(1_025)), { code: 'BAD_OPTION' })
   })
 
-  t.test('metadata that would not fit a packet is refused', async (t) => {
+  t.test('metadata that would not fit into a packet is rejected', async (t) => {
     const protocol = core.protocolOptions('lan', { mtuBytes: 512 })
     const rig = new Rig({ protocol }).start('b')
     t.throws(() => rig.node.setMeta(0, new Uint8Array(447)), { message: /at most 446 bytes/ })
@@ -151,7 +151,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.ok(rig.take().some(({ packet }) => packet.updates[0]?.meta?.length === 446))
   })
 
-  t.test('a record too long for our packets does not stay in the queue for ever', async (t) => {
+  t.test('a record that is too large for our packets eventually leaves the queue', async (t) => {
     const protocol = core.protocolOptions('lan', { mtuBytes: 512 })
     const rig = new Rig({ protocol }).start('b', 'c').quiet()
     rig.receive('b', { updates: [alive('x', 5, 'm'.repeat(900))] })
@@ -159,31 +159,37 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.equal(rig.node.rumourCount, 0)
   })
 
-  t.test('metadata that changes all the time is refused before others refuse us', async (t) => {
-    const rig = new Rig().start('b')
-    let changes = 0
-    t.throws(
-      () => {
-        for (; changes < 100_000; changes++) rig.node.setMeta(0, new Uint8Array(0))
-      },
-      { code: 'META_TOO_OFTEN' },
-    )
-    t.equal(changes, 43_201)
-    rig.node.setClock(0, 200_000)
-    rig.node.setMeta(0, new Uint8Array(0))
-  })
+  t.test(
+    'frequent metadata changes are rejected before other members would reject our incarnation',
+    async (t) => {
+      const rig = new Rig().start('b')
+      let changes = 0
+      t.throws(
+        () => {
+          for (; changes < 100_000; changes++) rig.node.setMeta(0, new Uint8Array(0))
+        },
+        { code: 'META_TOO_OFTEN' },
+      )
+      t.equal(changes, 43_201)
+      rig.node.setClock(0, 200_000)
+      rig.node.setMeta(0, new Uint8Array(0))
+    },
+  )
 
-  t.test('a clock that is set right lets us believe what we refused', async (t) => {
-    const rig = new Rig().start('b')
-    rig.receive('b', { updates: [alive('c', 200_000)] })
-    t.equal(rig.standing('c'), ABSENT)
-    rig.node.setClock(5_000, 200_000)
-    rig.node.setClock(5_000, 7)
-    rig.receive('b', { updates: [alive('c', 200_000)] })
-    t.equal(rig.standing('c'), ALIVE)
-  })
+  t.test(
+    'correcting the clock lets us accept an incarnation that we rejected before',
+    async (t) => {
+      const rig = new Rig().start('b')
+      rig.receive('b', { updates: [alive('c', 200_000)] })
+      t.equal(rig.standing('c'), ABSENT)
+      rig.node.setClock(5_000, 200_000)
+      rig.node.setClock(5_000, 7)
+      rig.receive('b', { updates: [alive('c', 200_000)] })
+      t.equal(rig.standing('c'), ALIVE)
+    },
+  )
 
-  t.test('tombstones are forgotten after their time', async (t) => {
+  t.test('tombstones expire after `tombstoneMs`', async (t) => {
     const protocol = core.protocolOptions('lan', { tombstoneMs: 90_000 })
     const rig = new Rig({ protocol }).start('b', 'c', 'd').quiet()
     rig.receive('c', { updates: [claim('b', 10, LEFT)] })
@@ -199,7 +205,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.equal(rig.standing('c'), ABSENT)
   })
 
-  t.test('and the oldest go first where there are too many', async (t) => {
+  t.test('the oldest tombstones are evicted first when there are too many', async (t) => {
     const protocol = core.protocolOptions('lan', { tombstonesMax: 2, challenge: false })
     const rig = new Rig({ protocol }).start('b', 'c', 'd', 'e').quiet()
     for (const name of ['c', 'b', 'd']) {
@@ -212,7 +218,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     )
   })
 
-  t.test('a faulty member comes back with a higher incarnation', async (t) => {
+  t.test('a faulty member returns with a higher incarnation', async (t) => {
     const rig = new Rig().start('b', 'c').quiet()
     rig.receive('c', { updates: [...dead('b', 10)] })
     t.equal(rig.node.liveCount, 2)
@@ -221,7 +227,7 @@ t.test('Joining, leaving, forgetting', async (t) => {
     t.equal(rig.node.liveCount, 3)
   })
 
-  t.test('while somebody is faulty, it is tried again now and then', async (t) => {
+  t.test('faulty members are contacted again periodically', async (t) => {
     const rig = new Rig().start('b').quiet()
     rig.receive('b', { updates: [...dead('b', 10)] })
     rig.runTo(12_999)
@@ -239,29 +245,32 @@ t.test('Joining, leaving, forgetting', async (t) => {
   })
 })
 
-t.test('Identity is checked at once', async (t) => {
+t.test('the id and metadata are validated when the engine is created', async (t) => {
   t.throws(() => new Rig({ id: '' }), { code: 'BAD_ID', message: /got 0/ })
   t.throws(() => new Rig({ id: 'x'.repeat(129) }), { code: 'BAD_ID', message: /got 129/ })
   t.throws(() => new Rig({ id: '\ud800' }), { code: 'BAD_ID', message: /lone surrogate/ })
   t.throws(() => new Rig({ meta: new Uint8Array(1_025) }), { code: 'BAD_OPTION' })
 })
 
-t.test('Messages of users', async (t) => {
-  t.test('go in datagrams of their own, with what rumours there is room for', async (t) => {
-    const rig = new Rig().start('b')
-    rig.receive('b', { updates: [alive('c', 1)] }).take()
-    const most = rig.node.messageBytesMax
-    rig.node.message(rig.now, rig.node.table.findId('b'), new Uint8Array(most).fill(7))
-    const [full] = rig.take()
-    t.equal(full.bytes.length, core.PROFILES.lan.mtuBytes - 1)
-    t.equal(full.packet.message?.length, most)
-    rig.node.message(rig.now, rig.node.table.findId('b'), Uint8Array.of(1, 2, 3))
-    const [small] = rig.take()
-    t.same([...(small.packet.message ?? [])], [1, 2, 3])
-    t.ok(small.packet.updates.length > 0)
-  })
+t.test('application messages', async (t) => {
+  t.test(
+    'a message is sent in its own datagram, with rumours in the remaining space',
+    async (t) => {
+      const rig = new Rig().start('b')
+      rig.receive('b', { updates: [alive('c', 1)] }).take()
+      const most = rig.node.messageBytesMax
+      rig.node.message(rig.now, rig.node.table.findId('b'), new Uint8Array(most).fill(7))
+      const [full] = rig.take()
+      t.equal(full.bytes.length, core.PROFILES.lan.mtuBytes - 1)
+      t.equal(full.packet.message?.length, most)
+      rig.node.message(rig.now, rig.node.table.findId('b'), Uint8Array.of(1, 2, 3))
+      const [small] = rig.take()
+      t.same([...(small.packet.message ?? [])], [1, 2, 3])
+      t.ok(small.packet.updates.length > 0)
+    },
+  )
 
-  t.test('are handed on if a live member sent them', async (t) => {
+  t.test('a message is delivered only if it comes from a live member', async (t) => {
     const rig = new Rig().start('b', 'c')
     const got: string[] = []
     const outbox = rig as core.Outbox

@@ -21,31 +21,34 @@ const accuser = (name: string): number => hash32(Buffer.from(name), 0, name.leng
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('what happened is explained, as far as it is known who did it', async (t) => {
-  const journal = new core.Journal(1_000)
-  const rig = new Rig({ journal }).start('b', 'c', 'd')
-  const seenBy = (now: number) => ({
-    node: rig.node,
-    journal,
-    loop: { now: () => now } as EngineLoop,
-  })
-  const c = rig.node.table.findId('c')
-  journal.note(0, 2, c, rig.node.table.findId('d'))
-  journal.note(0, 2, c, 4_711)
-  rig.receive('d', { updates: [claim('c', 10, SUSPECT, accuser('d'))] })
-  rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('stranger') | 1)] })
-  const told = explain(seenBy(rig.now + 5), 'c', undefined)
-  t.match(told, { id: 'c', state: 'absent', degraded: false, suspicion: { agoMs: 5 } })
-  t.same(
-    told.events.map(({ what, by }) => `${what} ${by}`),
-    ['asked a relay d', 'asked a relay ?', 'suspected d', 'confirmed ?'],
-  )
-  t.same(explain(seenBy(0), 'nobody', undefined).events, [])
-  rig.receive('c', { updates: [alive('c', 11)] })
-  t.equal(journal.suspicionMs.view.count, 1)
-})
+t.test(
+  'an explanation lists the recorded events, and names the members involved if they are known',
+  async (t) => {
+    const journal = new core.Journal(1_000)
+    const rig = new Rig({ journal }).start('b', 'c', 'd')
+    const seenBy = (now: number) => ({
+      node: rig.node,
+      journal,
+      loop: { now: () => now } as EngineLoop,
+    })
+    const c = rig.node.table.findId('c')
+    journal.note(0, 2, c, rig.node.table.findId('d'))
+    journal.note(0, 2, c, 4_711)
+    rig.receive('d', { updates: [claim('c', 10, SUSPECT, accuser('d'))] })
+    rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('stranger') | 1)] })
+    const told = explain(seenBy(rig.now + 5), 'c', undefined)
+    t.match(told, { id: 'c', state: 'absent', degraded: false, suspicion: { agoMs: 5 } })
+    t.same(
+      told.events.map(({ what, by }) => `${what} ${by}`),
+      ['asked a relay d', 'asked a relay ?', 'suspected d', 'confirmed ?'],
+    )
+    t.same(explain(seenBy(0), 'nobody', undefined).events, [])
+    rig.receive('c', { updates: [alive('c', 11)] })
+    t.equal(journal.suspicionMs.view.count, 1)
+  },
+)
 
-t.test('a histogram counts by powers of two', async (t) => {
+t.test('a histogram has buckets at powers of two', async (t) => {
   const histogram = new Histogram()
   t.same(histogram.view, { count: 0, sum: 0, max: 0, atMost: [] })
   for (const value of [0, 1, 2, 3, 4, 5, 8, 9, 0.5, 1e9, -3]) histogram.add(value)
@@ -61,7 +64,7 @@ t.test('a histogram counts by powers of two', async (t) => {
   t.equal(histogram.view.max, 1e9)
 })
 
-t.test('a journal keeps the last of what happened', async (t) => {
+t.test('a journal retains the most recent events', async (t) => {
   const journal = new Journal(4)
   for (let i = 0; i < 6; i++) journal.note(i, 0, slot(i % 2), i)
   t.same(
@@ -91,7 +94,7 @@ t.test('a journal keeps the last of what happened', async (t) => {
 })
 
 t.test(
-  'an explanation comes through as it was, and one that a peer made up does not',
+  'an explanation survives a round trip, and an invalid one from a peer is rejected',
   async (t) => {
     const told: Explanation = {
       id: 'c',

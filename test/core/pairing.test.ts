@@ -10,70 +10,79 @@ import t from 'tap'
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('pairs are the same for all who hold the same view, whatever its indexes', async (t) => {
-  const PERIOD_MS = 500
-  /** The pairing of member `self` of n: each member has learnt of the others in an order of its own. */
-  const pairingOf = (n: number, self: number) => {
-    const directory = new Directory()
-    const table = new DenseTable(100, directory)
-    for (let i = 0; i < n; i++) {
-      const member = directory.enterId(`m-${(i + self) % n}`)
-      table.add(member)
-      table.setWord(member, W.wordOf(5, W.ALIVE))
+t.test(
+  'members with the same membership list compute the same pairs, regardless of their indexes',
+  async (t) => {
+    const PERIOD_MS = 500
+    /**
+     * Creates the pairing for member `self` of `n`. Each member has discovered the others in a
+     * different order.
+     */
+    const pairingOf = (n: number, self: number) => {
+      const directory = new Directory()
+      const table = new DenseTable(100, directory)
+      for (let i = 0; i < n; i++) {
+        const member = directory.enterId(`m-${(i + self) % n}`)
+        table.add(member)
+        table.setWord(member, W.wordOf(5, W.ALIVE))
+      }
+      const view = new ViewHash()
+      view.low = n
+      const clock = new WallClock(1_000.25)
+      const deps = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
+      const pairing = new ProbePairing(deps, PERIOD_MS)
+      return { pairing, view, clock, partner: () => Number(directory.id(pairing.partner).slice(2)) }
     }
-    const view = new ViewHash()
-    view.low = n
-    const clock = new WallClock(1_000.25)
-    const deps = { table, directory, view, clock, self: directory.findId(`m-${self}`) }
-    const pairing = new ProbePairing(deps, PERIOD_MS)
-    return { pairing, view, clock, partner: () => Number(directory.id(pairing.partner).slice(2)) }
-  }
-  for (const n of [3, 4, 5, 8, 33]) {
-    const meetings = Array.from({ length: n }, (_, self) => {
-      const { pairing, partner } = pairingOf(n, self)
-      return Array.from({ length: 4 * n }, () => {
-        pairing.next(pairing.at, n)
-        return { at: pairing.at, partner: partner(), isOurs: pairing.isOurTurn }
+    for (const n of [3, 4, 5, 8, 33]) {
+      const meetings = Array.from({ length: n }, (_, self) => {
+        const { pairing, partner } = pairingOf(n, self)
+        return Array.from({ length: 4 * n }, () => {
+          pairing.next(pairing.at, n)
+          return { at: pairing.at, partner: partner(), isOurs: pairing.isOurTurn }
+        })
       })
-    })
-    const isMutual = meetings.every((own, self) => {
-      return own.slice(0, 3 * n).every(({ at, partner, isOurs }) => {
-        const there = meetings[partner].find((other) => other.at === at)
-        return there?.partner === self && there.isOurs !== isOurs
+      const isMutual = meetings.every((own, self) => {
+        return own.slice(0, 3 * n).every(({ at, partner, isOurs }) => {
+          const there = meetings[partner].find((other) => other.at === at)
+          return there?.partner === self && there.isOurs !== isOurs
+        })
       })
-    })
-    t.ok(isMutual, `of ${n} members, both of a pair know who pings whom, and when`)
-    const meetsAll = meetings.every((own) => {
-      return own.slice(0, 3 * n).every((_, from) => {
-        return new Set(own.slice(from, from + n - 1).map(({ partner }) => partner)).size === n - 1
+      t.ok(isMutual, `of ${n} members, both of a pair know who pings whom, and when`)
+      const meetsAll = meetings.every((own) => {
+        return own.slice(0, 3 * n).every((_, from) => {
+          return new Set(own.slice(from, from + n - 1).map(({ partner }) => partner)).size === n - 1
+        })
       })
-    })
-    t.ok(meetsAll, 'each meets all others before it meets one again')
-    const waits = meetings.flatMap((own) => own.slice(1).map(({ at }, i) => at - own[i].at))
-    t.ok(Math.max(...waits) <= 2 * PERIOD_MS)
-  }
+      t.ok(meetsAll, 'each meets all others before it meets one again')
+      const waits = meetings.flatMap((own) => own.slice(1).map(({ at }, i) => at - own[i].at))
+      t.ok(Math.max(...waits) <= 2 * PERIOD_MS)
+    }
 
-  const { pairing, view, clock } = pairingOf(8, 0)
-  pairing.next(0, 8)
-  clock.set(1_000, 5)
-  pairing.next(1_000, 8)
-  t.ok(pairing.at > 1_000 && pairing.at <= 2_000, 'a clock that was set back starts anew')
-  for (view.low = 20; view.low < 30; view.low++) pairing.next(pairing.at, 8)
-  t.ok(pairing.at < 10_000, 'as does a new view')
-})
+    const { pairing, view, clock } = pairingOf(8, 0)
+    pairing.next(0, 8)
+    clock.set(1_000, 5)
+    pairing.next(1_000, 8)
+    t.ok(pairing.at > 1_000 && pairing.at <= 2_000, 'a clock that was set back starts anew')
+    for (view.low = 20; view.low < 30; view.low++) pairing.next(pairing.at, 8)
+    t.ok(pairing.at < 10_000, 'as does a new view')
+  },
+)
 
-t.test('a wish is granted once a pass, and all others have their turn too', async (t) => {
-  const directory = new Directory()
-  const table = new DenseTable(1_000, directory)
-  for (let i = 0; i < 100; i++) {
-    table.add(directory.enterId(`m-${i}`))
-    table.setWord(slot(i), W.wordOf(5, W.ALIVE))
-  }
-  const turns = new ProbeOrder(table, slot(0), new Rng(9), true)
-  for (let pass = 0; pass < 3; pass++) {
-    const wishes = Array.from({ length: 99 }, (_, i) => slot(i % 3 === 0 ? 7 : i))
-    const served = wishes.map((wish) => turns.next(wish))
-    t.equal(served[0], 7)
-    t.equal(new Set(served).size, 99)
-  }
-})
+t.test(
+  'a preferred member is returned once per pass, and all other members are still visited',
+  async (t) => {
+    const directory = new Directory()
+    const table = new DenseTable(1_000, directory)
+    for (let i = 0; i < 100; i++) {
+      table.add(directory.enterId(`m-${i}`))
+      table.setWord(slot(i), W.wordOf(5, W.ALIVE))
+    }
+    const turns = new ProbeOrder(table, slot(0), new Rng(9), true)
+    for (let pass = 0; pass < 3; pass++) {
+      const wishes = Array.from({ length: 99 }, (_, i) => slot(i % 3 === 0 ? 7 : i))
+      const served = wishes.map((wish) => turns.next(wish))
+      t.equal(served[0], 7)
+      t.equal(new Set(served).size, 99)
+    }
+  },
+)

@@ -13,8 +13,8 @@ const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toS
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('Probing', async (t) => {
-  t.test('one member a period is pinged, each once in a pass', async (t) => {
+t.test('probing', async (t) => {
+  t.test('one member is pinged per period, and each member once per pass', async (t) => {
     const rig = new Rig().start('b', 'c', 'd', 'e')
     const pinged: string[] = []
     for (let period = 0; period < 8; period++) {
@@ -31,31 +31,34 @@ t.test('Probing', async (t) => {
     t.equal(rig.node.health, 0)
   })
 
-  t.test('a silent member is asked for through relays and a stream, then suspected', async (t) => {
-    const rig = new Rig().start('b', 'c', 'd', 'e', 'f')
-    while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
-    const [{ to, packet: first }] = rig.of('ping')
-    rig.take()
-    const target = nameOf(to)
-    const pingedAt = rig.now
-    rig.runTo(pingedAt + 149)
-    t.equal(rig.of('pingReq').length, 0)
-    rig.runTo(pingedAt + 150)
-    const requests = rig.of('pingReq')
-    const relays = new Set(requests.map((sent) => nameOf(sent.to)))
-    t.equal(relays.size, 3)
-    t.notOk(relays.has(target), 'a relay is never the target')
-    t.equal(requests[0].packet.pingReq?.budgetMs, 100)
-    t.equal(rig.streamPings[0].sequence >>> 0, first.ping?.sequence)
-    rig.runTo(pingedAt + 249)
-    t.equal(rig.standing(target), ALIVE)
-    rig.runTo(pingedAt + 250)
-    t.equal(rig.standing(target), SUSPECT, 'at the end of the budget, before the period is over')
-    t.equal(rig.node.health, 3, 'three nacks were missing')
-    t.same(rig.changes, [{ id: target, from: ALIVE, to: SUSPECT }])
-  })
+  t.test(
+    'an unresponsive member is pinged via relays and over TCP, and then suspected',
+    async (t) => {
+      const rig = new Rig().start('b', 'c', 'd', 'e', 'f')
+      while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
+      const [{ to, packet: first }] = rig.of('ping')
+      rig.take()
+      const target = nameOf(to)
+      const pingedAt = rig.now
+      rig.runTo(pingedAt + 149)
+      t.equal(rig.of('pingReq').length, 0)
+      rig.runTo(pingedAt + 150)
+      const requests = rig.of('pingReq')
+      const relays = new Set(requests.map((sent) => nameOf(sent.to)))
+      t.equal(relays.size, 3)
+      t.notOk(relays.has(target), 'a relay is never the target')
+      t.equal(requests[0].packet.pingReq?.budgetMs, 100)
+      t.equal(rig.streamPings[0].sequence >>> 0, first.ping?.sequence)
+      rig.runTo(pingedAt + 249)
+      t.equal(rig.standing(target), ALIVE)
+      rig.runTo(pingedAt + 250)
+      t.equal(rig.standing(target), SUSPECT, 'at the end of the budget, before the period is over')
+      t.equal(rig.node.health, 3, 'three nacks were missing')
+      t.same(rig.changes, [{ id: target, from: ALIVE, to: SUSPECT }])
+    },
+  )
 
-  t.test('relays are asked at the address that their pings come from, too', async (t) => {
+  t.test("a ping-req is also sent to the source address of the relay's pings", async (t) => {
     const rig = new Rig().start('b', 'c')
     const target = Buffer.from('a')
     const asked = (): string[] => {
@@ -75,7 +78,7 @@ t.test('Probing', async (t) => {
     t.equal(asked().length, 1, 'its address is right again')
   })
 
-  t.test('nacks received spare our health', async (t) => {
+  t.test('nacks prevent our local health score from worsening', async (t) => {
     const rig = new Rig().start('b', 'c', 'd', 'e', 'f')
     while (rig.of('pingReq').length < 3) rig.runTo(rig.now + 1)
     const requests = rig.of('pingReq')
@@ -93,7 +96,7 @@ t.test('Probing', async (t) => {
     t.equal(rig.node.health, 0)
   })
 
-  t.test('an ack through a relay, or over the stream, saves the member', async (t) => {
+  t.test('an ack via a relay or over TCP prevents a suspicion', async (t) => {
     for (const way of ['relay', 'stream'] as const) {
       const rig = new Rig().start('b', 'c', 'd', 'e', 'f')
       while (rig.of('pingReq').length === 0) rig.runTo(rig.now + 1)
@@ -115,32 +118,38 @@ t.test('Probing', async (t) => {
     }
   })
 
-  t.test('an ack counts only from the member that was pinged, with its sequence', async (t) => {
-    const rig = new Rig().start('b', 'c', 'd')
-    while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
-    const [{ to, packet }] = rig.of('ping')
-    const sequence = packet.ping?.sequence as number
-    const other = ['b', 'c', 'd'].find((name) => name !== nameOf(to)) as string
-    rig.receive(other, { ack: { sequence } })
-    rig.receive(nameOf(to), { ack: { sequence: sequence + 1 } })
-    rig.receive('z', { ack: { sequence } })
-    t.equal(rig.node.counters.staleAnswers, 3)
-    rig.receive(nameOf(to), { ack: { sequence } })
-    t.equal(rig.node.counters.staleAnswers, 3)
-    rig.receive(nameOf(to), { ack: { sequence } })
-    t.equal(rig.node.counters.staleAnswers, 4, 'once')
-  })
+  t.test(
+    'an ack is accepted only from the pinged member and with the right sequence number',
+    async (t) => {
+      const rig = new Rig().start('b', 'c', 'd')
+      while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
+      const [{ to, packet }] = rig.of('ping')
+      const sequence = packet.ping?.sequence as number
+      const other = ['b', 'c', 'd'].find((name) => name !== nameOf(to)) as string
+      rig.receive(other, { ack: { sequence } })
+      rig.receive(nameOf(to), { ack: { sequence: sequence + 1 } })
+      rig.receive('z', { ack: { sequence } })
+      t.equal(rig.node.counters.staleAnswers, 3)
+      rig.receive(nameOf(to), { ack: { sequence } })
+      t.equal(rig.node.counters.staleAnswers, 3)
+      rig.receive(nameOf(to), { ack: { sequence } })
+      t.equal(rig.node.counters.staleAnswers, 4, 'once')
+    },
+  )
 
-  t.test('in a cluster of two there is no helper, and our health pays', async (t) => {
-    const rig = new Rig().start('b')
-    rig.runTo(1_000)
-    t.equal(rig.of('pingReq').length, 0)
-    t.ok(rig.streamPings.length > 0)
-    t.equal(rig.standing('b'), SUSPECT)
-    t.equal(rig.node.health, 1)
-  })
+  t.test(
+    'in a two-member cluster, a failed probe worsens our health score because there are no relays',
+    async (t) => {
+      const rig = new Rig().start('b')
+      rig.runTo(1_000)
+      t.equal(rig.of('pingReq').length, 0)
+      t.ok(rig.streamPings.length > 0)
+      t.equal(rig.standing('b'), SUSPECT)
+      t.equal(rig.node.health, 1)
+    },
+  )
 
-  t.test('a refutation in the middle of a probe makes it say nothing', async (t) => {
+  t.test('a probe does not accuse a target that has refuted in the meantime', async (t) => {
     const rig = new Rig().start('b')
     while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
     rig.receive('c', { updates: [alive('b', 11)] })
@@ -150,9 +159,12 @@ t.test('Probing', async (t) => {
   })
 })
 
-t.test('Probing in pairs', async (t) => {
+t.test('probing in pairs', async (t) => {
   const SECONDS = 30
-  /** Pings a period that all members together send while nothing happens, and false suspicions. */
+  /**
+   * Measures how many pings per period the whole cluster sends while idle, and checks for false
+   * suspicions.
+   */
   const pings = (nodes: number, disturb: (world: World) => void = () => {}): number => {
     const world = new World({ nodes })
     world.run(3_000)
@@ -167,23 +179,29 @@ t.test('Probing in pairs', async (t) => {
     return (sent() - before) / (2 * SECONDS)
   }
 
-  t.test('one ping tests two members, and where their number is odd one rests', async (t) => {
-    t.ok(Math.abs(pings(8) - 4) < 0.1)
-    t.ok(Math.abs(pings(9) - 4) < 0.1)
-  })
+  t.test(
+    'one ping tests two members, and one member sits out if their number is odd',
+    async (t) => {
+      t.ok(Math.abs(pings(8) - 4) < 0.1)
+      t.ok(Math.abs(pings(9) - 4) < 0.1)
+    },
+  )
 
-  t.test('among three members each pings in each period', async (t) => {
+  t.test('in a three-member cluster, every member pings in every period', async (t) => {
     t.ok(Math.abs(pings(3) - 3) < 0.1)
   })
 
-  t.test('a member that is not pinged in time pings itself: clocks may differ', async (t) => {
-    const each = pings(8, (world) => {
-      for (let i = 0; i < 8; i++) world.stepClock(i, i % 2 === 0 ? i : -i)
-    })
-    t.ok(each > 5 && each < 8.1, `${each} pings a period`)
-  })
+  t.test(
+    'a member pings its partner if the expected ping is late because of clock skew',
+    async (t) => {
+      const each = pings(8, (world) => {
+        for (let i = 0; i < 8; i++) world.stepClock(i, i % 2 === 0 ? i : -i)
+      })
+      t.ok(each > 5 && each < 8.1, `${each} pings a period`)
+    },
+  )
 
-  t.test('once anybody is suspected, each pings in each period', async (t) => {
+  t.test('while any member is suspected, every member pings in every period', async (t) => {
     const world = new World({ nodes: 8 })
     world.run(3_000)
     world.crash(0)
@@ -196,9 +214,9 @@ t.test('Probing in pairs', async (t) => {
   })
 })
 
-t.test('Probing under a falling health', async (t) => {
+t.test('probing while local health worsens', async (t) => {
   t.test(
-    'a probe that outlasts its period is waited for, and the node does not spin',
+    'the next probe waits, without spinning, for a probe that outlasts its period',
     async (t) => {
       const rig = new Rig().start('b', 'c', 'd', 'e', 'f')
       while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
@@ -215,7 +233,7 @@ t.test('Probing under a falling health', async (t) => {
     },
   )
 
-  t.test('a member that leaves while it is probed is not asked for', async (t) => {
+  t.test('no ping-reqs are sent for a member that leaves during the probe', async (t) => {
     const rig = new Rig().start('b', 'c')
     while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
     const target = nameOf(rig.of('ping')[0].to)
@@ -226,8 +244,8 @@ t.test('Probing under a falling health', async (t) => {
   })
 })
 
-t.test('A slow process', async (t) => {
-  t.test('charges itself for late ticks, once a period', async (t) => {
+t.test('a slow process', async (t) => {
+  t.test('late ticks worsen the health score at most once per period', async (t) => {
     const rig = new Rig().start('b').quiet()
     rig.now = rig.deadline + 30
     rig.deadline = rig.node.tick(rig.now)
@@ -235,7 +253,7 @@ t.test('A slow process', async (t) => {
     t.equal(rig.node.counters.lateTicks, 1)
   })
 
-  t.test('that stood still accuses no member for what it missed', async (t) => {
+  t.test('a process that stalled does not accuse members whose acks it missed', async (t) => {
     const rig = new Rig().start('b', 'c')
     while (rig.of('ping').length === 0) rig.runTo(rig.now + 1)
     rig.receive('c', { updates: [claim('b', 10, SUSPECT, 5)] })
@@ -259,8 +277,8 @@ t.test('A slow process', async (t) => {
   })
 })
 
-t.test('Being slow', async (t) => {
-  t.test('the time-out follows the round trips', async (t) => {
+t.test('adapting to slowness', async (t) => {
+  t.test('the ping timeout adapts to measured round-trip times', async (t) => {
     const timeout = (protocol = core.PROFILES.lan): number => {
       const rig = new Rig({ protocol }).start('b', 'c').quiet()
       rig.runTo(rig.now + 60_000).take()
@@ -274,7 +292,7 @@ t.test('Being slow', async (t) => {
     t.equal(timeout({ ...core.PROFILES.lan, adaptiveTimeout: false }), 150)
   })
 
-  t.test('a late event loop is charged as a late tick is', async (t) => {
+  t.test('an event loop delay is treated like a late tick', async (t) => {
     const rig = new Rig().start('b', 'c').quiet()
     rig.node.delayed(rig.now, 15)
     t.equal(rig.node.counters.lateTicks, 0)
@@ -286,34 +304,37 @@ t.test('Being slow', async (t) => {
     t.equal(rig.node.counters.lateTicks, 1)
   })
 
-  t.test('a member in bad health says so, and that it is well again', async (t) => {
-    const rig = new Rig().start('b', 'c', 'd').quiet()
-    rig.answering = false
-    const own = (): unknown => {
-      const updates = rig.take().flatMap(({ packet }) => packet.updates)
-      return updates.filter(({ id }) => text(id) === 'a').map(({ degraded }) => degraded)[0]
-    }
-    while (rig.node.health < 4) rig.runTo(rig.now + 50)
-    rig.runTo(rig.now + 300)
-    t.equal(own(), undefined, 'it may only be cut off')
-    rig.node.delayed(rig.now, 100)
-    rig.runTo(rig.now + 6_000)
-    t.equal(own(), true)
-    t.ok(rig.node.table.degraded(rig.node.self))
-    rig.receive('b', { updates: [alive('b', 11), alive('c', 11), alive('d', 11)] })
-    rig.answering = true
-    rig.runTo(rig.now + 60_000)
-    t.notOk(rig.node.table.degraded(rig.node.self))
-    const quiet = { ...core.PROFILES.lan, degradedHealth: 0 }
-    const other = new Rig({ protocol: quiet }).start('b', 'c', 'd')
-    other.runTo(5_000)
-    other.node.delayed(other.now, 100)
-    other.runTo(60_000)
-    t.ok(other.node.health > 0)
-    t.notOk(other.node.table.degraded(other.node.self))
-  })
+  t.test(
+    'a slow member sets its degraded flag, and clears the flag after it recovers',
+    async (t) => {
+      const rig = new Rig().start('b', 'c', 'd').quiet()
+      rig.answering = false
+      const own = (): unknown => {
+        const updates = rig.take().flatMap(({ packet }) => packet.updates)
+        return updates.filter(({ id }) => text(id) === 'a').map(({ degraded }) => degraded)[0]
+      }
+      while (rig.node.health < 4) rig.runTo(rig.now + 50)
+      rig.runTo(rig.now + 300)
+      t.equal(own(), undefined, 'it may only be cut off')
+      rig.node.delayed(rig.now, 100)
+      rig.runTo(rig.now + 6_000)
+      t.equal(own(), true)
+      t.ok(rig.node.table.degraded(rig.node.self))
+      rig.receive('b', { updates: [alive('b', 11), alive('c', 11), alive('d', 11)] })
+      rig.answering = true
+      rig.runTo(rig.now + 60_000)
+      t.notOk(rig.node.table.degraded(rig.node.self))
+      const quiet = { ...core.PROFILES.lan, degradedHealth: 0 }
+      const other = new Rig({ protocol: quiet }).start('b', 'c', 'd')
+      other.runTo(5_000)
+      other.node.delayed(other.now, 100)
+      other.runTo(60_000)
+      t.ok(other.node.health > 0)
+      t.notOk(other.node.table.degraded(other.node.self))
+    },
+  )
 
-  t.test('what others say of themselves is kept', async (t) => {
+  t.test('the degraded flag of other members is stored', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('b', { updates: [{ ...alive('b', 11), degraded: true }] })
     t.ok(rig.node.table.degraded(rig.node.table.findId('b')))
@@ -322,13 +343,13 @@ t.test('Being slow', async (t) => {
   })
 })
 
-t.test('local health stays in 0…8', async (t) => {
+t.test('the local health score stays between 0 and 8', async (t) => {
   t.equal(healthAfter(0, -3), 0)
   t.equal(healthAfter(3, 2), 5)
   t.equal(healthAfter(3, 20), MAX_HEALTH)
 })
 
-t.test('relays are bounded, answer once, and end', async (t) => {
+t.test('relayed probes are limited in number, are acknowledged once, and expire', async (t) => {
   const relays = new RelayedProbePool()
   t.equal(relays.nextDeadline, Infinity)
   t.equal(relays.due(0), undefined)

@@ -6,7 +6,7 @@ import { labelOf } from '../../lib/core/packets/wire-constants.js'
 export const CLUSTER = 'test'
 export const LABEL = labelOf(CLUSTER) >>> 0
 
-/** Bytes of an endpoint `10.0.0.n:7946`. */
+/** Returns the encoded form of the endpoint `10.0.0.n:7946`. */
 export function endpointBytes(n: number): Uint8Array {
   return Uint8Array.of(10, 0, 0, n, 7946 >> 8, 7946 & 255)
 }
@@ -15,7 +15,10 @@ export function endpoint(n: number): core.Endpoint {
   return core.parseEndpoint(`10.0.0.${n}:7946`)
 }
 
-/** Peers are named by letters: a is 10.0.0.1, the node under test is usually `a`. */
+/**
+ * Returns the endpoint of a peer that is named by a letter, where `a` is 10.0.0.1. The node under
+ * test is usually `a`.
+ */
 export function endpointOfName(name: string): core.Endpoint {
   return endpoint(name.charCodeAt(0) - 96)
 }
@@ -43,17 +46,20 @@ export function claim(
   return { word, id: Buffer.from(name), ...(accuser && { accuser: accuser >>> 0 }) }
 }
 
-/** The name under which a member accuses others, without evidence. */
+/** Returns the `accuser` field for an accusation without evidence by the given member. */
 export function accuser(name: string): number {
   return hash32(Buffer.from(name), 0, name.length, 0x67797265) & ~3
 }
 
-/** What makes a member faulty at once: it is accused, and then declared faulty. */
+/**
+ * Returns the updates that make a member faulty immediately: a suspicion followed by a faulty
+ * report.
+ */
 export function dead(name: string, incarnation: number): gyre.Update.$Properties[] {
   return [claim(name, incarnation, core.SUSPECT, 8), claim(name, incarnation, core.FAULTY)]
 }
 
-/** A packet as a peer would send it. */
+/** Encodes a packet as if the given peer had sent it. */
 export function packet(from: string, body: gyre.Packet.$Properties): Uint8Array {
   return gyre.Packet.encode({ label: LABEL, from: Buffer.from(from), ...body }).finish()
 }
@@ -70,7 +76,7 @@ export interface Changed {
   readonly to: core.Standing
 }
 
-/** One engine under test, and everything that left it. */
+/** A test harness that runs one engine and records all of its output. */
 export class Rig implements core.Outbox {
   readonly node: core.SwimNode
   sent: Sent[] = []
@@ -80,14 +86,18 @@ export class Rig implements core.Outbox {
   supersededBy: core.Endpoint | undefined
   deadline = Infinity
   now = 0
-  /** Whether all peers answer every ping at once, or those over streams alone; else silence. */
+  /**
+   * Controls how peers respond. With true they ack every ping immediately, with 'streams' they ack
+   * only TCP pings, and with false they never respond.
+   */
   answering: boolean | 'streams' = false
   private readonly answers: (() => void)[] = []
 
   constructor(options: Partial<core.SwimNodeOptions> & { profile?: core.ProfileName } = {}) {
     const { profile = 'lan', ...rest } = options
     this.node = new core.SwimNode({
-      // Verdicts of others are believed at once; test/core/hearsay.test.ts has the rest.
+      // Accept faulty reports from other members immediately. test/core/hearsay.test.ts covers the
+      // default behaviour.
       protocol: core.protocolOptions(profile, { challenge: false }),
       cluster: CLUSTER,
       id: 'a',
@@ -100,7 +110,7 @@ export class Rig implements core.Outbox {
     })
   }
 
-  /** Starts the node, knowing these peers, each alive at incarnation 10. */
+  /** Starts the node with the given peers, each of which is alive with incarnation 10. */
   start(...peers: string[]): this {
     const records = peers.map((name) => this.recordOf(name))
     this.node.learn(this.now, records)
@@ -130,7 +140,7 @@ export class Rig implements core.Outbox {
     return this
   }
 
-  /** Lets time pass, ticking at every deadline on the way. */
+  /** Advances the clock to `now`, and calls `tick` at every deadline on the way. */
   runTo(now: number): this {
     while (this.deadline <= now) {
       this.now = Math.max(this.now, this.deadline)
@@ -141,7 +151,7 @@ export class Rig implements core.Outbox {
     return this
   }
 
-  /** From now on peers answer, and what the start had to say has been said. */
+  /** Makes peers respond to pings, and runs until the gossip caused by startup has finished. */
   quiet(): this {
     this.answering = true
     this.runTo(this.now + 3_000).take()
@@ -149,14 +159,14 @@ export class Rig implements core.Outbox {
     return this
   }
 
-  /** What was sent since the last call. */
+  /** Returns the packets that were sent since the last call. */
   take(): Sent[] {
     const taken = this.sent
     this.sent = []
     return taken
   }
 
-  /** What was sent, of one kind. */
+  /** Returns the sent packets of the given type. */
   of(kind: 'ping' | 'ack' | 'pingReq' | 'nack'): Sent[] {
     return this.sent.filter((sent) => sent.packet.body === kind)
   }
@@ -176,7 +186,7 @@ export class Rig implements core.Outbox {
     this.sent.push(sent)
     const sequence = sent.packet.ping?.sequence
     if (this.answering !== true || sequence === undefined) return
-    // Peers of a quiet cluster hold the same view as we do.
+    // Acks from simulated peers carry our own membership hash, so that they do not trigger a sync.
     this.answers.push(() => {
       const view = { viewLow: this.node.viewLow >>> 0, viewHigh: this.node.viewHigh >>> 0 }
       this.receive(nameOf(to), { ...view, ack: { sequence } })

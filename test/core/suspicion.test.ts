@@ -14,31 +14,34 @@ const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toS
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('Suspicion', async (t) => {
+t.test('suspicions', async (t) => {
   const n16 = 'bcdefghijklmnop'.split('')
 
-  t.test('runs out at its maximum without confirmation, at its minimum with three', async (t) => {
-    const least = 4 * Math.log10(16) * 500
-    for (const [confirmers, timeout] of [
-      [[], 6 * least],
-      [['d', 'e', 'f'], least],
-      [['c', 'c', 'c'], 6 * least],
-    ] as const) {
-      const rig = new Rig().start(...n16).quiet()
-      rig.receive('c', { updates: [claim('b', 10, SUSPECT, accuser('c'))] })
-      for (const name of confirmers) {
-        rig.receive(name, { updates: [claim('b', 10, SUSPECT, accuser(name))] })
+  t.test(
+    'a suspicion lasts the maximum time without confirmations, and the minimum with three',
+    async (t) => {
+      const least = 4 * Math.log10(16) * 500
+      for (const [confirmers, timeout] of [
+        [[], 6 * least],
+        [['d', 'e', 'f'], least],
+        [['c', 'c', 'c'], 6 * least],
+      ] as const) {
+        const rig = new Rig().start(...n16).quiet()
+        rig.receive('c', { updates: [claim('b', 10, SUSPECT, accuser('c'))] })
+        for (const name of confirmers) {
+          rig.receive(name, { updates: [claim('b', 10, SUSPECT, accuser(name))] })
+        }
+        const from = rig.now
+        rig.runTo(from + Math.floor(timeout))
+        t.equal(rig.standing('b'), SUSPECT, `${confirmers.length} confirmations`)
+        rig.runTo(from + Math.ceil(timeout))
+        t.equal(rig.standing('b'), FAULTY)
+        t.equal(rig.node.counters.verdicts, 1)
       }
-      const from = rig.now
-      rig.runTo(from + Math.floor(timeout))
-      t.equal(rig.standing('b'), SUSPECT, `${confirmers.length} confirmations`)
-      rig.runTo(from + Math.ceil(timeout))
-      t.equal(rig.standing('b'), FAULTY)
-      t.equal(rig.node.counters.verdicts, 1)
-    }
-  })
+    },
+  )
 
-  t.test('is cancelled by a higher incarnation', async (t) => {
+  t.test('a higher incarnation cancels a suspicion', async (t) => {
     const rig = new Rig().start(...n16).quiet()
     rig.receive('c', { updates: [claim('b', 10, SUSPECT, 5)] })
     rig.receive('b', { updates: [alive('b', 11)] })
@@ -47,7 +50,7 @@ t.test('Suspicion', async (t) => {
     t.equal(rig.node.counters.verdicts, 0)
   })
 
-  t.test('the suspect hears first: every packet to it carries the accusation', async (t) => {
+  t.test('every packet to a suspect includes the accusation', async (t) => {
     const rig = new Rig().start(...n16).quiet()
     rig.receive('c', { updates: [claim('b', 10, SUSPECT, accuser('c'))] })
     rig.runTo(5_000)
@@ -62,7 +65,7 @@ t.test('Suspicion', async (t) => {
     t.equal(about[0].accuser, accuser('c') >>> 0)
   })
 
-  t.test('a sync names no accuser, so it confirms nothing', async (t) => {
+  t.test('a suspicion from a sync has no accuser, and so is not a confirmation', async (t) => {
     const rig = new Rig().start(...n16).quiet()
     const from = rig.now
     rig.node.learn(from, [rig.recordOf('b', (10 << 2) | SUSPECT)])
@@ -72,7 +75,7 @@ t.test('Suspicion', async (t) => {
     t.equal(rig.standing('b'), SUSPECT, 'the first name is the first accuser')
   })
 
-  t.test('our own failed probe confirms a suspicion that stands', async (t) => {
+  t.test('our own failed probe confirms an existing suspicion', async (t) => {
     const rig = new Rig().start('b')
     rig.receive('c', { updates: [claim('b', 10, SUSPECT, accuser('c'))] })
     rig.runTo(1_000)
@@ -81,26 +84,29 @@ t.test('Suspicion', async (t) => {
   })
 })
 
-t.test('Evidence', async (t) => {
+t.test('evidence', async (t) => {
   const six = 'bcdef'.split('')
 
-  t.test('a stream that ends has its member probed at once, over a stream too', async (t) => {
-    const rig = new Rig().start(...six).quiet()
-    const c = rig.node.table.findId('c')
-    rig.answering = false
-    rig.take()
-    // Whatever probe is under way ends first.
-    rig.node.streamReset(rig.now, c)
-    rig.streamPings = []
-    rig.deadline = rig.node.tick(rig.now)
-    rig.runTo(rig.now + 600)
-    const pinged = rig.of('ping').map(({ packet }) => text(packet.ping?.target))
-    t.ok(pinged.includes('c'))
-    t.ok(rig.streamPings.some(({ slot }) => slot === c))
-    t.equal(rig.node.counters.resets, 1)
-  })
+  t.test(
+    'a member is immediately probed over UDP and TCP when its watch connection closes',
+    async (t) => {
+      const rig = new Rig().start(...six).quiet()
+      const c = rig.node.table.findId('c')
+      rig.answering = false
+      rig.take()
+      // Any probe that is already in flight finishes first.
+      rig.node.streamReset(rig.now, c)
+      rig.streamPings = []
+      rig.deadline = rig.node.tick(rig.now)
+      rig.runTo(rig.now + 600)
+      const pinged = rig.of('ping').map(({ packet }) => text(packet.ping?.target))
+      t.ok(pinged.includes('c'))
+      t.ok(rig.streamPings.some(({ slot }) => slot === c))
+      t.equal(rig.node.counters.resets, 1)
+    },
+  )
 
-  t.test('of whom we know nothing, or nothing good, a stream may end', async (t) => {
+  t.test('a closed connection to an unknown or departed member is ignored', async (t) => {
     const rig = new Rig().start(...six)
     const c = rig.node.table.findId('c')
     rig.receive('b', { updates: [...dead('c', 10)] })
@@ -119,7 +125,7 @@ t.test('Evidence', async (t) => {
   })
 
   t.test(
-    'three accusers with evidence, one of them with a reset, end a suspicion early',
+    'three accusers with evidence shorten a suspicion if one of them saw a connection close',
     async (t) => {
       const held = (marks: readonly number[], upgrade = 0): number => {
         const protocol = core.protocolOptions('lan', { unheardMult: 2 })
@@ -157,7 +163,7 @@ t.test('Evidence', async (t) => {
   )
 
   t.test(
-    'the only accuser among two members ends a suspicion early, but takes longer',
+    "in a two-member cluster, one accuser's evidence shortens a suspicion by less",
     async (t) => {
       const evidence = (n: number) => suspicionSpan(core.PROFILES.lan, n).evidenceNeeded
       t.same([2, 3, 4, 5, 50].map(evidence), [1, 2, 3, 3, 3])
@@ -184,8 +190,8 @@ t.test('Evidence', async (t) => {
   )
 
   /**
-   * How soon we accuse a member whose watched stream has ended, and whose host refuses a new one, and with
-   * which evidence.
+   * Returns how soon, and with what evidence, we accuse a member whose watch connection has closed
+   * and whose host refuses new connections.
    */
   const accused = (isFinished: boolean, others: readonly string[]) => {
     const rig = new Rig().start(...others).quiet()
@@ -203,20 +209,23 @@ t.test('Evidence', async (t) => {
     return { ms: rig.now - from, evidence: name & 3 }
   }
 
-  t.test('who may be behind a firewall is accused only after relays were asked', async (t) => {
-    const { probeTimeoutMs, relayBudgetMs, gossipIntervalMs } = core.PROFILES.lan
-    const killed = accused(true, six)
-    t.match(killed, { evidence: 2 })
-    t.ok(killed.ms <= probeTimeoutMs / 10 + 5, `${killed.ms} ms`)
-    const firewalled = accused(false, six)
-    t.match(firewalled, { evidence: 2 })
-    const least = probeTimeoutMs / 3 + relayBudgetMs + 3 * gossipIntervalMs
-    t.ok(firewalled.ms >= least, `${firewalled.ms} ms`)
-    t.match(accused(true, ['c']), { evidence: 2 })
-    t.match(accused(false, ['c']), { evidence: 1 }, 'no third member can tell a firewall')
-  })
+  t.test(
+    'a member that may be behind a firewall is accused only after relays have tried to reach it',
+    async (t) => {
+      const { probeTimeoutMs, relayBudgetMs, gossipIntervalMs } = core.PROFILES.lan
+      const killed = accused(true, six)
+      t.match(killed, { evidence: 2 })
+      t.ok(killed.ms <= probeTimeoutMs / 10 + 5, `${killed.ms} ms`)
+      const firewalled = accused(false, six)
+      t.match(firewalled, { evidence: 2 })
+      const least = probeTimeoutMs / 3 + relayBudgetMs + 3 * gossipIntervalMs
+      t.ok(firewalled.ms >= least, `${firewalled.ms} ms`)
+      t.match(accused(true, ['c']), { evidence: 2 })
+      t.match(accused(false, ['c']), { evidence: 1 }, 'no third member can tell a firewall')
+    },
+  )
 
-  t.test('our own accusation says what we know', async (t) => {
+  t.test('our own accusation includes our evidence', async (t) => {
     const rig = new Rig().start(...six).quiet()
     rig.answering = false
     const c = rig.node.table.findId('c')
@@ -235,7 +244,7 @@ t.test('Evidence', async (t) => {
     t.ok(accusers.includes(accuser('a') | 2))
   })
 
-  t.test('and that nothing is heard of the host', async (t) => {
+  t.test('our own accusation reports when the host did not respond', async (t) => {
     const rig = new Rig().start(...six).quiet()
     rig.answering = false
     const told = new Set<number>()
@@ -255,42 +264,42 @@ t.test('Evidence', async (t) => {
     t.ok(told.has(accuser('a') | 3))
   })
 
-  t.test(
-    'who comes and goes is not called gone because nothing is heard of its host',
-    async (t) => {
-      const protocol = core.protocolOptions('lan', { unheardMult: 2 })
-      const rig = new Rig({ protocol }).start(...six, 'g', 'h').quiet()
-      const held = (incarnation: number): number => {
-        const from = rig.now
-        for (const name of ['b', 'd', 'e']) {
-          const update = claim('c', incarnation, SUSPECT, accuser(name) | core.EVIDENCE.unheard)
-          rig.receive(name, { updates: [update] })
-        }
-        while (rig.standing('c') === SUSPECT) rig.runTo(rig.now + 10)
-        rig.receive('b', { updates: [alive('c', incarnation + 1)] })
-        return rig.now - from
+  t.test('an unresponsive host does not shorten the suspicion of a flapping member', async (t) => {
+    const protocol = core.protocolOptions('lan', { unheardMult: 2 })
+    const rig = new Rig({ protocol }).start(...six, 'g', 'h').quiet()
+    const held = (incarnation: number): number => {
+      const from = rig.now
+      for (const name of ['b', 'd', 'e']) {
+        const update = claim('c', incarnation, SUSPECT, accuser(name) | core.EVIDENCE.unheard)
+        rig.receive(name, { updates: [update] })
       }
-      t.same([held(10), held(11)], [1_000, 1_000])
-      t.ok(held(12) > 4 * 2_000)
+      while (rig.standing('c') === SUSPECT) rig.runTo(rig.now + 10)
+      rig.receive('b', { updates: [alive('c', incarnation + 1)] })
+      return rig.now - from
+    }
+    t.same([held(10), held(11)], [1_000, 1_000])
+    t.ok(held(12) > 4 * 2_000)
+  })
+
+  t.test(
+    'a relay pings over TCP, and includes the resulting evidence in its confirmation',
+    async (t) => {
+      const rig = new Rig({ seed: [77, 1] }).start(...six)
+      const c = rig.node.table.findId('c')
+      rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
+      rig.runTo(85)
+      const ping = rig.streamPings.find(({ slot }) => slot === c)
+      t.ok(ping)
+      rig.node.streamFailed(rig.now, ping?.sequence ?? 0, core.EVIDENCE.refused)
+      rig.node.streamFailed(rig.now, 4_711, core.EVIDENCE.refused)
+      rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b') | 2)] }).take()
+      rig.runTo(260)
+      const told = rig.take().flatMap(({ packet }) => packet.updates)
+      t.ok(told.some((update) => ((update.accuser ?? 0) | 0) === (accuser('a') | 1)))
     },
   )
 
-  t.test('a relay looks for evidence, and confirms with what it finds', async (t) => {
-    const rig = new Rig({ seed: [77, 1] }).start(...six)
-    const c = rig.node.table.findId('c')
-    rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
-    rig.runTo(85)
-    const ping = rig.streamPings.find(({ slot }) => slot === c)
-    t.ok(ping)
-    rig.node.streamFailed(rig.now, ping?.sequence ?? 0, core.EVIDENCE.refused)
-    rig.node.streamFailed(rig.now, 4_711, core.EVIDENCE.refused)
-    rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b') | 2)] }).take()
-    rig.runTo(260)
-    const told = rig.take().flatMap(({ packet }) => packet.updates)
-    t.ok(told.some((update) => ((update.accuser ?? 0) | 0) === (accuser('a') | 1)))
-  })
-
-  t.test('or passes on that it was answered over the stream', async (t) => {
+  t.test('a relay forwards an ack that it received over TCP', async (t) => {
     const rig = new Rig({ seed: [77, 1] }).start(...six)
     rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
     rig.runTo(85).take()
@@ -302,22 +311,25 @@ t.test('Evidence', async (t) => {
     rig.node.streamFailed(rig.now, sequence, core.EVIDENCE.refused)
   })
 
-  t.test('members watch those behind them on the circle of hashes, all equally many', async (t) => {
-    const rigs = ['a', ...six].map((id) => {
-      const others = ['a', ...six].filter((other) => other !== id)
-      return new Rig({ id, endpoint: endpointOfName(id) }).start(...others)
-    })
-    const watched = rigs.flatMap(({ node }) =>
-      watchedBy(node.table, node.self, 2).map((slot) => node.table.id(slot)),
-    )
-    t.same(watched.toSorted(), [...'aabbccddeeff'])
-    rigs[0].receive('b', { updates: [...dead('c', 10)] })
-    const { node } = rigs[0]
-    t.equal(watchedBy(node.table, node.self, 9).length, 4)
-  })
+  t.test(
+    'members watch their successors in hash order, so each has the same number of watchers',
+    async (t) => {
+      const rigs = ['a', ...six].map((id) => {
+        const others = ['a', ...six].filter((other) => other !== id)
+        return new Rig({ id, endpoint: endpointOfName(id) }).start(...others)
+      })
+      const watched = rigs.flatMap(({ node }) =>
+        watchedBy(node.table, node.self, 2).map((slot) => node.table.id(slot)),
+      )
+      t.same(watched.toSorted(), [...'aabbccddeeff'])
+      rigs[0].receive('b', { updates: [...dead('c', 10)] })
+      const { node } = rigs[0]
+      t.equal(watchedBy(node.table, node.self, 9).length, 4)
+    },
+  )
 })
 
-t.test('a suspicion shortens with confirmations as Lifeguard has it', async (t) => {
+t.test("confirmations shorten a suspicion according to Lifeguard's formula", async (t) => {
   const span = { minMs: 1_000, maxMs: 6_000, confirmations: 3 }
   const ratios = [0, 1, 2, 3].map((c) => suspicionTimeoutMs(span, c) / 1_000)
   t.same(
@@ -335,7 +347,7 @@ t.test('a suspicion shortens with confirmations as Lifeguard has it', async (t) 
   t.equal(suspicionSpan(options, 5).confirmations, 3)
 })
 
-t.test('suspicions end in the order of their deadlines, which only move earlier', async () => {
+t.test('suspicions expire in deadline order, and deadlines only move earlier', async () => {
   const step = fc.record({
     what: fc.constantFrom('start', 'confirm', 'stop'),
     slot: fc.nat(20),

@@ -14,7 +14,7 @@ import t from 'tap'
 
 const slot = (n: number): MemberIndex => n as MemberIndex
 
-t.test('of two words the one with the greater incarnation, then state, outranks', async (t) => {
+t.test('status words are ordered by incarnation and then by state', async (t) => {
   const { ALIVE, SUSPECT, FAULTY, LEFT } = W
   const ordered = [
     W.wordOf(1, ALIVE),
@@ -35,28 +35,31 @@ t.test('of two words the one with the greater incarnation, then state, outranks'
   )
 })
 
-t.test('a permutation visits every number once, in another order for another key', async (t) => {
-  const permutation = new Permutation()
-  for (const size of [1, 2, 3, 4, 5, 16, 17, 64, 100, 1_000]) {
-    permutation.reset(size, 7)
-    const all = Array.from({ length: size }, (_, i) => permutation.at(i))
-    t.same(new Set(all).size, size, `${size} numbers`)
-    t.ok(all.every((number) => number >= 0 && number < size))
-  }
-  permutation.reset(1_000, 1)
-  const one = Array.from({ length: 1_000 }, (_, i) => permutation.at(i))
-  permutation.reset(1_000, 2)
-  const other = Array.from({ length: 1_000 }, (_, i) => permutation.at(i))
-  t.notSame(one, other)
-  const fixed = one.filter((number, i) => number === i).length
-  t.ok(fixed < 10, `a random permutation has about 1 fixed point, got ${fixed}`)
-})
+t.test(
+  'a permutation visits every number once, and each key gives a different order',
+  async (t) => {
+    const permutation = new Permutation()
+    for (const size of [1, 2, 3, 4, 5, 16, 17, 64, 100, 1_000]) {
+      permutation.reset(size, 7)
+      const all = Array.from({ length: size }, (_, i) => permutation.at(i))
+      t.same(new Set(all).size, size, `${size} numbers`)
+      t.ok(all.every((number) => number >= 0 && number < size))
+    }
+    permutation.reset(1_000, 1)
+    const one = Array.from({ length: 1_000 }, (_, i) => permutation.at(i))
+    permutation.reset(1_000, 2)
+    const other = Array.from({ length: 1_000 }, (_, i) => permutation.at(i))
+    t.notSame(one, other)
+    const fixed = one.filter((number, i) => number === i).length
+    t.ok(fixed < 10, `a random permutation has about 1 fixed point, got ${fixed}`)
+  },
+)
 
-t.test('the generator is uniform enough, and wide', async (t) => {
+t.test('the random number generator is uniform and covers its whole range', async (t) => {
   const rng = new Rng(5)
   const counts = Array<number>(10).fill(0)
   for (let i = 0; i < 100_000; i++) counts[rng.below(10)]++
-  // 10,000 expected each, standard deviation 95.
+  // The expected count is 10,000 per value, with a standard deviation of 95.
   t.ok(
     counts.every((count) => Math.abs(count - 10_000) < 500),
     counts.join(' '),
@@ -67,7 +70,7 @@ t.test('the generator is uniform enough, and wide', async (t) => {
   t.type(around.next(), 'number', 'the second lane steps when the first comes round')
 })
 
-t.test('turns come to each live member once a pass', async (t) => {
+t.test('the probe order visits each live member once per pass', async (t) => {
   const directory = new Directory()
   const table = new DenseTable(100, directory)
   const enter = (from: number, to: number): void => {
@@ -95,7 +98,7 @@ t.test('turns come to each live member once a pass', async (t) => {
 })
 
 t.test(
-  'a newcomer has its turn within the pass under way, at any place of what is left',
+  'a new member is visited at a random position in the rest of the current pass',
   async (t) => {
     const places: number[] = []
     for (let seed = 0; seed < 2_000; seed++) {
@@ -119,7 +122,7 @@ t.test(
       { length: 18 },
       (_, place) => places.filter((at) => at === place).length,
     )
-    // 222 each; a binomial's standard deviation is 14.5.
+    // The expected count is 222 per position, with a binomial standard deviation of 14.5.
     t.ok(
       counts.every((count) => Math.abs(count - 4_000 / 18) < 5 * 14.5),
       counts.join(' '),
@@ -127,51 +130,54 @@ t.test(
   },
 )
 
-t.test('a sample is exact: distinct, never the excepted, all equally likely', async (t) => {
-  const directory = new Directory()
-  const table = new DenseTable(10_000, directory)
-  const living = new LiveMembers(table, slot(7))
-  const rng = new Rng(9)
-  t.equal(living.sample(3, rng), 0, 'nobody to draw')
-  for (let i = 0; i < 40; i++) {
-    table.add(directory.enterId(`m-${i}`))
-    table.setWord(slot(i), W.wordOf(5, i < 8 ? W.ALIVE : W.FAULTY))
-  }
-  living.size = 7
-  const counts = Array<number>(7).fill(0)
-  for (let i = 0; i < 7_000; i++) {
-    const found = living.sample(3, rng, slot(2))
-    const picked = [...living.picked.subarray(0, found)]
-    if (found !== 3 || new Set(picked).size !== 3) t.fail(`three distinct ones, got ${picked}`)
-    for (const one of picked) counts[one]++
-  }
-  t.equal(counts[2], 0)
-  // 3,500 expected for each of the six others, standard deviation 42.
-  t.ok(
-    counts.every((count, i) => i === 2 || Math.abs(count - 3_500) < 200),
-    counts.join(' '),
-  )
-  t.equal(living.sample(16, rng), 7, 'never more than there are')
-  t.same([...living.picked.subarray(0, 7)].toSorted(), [0, 1, 2, 3, 4, 5, 6])
-  t.equal(living.sample(7, rng, slot(20)), 7, 'whoever is not live need not be excepted')
-  // Where hardly anybody lives, all slots are looked at.
-  for (let i = 40; i < 5_000; i++) {
-    table.add(directory.enterId(`m-${i}`))
-    table.setWord(slot(i), W.wordOf(5, W.FAULTY))
-  }
-  counts.fill(0)
-  for (let i = 0; i < 700; i++) {
-    living.sample(1, rng)
-    counts[living.picked[0]]++
-  }
-  t.ok(
-    counts.every((count) => Math.abs(count - 100) < 50),
-    counts.join(' '),
-  )
-})
+t.test(
+  'a sample contains distinct members, omits the excluded member, and is uniform',
+  async (t) => {
+    const directory = new Directory()
+    const table = new DenseTable(10_000, directory)
+    const living = new LiveMembers(table, slot(7))
+    const rng = new Rng(9)
+    t.equal(living.sample(3, rng), 0, 'nobody to draw')
+    for (let i = 0; i < 40; i++) {
+      table.add(directory.enterId(`m-${i}`))
+      table.setWord(slot(i), W.wordOf(5, i < 8 ? W.ALIVE : W.FAULTY))
+    }
+    living.size = 7
+    const counts = Array<number>(7).fill(0)
+    for (let i = 0; i < 7_000; i++) {
+      const found = living.sample(3, rng, slot(2))
+      const picked = [...living.picked.subarray(0, found)]
+      if (found !== 3 || new Set(picked).size !== 3) t.fail(`three distinct ones, got ${picked}`)
+      for (const one of picked) counts[one]++
+    }
+    t.equal(counts[2], 0)
+    // The expected count is 3,500 for each of the six other members, with a standard deviation of 42.
+    t.ok(
+      counts.every((count, i) => i === 2 || Math.abs(count - 3_500) < 200),
+      counts.join(' '),
+    )
+    t.equal(living.sample(16, rng), 7, 'never more than there are')
+    t.same([...living.picked.subarray(0, 7)].toSorted(), [0, 1, 2, 3, 4, 5, 6])
+    t.equal(living.sample(7, rng, slot(20)), 7, 'whoever is not live need not be excepted')
+    // If very few members are live, sampling falls back to scanning the whole table.
+    for (let i = 40; i < 5_000; i++) {
+      table.add(directory.enterId(`m-${i}`))
+      table.setWord(slot(i), W.wordOf(5, W.FAULTY))
+    }
+    counts.fill(0)
+    for (let i = 0; i < 700; i++) {
+      living.sample(1, rng)
+      counts[living.picked[0]]++
+    }
+    t.ok(
+      counts.every((count) => Math.abs(count - 100) < 50),
+      counts.join(' '),
+    )
+  },
+)
 
 t.test(
-  'rumours go least sent first, the newest of those first, and end at their budget',
+  'the least-sent rumour goes first, the newest wins a tie, and rumours expire at their limit',
   async (t) => {
     const rumours = new RumourQueue()
     const order = (): number[] => {
@@ -208,38 +214,43 @@ t.test(
   },
 )
 
-t.test('the directory finds ids by their bytes, through growth and forgetting', async (t) => {
-  const directory = new Directory()
-  const ids = Array.from({ length: 500 }, (_, i) => {
-    // Short ones, ones beyond ASCII, and some that differ only behind their first 20 bytes.
-    return ['é-', 'a-long-way-to-go-before-', 'node-'][Math.min(2, i % 7)] + i
-  })
-  const slots = new Map(ids.map((id) => [id, directory.enterId(id)]))
-  const find = (id: string): MemberIndex => {
-    const bytes = Buffer.from(`--${id}`)
-    return directory.find(bytes, 2, bytes.length - 2)
-  }
-  t.ok(ids.every((id) => find(id) === slots.get(id)))
-  t.equal(find('nobody'), NO_MEMBER)
-  t.equal(directory.enterId(ids[3]), slots.get(ids[3]), 'entered twice')
-  for (const id of ids.filter((_, i) => i % 3 === 0)) directory.leave(slots.get(id) as MemberIndex)
-  t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : slots.get(id))))
-  const reused = directory.enterId('newcomer')
-  t.ok(reused < 500, 'a freed slot is used again')
-  t.equal(directory.findId('newcomer'), reused)
-  for (const id of ids.filter((_, i) => i % 3 === 1)) directory.leave(slots.get(id) as MemberIndex)
-  for (let i = 0; i < 300; i++) directory.enterId(`more-${i}`)
-  for (const id of ids.filter((_, i) => i % 3 === 2).slice(0, 9)) {
-    directory.leave(slots.get(id) as MemberIndex)
-  }
-  for (let i = 300; i < 1_500; i++) if (i !== 700) directory.enterId(`more-${i}`)
-  t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? slots.get(id) : NO_MEMBER)))
-  t.equal(directory.findId(''), NO_MEMBER)
-  t.equal(directory.findId('x'.repeat(129)), NO_MEMBER)
-  t.equal(directory.findId('\ud800'), NO_MEMBER)
-})
+t.test(
+  'the directory finds ids by their bytes after it has grown and after removals',
+  async (t) => {
+    const directory = new Directory()
+    const ids = Array.from({ length: 500 }, (_, i) => {
+      // Generate short ids, non-ASCII ids, and ids that differ only after their first 20 bytes.
+      return ['é-', 'a-long-way-to-go-before-', 'node-'][Math.min(2, i % 7)] + i
+    })
+    const slots = new Map(ids.map((id) => [id, directory.enterId(id)]))
+    const find = (id: string): MemberIndex => {
+      const bytes = Buffer.from(`--${id}`)
+      return directory.find(bytes, 2, bytes.length - 2)
+    }
+    t.ok(ids.every((id) => find(id) === slots.get(id)))
+    t.equal(find('nobody'), NO_MEMBER)
+    t.equal(directory.enterId(ids[3]), slots.get(ids[3]), 'entered twice')
+    for (const id of ids.filter((_, i) => i % 3 === 0))
+      directory.leave(slots.get(id) as MemberIndex)
+    t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : slots.get(id))))
+    const reused = directory.enterId('newcomer')
+    t.ok(reused < 500, 'a freed slot is used again')
+    t.equal(directory.findId('newcomer'), reused)
+    for (const id of ids.filter((_, i) => i % 3 === 1))
+      directory.leave(slots.get(id) as MemberIndex)
+    for (let i = 0; i < 300; i++) directory.enterId(`more-${i}`)
+    for (const id of ids.filter((_, i) => i % 3 === 2).slice(0, 9)) {
+      directory.leave(slots.get(id) as MemberIndex)
+    }
+    for (let i = 300; i < 1_500; i++) if (i !== 700) directory.enterId(`more-${i}`)
+    t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? slots.get(id) : NO_MEMBER)))
+    t.equal(directory.findId(''), NO_MEMBER)
+    t.equal(directory.findId('x'.repeat(129)), NO_MEMBER)
+    t.equal(directory.findId('\ud800'), NO_MEMBER)
+  },
+)
 
-t.test('ids of one hash are told apart', async (t) => {
+t.test('ids with the same hash are distinguished', async (t) => {
   const pairs = [
     ['node-134472', 'node-160290'],
     ['a-long-way-to-go-before-159021', 'a-long-way-to-go-before-279006'],
@@ -254,7 +265,7 @@ t.test('ids of one hash are told apart', async (t) => {
   }
 })
 
-t.test('a shared directory forgets no member', async (t) => {
+t.test('a shared directory never removes a member', async (t) => {
   const directory = new Directory(true)
   const [one, other] = [new DenseTable(10, directory), new DenseTable(10, directory)]
   const a = directory.enterId('a')
@@ -266,7 +277,7 @@ t.test('a shared directory forgets no member', async (t) => {
   t.same([one.size, other.size], [0, 1])
 })
 
-t.test('the table keeps endpoints and copies of metadata', async (t) => {
+t.test('the table stores endpoints and copies of metadata', async (t) => {
   const directory = new Directory()
   const table = new DenseTable(2, directory)
   const a = directory.enterId('a')
@@ -294,32 +305,29 @@ t.test('the table keeps endpoints and copies of metadata', async (t) => {
   t.throws(() => table.add(directory.enterId('c')), { message: /room in the member table/ })
 })
 
-t.test(
-  'the view hash is a sum: any order gives the same, and tombstones add nothing',
-  async (t) => {
-    const entries = [
-      [1, 2, W.wordOf(5, W.ALIVE)],
-      [-7, 8, W.wordOf(6, W.SUSPECT)],
-      [0x7f000000, 3, W.wordOf(7, W.ALIVE)],
-    ] as const
-    const hashOf = (order: readonly (readonly [number, number, number])[]): ViewHash => {
-      const view = new ViewHash()
-      for (const [low, high, word] of order) view.add(low, high, word)
-      return view
-    }
-    const [one, other] = [hashOf(entries), hashOf(entries.toReversed())]
-    t.equal(one.low, other.low)
-    t.equal(one.high, other.high)
-    const { low, high } = one
-    one.add(9, 9, W.wordOf(1, W.FAULTY))
-    one.add(9, 9, W.wordOf(1, W.LEFT))
-    t.same([one.low, one.high], [low, high])
-    for (const [idLow, idHigh, word] of entries) one.subtract(idLow, idHigh, word)
-    t.same([one.low, one.high], [0, 0])
-  },
-)
+t.test('the membership hash is independent of order and ignores tombstones', async (t) => {
+  const entries = [
+    [1, 2, W.wordOf(5, W.ALIVE)],
+    [-7, 8, W.wordOf(6, W.SUSPECT)],
+    [0x7f000000, 3, W.wordOf(7, W.ALIVE)],
+  ] as const
+  const hashOf = (order: readonly (readonly [number, number, number])[]): ViewHash => {
+    const view = new ViewHash()
+    for (const [low, high, word] of order) view.add(low, high, word)
+    return view
+  }
+  const [one, other] = [hashOf(entries), hashOf(entries.toReversed())]
+  t.equal(one.low, other.low)
+  t.equal(one.high, other.high)
+  const { low, high } = one
+  one.add(9, 9, W.wordOf(1, W.FAULTY))
+  one.add(9, 9, W.wordOf(1, W.LEFT))
+  t.same([one.low, one.high], [low, high])
+  for (const [idLow, idHigh, word] of entries) one.subtract(idLow, idHigh, word)
+  t.same([one.low, one.high], [0, 0])
+})
 
-t.test('the hashes of the buckets add up to that of the view', async (t) => {
+t.test('the bucket hashes add up to the membership hash', async (t) => {
   const directory = new Directory()
   const table = new DenseTable(1_000, directory)
   const view = new ViewHash()
@@ -339,13 +347,13 @@ t.test('the hashes of the buckets add up to that of the view', async (t) => {
   t.same([low, high], [view.low, view.high])
 })
 
-t.test('clusters of different names have different labels', async (t) => {
+t.test('clusters with different names have different labels', async (t) => {
   const labels = new Set(Array.from({ length: 1_000 }, (_, i) => labelOf(`cluster-${i}`)))
   t.equal(labels.size, 1_000)
   t.notOk(labels.has(0))
 })
 
-t.test('the text of an endpoint is kept for each slot, and never mixed up', async (t) => {
+t.test('cached endpoint strings are never mixed up between members', async (t) => {
   const directory = new Directory()
   const slot = directory.enterId('a')
   const bytes = new Uint8Array(18)

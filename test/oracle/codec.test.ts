@@ -58,7 +58,7 @@ const header = fc.record({ label: uint32, from: id, viewLow: uint32, viewHigh: u
 const anyPacket = fc.record({ header, body, updates: fc.array(update, { maxLength: 6 }) })
 type AnyPacket = typeof anyPacket extends fc.Arbitrary<infer P> ? P : never
 
-/** What the hand-written writer makes of it. */
+/** Encodes a packet with the hand-written `PacketWriter`. */
 function write({ header, body, updates }: AnyPacket): Uint8Array {
   const writer = new PacketWriter(8_192)
   const directory = new Directory()
@@ -85,7 +85,10 @@ function write({ header, body, updates }: AnyPacket): Uint8Array {
   return writer.bytes.slice(0, writer.length)
 }
 
-/** What protobufjs makes of it: fields with the default value are left unset, as the contract says. */
+/**
+ * Encodes a packet with protobufjs, omitting fields that have their default value as the wire
+ * format requires.
+ */
 function oracle({ header, body, updates }: AnyPacket): Uint8Array {
   const set = <T extends object>(fields: T): Partial<T> => {
     const isSet = (value: any): boolean => value !== 0 && value !== false && value?.length !== 0
@@ -118,17 +121,17 @@ function oracle({ header, body, updates }: AnyPacket): Uint8Array {
   }).finish()
 }
 
-/** Packets that each comparison draws. */
+/** Number of random packets that each comparison uses. */
 const RUNS = rounds(5_000, 1_000)
 
-t.test('the datagram writer is protobufjs, byte for byte', async () => {
+t.test('the packet writer produces the same bytes as protobufjs', async () => {
   fc.assert(
     fc.property(anyPacket, (any) => Buffer.compare(write(any), oracle(any)) === 0),
     { numRuns: RUNS },
   )
 })
 
-t.test('the datagram reader finds what protobufjs finds', async () => {
+t.test('the packet reader decodes the same values as protobufjs', async () => {
   const kinds = {
     [PACKET.gossip]: undefined,
     [PACKET.ping]: 'ping',
@@ -175,7 +178,7 @@ t.test('the datagram reader finds what protobufjs finds', async () => {
   )
 })
 
-t.test('what the reader accepts, protobufjs accepts too', async () => {
+t.test('protobufjs accepts every packet that the reader accepts', async () => {
   const reader = new PacketReader()
   const mutated = fc.tuple(
     anyPacket,
@@ -197,7 +200,7 @@ t.test('what the reader accepts, protobufjs accepts too', async () => {
   if (accepted < RUNS / 50) throw new Error(`too few to say anything: ${accepted}`)
 })
 
-t.test('fields of a later version are skipped, whatever their type', async (t) => {
+t.test('unknown fields of every wire type are skipped', async (t) => {
   const reader = new PacketReader()
   const known = packet('b', {
     ping: { sequence: 5, target: Buffer.from('a') },
@@ -248,7 +251,7 @@ t.test('fields of a later version are skipped, whatever their type', async (t) =
   }
 })
 
-t.test('bounds: one bad update never takes its neighbours along', async (t) => {
+t.test('an invalid update does not affect the other updates in its packet', async (t) => {
   const reader = new PacketReader()
   const read = (updates: gyre.Update.$Properties[]): number[] => {
     const bytes = packet('b', { updates })
@@ -270,7 +273,7 @@ t.test('bounds: one bad update never takes its neighbours along', async (t) => {
   t.same(read(Array(128).fill(good)), [], 'too many: malformed')
 })
 
-t.test('a packet needs a sender, and a ping a target', async (t) => {
+t.test('a packet without a sender, or a ping without a target, is rejected', async (t) => {
   const reader = new PacketReader()
   const reads = (bytes: Uint8Array): boolean => reader.read(bytes, bytes.length)
   t.ok(reads(packet('b', {})))
@@ -284,7 +287,7 @@ t.test('a packet needs a sender, and a ping a target', async (t) => {
   t.notOk(reads(Uint8Array.of(0x12, 0xff, 0xff, 0xff, 0xff, 0x0f)), 'a negative length')
 })
 
-t.test('updates are small', async (t) => {
+t.test('encoded updates stay small', async (t) => {
   const size = (update: gyre.Update.$Properties): number => {
     return packet('b', { updates: [update] }).length - packet('b', {}).length
   }
@@ -296,7 +299,7 @@ t.test('updates are small', async (t) => {
   t.ok(size({ word, id: twelve, endpoint: new Uint8Array(18).fill(255) }) <= 48)
 })
 
-t.test('an update that does not fit is left out whole', async (t) => {
+t.test('an update that does not fit is omitted entirely', async (t) => {
   const writer = new PacketWriter()
   const directory = new Directory()
   const table = new DenseTable(10, directory)
@@ -312,7 +315,7 @@ t.test('an update that does not fit is left out whole', async (t) => {
   t.equal(updates.length, 2)
 })
 
-t.test('10⁶ random datagrams change nothing and are all counted', async (t) => {
+t.test('a million random datagrams change nothing and are all counted', async (t) => {
   const rig = new Rig().start('b', 'c').quiet()
   const { node } = rig
   const before = [node.viewLow, node.viewHigh, node.rumourCount, node.liveCount]
@@ -327,7 +330,7 @@ t.test('10⁶ random datagrams change nothing and are all counted', async (t) =>
   t.equal(rig.sent.length, 0)
 })
 
-t.test('every truncation of a good datagram is dropped or changes nothing wrong', async (t) => {
+t.test('a truncated datagram is either dropped or applied correctly', async (t) => {
   const whole = packet('b', {
     viewLow: 1,
     ping: { sequence: 900, target: Buffer.from('a') },
@@ -340,7 +343,7 @@ t.test('every truncation of a good datagram is dropped or changes nothing wrong'
   }
 })
 
-t.test('a datagram of another cluster, or our own, is dropped and counted', async (t) => {
+t.test('a datagram from another cluster or from ourselves is dropped and counted', async (t) => {
   const rig = new Rig().start('b', 'c').quiet()
   rig.receive('b', { label: 12345, updates: [claim('c', 10, core.FAULTY)] })
   t.equal(rig.node.counters.droppedLabel, 1)
@@ -355,7 +358,7 @@ t.test('a datagram of another cluster, or our own, is dropped and counted', asyn
   t.equal(rig.standing('c'), core.ALIVE)
 })
 
-t.test('stream messages come back as they were, and nonsense is none', async (t) => {
+t.test('TCP messages survive a round trip, and invalid ones are rejected', async (t) => {
   const rig = new Rig().start('b', 'c')
   const offer = rig.node.syncOffer(true)
   const back = decodeStream(encodeStream({ offer }))

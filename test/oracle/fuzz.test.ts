@@ -9,12 +9,13 @@ import { frame, FrameReader } from '../../lib/transport/frames.js'
 import { rounds } from '../base/rounds.js'
 import { alive, claim, endpointOfName, LABEL, packet, Rig } from '../core/rig.js'
 
-// Bytes that nobody honest sends: FUZZ=10000000 for a long run, SEED for another one.
+// Feeds malformed input to every decoder. Set FUZZ=10000000 for a longer run, and SEED for
+// different inputs.
 
 const INPUTS = Number(process.env.FUZZ ?? rounds(100_000, 10_000))
 const PEERS = 'bcdefgh'.split('')
 
-/** Mulberry32: small, quick, and the same everywhere. */
+/** Creates a Mulberry32 random number generator, which is small, fast and reproducible. */
 function generator(seed: number): () => number {
   let state = seed
   return () => {
@@ -29,7 +30,10 @@ const next = generator(Number(process.env.SEED ?? 1))
 const below = (n: number): number => next() % n
 const pick = <T>(from: readonly T[]): T => from[below(from.length)]
 
-/** Flips, overwrites, cuts, repeats or joins what was said honestly; or it is made up altogether. */
+/**
+ * Corrupts a valid message by flipping, overwriting, truncating, repeating or splicing bytes, or
+ * returns random bytes instead.
+ */
 function mutate(honest: Uint8Array, other: Uint8Array): Uint8Array {
   const how = below(8)
   if (how === 0) return Uint8Array.from({ length: below(200) }, () => below(256))
@@ -72,8 +76,8 @@ function honestPacket(): Uint8Array {
   return packet(pick([...PEERS, 'z']), { ...body, updates, viewLow })
 }
 
-t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async (t) => {
-  t.test('datagrams', async (t) => {
+t.test(`${INPUTS} malformed inputs cause no exceptions and no invalid state`, async (t) => {
+  t.test('malformed datagrams are handled safely', async (t) => {
     const count = Math.floor(INPUTS * 0.6)
     let rig = new Rig().start(...PEERS)
     let [malformed, strangers] = [0, 0]
@@ -101,7 +105,8 @@ t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async
         throw new Error(`refused, and yet it had an effect: ${Buffer.from(bytes).toString('hex')}`)
       }
       if (node.liveCount > before.live + 127 || node.health > 8) throw new Error('out of bounds')
-      // Nobody makes us send much to somebody else: an answer, and news to a few.
+      // Guard against traffic amplification. One datagram may only cause a response and a limited
+      // amount of gossip.
       if (rig.sent.length > 130) throw new Error(`${rig.sent.length} datagrams for one`)
       if (i % 50 === 0) rig.runTo(rig.now + 20)
     }
@@ -110,7 +115,7 @@ t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async
     t.ok(strangers > count / 100)
   })
 
-  t.test('sealed datagrams', async (t) => {
+  t.test('malformed encrypted datagrams are handled safely', async (t) => {
     const count = Math.floor(INPUTS * 0.2)
     const keyring = new Keyring([parseKey(newKey())])
     const [from, to] = [1, 2].map(
@@ -131,7 +136,7 @@ t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async
     t.ok(count > 0)
   })
 
-  t.test('streams: frames, messages, and what a sync does with them', async (t) => {
+  t.test('malformed TCP frames, messages and syncs are handled safely', async (t) => {
     const count = Math.floor(INPUTS * 0.2)
     let [one, other] = [new Rig(), new Rig({ id: 'b', endpoint: endpointOfName('b') })]
     let understood = 0
@@ -168,7 +173,7 @@ t.test(`${INPUTS} bad inputs, and none is thrown by or believed too much`, async
     t.ok(understood > count / 20)
   })
 
-  t.test('messages of users', async (t) => {
+  t.test('malformed application messages are handled safely', async (t) => {
     const count = Math.floor(INPUTS * 0.05)
     const facts = { owner: 'a', run: 1, since: 0, upto: 1 }
     const fact = { key: 'k', version: 1, value: Buffer.from('v'), deleted: false }

@@ -4,7 +4,8 @@ import protobuf from 'protobufjs'
 import type { Endpoint } from '../../lib/core/index.js'
 import type { Receiver, Stream, Transport } from '../../lib/transport/index.js'
 
-// A member with the key that says anything: its transport changes what an honest cluster would send.
+// Simulates a malicious member that has the cluster's encryption key. Its transport corrupts the
+// messages that an honest member would send.
 
 const PROTO = new URL('../../proto/gyre.proto', import.meta.url)
 const { root } = protobuf.parse(readFileSync(PROTO, 'utf8'))
@@ -12,13 +13,16 @@ const { root } = protobuf.parse(readFileSync(PROTO, 'utf8'))
 type Value = unknown
 type Fields = Record<string, Value>
 
-/** What fields hold that are messages themselves, encoded. */
+/** For each bytes field that contains an encoded message, the message types that it may contain. */
 const INSIDE: Record<string, readonly string[]> = {
   'Packet.message': ['UserPacket'],
   'Call.body': ['Forwarded', 'FactsPage', 'SlotState', 'StateNotice'],
   'Reply.body': ['ForwardReply', 'Broadcasts', 'FactsPage'],
 }
-/** Fields by which a message is for its receiver, or not: with a wrong one, nothing else of it counts. */
+/**
+ * The fields that identify a message's receiver. If one of them is corrupted, the receiver ignores
+ * the whole message.
+ */
 const ADDRESSING = new Set([
   'label',
   'receiver',
@@ -30,13 +34,16 @@ const ADDRESSING = new Set([
 const NUMBERS = [0, 1, 2, 3, 127, 2 ** 30 - 1, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1]
 const TEXTS = ['', '\n', '\u0000', '/', '../x', 'x'.repeat(300), '__proto__', 'node-0', 'jobs']
 
-/** Changes messages in one to three of their fields, at any depth. */
+/** Corrupts protobuf messages by changing one to three fields at any depth. */
 export class Twister {
-  /** Values that were seen in each field: what is true of one member is a lie about another. */
+  /**
+   * The values observed in each field. Reusing one member's valid value for another member makes a
+   * plausible lie.
+   */
   private readonly seen = new Map<string, Value[]>()
   readonly random: () => number
 
-  /** @param random gives numbers from 0 to below 1 */
+  /** @param random returns numbers in the range [0, 1) */
   constructor(random: () => number) {
     this.random = random
   }
@@ -49,7 +56,7 @@ export class Twister {
     return from[this.below(from.length)]
   }
 
-  /** A changed copy of an encoded message. */
+  /** Returns a corrupted copy of an encoded message. */
   twist(type: string, bytes: Uint8Array): Uint8Array {
     const message = root.lookupType(`gyre.${type}`)
     const value = message.decode(bytes) as unknown as Fields
@@ -77,7 +84,7 @@ export class Twister {
       } else items[at] = this.other(type, field, items[at])
       value[name] = items
     }
-    // Of the fields of a `oneof`, the last one counts.
+    // Clear the other fields of the `oneof`, because a decoder only keeps the last one.
     for (const one of field.partOf?.fieldsArray ?? []) if (one !== field) delete value[one.name]
   }
 
@@ -98,7 +105,7 @@ export class Twister {
       try {
         return this.twist(this.pick(inside), before as Uint8Array)
       } catch {
-        // It was another of these messages.
+        // The bytes were a different message type, so try the next one.
       }
     }
     if (known.length > 0 && this.below(2) === 0) return this.pick(known)
@@ -127,11 +134,11 @@ export class Twister {
 
 interface Recorded {
   readonly bytes: Uint8Array
-  /** Whom it was said to by ourselves. */
+  /** The destination, if we sent this datagram ourselves. */
   readonly to: Endpoint | undefined
 }
 
-/** Such as `ping`, or `message/ring/claims`. */
+/** Returns a datagram's message type as a path, such as `ping` or `message/ring/claims`. */
 function kindOf(bytes: Uint8Array): string {
   const { body, message } = gyre.Packet.decode(bytes)
   if (body !== 'message') return body ?? ''
@@ -139,25 +146,31 @@ function kindOf(bytes: Uint8Array): string {
   return ring ? `${body}/ring/${ring.body}` : `${body}/${Object.keys(others).join()}`
 }
 
-/** How often it lies. */
+/** Controls how often the transport lies. */
 export interface Lies {
-  /** Changed datagrams, or earlier ones, that go out beside each honest one. */
+  /** Number of corrupted or replayed datagrams that are sent along with each honest one. */
   readonly datagrams: number
-  /** The part of the messages of streams that are changed: 0…1. */
+  /** The fraction of TCP messages that are corrupted, from 0 to 1. */
   readonly streams: number
 }
 
-/** Sends what it is given, and lies: to the same member, to others, now, and again later. */
+/**
+ * A transport that sends every datagram as requested, and also sends corrupted and replayed
+ * datagrams to any member.
+ */
 export class LyingTransport implements Transport {
   readonly endpoint: Endpoint
   readonly failures: Transport['failures']
-  /** How many lies were told. */
+  /** Number of lies sent so far. */
   told = 0
   private readonly inner: Transport
   private readonly twister: Twister
   private readonly lies: Lies
   private readonly victims: readonly Endpoint[]
-  /** What was sent and heard, by kind, so that what is rarely said is a lie as often as pings are. */
+  /**
+   * The datagrams sent and received, grouped by type so that rare types are corrupted as often as
+   * pings.
+   */
   private readonly recorded = new Map<string, Recorded[]>()
 
   constructor(inner: Transport, twister: Twister, lies: Lies, victims: readonly Endpoint[]) {
@@ -200,7 +213,7 @@ export class LyingTransport implements Transport {
     return this.inner.close()
   }
 
-  /** Has it say this too, changed or not. */
+  /** Records a datagram so that it can be replayed later, with or without corruption. */
   record(bytes: Uint8Array, to?: Endpoint): void {
     const kind = kindOf(bytes)
     const known = this.recorded.get(kind) ?? []

@@ -10,8 +10,9 @@ import type { UserProcess } from '../../sim/simulate/user-process.js'
 import { rounds } from '../base/rounds.js'
 import { LyingTransport, Twister } from './liar.js'
 
-// Four members that work together, and one that says anything, in any field of any message: LIARS=1000 for
-// more runs, SEED for other ones. What it may achieve is in SECURITY.md.
+// Runs four honest members alongside a malicious member that corrupts arbitrary message fields.
+// SECURITY.md describes what such a member is allowed to achieve. Set LIARS=1000 for more runs, and
+// SEED for different ones.
 
 const HEALTHY = [0, 1, 2, 3]
 const RUNS = Number(process.env.LIARS ?? rounds(4))
@@ -24,12 +25,12 @@ const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
   return (world as unknown as { guest(index: number): UserProcess }).guest(index)
 }
 
-/** The members that work together, and the harm that was done to them. */
+/** The honest members, together with a record of any harm that they suffered. */
 class Team {
   readonly harm: string[] = []
   readonly clusters: Cluster[] = []
   readonly rings: ClusterRing[] = []
-  /** A ring whose voters are the team. */
+  /** Each member's handle to a ring whose voters are the honest members. */
   readonly ledgers: ClusterRing[] = []
   private readonly world: SimulatedWorld
 
@@ -58,7 +59,9 @@ class Team {
     await Promise.all([...rings, ...ledgers].map((ring) => ring.settled()))
   }
 
-  /** From now on nobody of the team may be called faulty, or lose a slot. */
+  /**
+   * Starts recording harm. From this point, no honest member may be declared faulty or lose a slot.
+   */
   watch(): void {
     const { clusters, rings } = this
     for (const [i, one] of clusters.entries()) {
@@ -72,7 +75,7 @@ class Team {
     }
   }
 
-  /** Each asks another one, and the ring. */
+  /** Makes each honest member send a request to another member and to the ring. */
   async work(round: number): Promise<void> {
     const { clusters, rings, world } = this
     const i = round % 4
@@ -86,7 +89,7 @@ class Team {
     if (world.now - since > 1_000) this.note(`${world.now - since} ms for two calls`)
   }
 
-  /** One whose owner does not lie. */
+  /** Returns a routing key that is owned by an honest member. */
   private keyOfTeam(ring: ClusterRing, round: number): string {
     for (let i = 0; ; i++) {
       const key = `key ${round} ${i}`
@@ -94,7 +97,9 @@ class Team {
     }
   }
 
-  /** What must be so once the lies have ended. */
+  /**
+   * Checks the conditions that must hold after the lies have stopped, and returns any violations.
+   */
   async judge(): Promise<string[]> {
     await this.world.sleep(10_000)
     for (const one of this.clusters) {
@@ -104,7 +109,8 @@ class Team {
       }
     }
     for (const ledger of this.ledgers) {
-      // Every member of a ring may change its voters, also to some that are not there: see SECURITY.md.
+      // Any member of a ring may change its voters, even to members that do not exist (see
+      // SECURITY.md).
       const isChanged = ledger.electorate?.epoch !== 0
       if (!isChanged && !ledger.status.settled)
         this.note(`the slots of ledger have not come to rest`)
@@ -118,7 +124,7 @@ const randomOf = (seed: number): (() => number) => {
   return () => draw(seed, 0x6c696172, 0, 0, ++drawn)
 }
 
-t.test('a member with an identity that lies harms no other one', async (t) => {
+t.test('with signed identities, a lying member cannot harm the other members', async (t) => {
   for (let seed = FIRST; seed < FIRST + RUNS; seed++) {
     await simulate({ nodes: 5, seed, checks: false, limitMs: 120_000 }, async (world) => {
       const team = new Team(world)
@@ -164,7 +170,9 @@ t.test('a member with an identity that lies harms no other one', async (t) => {
   }
 })
 
-/** Somebody without the key who hears all, and can send in the name of any address. */
+/**
+ * An attacker without the encryption key, who can observe all traffic and spoof any source address.
+ */
 class Outsider {
   told = 0
   private readonly datagrams: { readonly from: Endpoint; readonly bytes: Uint8Array }[] = []
@@ -178,7 +186,10 @@ class Outsider {
     for (const i of HEALTHY) this.listen(guestOf(world, i))
   }
 
-  /** Plays what it has heard: whole, cut, damaged or put together anew; to its receiver, and to others. */
+  /**
+   * Replays captured traffic to its original receiver and to other members, either intact or
+   * truncated, corrupted or spliced.
+   */
   async attack(): Promise<void> {
     const { twister, world } = this
     for (let i = 0; i < 400; i++) {
@@ -230,7 +241,7 @@ class Outsider {
   }
 }
 
-t.test('who has no key changes nothing', async (t) => {
+t.test('an attacker without the encryption key cannot change anything', async (t) => {
   for (let seed = FIRST; seed < FIRST + RUNS; seed++) {
     await simulate({ nodes: 5, seed, limitMs: 120_000 }, async (world) => {
       const outsider = new Outsider(world, new Twister(randomOf(seed)))

@@ -10,11 +10,14 @@ const shown = (states: SharedStateStore, owner: string): Record<string, string> 
     entries.map(([key, value]) => [key, Buffer.from(value).toString()]).toSorted(),
   )
 }
-/** What one has of an owner, as another that knows it up to a version would be sent it. */
+/**
+ * Returns the update that would be sent to a peer that has the owner's shared state up to version
+ * `since`.
+ */
 const news = (states: SharedStateStore, owner: string, since = 0): Facts =>
   states.of(owner)!.after(since)
 
-t.test('an entry is set, changed and deleted by its owner', async (t) => {
+t.test('the owner can set, change and delete an entry', async (t) => {
   const states = new SharedStateStore('a', 5)
   t.ok(states.empty)
   t.ok(states.set('k', bytes('1')))
@@ -30,7 +33,7 @@ t.test('an entry is set, changed and deleted by its owner', async (t) => {
   t.same(states.known('z'), { owner: 'z', run: 0, since: 0, upto: 0, facts: [] })
 })
 
-t.test('what is no key or value, and what is too much, is told at once', async (t) => {
+t.test('invalid keys, invalid values and oversized state are rejected immediately', async (t) => {
   const states = new SharedStateStore('a', 5)
   for (const key of ['', 'x'.repeat(257), '\ud800', 7 as never]) {
     t.throws(() => states.set(key, bytes('1')), { code: 'BAD_OPTION' })
@@ -44,7 +47,7 @@ t.test('what is no key or value, and what is too much, is told at once', async (
   t.ok(states.set('l', new Uint8Array(100)), 'a change frees what was there')
 })
 
-t.test('copies take what fits, ask for what is missing, and ignore what is old', async (t) => {
+t.test('a replica applies consecutive updates, detects gaps and ignores old updates', async (t) => {
   const [a, b] = [new SharedStateStore('a', 5), new SharedStateStore('b', 5)]
   t.equal(b.classify(news(a, 'a')), 'old', 'nothing to say yet')
   a.set('k', bytes('1'))
@@ -67,7 +70,7 @@ t.test('copies take what fits, ask for what is missing, and ignore what is old',
   t.not(a.hash(['a'], 1), b.hash(['a'], 1))
 })
 
-t.test('what its owner cannot have said is not taken from others', async (t) => {
+t.test('an update that the owner cannot have written is rejected', async (t) => {
   const b = new SharedStateStore('b', 5)
   const fact = { key: 'k', version: 2, value: bytes('1'), deleted: false }
   const said = { owner: 'a', run: 5, since: 0, upto: 2, facts: [fact] }
@@ -93,7 +96,7 @@ t.test('what its owner cannot have said is not taken from others', async (t) => 
   }
 })
 
-t.test('another run of the owner replaces what the one before said', async (t) => {
+t.test('the state of a restarted owner replaces its previous state', async (t) => {
   const [a, b] = [new SharedStateStore('a', 5), new SharedStateStore('b', 5)]
   a.set('k', bytes('1'))
   a.set('l', bytes('2'))
@@ -112,7 +115,7 @@ t.test('another run of the owner replaces what the one before said', async (t) =
   t.ok(b.of('b'), 'never ourselves')
 })
 
-t.test('pages hold what somebody lacks, one member at the least', async (t) => {
+t.test('a page contains the changes that a peer lacks, for at least one member', async (t) => {
   const all = new SharedStateStore('a', 5)
   all.set('k', new Uint8Array(500))
   for (const name of ['b', 'c', 'd']) {
@@ -133,7 +136,7 @@ t.test('pages hold what somebody lacks, one member at the least', async (t) => {
   t.same(owners([{ ...all.known('e'), run: 8, upto: 3 }], false, 10_000), ['e'])
 })
 
-t.test('deleted entries are forgotten in the end, by all members', async (t) => {
+t.test('all members eventually discard deleted entries', async (t) => {
   const [a, b, c] = ['a', 'b', 'c'].map((id) => new SharedStateStore(id, 5))
   a.set('keep', bytes('1'))
   a.set('old', bytes('1'))
@@ -153,7 +156,7 @@ t.test('deleted entries are forgotten in the end, by all members', async (t) => 
   t.equal(news(a, 'a', 99_999).since, 0, 'a version of another run')
 })
 
-t.test('whatever order news comes in, and however often, copies end up equal', async () => {
+t.test('replicas converge even if updates are reordered or duplicated', async () => {
   const step = fc.record({
     key: fc.constantFrom('k', 'l', 'm'),
     value: fc.option(fc.string({ maxLength: 4 })),
@@ -187,7 +190,7 @@ t.test('whatever order news comes in, and however often, copies end up equal', a
 })
 
 t.test(
-  'what is told to others: the least told first, and a packet takes only what it has room for',
+  'the least-sent update is gossiped first, and a packet takes only the updates that fit',
   async (t) => {
     const states = new SharedStateStore('own', 1)
     const rumours = new StateRumours({ states })
@@ -223,7 +226,7 @@ t.test(
   },
 )
 
-t.test('a state whose entries were all deleted reaches a newcomer', async (t) => {
+t.test('a new member receives a shared state whose entries were all deleted', async (t) => {
   const [owner, copy] = [new SharedStateStore('a', 5), new SharedStateStore('b', 1)]
   for (const key of ['k', 'l']) owner.set(key, bytes('1'))
   for (const key of ['k', 'l']) owner.delete(key)
