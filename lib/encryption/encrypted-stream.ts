@@ -1,5 +1,6 @@
 import type { Stream } from '../transport/index.js'
-import { deriveKey, type DropReason, nonceOf, decrypt, encrypt } from './datagram-cipher.js'
+import { deriveKey, nonceOf, decrypt, encrypt } from './aes-gcm.js'
+import type { DropReason } from './datagram-cipher.js'
 import type { Key, Keyring } from './keyring.js'
 
 /**

@@ -1,13 +1,10 @@
 import type { Endpoint } from '../base/endpoint.js'
 import type { Receiver, Stream, Transport, TransportFailures } from '../transport/index.js'
-import {
-  DatagramCipher,
-  type DropReason,
-  MixedModeDatagramCipher,
-  type CipherRuntime,
-} from './datagram-cipher.js'
+import { DatagramCipher, type DropReason, type CipherRuntime } from './datagram-cipher.js'
+import { MixedModeDatagramCipher } from './mixed-mode-datagram-cipher.js'
 import type { Keyring } from './keyring.js'
 import { type PlaintextFallback, EncryptedStream } from './encrypted-stream.js'
+import { SaltReplayCache } from './salt-replay-cache.js'
 
 /** Maximum number of connection salts that are remembered for replay detection. */
 const MAX_SALTS = 65_536
@@ -132,31 +129,5 @@ export class EncryptedTransport implements Transport {
     else if (why === 'damaged') this.failures.droppedDamaged++
     else if (why === 'key') this.failures.droppedKey++
     else this.failures.droppedReplay++
-  }
-}
-
-/**
- * Remembers the salts of the most recent inbound connections, in order to detect replayed
- * handshakes.
- */
-export class SaltReplayCache {
-  private readonly capacity: number
-  /** The remembered salts, oldest first. */
-  private readonly known = new Set<string>()
-
-  constructor(capacity: number) {
-    this.capacity = capacity
-  }
-
-  /**
-   * Records the salt of a connection. Returns false if the salt was seen before, which indicates a
-   * replay.
-   */
-  record(salt: string): boolean {
-    if (this.known.has(salt)) return false
-    this.known.add(salt)
-    if (this.known.size > this.capacity)
-      this.known.delete(this.known.values().next().value as string)
-    return true
   }
 }

@@ -1,11 +1,7 @@
-export {
-  DatagramCipher,
-  MixedModeDatagramCipher,
-  ENCRYPTION_OVERHEAD_BYTES,
-  type CipherRuntime,
-} from './datagram-cipher.js'
+export { DatagramCipher, ENCRYPTION_OVERHEAD_BYTES, type CipherRuntime } from './datagram-cipher.js'
+export { MixedModeDatagramCipher } from './mixed-mode-datagram-cipher.js'
 export { SigningIdentity, newIdentity, type TrustedKeys } from './signing-identity.js'
-export { KeyringFile, keyLines, readKeyring, writeKeyring } from './keyring.js'
+export { KeyringFile, keyLines, readKeyring, writeKeyring } from './keyring-file.js'
 export { type Key, parseKey, Keyring, newKey } from './keyring.js'
 export {
   isEncryptedFrame,

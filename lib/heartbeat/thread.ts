@@ -2,13 +2,13 @@ import { createSocket, type RemoteInfo } from 'node:dgram'
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { systemRuntime } from '../runtime/index.js'
 import { PingResponder } from './ping-responder.js'
-import {
-  type ThreadDatagram,
-  type ThreadCommand,
-  type ThreadReport,
-  type ThreadOptions,
-  SelfUpdateSelector,
+import type {
+  ThreadDatagram,
+  ThreadCommand,
+  ThreadReport,
+  ThreadOptions,
 } from './thread-messages.js'
+import { SelfUpdateSelector } from './self-update-selector.js'
 import { MainThreadWatchdog } from './main-thread-watchdog.js'
 
 // Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every

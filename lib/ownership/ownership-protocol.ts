@@ -1,22 +1,24 @@
 import { ClaimTable } from './model/claim-table.js'
 import { VoterConfig } from './voters/voter-config.js'
-import { AwaitedSlots, OwnedSlots } from './handoff/owned-slots.js'
+import { AwaitedSlots } from './handoff/awaited-slots.js'
+import { OwnedSlots } from './handoff/owned-slots.js'
 import type { HeldSlot, OwnershipHost, RingView, SlotWork } from './model/host.js'
 import { ClaimSync } from './claims/claim-sync.js'
-import { PartitionHealPolicy, RecentConflicts } from './claims/partition-heal-policy.js'
+import { PartitionHealPolicy } from './claims/partition-heal-policy.js'
+import { RecentConflicts } from './claims/recent-conflicts.js'
 import { type Grant, type RingMessage, type RunId, isValidMessage } from './model/messages.js'
 import { type Flip, HandoffReceiver } from './handoff/handoff-receiver.js'
-import { HandoffSender, OutgoingHandoffs } from './handoff/handoff-sender.js'
+import { HandoffSender } from './handoff/handoff-sender.js'
+import { OutgoingHandoffs } from './handoff/outgoing-handoffs.js'
 import { LeaseManager } from './leases/lease-manager.js'
-import {
-  ClaimReceiver,
-  PlacementReconciler,
-  TakeoverPolicy,
-} from './takeover/placement-reconciler.js'
+import { ClaimReceiver } from './takeover/claim-receiver.js'
+import { PlacementReconciler } from './takeover/placement-reconciler.js'
+import { TakeoverPolicy } from './takeover/takeover-policy.js'
 import { TakeoverQuorum } from './takeover/takeover-quorum.js'
 import { type Term, TermClock } from './model/term.js'
-import { LeaseVoter } from './leases/lease-grant-table.js'
+import { LeaseVoter } from './leases/lease-voter.js'
 import { type OwnershipOptions, STORE, type VoterMemory } from './model/voters.js'
+import { StallDetector } from './stall-detector.js'
 
 /**
  * The state machine that decides which slots of a ring this member owns, and tracks the owners of
@@ -377,40 +379,4 @@ interface OwnershipSettings {
   readonly slots: number
   readonly options: OwnershipOptions
   readonly now: number
-}
-
-/**
- * Number of ticks scheduled within the stall limit, so that a busy event loop can miss a few
- * without being treated as stalled.
- */
-const TICKS_PER_STALL_LIMIT = 4
-
-/** Detects that the process was paused, by measuring the gap between consecutive inputs. */
-class StallDetector {
-  private readonly limitMs: number
-  private lastInputAt: number
-
-  constructor({ now, limitMs }: { readonly now: number; readonly limitMs: number }) {
-    this.lastInputAt = now
-    this.limitMs = limitMs
-  }
-
-  /**
-   * The time by which the next tick should run, so that an idle period is not mistaken for a stall.
-   */
-  get dueAt(): number {
-    return this.lastInputAt + this.limitMs / TICKS_PER_STALL_LIMIT
-  }
-
-  /** Whether the time since the last input exceeds the stall limit. */
-  isStalled(now: number): boolean {
-    return now - this.lastInputAt > this.limitMs
-  }
-
-  /** Records an input. Returns true if the process had stalled before this input. */
-  recordInput(now: number): boolean {
-    const isStalled = this.isStalled(now)
-    this.lastInputAt = now
-    return isStalled
-  }
 }

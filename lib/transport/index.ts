@@ -4,10 +4,12 @@
  */
 export type { Endpoint } from '../base/endpoint.js'
 export { frame, FrameReader } from './frames.js'
-export { Arrivals, Networks, noFailures, StreamRefused, StreamUnanswered } from './transport.js'
+export { Arrivals } from './arrivals.js'
+export { Networks } from './networks.js'
+export { noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
 export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'
 /** @internal */
-export { CheckedTransport, withChecksum, withoutChecksum } from './transport.js'
+export { CheckedTransport, withChecksum, withoutChecksum } from './checked-transport.js'
 /** @internal */
 export { openServer } from './udp-transport.js'

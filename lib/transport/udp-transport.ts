@@ -5,9 +5,10 @@ import { type Server, type Socket, connect, createServer } from 'node:net'
 import { type Endpoint, endpointOf, splitEndpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
 import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
-import { InboundConnectionLimiter, TcpStream } from './tcp-stream.js'
+import { InboundConnectionLimiter } from './inbound-connection-limiter.js'
+import { TcpStream } from './tcp-stream.js'
+import type { Networks } from './networks.js'
 import {
-  type Networks,
   type Receiver,
   type Stream,
   StreamRefused,
@@ -16,6 +17,8 @@ import {
   type TransportFailures,
   noFailures,
 } from './transport.js'
+import { SendBufferPool } from './send-buffer-pool.js'
+import { ParsedEndpointCache } from './parsed-endpoint-cache.js'
 
 /** Maximum number of concurrent outbound connections. Further attempts are rejected. */
 const MAX_OUTBOUND_CONNECTIONS = 1_024
@@ -312,68 +315,3 @@ function explain(code = 'unknown', platform: string): string {
 const RESERVED_BY_WINDOWS =
   "Windows keeps the port for itself: choose one outside the ranges of 'netsh int ipv4 show" +
   " excludedportrange protocol=udp'"
-
-/**
- * Maximum number of pending sends. This limits the buffer pool to 1.4 MB when datagrams have at
- * most 1,400 bytes.
- */
-const MAX_PENDING_SENDS = 1_024
-
-/**
- * A pool of buffers for outgoing datagrams. A buffer must not be reused between `send` and its
- * callback, or the data on the wire could change.
- */
-export class SendBufferPool {
-  private readonly free: Buffer[] = []
-  private out = 0
-
-  /**
-   * Returns a pooled buffer that starts with a copy of the bytes, or undefined if too many buffers
-   * are in use.
-   */
-  take(bytes: Uint8Array, length: number): Buffer | undefined {
-    if (this.out === MAX_PENDING_SENDS) return undefined
-    this.out++
-    const pooled = this.free.pop()
-    const buffer = pooled !== undefined && pooled.length >= length ? pooled : newBuffer(length)
-    buffer.set(length === bytes.length ? bytes : bytes.subarray(0, length))
-    return buffer
-  }
-
-  release(buffer: Buffer): void {
-    this.out--
-    this.free.push(buffer)
-  }
-}
-
-function newBuffer(length: number): Buffer {
-  return Buffer.allocUnsafeSlow(Math.max(1_400, length))
-}
-
-/** An endpoint split into the IP address and the port that the socket API expects. */
-interface Target {
-  readonly ip: string
-  readonly port: number
-}
-
-/**
- * Caches parsed endpoints, because a member sends to the same peers repeatedly. The cache is
- * cleared when it is full.
- */
-export class ParsedEndpointCache {
-  private readonly known = new Map<Endpoint, Target>()
-  private readonly capacity: number
-
-  constructor(capacity: number) {
-    this.capacity = capacity
-  }
-
-  parse(endpoint: Endpoint): Target {
-    const known = this.known.get(endpoint)
-    if (known !== undefined) return known
-    if (this.known.size === this.capacity) this.known.clear()
-    const target = splitEndpoint(endpoint)
-    this.known.set(endpoint, target)
-    return target
-  }
-}

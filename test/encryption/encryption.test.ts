@@ -1,12 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
-import {
-  DatagramCipher,
-  MixedModeDatagramCipher,
-  ReplayWindow,
-  WINDOW_SIZE,
-  halfSipHash,
-} from '../../lib/encryption/datagram-cipher.js'
+import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
+import { MixedModeDatagramCipher } from '../../lib/encryption/mixed-mode-datagram-cipher.js'
+import { ReplayWindow, WINDOW_SIZE } from '../../lib/encryption/replay-window.js'
+import { halfSipHash } from '../../lib/encryption/half-siphash.js'
 import {
   parseKey,
   Keyring,

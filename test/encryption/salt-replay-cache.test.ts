@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SaltReplayCache } from '../../lib/encryption/encrypted-transport.js'
+import { SaltReplayCache } from '../../lib/encryption/salt-replay-cache.js'
 
 t.test('the last salts are known again, and older ones forgotten', async (t) => {
   const salts = new SaltReplayCache(2)

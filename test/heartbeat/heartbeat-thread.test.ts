@@ -16,11 +16,8 @@ import {
 } from '../../lib/core/index.js'
 import { StallRecords } from '../../lib/cluster/members/stall-announcer.js'
 import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
-import {
-  type ThreadDatagram,
-  SelfUpdateSelector,
-  type BlockedStage,
-} from '../../lib/heartbeat/thread-messages.js'
+import type { ThreadDatagram, BlockedStage } from '../../lib/heartbeat/thread-messages.js'
+import { SelfUpdateSelector } from '../../lib/heartbeat/self-update-selector.js'
 import { MainThreadWatchdog } from '../../lib/heartbeat/main-thread-watchdog.js'
 import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
 import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'

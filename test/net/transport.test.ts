@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { endpointOf, parseEndpoint, splitEndpoint, type Endpoint } from '../../lib/base/endpoint.js'
-import { InboundConnectionLimiter } from '../../lib/transport/tcp-stream.js'
+import { InboundConnectionLimiter } from '../../lib/transport/inbound-connection-limiter.js'
 import { frame, FrameReader } from '../../lib/transport/frames.js'
 import {
   bindUdp,
@@ -15,7 +15,8 @@ import {
   type Stream,
   type Transport,
 } from '../../lib/transport/index.js'
-import { SendBufferPool, openServer } from '../../lib/transport/udp-transport.js'
+import { SendBufferPool } from '../../lib/transport/send-buffer-pool.js'
+import { openServer } from '../../lib/transport/udp-transport.js'
 import '../base/children.js'
 import { onWindows, several } from '../base/systems.js'
 import { until } from './until.js'

@@ -3,7 +3,7 @@ import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
 import { LeaseManager } from '../../lib/ownership/leases/lease-manager.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
 import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
-import { LeaseVoter } from '../../lib/ownership/leases/lease-grant-table.js'
+import { LeaseVoter } from '../../lib/ownership/leases/lease-voter.js'
 import type { Ask, Grant, RingMessage } from '../../lib/ownership/model/messages.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 

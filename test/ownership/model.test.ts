@@ -5,12 +5,12 @@ import {
   OwnershipProtocol,
   type RingMessage,
 } from '../../lib/ownership/index.js'
-import { ClaimGossipQueue, pages } from '../../lib/ownership/claims/claim-sync.js'
+import { ClaimGossipQueue, pages } from '../../lib/ownership/claims/claim-gossip-queue.js'
 import { LeaseQuorum } from '../../lib/ownership/leases/lease-quorum.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
 import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
-import { OutgoingHandoffs } from '../../lib/ownership/handoff/handoff-sender.js'
+import { OutgoingHandoffs } from '../../lib/ownership/handoff/outgoing-handoffs.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
 t.test('of two claims the higher term holds, in any order', async (t) => {

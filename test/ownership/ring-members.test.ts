@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import { RingMembers } from '../../lib/ownership/index.js'
-import { TakeoverPolicy } from '../../lib/ownership/takeover/placement-reconciler.js'
+import { TakeoverPolicy } from '../../lib/ownership/takeover/takeover-policy.js'
 import { Ring } from '../../lib/ring/index.js'
 import { enrolled, rollOf } from './helpers.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
-import { ParsedEndpointCache } from '../../lib/transport/udp-transport.js'
+import { ParsedEndpointCache } from '../../lib/transport/parsed-endpoint-cache.js'
 
 t.test('endpoints taken apart are kept, but not without bound', async (t) => {
   const targets = new ParsedEndpointCache(2)

@@ -1,8 +1,6 @@
 import { assert } from '../../base/error.js'
-import type { Ask, RingMessage, RunId } from '../model/messages.js'
+import type { RingMessage, RunId } from '../model/messages.js'
 import { NO_TERM, type Term } from '../model/term.js'
-import type { VoterConfig } from '../voters/voter-config.js'
-import type { OwnershipContext } from '../model/host.js'
 
 interface LeaseGrant {
   holder: RunId
@@ -92,7 +90,7 @@ export class LeaseGrantTable {
   }
 }
 
-function highestOf(...terms: readonly Term[]): Term {
+export function highestOf(...terms: readonly Term[]): Term {
   return terms.reduce((high, term) => (term > high ? term : high))
 }
 
@@ -103,43 +101,4 @@ function highestOf(...terms: readonly Term[]): Term {
  */
 function isRenewal(grant: LeaseGrant, asker: RunId, term: Term): boolean {
   return grant.holder === asker && grant.term === term
-}
-
-interface LeaseVoterParts extends Pick<OwnershipContext, 'claims' | 'clock' | 'host' | 'options'> {
-  readonly voterConfig: VoterConfig
-}
-
-/** Responds to lease requests on behalf of a voter in `majority` mode. */
-export class LeaseVoter {
-  private readonly grants: LeaseGrantTable
-  private readonly parts: LeaseVoterParts
-  /**
-   * The last seen value of `VoterConfig.entries`, which changes whenever this member becomes a
-   * voter again.
-   */
-  private entries = 0
-
-  constructor(parts: LeaseVoterParts, { now }: { readonly now: number }) {
-    this.parts = parts
-    const { takeAfterMs } = parts.options
-    const opensAt = now + takeAfterMs
-    this.grants = new LeaseGrantTable({ slots: parts.claims.slots, takeAfterMs, opensAt })
-  }
-
-  /**
-   * Responds to a lease request. If the requester has a different voter configuration, it is sent
-   * this member's configuration instead.
-   */
-  answer(now: number, from: string, ask: Ask): void {
-    const { voterConfig, clock, host } = this.parts
-    if (ask.voters !== voterConfig.hash) return voterConfig.sendVoters(from, true)
-    for (const { term } of ask.wants) clock.observe(term)
-    if (voterConfig.entries !== this.entries) this.grants.forgetHolders()
-    this.entries = voterConfig.entries
-    const answer = this.grants.answer(now, ask, voterConfig.floor)
-    const grant = { kind: 'grant', round: ask.round, ...answer } as const
-    const wanted = ask.wants.map(({ term }) => term)
-    if (voterConfig.prepare(highestOf(NO_TERM, ...wanted))) host.send(from, grant)
-    else host.sendAfterPersist(from, grant)
-  }
 }

@@ -1,0 +1,56 @@
+import type { Endpoint } from '../base/endpoint.js'
+import { type Sockets, type Transport, bindUdp, openServer } from '../transport/index.js'
+import type { MemberIdentity, BlockedStage } from './thread-messages.js'
+import { ThreadedUdpSocket } from './threaded-udp-socket.js'
+
+/**
+ * Prevents a member from being declared faulty while its event loop is blocked. The member's UDP
+ * socket lives in a worker thread, which forwards all datagrams to the main thread and responds to
+ * pings when the main thread does not. After `hangMs` the thread stops responding, so that other
+ * members detect the hang and take over the work. The thread neither gossips nor relays probes,
+ * because other members compensate for that.
+ */
+export class HeartbeatThread {
+  private readonly hangMs: number
+  private socket: ThreadedUdpSocket | undefined
+  private onAnnounced!: (incarnation: number) => void
+
+  constructor(hangMs: number) {
+    this.hangMs = hangMs
+  }
+
+  /** Binds a transport like `bindUdp`, but with the UDP socket in the heartbeat thread. */
+  bind(endpoint: Endpoint): Promise<Transport> {
+    return bindUdp(endpoint, (ip, port) => this.open(ip, port))
+  }
+
+  /** Gives the thread the member's id and keys, which it needs in order to respond to pings. */
+  setIdentity(member: MemberIdentity): void {
+    this.socket?.configure({ member })
+  }
+
+  /**
+   * Sets the membership updates that the thread announces when the main thread stays blocked, in
+   * order of increasing delay. `told` is called with the incarnation of each update that the thread
+   * has announced.
+   */
+  foretell(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
+    this.onAnnounced = onAnnounced
+    this.socket?.configure({ stages })
+  }
+
+  private async open(ip: string, port: number): Promise<Sockets> {
+    const { server, port: bound } = await openServer(ip, port)
+    const socket = new ThreadedUdpSocket({ ip, port: bound, hangMs: this.hangMs })
+    try {
+      await socket.start()
+    } catch (error) {
+      server.close()
+      await socket.close()
+      throw error
+    }
+    this.socket = socket
+    socket.on('told', (incarnation: number) => this.onAnnounced(incarnation))
+    return { socket, server, port: bound }
+  }
+}

@@ -1,0 +1,43 @@
+import type { Conflict, HeldSlot, OwnershipContext } from '../model/host.js'
+
+/**
+ * How long a slot is reported as contested after conflicting claims are seen, in gossip intervals.
+ */
+const CONTESTED_INTERVALS = 25
+
+/** Tracks the slots for which two members have recently made conflicting claims. */
+export class RecentConflicts {
+  private readonly until = new Map<number, number>()
+  private readonly parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>
+
+  constructor(parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>) {
+    this.parts = parts
+  }
+
+  /** Whether any slot may be contested. If none is, a lookup can skip reading the clock. */
+  get hasAny(): boolean {
+    return this.until.size > 0
+  }
+
+  has(now: number, slot: number): boolean {
+    const until = this.until.get(slot)
+    if (until === undefined) return false
+    if (now < until) return true
+    this.until.delete(slot)
+    return false
+  }
+
+  /**
+   * Records another member's claim on slots that this member owns. A lost conflict is always
+   * reported, whereas a won conflict is reported only if the slot is not already contested.
+   */
+  record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
+    const { held, work, options } = this.parts
+    for (const slot of slots) {
+      const isNew = !this.has(now, slot)
+      this.until.set(slot, now + CONTESTED_INTERVALS * options.intervalMs)
+      const { term: ours } = held.get(slot) as HeldSlot
+      if (isNew || !met.won) work.conflict({ slot, ours, ...met })
+    }
+  }
+}

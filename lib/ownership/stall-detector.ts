@@ -1,0 +1,35 @@
+/**
+ * Number of ticks scheduled within the stall limit, so that a busy event loop can miss a few
+ * without being treated as stalled.
+ */
+const TICKS_PER_STALL_LIMIT = 4
+
+/** Detects that the process was paused, by measuring the gap between consecutive inputs. */
+export class StallDetector {
+  private readonly limitMs: number
+  private lastInputAt: number
+
+  constructor({ now, limitMs }: { readonly now: number; readonly limitMs: number }) {
+    this.lastInputAt = now
+    this.limitMs = limitMs
+  }
+
+  /**
+   * The time by which the next tick should run, so that an idle period is not mistaken for a stall.
+   */
+  get dueAt(): number {
+    return this.lastInputAt + this.limitMs / TICKS_PER_STALL_LIMIT
+  }
+
+  /** Whether the time since the last input exceeds the stall limit. */
+  isStalled(now: number): boolean {
+    return now - this.lastInputAt > this.limitMs
+  }
+
+  /** Records an input. Returns true if the process had stalled before this input. */
+  recordInput(now: number): boolean {
+    const isStalled = this.isStalled(now)
+    this.lastInputAt = now
+    return isStalled
+  }
+}

@@ -1,0 +1,74 @@
+import type { ClaimSync } from '../claims/claim-sync.js'
+import type { AwaitedSlots } from '../handoff/awaited-slots.js'
+import type { OwnedSlots } from '../handoff/owned-slots.js'
+import type { Claim } from '../model/claim-table.js'
+import type { OwnershipContext } from '../model/host.js'
+import type { Term } from '../model/term.js'
+import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
+import type { RecentConflicts } from '../claims/recent-conflicts.js'
+import type { PlacementReconciler } from './placement-reconciler.js'
+
+interface IncomingParts extends Omit<OwnershipContext, 'host' | 'work' | 'options'> {
+  readonly conflicts: RecentConflicts
+  /**
+   * The policy for defending slots after a partition. It is undefined in modes with leases, where
+   * the lease decides.
+   */
+  readonly healPolicy: PartitionHealPolicy | undefined
+  readonly claimSync: ClaimSync
+  readonly ownedSlots: OwnedSlots
+  readonly awaited: AwaitedSlots
+  readonly reconciler: PlacementReconciler
+}
+
+/**
+ * Applies the claims received from other members. The higher term wins, even for slots that this
+ * member owns.
+ */
+export class ClaimReceiver {
+  private readonly parts: IncomingParts
+
+  constructor(parts: IncomingParts) {
+    this.parts = parts
+  }
+
+  /** Handles a claim sent by the member `from`, which is not necessarily the claim's holder. */
+  receive(now: number, from: string, { holder, term, slots }: Claim): void {
+    const { id, claims, clock, held, conflicts, claimSync, ownedSlots, reconciler } = this.parts
+    clock.observe(term)
+    const others = holder === id ? [] : slots.filter((slot) => held.has(slot))
+    if (holder !== undefined) this.defend(now, others, holder, term)
+    const updated = slots.filter((slot) => claims.merge(slot, holder, term))
+    for (const slot of updated) this.learn(now, slot, holder)
+    const lost = others.filter((slot) => updated.includes(slot))
+    const kept = others.filter((slot) => !updated.includes(slot))
+    conflicts.record(now, lost, { with: holder, theirs: term, won: false })
+    // Report a won conflict only if the holder itself sent the claim, because a third member may
+    // just be repeating stale gossip.
+    if (holder === from) conflicts.record(now, kept, { with: holder, theirs: term, won: true })
+    ownedSlots.release(lost, 'superseded', holder)
+    if (holder !== id) ownedSlots.lose(updated, 'superseded')
+    // Immediately correct a member that sent a lower claim by sending it the current one.
+    claimSync.sendClaims(from, kept)
+    reconciler.reconcile(now, updated)
+  }
+
+  /**
+   * Outbids another member's claim on slots that this member owns, if the heal policy allows that.
+   */
+  private defend(now: number, slots: readonly number[], holder: string, term: Term): void {
+    const { id, view, healPolicy, ownedSlots, clock } = this.parts
+    if (healPolicy === undefined) return
+    const isOlder = view.isOlder(id, holder)
+    if (healPolicy.isNew(now) && !isOlder) return
+    const defended = slots.filter((slot) => healPolicy.shouldDefend(now, slot, term, isOlder))
+    if (defended.length > 0) ownedSlots.outbid(defended, clock.mint(), holder)
+  }
+
+  private learn(now: number, slot: number, holder: string | undefined): void {
+    const { id, claimSync, awaited } = this.parts
+    claimSync.spread(slot)
+    if (holder === id) awaited.add(now, slot, !claimSync.hasSyncedClaims)
+    else awaited.delete(slot)
+  }
+}
