@@ -27,8 +27,9 @@ function kinds(key) {
   const updates = Array.from({ length: 60 }, (_, i) => ({ word: 6, id: Buffer.from(`ghost-${i}`) }))
   const ping = packet({ ping: { sequence: 1, target } })
   const sealed = new DatagramCipher(
-    { keyring: new Keyring([parseKey(key)]), world: { random, epochSeconds: () => 30_000_000 } },
-    { cluster: 'gyre' },
+    new Keyring([parseKey(key)]),
+    { random, epochSeconds: () => 30_000_000 },
+    'gyre',
   )
   const forged = sealed.encrypt(ping)
   forged[24] ^= 1

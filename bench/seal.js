@@ -10,11 +10,7 @@ export function benchSeal({ count = 20_000, rounds = 7 } = {}) {
   const keyring = new Keyring([parseKey(newKey())])
   const random = () => Math.floor(Math.random() * 2 ** 32) | 0
   const [from, to] = [1, 2].map(
-    () =>
-      new DatagramCipher(
-        { keyring, world: { random, epochSeconds: () => 1 } },
-        { cluster: 'bench' },
-      ),
+    () => new DatagramCipher(keyring, { random, epochSeconds: () => 1 }, 'bench'),
   )
   return SIZES.map((bytes) => {
     const text = new Uint8Array(bytes)

@@ -56,7 +56,7 @@ export function combineSources(
   names: readonly string[] = [],
 ): Discovery {
   const wrapped = sources.map(
-    (source, i) => new DiscoverySource({ source }, { name: names[i] ?? 'a source of seeds' }),
+    (source, i) => new DiscoverySource(source, names[i] ?? 'a source of seeds'),
   )
   return {
     async find(): Promise<Found> {
@@ -121,7 +121,7 @@ class DiscoverySource {
   /** Errors collected since the last call of `takeResult`. */
   private failures: readonly GyreError[] = []
 
-  constructor({ source }: { readonly source: Discovery }, { name }: { readonly name: string }) {
+  constructor(source: Discovery, name: string) {
     this.name = name
     this.source = source
   }

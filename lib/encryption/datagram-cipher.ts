@@ -82,24 +82,21 @@ export class DatagramCipher {
   private sessionKey: Buffer = this.head
   private counter = 0
   private seconds = -CLOCK_JUMP_SECONDS
-  private readonly world: CipherRuntime
+  private readonly runtime: CipherRuntime
   /** The session key and replay window of each sender, indexed by key id and salt. */
   private readonly senders = new Map<string, SenderKey>()
 
-  constructor(
-    parts: { readonly keyring: Keyring; readonly world: CipherRuntime },
-    { cluster }: { readonly cluster: string },
-  ) {
-    this.keyring = parts.keyring
+  constructor(keyring: Keyring, runtime: CipherRuntime, cluster: string) {
+    this.keyring = keyring
     this.context = Buffer.concat([Buffer.alloc(MARK_OFFSET), Buffer.from(cluster)])
-    this.world = parts.world
+    this.runtime = runtime
     this.head[0] = ENCRYPTED_MARKER
     this.head[1] = VERSION
   }
 
   encrypt(plaintext: Uint8Array): Buffer {
     const { head, context } = this
-    const seconds = this.world.epochSeconds()
+    const seconds = this.runtime.epochSeconds()
     const key = this.keyFor(seconds)
     this.counter++
     head.writeUIntBE(this.counter, COUNTER_OFFSET, 6)
@@ -122,7 +119,7 @@ export class DatagramCipher {
       return 'key'
     const counter = encrypted.readUIntBE(COUNTER_OFFSET, 6)
     const seconds = encrypted.readUInt32BE(TIME_OFFSET)
-    if (Math.abs(this.world.epochSeconds() - seconds) > MAX_AGE_SECONDS) return 'replay'
+    if (Math.abs(this.runtime.epochSeconds() - seconds) > MAX_AGE_SECONDS) return 'replay'
     const from = encrypted.toString('latin1', KEY_ID_OFFSET, COUNTER_OFFSET)
     const known = this.senders.get(from)
     if (known?.window.isNew(counter) === false) return 'replay'
@@ -162,7 +159,8 @@ export class DatagramCipher {
     const { head, keyring } = this
     const hasJumped = Math.abs(seconds - this.seconds) >= CLOCK_JUMP_SECONDS
     this.seconds = seconds
-    if (hasJumped) for (const at of [0, 4]) head.writeInt32LE(this.world.random(), SALT_OFFSET + at)
+    if (hasJumped)
+      for (const at of [0, 4]) head.writeInt32LE(this.runtime.random(), SALT_OFFSET + at)
     const { active: used } = keyring
     if (hasJumped || used !== this.used) {
       this.used = used

@@ -17,9 +17,9 @@ const HELLO_BYTES = 5 + SALT_BYTES
 /** Callbacks for falling back to plaintext with a peer that has no keys. */
 export interface PlaintextFallback {
   /** Opens a new connection, because the peer closes the first one when it cannot read it. */
-  readonly again?: () => Promise<Stream>
+  readonly reconnect?: () => Promise<Stream>
   /** Called as soon as it is known whether the peer has keys. */
-  readonly met?: (hasKeys: boolean) => void
+  readonly onPeerKnown?: (hasKeys: boolean) => void
 }
 
 /** The dependencies of an `EncryptedStream`, which the member's transport provides. */
@@ -50,7 +50,7 @@ export interface EncryptedStreamDeps {
  * opens a new connection and resends its messages in plaintext.
  */
 export class EncryptedStream implements Stream {
-  private readonly parts: EncryptedStreamDeps
+  private readonly deps: EncryptedStreamDeps
   private inner: Stream
   private isClosed = false
   private readonly isInitiator: boolean
@@ -71,11 +71,11 @@ export class EncryptedStream implements Stream {
    * `keyId` selects the key for an outbound connection. It is undefined for an inbound connection,
    * where the peer selects the key.
    */
-  constructor(parts: EncryptedStreamDeps, { keyId }: { readonly keyId: string | undefined }) {
-    this.parts = parts
-    this.inner = parts.inner
+  constructor(deps: EncryptedStreamDeps, keyId: string | undefined) {
+    this.deps = deps
+    this.inner = deps.inner
     this.isInitiator = keyId !== undefined
-    if (keyId !== undefined) this.key = parts.keyring.find(keyId)
+    if (keyId !== undefined) this.key = deps.keyring.find(keyId)
   }
 
   /**
@@ -84,13 +84,13 @@ export class EncryptedStream implements Stream {
    */
   send(message: Uint8Array): void {
     if (this.isClear) return this.inner.send(message)
-    if (this.parts.fallback?.again && this.received === 0) this.unanswered.push(message)
+    if (this.deps.fallback?.reconnect && this.received === 0) this.unanswered.push(message)
     this.encrypt(message)
   }
 
   private encrypt(message: Uint8Array): void {
     const { inner } = this
-    const { clusterName: name } = this.parts
+    const { clusterName: name } = this.deps
     const first = this.ourSalt === undefined
     this.ourSalt ??= this.newSalt()
     const { key, ourSalt } = this
@@ -106,7 +106,7 @@ export class EncryptedStream implements Stream {
   }
 
   async receive(timeoutMs: number): Promise<Uint8Array | undefined> {
-    const { onDropped: refused, fallback: clear } = this.parts
+    const { onDropped: refused, fallback: clear } = this.deps
     const { inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
@@ -114,8 +114,8 @@ export class EncryptedStream implements Stream {
     // common.
     const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
-      return refusedUs.reason === REASONS[NOT_SEALED] && clear?.again
-        ? this.retryInPlaintext(clear.again, timeoutMs)
+      return refusedUs.reason === REASONS[NOT_SEALED] && clear?.reconnect
+        ? this.retryInPlaintext(clear.reconnect, timeoutMs)
         : frame
     }
     if (!this.isInitiator && this.received === 0 && clear && frame[0] > MORE) {
@@ -129,7 +129,7 @@ export class EncryptedStream implements Stream {
       return undefined
     }
     if (plaintext !== undefined) {
-      if (this.received === 1) clear?.met?.(true)
+      if (this.received === 1) clear?.onPeerKnown?.(true)
       this.unanswered = []
       for (const message of this.waiting.splice(0)) this.encrypt(message)
       return plaintext
@@ -143,12 +143,12 @@ export class EncryptedStream implements Stream {
   }
 
   private async retryInPlaintext(
-    again: () => Promise<Stream>,
+    reconnect: () => Promise<Stream>,
     timeoutMs: number,
   ): Promise<Uint8Array | undefined> {
-    this.parts.fallback?.met?.(false)
+    this.deps.fallback?.onPeerKnown?.(false)
     this.inner.close()
-    const inner = await again().catch(() => undefined)
+    const inner = await reconnect().catch(() => undefined)
     if (inner === undefined) return undefined
     this.inner = inner
     this.isClear = true
@@ -184,7 +184,7 @@ export class EncryptedStream implements Stream {
    */
   private isReplay(): boolean {
     if (this.isInitiator || this.received > 1) return false
-    return !this.parts.recordSalt((this.theirSalt as Buffer).toString('latin1'))
+    return !this.deps.recordSalt((this.theirSalt as Buffer).toString('latin1'))
   }
 
   private decryptFrame(frame: Uint8Array): Uint8Array | undefined {
@@ -192,13 +192,13 @@ export class EncryptedStream implements Stream {
     if (frame[0] !== (first ? HELLO : MORE) || (first && frame.length < HELLO_BYTES))
       return undefined
     if (first) {
-      this.key ??= this.parts.keyring.find(Buffer.from(frame.subarray(1, 5)).toString('hex'))
+      this.key ??= this.deps.keyring.find(Buffer.from(frame.subarray(1, 5)).toString('hex'))
       this.theirSalt = Buffer.from(frame.subarray(5, HELLO_BYTES))
     }
     const key = this.key && this.keyForMessage(this.key, !this.isInitiator, this.received)
     if (key === undefined) return undefined
     const headBytes = first ? HELLO_BYTES : 1
-    const context = Buffer.concat([frame.subarray(0, headBytes), this.parts.clusterName])
+    const context = Buffer.concat([frame.subarray(0, headBytes), this.deps.clusterName])
     const text = decrypt({ key, nonce: nonceOf(this.received), context }, headBytes, frame)
     if (text !== undefined) this.received++
     return text
@@ -221,7 +221,7 @@ export class EncryptedStream implements Stream {
 
   private newSalt(): Buffer {
     const newSalt = Buffer.alloc(SALT_BYTES)
-    for (let at = 0; at < SALT_BYTES; at += 4) newSalt.writeInt32LE(this.parts.random(), at)
+    for (let at = 0; at < SALT_BYTES; at += 4) newSalt.writeInt32LE(this.deps.random(), at)
     return newSalt
   }
 }

@@ -9,13 +9,10 @@ import { SaltReplayCache } from './salt-replay-cache.js'
 /** Maximum number of connection salts that are remembered for replay detection. */
 const MAX_SALTS = 65_536
 
-interface SealingParts {
+interface EncryptedTransportDeps {
   readonly inner: Transport
   readonly keyring: Keyring
-  readonly world: CipherRuntime
-}
-
-interface SealingOptions {
+  readonly runtime: CipherRuntime
   /** The cluster name, which is authenticated with every message. */
   readonly cluster: string
   /**
@@ -32,82 +29,83 @@ interface SealingOptions {
  */
 export class EncryptedTransport implements Transport {
   readonly failures: TransportFailures
-  private readonly parts: SealingParts
+  private readonly deps: EncryptedTransportDeps
   private readonly name: Buffer
   private readonly cipher: DatagramCipher
   /** The cipher for mixed mode, or undefined if peers without keys are rejected. */
   private readonly mixed: MixedModeDatagramCipher | undefined
   private readonly salts = new SaltReplayCache(MAX_SALTS)
 
-  constructor(parts: SealingParts, { cluster, mixed }: SealingOptions) {
-    this.parts = parts
+  constructor(deps: EncryptedTransportDeps) {
+    const { keyring, runtime, cluster, mixed } = deps
+    this.deps = deps
     this.name = Buffer.from(cluster)
-    this.failures = parts.inner.failures
-    this.mixed = mixed && new MixedModeDatagramCipher(parts, { cluster, ...mixed })
-    this.cipher = this.mixed ?? new DatagramCipher(parts, { cluster })
+    this.failures = deps.inner.failures
+    this.mixed = mixed && new MixedModeDatagramCipher(keyring, runtime, cluster, mixed.checksums)
+    this.cipher = this.mixed ?? new DatagramCipher(keyring, runtime, cluster)
   }
 
   get endpoint(): Endpoint {
-    return this.parts.inner.endpoint
+    return this.deps.inner.endpoint
   }
 
   start(receiver: Receiver): void {
-    this.parts.inner.start({
+    this.deps.inner.start({
       datagram: (from, bytes) => {
         const opened = this.cipher.decryptFrom(from, bytes)
         if (typeof opened === 'string') this.countDrop(opened)
         else receiver.datagram(from, opened)
       },
-      stream: (stream) => receiver.stream(this.sealed(stream, undefined, this.mixed && {})),
+      stream: (stream) => receiver.stream(this.wrap(stream, undefined, this.mixed && {})),
     })
   }
 
   send(to: Endpoint, bytes: Uint8Array, length: number): void {
-    const sealed = this.cipher.encryptFor(to, bytes.subarray(0, length))
-    this.parts.inner.send(to, sealed, sealed.length)
+    const encrypted = this.cipher.encryptFor(to, bytes.subarray(0, length))
+    this.deps.inner.send(to, encrypted, encrypted.length)
   }
 
   async connect(to: Endpoint, timeoutMs: number, keyId?: string): Promise<Stream> {
-    const { inner, keyring } = this.parts
+    const { inner, keyring } = this.deps
     const stream = await inner.connect(to, timeoutMs)
     // Never fall back to plaintext if the caller specified a key, because the connection may be
     // used to transfer a new key.
     if (keyId !== undefined || this.mixed === undefined) {
-      return this.sealed(stream, keyId ?? keyring.active.id)
+      return this.wrap(stream, keyId ?? keyring.active.id)
     }
     const { mixed } = this
     const clear = {
-      again: (): Promise<Stream> => inner.connect(to, timeoutMs),
-      met: (hasKeys: boolean): void => mixed.recordPeer(to, hasKeys),
+      reconnect: (): Promise<Stream> => inner.connect(to, timeoutMs),
+      onPeerKnown: (hasKeys: boolean): void => mixed.recordPeer(to, hasKeys),
     }
-    return this.sealed(stream, keyring.active.id, clear)
+    return this.wrap(stream, keyring.active.id, clear)
   }
 
   get keyIds(): readonly string[] {
-    const { active: used, ids } = this.parts.keyring
+    const { active: used, ids } = this.deps.keyring
     return [used.id, ...ids.filter((id) => id !== used.id)]
   }
 
   useKey(id: string): void {
-    this.parts.keyring.use(id)
+    this.deps.keyring.use(id)
   }
 
   async closeStreams(): Promise<void> {
-    await this.parts.inner.closeStreams?.()
+    await this.deps.inner.closeStreams?.()
   }
 
   close(): Promise<void> {
-    return this.parts.inner.close()
+    return this.deps.inner.close()
   }
 
   /**
    * Wraps a connection in encryption. `keyId` selects the key for an outbound connection and is
    * undefined for an inbound one.
    */
-  private sealed(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
+  private wrap(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
     const { name } = this
-    const { keyring, world } = this.parts
-    const random = (): number => world.random()
+    const { keyring, runtime } = this.deps
+    const random = (): number => runtime.random()
     const refused = (why: DropReason): void => this.countDrop(why)
     const isNew = (salt: string): boolean => this.salts.record(salt)
     return new EncryptedStream(
@@ -120,7 +118,7 @@ export class EncryptedTransport implements Transport {
         recordSalt: isNew,
         fallback: clear,
       },
-      { keyId },
+      keyId,
     )
   }
 

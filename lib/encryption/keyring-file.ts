@@ -79,13 +79,10 @@ export class KeyringFile {
   /** The keys that were last persisted successfully, which are the keys that the member uses. */
   private persisted: readonly Key[]
 
-  constructor(
-    { persisted: kept }: { readonly persisted: readonly Key[] },
-    options: { readonly path: string; readonly writeTimeoutMs?: number },
-  ) {
-    this.persisted = kept
-    this.path = options.path
-    this.writeTimeoutMs = options.writeTimeoutMs ?? WRITE_TIMEOUT_MS
+  constructor(path: string, persisted: readonly Key[], writeTimeoutMs: number = WRITE_TIMEOUT_MS) {
+    this.path = path
+    this.persisted = persisted
+    this.writeTimeoutMs = writeTimeoutMs
   }
 
   /**

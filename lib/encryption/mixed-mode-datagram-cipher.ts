@@ -22,7 +22,7 @@ const PLAINTEXT_PEER_SECONDS = 60
  *
  *     received                              the peer                       sent
  *     an encrypted datagram                 has keys                       encrypted
- *     plaintext that ends with a key id     has keys, but thinks we do not encrypted
+ *     plaintext that ends with a key id     has keys, is unsure about us   encrypted
  *     any other plaintext                   has no keys                    plaintext with our key id
  */
 export class MixedModeDatagramCipher extends DatagramCipher {
@@ -36,13 +36,10 @@ export class MixedModeDatagramCipher extends DatagramCipher {
    * If `checksums` is true, plaintext datagrams carry the same checksum that `CheckedTransport`
    * adds.
    */
-  constructor(
-    parts: { readonly keyring: Keyring; readonly world: CipherRuntime },
-    { cluster, checksums }: { readonly cluster: string; readonly checksums: boolean },
-  ) {
-    super(parts, { cluster })
-    this.keys = parts.keyring
-    this.clock = parts.world
+  constructor(keyring: Keyring, runtime: CipherRuntime, cluster: string, checksums: boolean) {
+    super(keyring, runtime, cluster)
+    this.keys = keyring
+    this.clock = runtime
     this.checksums = checksums
   }
 

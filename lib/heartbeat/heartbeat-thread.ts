@@ -31,10 +31,10 @@ export class HeartbeatThread {
 
   /**
    * Sets the membership updates that the thread announces when the main thread stays blocked, in
-   * order of increasing delay. `told` is called with the incarnation of each update that the thread
+   * order of increasing delay. `announced` is called with the incarnation of each update that the thread
    * has announced.
    */
-  foretell(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
+  setStages(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
     this.onAnnounced = onAnnounced
     this.socket?.configure({ stages })
   }
@@ -50,7 +50,7 @@ export class HeartbeatThread {
       throw error
     }
     this.socket = socket
-    socket.on('told', (incarnation: number) => this.onAnnounced(incarnation))
+    socket.on('announced', (incarnation: number) => this.onAnnounced(incarnation))
     return { socket, server, port: bound }
   }
 }

@@ -24,7 +24,7 @@ export class MainThreadWatchdog {
    * `hangMs` is shorter.
    */
   minHangMs = 0
-  private readonly taken: () => number
+  private readonly processed: () => number
   private readonly pending: {
     readonly number: number
     readonly atMs: number
@@ -35,9 +35,9 @@ export class MainThreadWatchdog {
   private blockedSinceMs = 0
   private lastProcessed = 0
 
-  /** `taken` returns the number of datagrams that the main thread has processed. */
-  constructor({ taken }: { readonly taken: () => number }, options: WatchdogOptions) {
-    this.taken = taken
+  /** `processed` returns the number of datagrams that the main thread has processed. */
+  constructor(processed: () => number, options: WatchdogOptions) {
+    this.processed = processed
     this.options = options
   }
 
@@ -48,7 +48,7 @@ export class MainThreadWatchdog {
 
   /** Whether the main thread's backlog is so large that no more datagrams should be forwarded. */
   get isFull(): boolean {
-    return ((this.forwardedCount - this.taken()) | 0) >= MAX_PENDING
+    return ((this.forwardedCount - this.processed()) | 0) >= MAX_PENDING
   }
 
   /** Whether the main thread has been blocked for so long that it is considered dead. */
@@ -83,11 +83,12 @@ export class MainThreadWatchdog {
   }
 
   private refresh(nowMs: number): void {
-    const taken = this.taken()
-    if (taken !== this.lastProcessed || taken === this.forwardedCount) this.blockedSinceMs = nowMs
-    this.lastProcessed = taken
+    const processed = this.processed()
+    if (processed !== this.lastProcessed || processed === this.forwardedCount)
+      this.blockedSinceMs = nowMs
+    this.lastProcessed = processed
     // Compare by signed difference, because the counters wrap around at 2^32.
-    while (this.pending.length > 0 && ((taken - this.pending[0].number) | 0) >= 0)
+    while (this.pending.length > 0 && ((processed - this.pending[0].number) | 0) >= 0)
       this.pending.shift()
   }
 }

@@ -22,14 +22,14 @@ export class PingResponder {
   private readonly writer = new PacketWriter(1_400)
   private readonly cipher: DatagramCipher | undefined
 
-  constructor({ world }: { readonly world: CipherRuntime }, member: MemberIdentity) {
+  constructor(member: MemberIdentity, runtime: CipherRuntime) {
     this.member = member
     const { keys, cluster, isMixed } = member
     if (keys.length === 0) return
     const keyring = new Keyring(keys.map((key) => parseKey(key)))
     this.cipher = isMixed
-      ? new MixedModeDatagramCipher({ keyring, world }, { cluster, checksums: true })
-      : new DatagramCipher({ keyring, world }, { cluster })
+      ? new MixedModeDatagramCipher(keyring, runtime, cluster, true)
+      : new DatagramCipher(keyring, runtime, cluster)
   }
 
   /**

@@ -9,7 +9,7 @@ export interface ThreadOptions {
   readonly port: number
   readonly hangMs: number
   /** Shared counter of the received datagrams that the main thread has processed. */
-  readonly taken: Int32Array
+  readonly processedCount: Int32Array
 }
 
 /** The information that the heartbeat thread needs in order to respond on the member's behalf. */
@@ -50,13 +50,13 @@ export type ThreadCommand =
   | { readonly stages: readonly BlockedStage[] }
 
 /**
- * A message from the heartbeat thread to the main thread. `told` is the incarnation of an update
+ * A message from the heartbeat thread to the main thread. `announced` is the incarnation of an update
  * that the thread has announced, and `failed` is the number of datagrams that the OS failed to
  * send.
  */
 export type ThreadReport =
-  | { readonly came: readonly ThreadDatagram[] }
+  | { readonly received: readonly ThreadDatagram[] }
   | { readonly failed: number }
-  | { readonly told: number }
+  | { readonly announced: number }
   | { readonly bound: true }
   | { readonly refused: string }

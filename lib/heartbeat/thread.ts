@@ -23,12 +23,12 @@ import { MainThreadWatchdog } from './main-thread-watchdog.js'
 /** How long the main thread has to process a ping before this thread responds instead. */
 const GRACE_MS = 25
 
-const { ip, port, hangMs, taken } = workerData as ThreadOptions
+const { ip, port, hangMs, processedCount } = workerData as ThreadOptions
 const main = parentPort as MessagePort
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread, no window
 const report = (what: ThreadReport): void => main.postMessage(what)
 
-const lookup = (host: string, _options: unknown, found: (...told: unknown[]) => void): void => {
+const lookup = (host: string, _options: unknown, found: (...results: unknown[]) => void): void => {
   found(null, host, host.includes(':') ? 6 : 4)
 }
 const isIpv6 = ip.includes(':')
@@ -37,10 +37,10 @@ const socket = createSocket({
   ipv6Only: isIpv6,
   lookup: lookup as never,
 })
-const watchdog = new MainThreadWatchdog(
-  { taken: () => Atomics.load(taken, 0) },
-  { graceMs: GRACE_MS, hangMs },
-)
+const watchdog = new MainThreadWatchdog(() => Atomics.load(processedCount, 0), {
+  graceMs: GRACE_MS,
+  hangMs,
+})
 let responder: PingResponder | undefined
 const selfUpdates = new SelfUpdateSelector()
 let incoming: ThreadDatagram[] = []
@@ -51,15 +51,15 @@ socket.on('error', (error: NodeJS.ErrnoException) => report({ refused: String(er
 socket.on('message', (bytes, from) => receive(bytes, from))
 socket.bind({ address: ip, port, exclusive: true }, () => report({ bound: true }))
 
-main.on('message', (order: ThreadCommand) => {
-  if ('member' in order) {
-    responder = new PingResponder({ world: systemRuntime }, order.member)
-  } else if ('stages' in order) {
-    selfUpdates.setStages(order.stages)
+main.on('message', (command: ThreadCommand) => {
+  if ('member' in command) {
+    responder = new PingResponder(command.member, systemRuntime)
+  } else if ('stages' in command) {
+    selfUpdates.setStages(command.stages)
     // Keep responding until the last stage, so that the member can give up its slots before it is
     // declared faulty.
-    watchdog.minHangMs = order.stages.at(-1)?.afterMs ?? 0
-  } else for (const datagram of order.send) send(datagram)
+    watchdog.minHangMs = command.stages.at(-1)?.afterMs ?? 0
+  } else for (const datagram of command.send) send(datagram)
 })
 
 function receive(bytes: Buffer, { address, port: source }: RemoteInfo): void {
@@ -73,7 +73,7 @@ function receive(bytes: Buffer, { address, port: source }: RemoteInfo): void {
 }
 
 function flush(): void {
-  report({ came: incoming })
+  report({ received: incoming })
   incoming = []
 }
 
@@ -89,7 +89,7 @@ function respond([bytes, address, source]: ThreadDatagram): void {
   if (response === undefined) return
   send([response, address, source])
   if (selfUpdates.announcedIncarnation !== before)
-    report({ told: selfUpdates.announcedIncarnation })
+    report({ announced: selfUpdates.announcedIncarnation })
 }
 
 function send([bytes, address, target]: ThreadDatagram): void {

@@ -16,10 +16,10 @@ const RESTART_DELAY_MS = 1_000
 
 /** A UDP socket that runs in the heartbeat thread. The thread is restarted if it exits. */
 export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
-  private readonly of: Omit<ThreadOptions, 'taken'>
+  private readonly of: Omit<ThreadOptions, 'processedCount'>
   private worker!: Worker
   /** Shared counter of the datagrams from the current thread that the main thread has processed. */
-  private taken!: Int32Array
+  private processedCount!: Int32Array
   /**
    * The latest configuration command of each kind. These commands are sent again after the thread
    * restarts.
@@ -29,7 +29,7 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   private done: ((error?: Error) => void)[] = []
   private closed = false
 
-  constructor(of: Omit<ThreadOptions, 'taken'>) {
+  constructor(of: Omit<ThreadOptions, 'processedCount'>) {
     super()
     this.of = of
   }
@@ -39,13 +39,13 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
    * @throws GyreError `BAD_OPTION` if the thread cannot start, or the system error if binding fails
    */
   async start(): Promise<void> {
-    this.taken = new Int32Array(new SharedArrayBuffer(4))
-    const worker = spawnWorker({ ...this.of, taken: this.taken })
+    this.processedCount = new Int32Array(new SharedArrayBuffer(4))
+    const worker = spawnWorker({ ...this.of, processedCount: this.processedCount })
     this.worker = worker
     const startedAt = performance.now()
     const ended = once(worker, 'exit').then(() => Promise.reject(new Error('it ended at once')))
-    const told = Promise.race([once(worker, 'message'), ended])
-    const [report] = (await told.catch(throwStartError)) as [ThreadReport]
+    const first = Promise.race([once(worker, 'message'), ended])
+    const [report] = (await first.catch(throwStartError)) as [ThreadReport]
     if ('refused' in report)
       throw Object.assign(new Error(report.refused), { code: report.refused })
     worker.on('message', (next: ThreadReport) => this.onReport(next))
@@ -110,14 +110,14 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   }
 
   private onReport(report: ThreadReport): void {
-    if ('came' in report) {
-      for (const [bytes, address, port] of report.came) {
-        Atomics.add(this.taken, 0, 1)
+    if ('received' in report) {
+      for (const [bytes, address, port] of report.received) {
+        Atomics.add(this.processedCount, 0, 1)
         const family = address.includes(':') ? 'IPv6' : 'IPv4'
         this.emit('message', bytes, { address, port, family, size: bytes.length })
       }
     } else if ('failed' in report) this.emit('failed', report.failed)
-    else if ('told' in report) this.emit('told', report.told)
+    else if ('announced' in report) this.emit('announced', report.announced)
     else this.emit('error', new Error('the socket has failed'))
   }
 }

@@ -42,72 +42,72 @@ export class OwnershipProtocol {
   readonly conflicts: RecentConflicts
   /** The voter configuration in `majority` mode, and undefined in the other modes. */
   readonly voterConfig: VoterConfig | undefined
-  private readonly parts: ReturnType<typeof createComponents>
+  private readonly components: ReturnType<typeof createComponents>
   private readonly stalls: StallDetector
   private tickedAt: number
   private closed = false
 
-  constructor({ host, work, view }: OwnershipParts, of: OwnershipSettings) {
-    const parts = createComponents({ host, work, view }, of)
-    this.parts = parts
-    this.id = of.id
-    this.claims = parts.claims
-    this.conflicts = parts.conflicts
-    this.voterConfig = parts.voterConfig
-    this.tickedAt = of.now
-    this.stalls = new StallDetector({ now: of.now, limitMs: of.options.stopAfterMs })
+  constructor(config: OwnershipConfig) {
+    const components = createComponents(config)
+    this.components = components
+    this.id = config.id
+    this.claims = components.claims
+    this.conflicts = components.conflicts
+    this.voterConfig = components.voterConfig
+    this.tickedAt = config.now
+    this.stalls = new StallDetector(config.options.stopAfterMs, config.now)
   }
 
   /** The slots that this member owns, with their terms. */
   get heldSlots(): ReadonlyMap<number, HeldSlot> {
-    return this.parts.held
+    return this.components.held
   }
 
   /** The time of the latest known term, in milliseconds since 1970. */
   get latestTermMs(): number {
-    return this.parts.clock.latestMs
+    return this.components.clock.latestMs
   }
 
   /** The members that have recently refused a handoff because their clocks are too far behind. */
   get refusers(): readonly string[] {
-    return this.parts.sender.refusers
+    return this.components.sender.refusers
   }
 
   /** The highest term that this member accepts from other members. */
   get latestAccepted(): Term {
-    return this.parts.clock.maxAccepted()
+    return this.components.clock.maxAccepted()
   }
 
   /** Whether any handoff from this member is in flight. */
   get hasOutgoingHandoffs(): boolean {
-    return this.parts.outgoing.size > 0
+    return this.components.outgoing.size > 0
   }
 
   /** Whether any slot has an expired lease that may still be renewed. See `OwnedSlots.lapse`. */
   get hasLapsed(): boolean {
-    return this.parts.ownedSlots.lapsed.size > 0
+    return this.components.ownedSlots.lapsed.size > 0
   }
 
   /** Whether the initial sync of claims is complete. */
   get hasSyncedClaims(): boolean {
-    return this.parts.claimSync.hasSyncedClaims
+    return this.components.claimSync.hasSyncedClaims
   }
 
   /** Whether this member may act for a slot under the given term at the time `now`. */
   check(now: number, slot: number, term: Term): boolean {
-    if (this.parts.held.get(slot)?.term !== term || this.stalls.isStalled(now)) return false
-    if (this.parts.leases !== undefined) return now < this.parts.leases.until(slot)
-    return !this.parts.claimSync.mayBeStale
+    if (this.components.held.get(slot)?.term !== term || this.stalls.isStalled(now)) return false
+    if (this.components.leases !== undefined) return now < this.components.leases.until(slot)
+    return !this.components.claimSync.mayBeStale
   }
 
   /** Returns the member to which an owned slot should move, or undefined if the slot stays here. */
   destination(slot: number): string | undefined {
-    return this.parts.outgoing.destination(slot)
+    return this.components.outgoing.destination(slot)
   }
 
   /** Stops the handoffs in progress from moving these slots, which are kept and drained again. */
   restartHandoffs(slots: readonly number[]): void {
-    for (const slot of slots) this.parts.outgoing.restart(slot)
+    for (const slot of slots) this.components.outgoing.restart(slot)
   }
 
   /**
@@ -117,17 +117,18 @@ export class OwnershipProtocol {
   membersChanged(now: number): number {
     if (this.closed) return Infinity
     this.recordInput(now)
-    this.parts.sender.abandon(now)
+    this.components.sender.abandon(now)
     // A member that is leaving the ring hands off its slots without waiting for the membership to
     // stabilise.
-    if (this.parts.view.participants.includes(this.id))
-      this.parts.sender.postpone(now, this.parts.options.intervalMs)
-    if (this.parts.view.minority) this.parts.healPolicy.enterMinority(this.parts.held.keys())
-    else this.parts.healPolicy.leaveMinority(now)
-    if (!this.parts.view.alone) this.parts.healPolicy.recordPeerContact(now)
-    this.parts.claimSync.tryBootstrap(now)
-    this.parts.quorum.membersChanged()
-    this.parts.reconciler.reconcileAll(now)
+    if (this.components.view.participants.includes(this.id))
+      this.components.sender.postpone(now, this.components.options.intervalMs)
+    if (this.components.view.minority)
+      this.components.healPolicy.enterMinority(this.components.held.keys())
+    else this.components.healPolicy.leaveMinority(now)
+    if (!this.components.view.alone) this.components.healPolicy.recordPeerContact(now)
+    this.components.claimSync.tryBootstrap(now)
+    this.components.quorum.membersChanged()
+    this.components.reconciler.reconcileAll(now)
     return this.finishInput(now)
   }
 
@@ -135,30 +136,30 @@ export class OwnershipProtocol {
   tick(now: number): number {
     if (this.closed) return Infinity
     this.recordInput(now)
-    if (this.parts.reconciler.hasMoreSlices) this.parts.reconciler.reconcileNextSlice(now)
+    if (this.components.reconciler.hasMoreSlices) this.components.reconciler.reconcileNextSlice(now)
     if (
-      this.parts.reconciler.hasMoreSlices &&
-      now < this.tickedAt + this.parts.options.intervalMs
+      this.components.reconciler.hasMoreSlices &&
+      now < this.tickedAt + this.components.options.intervalMs
     ) {
       return this.finishInput(now)
     }
     this.tickedAt = now
-    if (this.parts.leases !== undefined) {
-      const lapsed = this.parts.leases.lapsed(now, this.parts.held.keys())
-      this.parts.ownedSlots.lapse(lapsed, 'minority', this.parts.leases)
+    if (this.components.leases !== undefined) {
+      const lapsed = this.components.leases.lapsed(now, this.components.held.keys())
+      this.components.ownedSlots.lapse(lapsed, 'minority', this.components.leases)
     }
-    this.parts.claimSync.round(now)
-    this.parts.sender.retransmit()
+    this.components.claimSync.round(now)
+    this.components.sender.retransmit()
     this.voterConfig?.round(now)
-    if (this.parts.leases !== undefined) this.askVoters(now, this.parts.leases)
-    const quietIsOver = this.parts.reconciler.tryResume(now)
-    const begins = this.parts.claimSync.tryBootstrap(now)
-    const isDue = now >= this.parts.reconciler.dueAt
+    if (this.components.leases !== undefined) this.askVoters(now, this.components.leases)
+    const quietIsOver = this.components.reconciler.tryResume(now)
+    const begins = this.components.claimSync.tryBootstrap(now)
+    const isDue = now >= this.components.reconciler.dueAt
     // A member can become gone just because a grace period expires, without any membership change.
-    if (isDue) this.parts.sender.abandon(now)
-    if (this.parts.leases !== undefined) this.parts.sender.settle(now)
-    const mayTakeOver = this.parts.quorum.round(now)
-    if (begins || quietIsOver || isDue || mayTakeOver) this.parts.reconciler.reconcileAll(now)
+    if (isDue) this.components.sender.abandon(now)
+    if (this.components.leases !== undefined) this.components.sender.settle(now)
+    const mayTakeOver = this.components.quorum.round(now)
+    if (begins || quietIsOver || isDue || mayTakeOver) this.components.reconciler.reconcileAll(now)
     return this.finishInput(now)
   }
 
@@ -166,28 +167,28 @@ export class OwnershipProtocol {
   receive(now: number, from: string, message: RingMessage): number {
     if (this.closed) return Infinity
     this.recordInput(now)
-    const latest = from === STORE ? undefined : this.parts.clock.maxAccepted()
+    const latest = from === STORE ? undefined : this.components.clock.maxAccepted()
     if (!isValidMessage(message, this.claims.slots, latest)) {
-      this.parts.work.refused()
+      this.components.work.refused()
       return this.finishInput(now)
     }
     const { kind } = message
     if (kind === 'claims') {
-      for (const claim of message.claims) this.parts.incoming.receive(now, from, claim)
+      for (const claim of message.claims) this.components.incoming.receive(now, from, claim)
     } else if (kind === 'digest') {
-      if (message.voters !== this.parts.claimSync.votersHash)
+      if (message.voters !== this.components.claimSync.votersHash)
         this.voterConfig?.sendVoters(from, true)
-      const isInformed = this.parts.claimSync.compare(now, from, message)
-      const mayTakeOver = !message.asks && this.parts.quorum.replied(now, from)
-      if (isInformed || mayTakeOver) this.parts.reconciler.reconcileAll(now)
-    } else if (kind === 'prepare') this.parts.receiver.prepare(now, from, message)
+      const isInformed = this.components.claimSync.compare(now, from, message)
+      const mayTakeOver = !message.asks && this.components.quorum.replied(now, from)
+      if (isInformed || mayTakeOver) this.components.reconciler.reconcileAll(now)
+    } else if (kind === 'prepare') this.components.receiver.prepare(now, from, message)
     else if (kind === 'ready') this.drain(now, from, message.move)
-    else if (kind === 'refused') this.parts.sender.refused(now, from, message.move)
+    else if (kind === 'refused') this.components.sender.refused(now, from, message.move)
     else if (kind === 'flip') this.accept(now, from, message)
-    else if (kind === 'taken') this.parts.sender.confirmed(from, message.move)
-    else if (this.parts.leases === undefined) return this.finishInput(now)
-    else if (kind === 'grant') this.granted(now, from, message, this.parts.leases)
-    else if (kind === 'ask') this.parts.voter?.answer(now, from, message)
+    else if (kind === 'taken') this.components.sender.confirmed(from, message.move)
+    else if (this.components.leases === undefined) return this.finishInput(now)
+    else if (kind === 'grant') this.granted(now, from, message, this.components.leases)
+    else if (kind === 'ask') this.components.voter?.answer(now, from, message)
     else this.voterConfig?.receive(now, from, message)
     return this.finishInput(now)
   }
@@ -199,7 +200,7 @@ export class OwnershipProtocol {
   observe(now: number, term: Term, slot?: number): number {
     if (this.closed) return Infinity
     this.recordInput(now)
-    const { claimSync, clock, held, leases, ownedSlots } = this.parts
+    const { claimSync, clock, held, leases, ownedSlots } = this.components
     clock.observe(term)
     const isLow = (own: HeldSlot): boolean => own.term <= term && own.slot === (slot ?? own.slot)
     const low = [...held.values()].filter(isLow).map((own) => own.slot)
@@ -210,7 +211,7 @@ export class OwnershipProtocol {
 
   /** Reports that this member is ready to receive the slots of a handoff. */
   prepared(now: number, from: string, move: number): number {
-    if (!this.closed) this.parts.receiver.prepared(now, from, move)
+    if (!this.closed) this.components.receiver.prepared(now, from, move)
     return this.finishInput(now)
   }
 
@@ -219,8 +220,8 @@ export class OwnershipProtocol {
    * transferred.
    */
   drained(now: number, move: number, slots: readonly number[]): number {
-    this.parts.clock.tick(now)
-    if (!this.closed) this.parts.sender.drained(now, move, slots)
+    this.components.clock.tick(now)
+    if (!this.closed) this.components.sender.drained(now, move, slots)
     return this.finishInput(now)
   }
 
@@ -230,13 +231,14 @@ export class OwnershipProtocol {
    */
   close(silent: boolean): void {
     if (this.closed) return
-    const slots = [...this.parts.held.keys()]
-    this.parts.ownedSlots.release(slots, 'leave', undefined)
+    const slots = [...this.components.held.keys()]
+    this.components.ownedSlots.release(slots, 'leave', undefined)
     this.closed = true
-    if (silent || this.parts.claimSync.others.length === 0) return
-    this.parts.ownedSlots.lose(this.parts.ownedSlots.lapsed.keys(), 'leave')
-    this.parts.claimSync.claim(slots, undefined, this.parts.clock.mint())
-    for (const to of this.parts.claimSync.others) this.parts.claimSync.sendClaims(to, slots)
+    if (silent || this.components.claimSync.others.length === 0) return
+    this.components.ownedSlots.lose(this.components.ownedSlots.lapsed.keys(), 'leave')
+    this.components.claimSync.claim(slots, undefined, this.components.clock.mint())
+    for (const to of this.components.claimSync.others)
+      this.components.claimSync.sendClaims(to, slots)
   }
 
   /**
@@ -244,21 +246,21 @@ export class OwnershipProtocol {
    * voters.
    */
   private drain(now: number, from: string, move: number): void {
-    this.parts.sender.ready(from, move)
-    if (this.parts.leases !== undefined) this.askVoters(now, this.parts.leases)
+    this.components.sender.ready(from, move)
+    if (this.components.leases !== undefined) this.askVoters(now, this.components.leases)
   }
 
   /** Accepts the slots that another member has handed off. */
   private accept(now: number, from: string, flip: Flip): void {
-    const slots = this.parts.receiver.accept(now, from, flip)
+    const slots = this.components.receiver.accept(now, from, flip)
     // The placement may have changed during the handoff, so some of the slots may have to move
     // again.
-    if (slots.length > 0) this.parts.reconciler.reconcile(now, slots)
+    if (slots.length > 0) this.components.reconciler.reconcile(now, slots)
   }
 
   private askVoters(now: number, leases: LeaseManager): void {
     leases.raiseRefusedTerms(now)
-    for (const { voter, ask } of leases.dueRequests(now)) this.parts.host.send(voter, ask)
+    for (const { voter, ask } of leases.dueRequests(now)) this.components.host.send(voter, ask)
   }
 
   /** Starts changing the voters in `majority` mode. Passing undefined withdraws the request. */
@@ -269,13 +271,13 @@ export class OwnershipProtocol {
 
   private granted(now: number, from: string, grant: Grant, leases: LeaseManager): void {
     for (const [term, slots] of leases.granted(now, from, grant)) {
-      this.parts.reconciler.win(now, slots, term, leases)
+      this.components.reconciler.win(now, slots, term, leases)
     }
     for (const [term, slots] of leases.takeGrantedRaises(now))
-      this.parts.ownedSlots.raise(slots, term)
-    const lost = this.parts.ownedSlots.lose(leases.outbid(from, grant.seen), 'superseded')
-    this.parts.reconciler.reconcile(now, lost)
-    this.parts.sender.settle(now)
+      this.components.ownedSlots.raise(slots, term)
+    const lost = this.components.ownedSlots.lose(leases.outbid(from, grant.seen), 'superseded')
+    this.components.reconciler.reconcile(now, lost)
+    this.components.sender.settle(now)
   }
 
   /**
@@ -284,16 +286,21 @@ export class OwnershipProtocol {
    * Without leases, the member stops acting until a peer has confirmed its claims.
    */
   private recordInput(now: number): void {
-    this.parts.clock.tick(now)
+    this.components.clock.tick(now)
     if (!this.stalls.recordInput(now)) return
-    this.parts.reconciler.pause(now)
-    if (this.parts.leases === undefined) this.parts.claimSync.requestConfirmation()
-    else this.parts.ownedSlots.lapse([...this.parts.held.keys()], 'stalled', this.parts.leases)
+    this.components.reconciler.pause(now)
+    if (this.components.leases === undefined) this.components.claimSync.requestConfirmation()
+    else
+      this.components.ownedSlots.lapse(
+        [...this.components.held.keys()],
+        'stalled',
+        this.components.leases,
+      )
   }
 
   private finishInput(now: number): number {
     if (this.closed) return Infinity
-    const { claimSync, host, leases, options, reconciler, sender, voterConfig } = this.parts
+    const { claimSync, host, leases, options, reconciler, sender, voterConfig } = this.components
     if (voterConfig !== undefined && voterConfig.hash !== claimSync.votersHash) {
       claimSync.votersHash = voterConfig.hash
       leases?.votersChanged()
@@ -302,7 +309,7 @@ export class OwnershipProtocol {
     sender.start(now)
     const busy =
       this.hasOutgoingHandoffs || claimSync.isBusy || leases?.isBusy || voterConfig?.isBusy
-    const soon = busy || reconciler.isPaused || this.parts.quorum.isWaiting
+    const soon = busy || reconciler.isPaused || this.components.quorum.isWaiting
     const nextAt = this.tickedAt + options.intervalMs
     const laterAt = Math.min(claimSync.dueAt, reconciler.dueAt, sender.dueAt, this.stalls.dueAt)
     const regularAt = soon ? nextAt : Math.max(nextAt, laterAt)
@@ -314,59 +321,133 @@ export class OwnershipProtocol {
  * Creates the components of the protocol in dependency order, which is also the order of the
  * folders in rules.js.
  */
-function createComponents({ host, work, view }: OwnershipParts, of: OwnershipSettings) {
-  const { id, incarnation, options, now, voterMemory: memory } = of
+function createComponents(config: OwnershipConfig) {
+  const { id, incarnation, options, now, host, work, view } = config
   const held = new Map<number, HeldSlot>()
-  const claims = new ClaimTable(of.slots)
-  const wallMs = (): number => host.wallMs()
-  const clock = new TermClock({ wallMs }, { id, latestMs: of.latestTermMs, now })
+  const claims = new ClaimTable(config.slots)
+  const clock = new TermClock(id, () => host.wallMs(), now, config.latestTermMs)
   const runId: RunId = `${id}/${incarnation}`
-  const shared = { id, runId, options, claims, clock, held, host, work, view }
 
-  // Replication of claims.
-  const conflicts = new RecentConflicts(shared)
-  const healPolicy = new PartitionHealPolicy(shared)
-  const claimSync = new ClaimSync(shared, { now })
-  const told = { ...shared, conflicts, healPolicy, claimSync }
+  // These components replicate the claims.
+  const conflicts = new RecentConflicts(held, work, options.intervalMs)
+  const healPolicy = new PartitionHealPolicy(held)
+  const claimSync = new ClaimSync({ id, options, claims, clock, host, view }, now)
 
-  // Leases, which are granted by voters or by a store.
+  // Leases are granted by voters or by a store. In `available` mode there are no leases, and a member keeps
+  // a slot until it receives a higher claim.
   const hasLeases = options.mode !== 'available'
-  const voterConfig = options.mode === 'majority' ? new VoterConfig(shared, { memory }) : undefined
-  const voter = voterConfig && new LeaseVoter({ ...shared, voterConfig }, { now })
-  // In `available` mode there are no leases, and a member keeps a slot until it receives a higher
-  // claim.
-  const leases = hasLeases ? new LeaseManager({ ...shared, voterConfig }) : undefined
+  const voterConfig =
+    options.mode === 'majority'
+      ? new VoterConfig({ id, options, claims, clock, host }, config.voterMemory)
+      : undefined
+  const voter = voterConfig && new LeaseVoter({ options, claims, clock, host, voterConfig }, now)
+  const leases = hasLeases
+    ? new LeaseManager({ runId, options, clock, held, voterConfig })
+    : undefined
   claimSync.votersHash = voterConfig?.hash ?? 0
 
-  // Handoffs.
-  const outgoing = new OutgoingHandoffs(shared)
-  const awaited = new AwaitedSlots(shared)
-  const ownedSlots = new OwnedSlots({ ...told, leases, outgoing, awaited })
-  const owning = { ...told, leases, outgoing, awaited, ownedSlots }
-  const sender = new HandoffSender(owning)
-  const receiver = new HandoffReceiver(owning)
+  // These components move slots between members by handoff.
+  const outgoing = new OutgoingHandoffs(host.random(), options.movesMax)
+  const awaited = new AwaitedSlots(options.intervalMs)
+  const ownedSlots = new OwnedSlots({
+    id,
+    work,
+    view,
+    claims,
+    held,
+    awaited,
+    claimSync,
+    outgoing,
+    leases,
+    healPolicy,
+  })
+  const sender = new HandoffSender({
+    id,
+    runId,
+    clock,
+    held,
+    host,
+    work,
+    view,
+    outgoing,
+    ownedSlots,
+    claimSync,
+    leases,
+  })
+  const receiver = new HandoffReceiver({
+    id,
+    claims,
+    clock,
+    held,
+    host,
+    work,
+    view,
+    ownedSlots,
+    awaited,
+    claimSync,
+    leases,
+  })
 
-  // Takeovers, which acquire slots without a handoff.
-  const successor = new TakeoverPolicy(shared)
-  const quorum = new TakeoverQuorum(owning)
+  // These components take over slots without a handoff.
+  const takeoverPolicy = new TakeoverPolicy(id, claims, view)
+  const quorum = new TakeoverQuorum(id, view, options, claimSync)
   const reconciler = new PlacementReconciler({
-    ...owning,
-    takeoverPolicy: successor,
+    id,
+    options,
+    claims,
+    clock,
+    held,
+    view,
+    claimSync,
+    ownedSlots,
+    outgoing,
+    takeoverPolicy,
     quorum,
+    awaited,
+    leases,
     receiver,
   })
-  const defends = hasLeases ? undefined : healPolicy
-  const incoming = new ClaimReceiver({ ...owning, healPolicy: defends, reconciler })
-  return { ...owning, voterConfig, voter, sender, receiver, reconciler, incoming, quorum }
+  const incoming = new ClaimReceiver({
+    id,
+    claims,
+    clock,
+    held,
+    view,
+    conflicts,
+    healPolicy: hasLeases ? undefined : healPolicy,
+    claimSync,
+    ownedSlots,
+    awaited,
+    reconciler,
+  })
+  return {
+    options,
+    host,
+    work,
+    view,
+    held,
+    claims,
+    clock,
+    conflicts,
+    healPolicy,
+    claimSync,
+    voterConfig,
+    voter,
+    leases,
+    outgoing,
+    ownedSlots,
+    sender,
+    receiver,
+    quorum,
+    reconciler,
+    incoming,
+  }
 }
 
-interface OwnershipParts {
+interface OwnershipConfig {
   readonly host: OwnershipHost
   readonly work: SlotWork
   readonly view: RingView
-}
-
-interface OwnershipSettings {
   readonly id: string
   /** The incarnation with which this process started. */
   readonly incarnation: number

@@ -36,7 +36,7 @@ export class QuorumBaseline {
   private isHealthy = false
   private readonly retainMs: number
 
-  constructor({ retainMs }: { readonly retainMs: number }) {
+  constructor(retainMs: number) {
     this.retainMs = retainMs
   }
 

@@ -70,10 +70,10 @@ export class RingMembers implements RingView {
   /** For each departed slot owner, the time since which it has been treated as gone. */
   private readonly goneSince = new Map<string, number>()
 
-  constructor({ ring }: { readonly ring: Ring }, options: RingMembersOptions) {
+  constructor(ring: Ring, options: RingMembersOptions) {
     this.ring = ring
     this.options = options
-    this.baselineMembers = new QuorumBaseline({ retainMs: RETAIN_GRACES * options.graceMs })
+    this.baselineMembers = new QuorumBaseline(RETAIN_GRACES * options.graceMs)
   }
 
   get baseline(): ReadonlySet<string> {

@@ -9,7 +9,7 @@ export class StallDetector {
   private readonly limitMs: number
   private lastInputAt: number
 
-  constructor({ now, limitMs }: { readonly now: number; readonly limitMs: number }) {
+  constructor(limitMs: number, now: number) {
     this.lastInputAt = now
     this.limitMs = limitMs
   }

@@ -44,10 +44,7 @@ export class BoundedLoadMatcher {
   private readonly counts: Int32Array
   private readonly overloaded = new Set<Handle>()
 
-  constructor(
-    { ranking }: { readonly ranking: Pick<Ranking, 'size' | 'at' | 'costOf'> },
-    { slots, limits }: { readonly slots: number; readonly limits: Int32Array },
-  ) {
+  constructor(ranking: Pick<Ranking, 'size' | 'at' | 'costOf'>, slots: number, limits: Int32Array) {
     this.ranking = ranking
     this.slots = slots
     this.limits = limits

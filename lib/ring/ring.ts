@@ -283,7 +283,7 @@ export class Ring {
   private *assign(): Generator<void, void> {
     const { ranking, slots, stride } = this
     const limits = capacities(ranking.contenders, slots, this.loadBound)
-    const firsts = yield* new BoundedLoadMatcher({ ranking }, { slots, limits }).run(SLICE_SLOTS)
+    const firsts = yield* new BoundedLoadMatcher(ranking, slots, limits).run(SLICE_SLOTS)
     const names: (string | undefined)[] = []
     for (const [id, { handle }] of this.present) names[handle] = id
     assert(

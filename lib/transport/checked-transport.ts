@@ -14,7 +14,7 @@ export class CheckedTransport implements Transport {
   readonly failures: TransportFailures
   private readonly inner: Transport
 
-  constructor({ inner }: { readonly inner: Transport }) {
+  constructor(inner: Transport) {
     this.inner = inner
     this.failures = inner.failures
   }

@@ -53,11 +53,8 @@ export class TcpStream implements Stream {
   inUse = false
   isFinished = false
 
-  constructor(
-    { socket }: { readonly socket: Socket },
-    options: { readonly firstMessageBytesMax: number | undefined },
-  ) {
-    this.reader = new FrameReader(options.firstMessageBytesMax)
+  constructor(socket: Socket, firstMessageBytesMax?: number) {
+    this.reader = new FrameReader(firstMessageBytesMax)
     this.socket = socket
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)

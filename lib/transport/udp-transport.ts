@@ -77,7 +77,7 @@ export async function bindUdp(
   const { ip, port } = splitEndpoint(bind)
   try {
     const sockets = await open(ip, port)
-    return new UdpTransport(sockets, { endpoint: endpointOf(ip, sockets.port) })
+    return new UdpTransport(sockets, endpointOf(ip, sockets.port))
   } catch (error) {
     if (error instanceof GyreError) throw error
     const { code } = error as NodeJS.ErrnoException
@@ -120,7 +120,7 @@ class NodeUdpSocket implements DatagramSocket {
   readonly socket: DgramSocket
   private readonly promised: SocketAsPromised
 
-  constructor({ promised }: { readonly promised: SocketAsPromised }) {
+  constructor(promised: SocketAsPromised) {
     this.promised = promised
     this.socket = promised.socket
   }
@@ -152,7 +152,7 @@ class UdpTransport implements Transport {
   private closing: Promise<void> | undefined
   private networks: Networks | undefined
 
-  constructor({ socket, server }: Sockets, { endpoint }: { readonly endpoint: Endpoint }) {
+  constructor({ socket, server }: Sockets, endpoint: Endpoint) {
     this.socket = socket
     this.server = server
     this.endpoint = endpoint
@@ -250,7 +250,7 @@ class UdpTransport implements Transport {
   }
 
   private adopt(socket: Socket, firstMessageBytesMax?: number): TcpStream {
-    const stream = new TcpStream({ socket }, { firstMessageBytesMax })
+    const stream = new TcpStream(socket, firstMessageBytesMax)
     this.streams.add(stream)
     socket.once('close', () => this.streams.delete(stream))
     return stream
@@ -285,7 +285,7 @@ async function bindSocket(address: string, port: number): Promise<DatagramSocket
   const socket = DgramAsPromised.createSocket(options)
   try {
     await socket.bind({ address, port, exclusive: true })
-    return new NodeUdpSocket({ promised: socket })
+    return new NodeUdpSocket(socket)
   } catch (error) {
     await socket.close()
     throw error

@@ -235,7 +235,7 @@ export class OwnershipModel implements Model<State> {
     const own = { id, incarnation: state.boots, slots: 1, options: OPTIONS }
     const host = this.hosts[id]
     const parts = { host, work: host, view: this.views[id] }
-    state.members[id] = new OwnershipProtocol(parts, { ...own, now: state.now })
+    state.members[id] = new OwnershipProtocol({ ...parts, ...own, now: state.now })
     state.dueAt[id] = state.now
     if (state.gone === id) state.gone = ''
     this.notifyMembersChanged(state, IDS)

@@ -89,7 +89,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(VoterConfig, 'votersOf', () => {
         return function () {
-          return [[this.parts.id]]
+          return [[this.deps.id]]
         }
       })
     },
@@ -103,7 +103,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
       return replace(OwnershipProtocol, 'drain', (drain) => {
         return function (now, from, move) {
           drain.call(this, now, from, move)
-          const { held, outgoing, sender, work } = this.parts
+          const { held, outgoing, sender, work } = this.components
           const { slots } = outgoing.get(move) as { readonly slots: readonly number[] }
           work.released(
             slots.map((slot) => held.get(slot)),

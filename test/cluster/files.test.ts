@@ -165,7 +165,7 @@ t.test(
     const { folder } = made(t)
     const path = pathTo(folder, 'keys')
     const [old, next, last] = [newKey(), newKey(), newKey()].map((key) => parseKey(key))
-    const file = new KeyringFile({ persisted: [old] }, { path, writeTimeoutMs: 700 })
+    const file = new KeyringFile(path, [old], 700)
     const keyring = new Keyring([old])
     keyring.persist = (keys) => file.persist(keys)
     let goesOn = (): void => {}

@@ -24,10 +24,7 @@ let last = 0
 const random = (): number => last++
 
 function datagrams(keys = [one], name = 'test', seconds = 1_000_000): DatagramCipher {
-  return new DatagramCipher(
-    { keyring: new Keyring(keys), world: { random, epochSeconds: () => seconds } },
-    { cluster: name },
-  )
+  return new DatagramCipher(new Keyring(keys), { random, epochSeconds: () => seconds }, name)
 }
 
 const text = Buffer.from('suspect c')
@@ -101,10 +98,7 @@ t.test('a member with keys talks with each peer as that can read', async (t) => 
   let seconds = 1_000_000
   const world = { random, epochSeconds: () => seconds }
   const mixed = (key = one, checksums = true): MixedModeDatagramCipher => {
-    return new MixedModeDatagramCipher(
-      { keyring: new Keyring([key]), world },
-      { cluster: 'test', checksums },
-    )
+    return new MixedModeDatagramCipher(new Keyring([key]), world, 'test', checksums)
   }
   const isClear = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes(text)
   const [a, b] = [mixed(), mixed()]
@@ -150,11 +144,7 @@ t.test('no bit of it can be changed', async (t) => {
 t.test('keys change under running members', async (t) => {
   const [old, both] = [new Keyring([one]), new Keyring([one])]
   const [from, to] = [old, both].map(
-    (keyring) =>
-      new DatagramCipher(
-        { keyring, world: { random, epochSeconds: () => 9 } },
-        { cluster: 'test' },
-      ),
+    (keyring) => new DatagramCipher(keyring, { random, epochSeconds: () => 9 }, 'test'),
   )
   t.same(to.decrypt(from.encrypt(text)), text)
   both.install(two)
@@ -208,8 +198,9 @@ t.test('a machine that is put back to an earlier state uses no nonce twice', asy
     let drawn = 0
     const keyring = new Keyring([one])
     return new DatagramCipher(
-      { keyring, world: { random: () => ++drawn, epochSeconds: () => clocks[i] } },
-      { cluster: 'test' },
+      keyring,
+      { random: () => ++drawn, epochSeconds: () => clocks[i] },
+      'test',
     )
   })
   const to = datagrams([one], 'test', 1_000)
@@ -273,8 +264,8 @@ function streams(ours = [one], theirs = [one], clear?: PlaintextFallback) {
       fallback: clear,
     }
   }
-  const opener = new EncryptedStream(parts(ends[0], ours), { keyId: ours[0].id })
-  const answerer = new EncryptedStream(parts(ends[1], theirs), { keyId: undefined })
+  const opener = new EncryptedStream(parts(ends[0], ours), ours[0].id)
+  const answerer = new EncryptedStream(parts(ends[1], theirs), undefined)
   return { ...rest, ends, opener, answerer, refusals }
 }
 
@@ -322,7 +313,10 @@ t.test('without a key in common the answerer says so in clear', async (t) => {
 t.test('a stream to a member without keys begins again in clear', async (t) => {
   const met: boolean[] = []
   const second = pipe()
-  const way = { again: async () => second.ends[0], met: (hasKeys: boolean) => met.push(hasKeys) }
+  const way = {
+    reconnect: async () => second.ends[0],
+    onPeerKnown: (hasKeys: boolean) => met.push(hasKeys),
+  }
   const { opener, ends, closed } = streams([one], [one], way)
   opener.send(say('offer'))
   opener.send(say('more'))
@@ -340,7 +334,7 @@ t.test('a stream to a member without keys begins again in clear', async (t) => {
   last.close()
   await last.receive(9)
   t.equal(second.closed(), 1, 'it was closed meanwhile')
-  const gone = streams([one], [one], { again: () => Promise.reject(new Error('gone')) })
+  const gone = streams([one], [one], { reconnect: () => Promise.reject(new Error('gone')) })
   gone.opener.send(say('offer'))
   gone.ends[1].send(NO_KEYS_REFUSAL)
   t.equal(await gone.opener.receive(9), undefined)

@@ -31,7 +31,7 @@ const carried = (name: number): ThreadDatagram => [Uint8Array.of(name), '10.0.0.
 
 t.test('what the main thread has let wait for too long is taken over', async (t) => {
   let taken = 0
-  const watchdog = new MainThreadWatchdog({ taken: () => taken }, { graceMs: 25, hangMs: 1_000 })
+  const watchdog = new MainThreadWatchdog(() => taken, { graceMs: 25, hangMs: 1_000 })
   const names = (nowMs: number): number[] => watchdog.takeOverdue(nowMs).map(([bytes]) => bytes[0])
   watchdog.add(0, carried(1))
   watchdog.add(10, carried(2))
@@ -58,8 +58,9 @@ t.test('pings for the member are answered, and nothing else', async (t) => {
   const label = labelOf('gyre')
   const key = newKey()
   const sealed = new DatagramCipher(
-    { keyring: new Keyring([parseKey(key)]), world: { random: () => 7, epochSeconds: () => 9 } },
-    { cluster: 'gyre' },
+    new Keyring([parseKey(key)]),
+    { random: () => 7, epochSeconds: () => 9 },
+    'gyre',
   )
   const summed = (packet: Uint8Array): Uint8Array => {
     const sum = Buffer.alloc(4)
@@ -77,10 +78,7 @@ t.test('pings for the member are answered, and nothing else', async (t) => {
   for (const keys of [[], [parseKey(key).bytes]]) {
     let last = 0
     const member = { id: 'a', label, cluster: 'gyre', keys }
-    const answerer = new PingResponder(
-      { world: { random: () => ++last, epochSeconds: () => 9 } },
-      member,
-    )
+    const answerer = new PingResponder(member, { random: () => ++last, epochSeconds: () => 9 })
     const close = keys.length === 0 ? summed : (bytes: Uint8Array) => sealed.encrypt(bytes)
     const answer = answerer.respondTo(close(packet('a')))!
     const opened = keys.length === 0 ? answer.subarray(0, -4) : sealed.decrypt(answer)
@@ -99,7 +97,7 @@ t.test('pings of members without keys are answered as they came', async (t) => {
   const key = parseKey(newKey())
   const label = labelOf('gyre')
   const member = { id: 'a', label, cluster: 'gyre', keys: [key.bytes], isMixed: true }
-  const answerer = new PingResponder({ world: { random: () => 1, epochSeconds: () => 9 } }, member)
+  const answerer = new PingResponder(member, { random: () => 1, epochSeconds: () => 9 })
   const writer = new PacketWriter()
   writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
   writer.ping(5, 'a')
@@ -138,8 +136,8 @@ t.test('the member is defended, and its stall told', async (t) => {
 t.test('an accusation in a ping is seen', async (t) => {
   const label = labelOf('gyre')
   const answerer = new PingResponder(
-    { world: { random: () => 1, epochSeconds: () => 9 } },
     { id: 'a', label, cluster: 'gyre', keys: [] },
+    { random: () => 1, epochSeconds: () => 9 },
   )
   const own = { cluster: 'gyre', endpoint: '10.0.0.1:7' as Endpoint, meta: new Uint8Array(0) }
   const seen = (id: string, word: number): number | undefined => {
@@ -170,7 +168,7 @@ t.test('once it goes on, its own record outranks what others were told meanwhile
   const { node } = new Rig().start('b')
   const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
   const stallRecords = new StallRecords({
-    deputy: { foretell: (stages, told) => void said.push({ stages, told }) },
+    deputy: { setStages: (stages, told) => void said.push({ stages, told }) },
     driver: { node, loop: { input: (act) => act(0) } },
     cluster: 'gyre',
     identity: undefined,

@@ -104,10 +104,12 @@ t.test('replayed datagrams', async (t) => {
     ...inner,
     send: (_to: unknown, bytes: Uint8Array) => void recorded.push(bytes.slice()),
   }
-  const insider = new EncryptedTransport(
-    { inner: recording as never, keyring: new Keyring([parseKey(key)]), world: systemRuntime },
-    { cluster: 'gyre' },
-  )
+  const insider = new EncryptedTransport({
+    inner: recording as never,
+    keyring: new Keyring([parseKey(key)]),
+    runtime: systemRuntime,
+    cluster: 'gyre',
+  })
   const ping = packet('m2', { ping: { sequence: 1, target: Buffer.from('m0') } })
   insider.send(parseEndpoint(all[0].self.endpoint), ping, ping.length)
   for (let i = 0; i < 5; i++) send(all[0], recorded[0])

@@ -221,7 +221,7 @@ t.test('Noise from the network', async (t) => {
     const plain = await bindUdp(parseEndpoint('127.0.0.1:0'))
     t.teardown(() => plain.close())
     // Half of it has a right checksum, and gets as far as the decoder.
-    const checked = new CheckedTransport({ inner: plain })
+    const checked = new CheckedTransport(plain)
     const target = parseEndpoint(first.self.endpoint)
     const bytes = new Uint8Array(1_400)
     for (let i = 0; i < 20_000; i++) {

@@ -163,7 +163,7 @@ t.test('what was prepared is told to others, and the main thread hears of it', a
   const label = labelOf('gyre')
   deputy.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
   const records = [{ incarnation: 7, update: Uint8Array.of(0x78, 1) }]
-  const told = new Promise((resolve) => deputy.foretell([{ afterMs: 1, records }], resolve))
+  const told = new Promise((resolve) => deputy.setStages([{ afterMs: 1, records }], resolve))
   const writer = new PacketWriter()
   writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
   writer.ping(5, 'x')

@@ -247,10 +247,12 @@ t.test('Keys', async (t) => {
     const [member] = await sealed(t, 2, key)
     const plain = await join(t, { id: 'plain' })
     const bound = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    const client = new EncryptedTransport(
-      { inner: bound, keyring: new Keyring([parseKey(key)]), world: systemRuntime },
-      { cluster: 'gyre' },
-    )
+    const client = new EncryptedTransport({
+      inner: bound,
+      keyring: new Keyring([parseKey(key)]),
+      runtime: systemRuntime,
+      cluster: 'gyre',
+    })
     t.teardown(() => client.close())
     const change = {
       op: 'install',

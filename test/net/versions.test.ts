@@ -73,9 +73,9 @@ t.test('what only a later version knows is counted, and passed over', async (t) 
   const label = Buffer.alloc(5, 13)
   label.writeInt32LE(labelOf('gyre'), 1)
   const packet = Buffer.concat([label, Buffer.from([18, 1, 0x7a]), unknown])
-  const transport = new CheckedTransport({
-    inner: await bindUdp(one.self.endpoint.replace(/\d+$/, '0') as never),
-  })
+  const transport = new CheckedTransport(
+    await bindUdp(one.self.endpoint.replace(/\d+$/, '0') as never),
+  )
   t.teardown(() => transport.close())
   transport.send(one.self.endpoint as never, packet, packet.length)
   await until(() => one.stats.datagramsReceived === 1)

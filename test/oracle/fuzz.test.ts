@@ -120,10 +120,7 @@ t.test(`${INPUTS} malformed inputs cause no exceptions and no invalid state`, as
     const keyring = new Keyring([parseKey(newKey())])
     const [from, to] = [1, 2].map(
       () =>
-        new DatagramCipher(
-          { keyring, world: { random: () => next() | 0, epochSeconds: () => 9 } },
-          { cluster: 'test' },
-        ),
+        new DatagramCipher(keyring, { random: () => next() | 0, epochSeconds: () => 9 }, 'test'),
     )
     const text = honestPacket()
     for (let i = 0; i < count; i++) {

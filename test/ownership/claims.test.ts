@@ -17,10 +17,16 @@ function owner(others: readonly string[]) {
   }
   const view = rollOf([enrolled('a'), ...others.map((id) => enrolled(id))])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const machine = new OwnershipProtocol(
-    { host, work: host, view },
-    { id: 'a', incarnation: 1, slots: 16, options, now: 0 },
-  )
+  const machine = new OwnershipProtocol({
+    host,
+    work: host,
+    view,
+    id: 'a',
+    incarnation: 1,
+    slots: 16,
+    options,
+    now: 0,
+  })
   machine.membersChanged(0)
   for (const _ of view.change([
     enrolled('a'),
@@ -214,10 +220,16 @@ t.test('a ring begins without a live member that most others do not hear', async
       const view = rollOf(ids.map((one) => enrolled(one)))
       machines.set(
         id,
-        new OwnershipProtocol(
-          { host, work: host, view },
-          { id, incarnation: 1, slots: 16, options, now: 0 },
-        ),
+        new OwnershipProtocol({
+          host,
+          work: host,
+          view,
+          id,
+          incarnation: 1,
+          slots: 16,
+          options,
+          now: 0,
+        }),
       )
     }
     const isHeard = (from: string, to: string): boolean => from !== 'e' || !silentTo.includes(to)

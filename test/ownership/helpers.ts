@@ -48,7 +48,7 @@ export function rollOf(
   voters: readonly string[] = [],
 ): RingMembers {
   const ring = new Ring({ slots: 16 })
-  const ringMembers = new RingMembers({ ring }, { suspectOwns: false, graceMs: 100 })
+  const ringMembers = new RingMembers(ring, { suspectOwns: false, graceMs: 100 })
   if (voters.length > 0) ringMembers.setVoters([voters])
   for (const _ of ringMembers.change(members));
   return ringMembers
@@ -60,5 +60,5 @@ export const enrolled = (id: string, more: Partial<Participant> = {}): Participa
 
 export function withOneVoter(host: Host, view: ReturnType<typeof rollOf>): OwnershipProtocol {
   const own = { id: 'a', incarnation: 1, slots: 16, options: ONE_VOTER }
-  return new OwnershipProtocol({ host, work: host, view }, { ...own, now: 0 })
+  return new OwnershipProtocol({ host, work: host, view, ...own, now: 0 })
 }

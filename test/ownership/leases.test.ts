@@ -9,10 +9,10 @@ import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './he
 
 t.test('a hand-off goes only once voters know its term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
-  const clock = new TermClock({ wallMs: () => 1_000 }, { id: 'a', now: 0 })
+  const clock = new TermClock('a', () => 1_000, 0)
   const options = ONE_VOTER
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
-  const voterConfig = new VoterConfig(of, { memory: undefined })
+  const voterConfig = new VoterConfig(of)
   const leases = new LeaseManager({ runId: 'a/1', options, voterConfig, clock, held })
   t.equal(leases.grantOf(0, 1, 7n), 'none')
   leases.pledge([1], 7n)
@@ -25,13 +25,13 @@ t.test('a hand-off goes only once voters know its term', async (t) => {
 
 t.test('an owner that new voters refuse asks for a higher term at once', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
-  const clock = new TermClock({ wallMs: () => 1_000 }, { id: 'a', now: 0 })
+  const clock = new TermClock('a', () => 1_000, 0)
   const options = { ...ONE_VOTER, voters: ['v', 'w', 'x'] }
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
   const leases = new LeaseManager({
     runId: 'a/1',
     options,
-    voterConfig: new VoterConfig(of, { memory: undefined }),
+    voterConfig: new VoterConfig(of),
     clock,
     held,
   })
@@ -73,7 +73,7 @@ function voting(voters: readonly string[]) {
     persist: () => (disk.hasPendingWrite = true),
     hasPendingWrite: () => disk.hasPendingWrite,
   }
-  const clock = new TermClock({ wallMs: () => 1_000 }, { id: 'v', now: 0 })
+  const clock = new TermClock('v', () => 1_000, 0)
   const parts = {
     id: 'v',
     claims: new ClaimTable(4),
@@ -81,8 +81,8 @@ function voting(voters: readonly string[]) {
     host,
     clock,
   }
-  const voterConfig = new VoterConfig(parts, { memory: undefined })
-  const voter = new LeaseVoter({ ...parts, voterConfig }, { now: 0 })
+  const voterConfig = new VoterConfig(parts)
+  const voter = new LeaseVoter({ ...parts, voterConfig }, 0)
   /** Asks as `a` for a slot; returns how the answer went out, and what it was. */
   const ask = (more: Partial<Ask> = {}, now = 2_000): (typeof sent)[number] | undefined => {
     const wants = [{ term: 5n, slots: [1] }]

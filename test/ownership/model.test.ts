@@ -43,7 +43,7 @@ t.test('holders that own nothing any more are forgotten before there are too man
 
 t.test('news are sent as often as told, and new ones first', async (t) => {
   const claims = new ClaimTable(1_024)
-  const news = new ClaimGossipQueue({ claims })
+  const news = new ClaimGossipQueue(claims)
   const sent = new Map<number, number>()
   const pick = (): number[] => {
     const slots = news.pick().flatMap((claim) => claim.slots)
@@ -111,7 +111,7 @@ t.test('a voter keeps its promises', async (t) => {
 })
 
 t.test('a right is counted from when it was asked for', async (t) => {
-  const quorum = new LeaseQuorum({ votersOf: () => [['a', 'b', 'c']] }, { stopAfterMs: 100 })
+  const quorum = new LeaseQuorum(() => [['a', 'b', 'c']], 100)
   quorum.want(1, 7n)
   const asked = quorum.buildRequests(1_000)
   t.equal(asked.length, 3)
@@ -136,10 +136,16 @@ t.test('a machine ignores what it has no use for, and ends', async (t) => {
   const host: Host = { ...deaf, send: (to, { kind }) => void sent.push(`${kind} ${to}`) }
   const ringMembers = rollOf([enrolled('a')])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const machine = new OwnershipProtocol(
-    { host, work: host, view: ringMembers },
-    { id: 'a', incarnation: 1, slots: 16, options, now: 0 },
-  )
+  const machine = new OwnershipProtocol({
+    host,
+    work: host,
+    view: ringMembers,
+    id: 'a',
+    incarnation: 1,
+    slots: 16,
+    options,
+    now: 0,
+  })
   machine.membersChanged(0)
   t.equal(machine.heldSlots.size, 16)
   const slot = 3
@@ -240,7 +246,7 @@ t.test('a move to a member that has been missing for long enough ends', async (t
   const ringMembers = rollOf([enrolled('a')])
   const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
   const own = { id: 'a', incarnation: 1, slots: 16, options }
-  const machine = new OwnershipProtocol({ host, work: host, view: ringMembers }, { ...own, now: 0 })
+  const machine = new OwnershipProtocol({ host, work: host, view: ringMembers, ...own, now: 0 })
   const change = (now: number, members: Participant[]): number => {
     for (const _ of ringMembers.change(members));
     return machine.membersChanged(now)
@@ -275,7 +281,7 @@ t.test('what cannot be is refused, and told', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b')]))
-  const mine = new TermClock({ wallMs: () => 1_800_000_000_000 }, { id: 'b', now: 0 }).mint()
+  const mine = new TermClock('b', () => 1_800_000_000_000, 0).mint()
   const flip = {
     kind: 'flip',
     move: 1,
@@ -314,11 +320,8 @@ t.test('claims of two members under one term stay apart', async (t) => {
 
 t.test('a restarted member does not repeat the numbers of its moves', async (t) => {
   const ids = [1, 2 ** 30].map((random) => {
-    const outgoing = new OutgoingHandoffs({
-      host: { ...deaf, random: () => random },
-      options: ONE_VOTER,
-    })
-    outgoing.want(3, 'b')
+    const outgoing = new OutgoingHandoffs(random)
+    outgoing.plan(3, 'b')
     return outgoing.next()[0].id
   })
   t.not(ids[0], ids[1])
@@ -332,7 +335,7 @@ t.test('a gift is taken, though its claim has come before it', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b')]))
-  const term = new TermClock({ wallMs: () => 1_800_000_000_000 }, { id: 'b', now: 0 }).mint()
+  const term = new TermClock('b', () => 1_800_000_000_000, 0).mint()
   machine.receive(0, 'b', { kind: 'claims', claims: [{ holder: 'a', term, slots: [3] }] })
   const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 500, giver: 'b/1' } as const
   machine.prepared(0, 'b', 1)
@@ -348,7 +351,7 @@ t.test('a gift to another member changes nothing', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b'), enrolled('c')]))
-  const term = new TermClock({ wallMs: () => 1_800_000_000_000 }, { id: 'b', now: 0 }).mint()
+  const term = new TermClock('b', () => 1_800_000_000_000, 0).mint()
   machine.receive(0, 'b', { kind: 'claims', claims: [{ holder: 'c', term, slots: [3] }] })
   const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 500, giver: 'b/1' } as const
   machine.receive(0, 'b', { kind: 'flip', ...gift })

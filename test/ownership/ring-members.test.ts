@@ -43,10 +43,7 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
   const suspecting = rollOf([enrolled('a'), ...silent])
   t.same([suspecting.minority, suspecting.cutOff], [false, true], 'suspects do not answer')
   const changing = ringMembers.change([enrolled('x')])
-  const large = new RingMembers(
-    { ring: new Ring({ slots: 65_536 }) },
-    { suspectOwns: true, graceMs: 1 },
-  )
+  const large = new RingMembers(new Ring({ slots: 65_536 }), { suspectOwns: true, graceMs: 1 })
   const slices = large.change([enrolled('x')])
   slices.next()
   t.equal(large.successor(1, 1, 'y'), undefined, 'nobody inherits while it is being worked out')
@@ -59,7 +56,7 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
 
 t.test('slots that a member left behind are taken because it left', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'left' })])
-  const successor = new TakeoverPolicy({ id: 'a', claims: new ClaimTable(4), view: ringMembers })
+  const successor = new TakeoverPolicy('a', new ClaimTable(4), ringMembers)
   t.equal(successor.reasonOf('b'), 'leave')
   t.equal(successor.reasonOf('c'), 'failure')
   t.equal(successor.reasonOf('a'), 'join')

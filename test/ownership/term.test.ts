@@ -4,7 +4,7 @@ import { TermClock } from '../../lib/ownership/model/term.js'
 
 t.test('terms rise whatever the clock does, and tell members apart', async (t) => {
   let wallMs = 1_800_000_000_000
-  const [a, b] = ['a', 'b'].map((id) => new TermClock({ wallMs: () => wallMs }, { id, now: 0 }))
+  const [a, b] = ['a', 'b'].map((id) => new TermClock(id, () => wallMs, 0))
   const first = a.mint()
   t.equal(termMs(first), wallMs)
   t.ok(a.mint() > first, 'in the same millisecond')
@@ -12,10 +12,7 @@ t.test('terms rise whatever the clock does, and tell members apart', async (t) =
   t.ok(a.mint() > first, 'a clock that was set back')
   b.observe(first)
   t.ok(b.mint() > first, 'heard of')
-  t.not(
-    new TermClock({ wallMs: () => 1 }, { id: 'a', now: 0 }).mint(),
-    new TermClock({ wallMs: () => 1 }, { id: 'b', now: 0 }).mint(),
-  )
+  t.not(new TermClock('a', () => 1, 0).mint(), new TermClock('b', () => 1, 0).mint())
   t.ok(first < 2n ** 63n)
 })
 
@@ -26,7 +23,7 @@ const START_MS = 1_800_000_000_000
 function termClock(id: string, { latestMs = 0, wrongMs = 0 } = {}) {
   let [now, setMs] = [0, wrongMs]
   const wallMs = (): number => START_MS + now + setMs
-  const clock = new TermClock({ wallMs }, { id, latestMs, now })
+  const clock = new TermClock(id, wallMs, now, latestMs)
   return {
     clock,
     /** How far the next term is from the right time. */

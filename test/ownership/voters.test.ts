@@ -32,11 +32,11 @@ class Meeting {
     const persist = (memory: VoterMemory): void => void this.memories.set(id, memory)
     const host = { ...deaf, send, sendAfterPersist: send, persist, random: () => this.now * 7_919 }
     const options = { voters: this.voters, takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-    const clock = new TermClock({ wallMs: () => 1e6 + this.now }, { id, now: 0 })
+    const clock = new TermClock(id, () => 1e6 + this.now, 0)
     const memory = this.memories.get(id)
     this.members.set(
       id,
-      new VoterConfig({ id, claims: new ClaimTable(16), options, host, clock }, { memory }),
+      new VoterConfig({ id, claims: new ClaimTable(16), options, host, clock }, memory),
     )
   }
 
@@ -174,9 +174,9 @@ t.test('promises that are renewed do not wait until a higher ceiling is written'
     hasPendingWrite: () => hasPendingWrite,
   }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-  const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
+  const clock = new TermClock('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
-  const voter = new VoterConfig(parts, { memory: undefined })
+  const voter = new VoterConfig(parts)
   t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
   t.notOk(voter.prepare(5n), 'however long that takes')
   hasPendingWrite = false
@@ -195,9 +195,9 @@ t.test('a vote is written before it goes out, and counts after a restart', async
   const sendAfterPersist = (_to: string, message: RingMessage): void => void kept.push(message)
   const host = { ...deaf, send: () => t.fail('not written'), sendAfterPersist }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-  const clock = new TermClock({ wallMs: () => 1e6 }, { id: 'a', now: 0 })
+  const clock = new TermClock('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
-  const voter = new VoterConfig(parts, { memory })
+  const voter = new VoterConfig(parts, memory)
   const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
   const vote = { kind: 'vote', epoch: 0, isKept: true }
   voter.receive(0, 'b', { ...propose, ballot: 6n })
@@ -277,10 +277,10 @@ class Storm {
     const random = (): number => this.below(2 ** 32)
     const host = { ...deaf, send, sendAfterPersist, persist, random }
     const options = { voters: ['a', 'b', 'c'], takeAfterMs: 50, intervalMs: STEP_MS }
-    const clock = new TermClock({ wallMs: () => 1e6 + this.now }, { id, now: this.now })
+    const clock = new TermClock(id, () => 1e6 + this.now, this.now)
     this.clocks.set(id, clock)
     const parts = { id, claims: new ClaimTable(16), options, host, clock }
-    this.members.set(id, new VoterConfig(parts, { memory }))
+    this.members.set(id, new VoterConfig(parts, memory))
   }
 
   private below(bound: number): number {

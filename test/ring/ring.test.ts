@@ -333,10 +333,7 @@ t.test('ties go by id, and to the lower slot', async (t) => {
   t.notOk(beats(b, 1, a, 1))
   t.ok(beats(b, 2, a, 1), 'the higher draw costs less')
   const equalCosts = { size: 2, at: (_slot: number, rank: number) => rank, costOf: () => 1 }
-  const run = new BoundedLoadMatcher(
-    { ranking: equalCosts },
-    { slots: 4, limits: Int32Array.of(2, 4) },
-  ).run(1)
+  const run = new BoundedLoadMatcher(equalCosts, 4, Int32Array.of(2, 4)).run(1)
   let slices = 1
   let next = run.next()
   for (; next.done !== true; next = run.next()) slices++

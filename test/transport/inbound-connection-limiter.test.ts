@@ -43,7 +43,7 @@ t.test('a stream that was ended in order is told from one that was reset', async
   for (const isFinished of [true, false]) {
     const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
     const [other] = (await once(server, 'connection')) as [Socket]
-    const stream = new TcpStream({ socket }, { firstMessageBytesMax: undefined })
+    const stream = new TcpStream(socket)
     const next = stream.receive(5_000)
     t.equal(stream.isFinished, false)
     if (isFinished) other.end()

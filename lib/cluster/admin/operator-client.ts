@@ -123,7 +123,7 @@ export async function outside(
   const bound = await bindUdp(bind)
   if (keys.length === 0) return bound
   const keyring = new Keyring(keys.map((key) => parseKey(key)))
-  return new EncryptedTransport({ inner: bound, keyring, world: systemRuntime }, { cluster })
+  return new EncryptedTransport({ inner: bound, keyring, runtime: systemRuntime, cluster })
 }
 
 /**
@@ -136,7 +136,7 @@ async function checkedOutside(
   bind?: Endpoint,
 ): Promise<Transport> {
   const bound = await outside(member, ours, bind)
-  return ours.keys.length === 0 ? new CheckedTransport({ inner: bound }) : bound
+  return ours.keys.length === 0 ? new CheckedTransport(bound) : bound
 }
 
 /** How long a member has to dial back and report the result. */

@@ -409,7 +409,7 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
     )
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)
-  const file = new KeyringFile({ persisted: held }, { path })
+  const file = new KeyringFile(path, held)
   keyring.persist = (all) => file.persist(all)
   return keyring
 }

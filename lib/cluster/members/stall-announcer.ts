@@ -14,7 +14,7 @@ import type { OwnTraits } from './traits.js'
 const DENIALS = 4
 
 interface StallRecordsParts {
-  readonly deputy: Pick<HeartbeatThread, 'foretell'>
+  readonly deputy: Pick<HeartbeatThread, 'setStages'>
   readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
   /** The name of the cluster. */
   readonly cluster: string
@@ -52,7 +52,7 @@ export class StallRecords {
     if (word === this.word) return
     this.word = word
     // A member that is leaving must not be announced as alive again.
-    if (node.state !== ALIVE) return this.foretell([])
+    if (node.state !== ALIVE) return this.setStages([])
     const waits = this.parts.waits()
     const times = [0, ...new Set(waits.map(([, hangMs]) => hangMs))].toSorted((a, b) => a - b)
     let incarnation = incarnationOf(word)
@@ -65,12 +65,12 @@ export class StallRecords {
       const records = Array.from({ length: DENIALS }, () => this.record(++incarnation, meta))
       return [{ afterMs, records }]
     })
-    this.foretell(stages)
+    this.setStages(stages)
   }
 
-  private foretell(stages: readonly BlockedStage[]): void {
+  private setStages(stages: readonly BlockedStage[]): void {
     const { deputy, driver } = this.parts
-    deputy.foretell(stages, (incarnation) => {
+    deputy.setStages(stages, (incarnation) => {
       driver.loop.input((now) => driver.node.outbid(now, incarnation))
     })
   }

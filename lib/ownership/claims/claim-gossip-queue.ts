@@ -34,7 +34,7 @@ export class ClaimGossipQueue {
   /** Number of slots that have transmissions remaining. */
   private count = 0
 
-  constructor({ claims }: { readonly claims: ClaimTable }) {
+  constructor(claims: ClaimTable) {
     this.claims = claims
     this.left = new Uint8Array(claims.slots)
     this.after = Int32Array.from({ length: claims.slots + MAX_SENDS + 1 }, (_, place) => place)

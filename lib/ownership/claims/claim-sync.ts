@@ -21,6 +21,8 @@ const MAX_PAGES_PER_ROUND = 8
  */
 const MAX_SLOTS_PER_DIGEST = 8_192
 
+type ClaimSyncDeps = Pick<OwnershipContext, 'id' | 'options' | 'claims' | 'clock' | 'host' | 'view'>
+
 /**
  * Replicates the table of ownership claims among the members of a ring. New claims are gossiped,
  * and missed claims are repaired by comparing hashes (anti-entropy). A new member requests claims
@@ -38,7 +40,7 @@ export class ClaimSync {
    * True from a process stall until another member confirms that the local claims are up to date.
    */
   private needsConfirmation = false
-  private readonly parts: Omit<OwnershipContext, 'runId' | 'held'>
+  private readonly deps: ClaimSyncDeps
   private readonly gossip: ClaimGossipQueue
   /** Members that have reported that they have not completed their initial sync. */
   private readonly unsyncedPeers = new Set<string>()
@@ -53,17 +55,17 @@ export class ClaimSync {
   /** Whether this member has not yet seen any other member. */
   private hasMetNoPeer = true
 
-  constructor(parts: Omit<OwnershipContext, 'runId' | 'held'>, { now }: { readonly now: number }) {
-    this.parts = parts
-    this.gossip = new ClaimGossipQueue({ claims: parts.claims })
-    this.bootstrapAt = now + parts.options.aloneWaitMs
+  constructor(deps: ClaimSyncDeps, now: number) {
+    this.deps = deps
+    this.gossip = new ClaimGossipQueue(deps.claims)
+    this.bootstrapAt = now + deps.options.aloneWaitMs
     this.digestAt = now
   }
 
   /** The other members that may own slots. */
   get others(): readonly string[] {
-    const { participants, leaving } = this.parts.view
-    return [...participants, ...leaving].filter((id) => id !== this.parts.id)
+    const { participants, leaving } = this.deps.view
+    return [...participants, ...leaving].filter((id) => id !== this.deps.id)
   }
 
   /**
@@ -79,7 +81,7 @@ export class ClaimSync {
    */
   requestConfirmation(): void {
     this.needsConfirmation = true
-    for (const to of this.sample(this.parts.options.fanout)) this.sendDigest(to, true)
+    for (const to of this.sample(this.deps.options.fanout)) this.sendDigest(to, true)
   }
 
   /** Requests a member's digest. Members of every release reply to this request. */
@@ -105,10 +107,10 @@ export class ClaimSync {
    */
   claim(slots: readonly number[], holder: string | undefined, term: Term): boolean {
     for (const slot of slots) {
-      this.parts.claims.merge(slot, holder, term)
+      this.deps.claims.merge(slot, holder, term)
       this.spread(slot)
     }
-    return slots.every((slot) => this.parts.claims.holder(slot) === holder)
+    return slots.every((slot) => this.deps.claims.holder(slot) === holder)
   }
 
   /** Queues the current claim on a slot for gossip. */
@@ -118,8 +120,8 @@ export class ClaimSync {
 
   /** Immediately sends a member the claims on the given slots. */
   sendClaims(to: string, slots: readonly number[]): void {
-    const all = pages(this.parts.claims, slots).filter((claims) => claims.length > 0)
-    for (const claims of all) this.parts.host.send(to, { kind: 'claims', claims })
+    const all = pages(this.deps.claims, slots).filter((claims) => claims.length > 0)
+    for (const claims of all) this.deps.host.send(to, { kind: 'claims', claims })
   }
 
   /** Runs one gossip round, which sends the pending claims and any digest that is due. */
@@ -127,16 +129,16 @@ export class ClaimSync {
     const { others } = this
     if (!this.hasSyncedClaims || this.mayBeStale) this.requestSync(now, others)
     if (this.hasSyncedClaims && now >= this.digestAt) {
-      const part = 0.5 + (this.parts.host.random() >>> 0) / 2 ** 32
-      this.digestAt = now + DIGEST_INTERVALS * this.parts.options.intervalMs * part
-      for (const to of this.sample(1)) this.sendDigest(to, true, [this.parts.claims.hash])
+      const part = 0.5 + (this.deps.host.random() >>> 0) / 2 ** 32
+      this.digestAt = now + DIGEST_INTERVALS * this.deps.options.intervalMs * part
+      for (const to of this.sample(1)) this.sendDigest(to, true, [this.deps.claims.hash])
     }
-    for (const to of this.gossip.hasPending ? this.sample(this.parts.options.fanout) : []) {
+    for (const to of this.gossip.hasPending ? this.sample(this.deps.options.fanout) : []) {
       for (let left = Math.min(MAX_PAGES_PER_ROUND, this.gossip.pageCount); left > 0; left--) {
         const claims = this.gossip.pick()
-        if (claims.length > 0) this.parts.host.send(to, { kind: 'claims', claims })
+        if (claims.length > 0) this.deps.host.send(to, { kind: 'claims', claims })
       }
-      const checkAt = now + CHECK_INTERVALS * this.parts.options.intervalMs
+      const checkAt = now + CHECK_INTERVALS * this.deps.options.intervalMs
       if (!this.gossip.hasPending) this.digestAt = Math.min(this.digestAt, checkAt)
     }
   }
@@ -147,16 +149,16 @@ export class ClaimSync {
    */
   compare(now: number, from: string, message: Extract<RingMessage, { kind: 'digest' }>): boolean {
     const { informed, asks, parts, silent, termSeconds } = message
-    if (termSeconds !== undefined) this.parts.clock.observePeerTime(1_000 * termSeconds)
+    if (termSeconds !== undefined) this.deps.clock.observePeerTime(1_000 * termSeconds)
     if (!this.hasSyncedClaims) this.silence.recordDigest(now, from, silent)
     if (parts.length === 1) {
       // The digest is a single hash of all claims. It usually matches, in which case there is
       // nothing to do.
-      if (parts[0] !== this.parts.claims.hash) this.sendDigest(from, true)
+      if (parts[0] !== this.deps.claims.hash) this.sendDigest(from, true)
       return false
     }
     // If more slots differ than the limit allows, the next digest repairs the rest.
-    const slots = this.parts.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
+    const slots = this.deps.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
     if (asks || informed) this.sendClaims(from, slots)
     if (asks) this.sendDigest(from, false)
     if (informed && slots.length === 0) this.needsConfirmation = false
@@ -176,11 +178,11 @@ export class ClaimSync {
    * member has just become synced.
    */
   tryBootstrap(now: number): boolean {
-    const { id, view } = this.parts
+    const { id, view } = this.deps
     const { participants, alone } = view
     if (this.hasMetNoPeer && !alone) {
       this.hasMetNoPeer = false
-      this.bootstrapAt = now + this.parts.options.firstWaitMs
+      this.bootstrapAt = now + this.deps.options.firstWaitMs
     }
     const isIn = participants.includes(id)
     if (this.hasSyncedClaims || !isIn || now < this.bootstrapAt) return false
@@ -190,7 +192,7 @@ export class ClaimSync {
       return !view.isOlder(other, id) && this.silence.isAgreed(now, other, participants)
     }
     if (!unknown.every(isOut)) return false
-    if (unknown.length > 0) this.parts.host.bootstrappedWithout(unknown)
+    if (unknown.length > 0) this.deps.host.bootstrappedWithout(unknown)
     this.markSynced()
     return true
   }
@@ -225,21 +227,21 @@ export class ClaimSync {
   private sendDigest(
     to: string,
     asks: boolean,
-    parts: readonly number[] = this.parts.claims.digest(),
+    parts: readonly number[] = this.deps.claims.digest(),
     silent: readonly string[] = [],
   ): void {
     const { hasSyncedClaims: informed, votersHash: voters } = this
     const said = silent.length > 0 ? { silent } : {}
-    const termSeconds = Math.floor(this.parts.clock.timeMs / 1_000)
+    const termSeconds = Math.floor(this.deps.clock.timeMs / 1_000)
     const told = { informed, asks, parts, voters, termSeconds, ...said }
-    this.parts.host.send(to, { kind: 'digest', ...told })
+    this.deps.host.send(to, { kind: 'digest', ...told })
   }
 
   private sample(count: number): string[] {
     const others = [...this.others]
     const picked: string[] = []
     while (picked.length < count && others.length > 0) {
-      const [one] = others.splice((this.parts.host.random() >>> 0) % others.length, 1)
+      const [one] = others.splice((this.deps.host.random() >>> 0) % others.length, 1)
       picked.push(one)
     }
     return picked

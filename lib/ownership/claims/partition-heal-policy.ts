@@ -1,5 +1,5 @@
 import type { Term } from '../model/term.js'
-import type { HeldSlot, OwnershipContext } from '../model/host.js'
+import type { HeldSlot } from '../model/host.js'
 
 /**
  * Minimum time between two defences of the same slot. Without it, two owners would outbid each
@@ -44,10 +44,10 @@ export class PartitionHealPolicy {
   private newUntil = Infinity
   private readonly defendedAt = new Map<number, number>()
 
-  private readonly parts: Pick<OwnershipContext, 'held'>
+  private readonly held: ReadonlyMap<number, HeldSlot>
 
-  constructor(parts: Pick<OwnershipContext, 'held'>) {
-    this.parts = parts
+  constructor(held: ReadonlyMap<number, HeldSlot>) {
+    this.held = held
   }
 
   /** Records that this member owns the given slots while it sees less than half of the ring. */
@@ -86,8 +86,7 @@ export class PartitionHealPolicy {
    */
   shouldDefend(now: number, slot: number, term: Term, isOlder: boolean): boolean {
     if (now >= this.minorityUntil) this.minoritySlots.clear()
-    if (this.minoritySlots.has(slot) || term <= (this.parts.held.get(slot) as HeldSlot).term)
-      return false
+    if (this.minoritySlots.has(slot) || term <= (this.held.get(slot) as HeldSlot).term) return false
     if (!isOlder && now - (this.defendedAt.get(slot) ?? -Infinity) < DEFEND_COOLDOWN_MS)
       return false
     this.defendedAt.set(slot, now)

@@ -1,4 +1,4 @@
-import type { Conflict, HeldSlot, OwnershipContext } from '../model/host.js'
+import type { Conflict, HeldSlot, SlotWork } from '../model/host.js'
 
 /**
  * How long a slot is reported as contested after conflicting claims are seen, in gossip intervals.
@@ -8,10 +8,14 @@ const CONTESTED_INTERVALS = 25
 /** Tracks the slots for which two members have recently made conflicting claims. */
 export class RecentConflicts {
   private readonly until = new Map<number, number>()
-  private readonly parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>
+  private readonly held: ReadonlyMap<number, HeldSlot>
+  private readonly work: SlotWork
+  private readonly intervalMs: number
 
-  constructor(parts: Pick<OwnershipContext, 'held' | 'work' | 'options'>) {
-    this.parts = parts
+  constructor(held: ReadonlyMap<number, HeldSlot>, work: SlotWork, intervalMs: number) {
+    this.held = held
+    this.work = work
+    this.intervalMs = intervalMs
   }
 
   /** Whether any slot may be contested. If none is, a lookup can skip reading the clock. */
@@ -32,10 +36,10 @@ export class RecentConflicts {
    * reported, whereas a won conflict is reported only if the slot is not already contested.
    */
   record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
-    const { held, work, options } = this.parts
+    const { held, work, intervalMs } = this
     for (const slot of slots) {
       const isNew = !this.has(now, slot)
-      this.until.set(slot, now + CONTESTED_INTERVALS * options.intervalMs)
+      this.until.set(slot, now + CONTESTED_INTERVALS * intervalMs)
       const { term: ours } = held.get(slot) as HeldSlot
       if (isNew || !met.won) work.conflict({ slot, ours, ...met })
     }

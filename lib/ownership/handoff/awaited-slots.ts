@@ -1,5 +1,3 @@
-import type { OwnershipContext } from '../model/host.js'
-
 /** How long to wait for a slot that other members attribute to this member, in gossip intervals. */
 const WAIT_INTERVALS = 10
 
@@ -15,8 +13,8 @@ export class AwaitedSlots {
   private readonly announced = new Set<number>()
   private readonly waitMs: number
 
-  constructor({ options }: Pick<OwnershipContext, 'options'>) {
-    this.waitMs = WAIT_INTERVALS * options.intervalMs
+  constructor(intervalMs: number) {
+    this.waitMs = WAIT_INTERVALS * intervalMs
   }
 
   /** Returns the time at which the next wait expires, or Infinity if there is none. */

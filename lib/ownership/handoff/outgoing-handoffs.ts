@@ -1,5 +1,4 @@
 import { assert } from '../../base/error.js'
-import type { OwnershipContext } from '../model/host.js'
 import type { RingMessage } from '../model/messages.js'
 import { NO_TERM, type Term } from '../model/term.js'
 
@@ -63,11 +62,11 @@ export class OutgoingHandoffs {
   private count: number
   /** Whether anything has changed that could allow `next` to start a handoff. */
   private mayHaveWork = false
-  private readonly movesMax: number
+  private readonly maxSlotsInFlight: number
 
-  constructor({ host, options }: Pick<OwnershipContext, 'host' | 'options'>) {
-    this.count = host.random() >>> 1
-    this.movesMax = options.movesMax ?? MAX_SLOTS_IN_FLIGHT
+  constructor(random: number, maxSlotsInFlight: number = MAX_SLOTS_IN_FLIGHT) {
+    this.count = random >>> 1
+    this.maxSlotsInFlight = maxSlotsInFlight
   }
 
   get size(): number {
@@ -98,9 +97,9 @@ export class OutgoingHandoffs {
   }
 
   /** Plans the handoff of a slot to a member. */
-  want(slot: number, to: string): void {
+  plan(slot: number, to: string): void {
     if (this.destinations.get(slot) === to) return
-    this.unwant(slot)
+    this.cancelPlan(slot)
     this.destinations.set(slot, to)
     this.enqueue(slot)
   }
@@ -109,7 +108,7 @@ export class OutgoingHandoffs {
    * Cancels the planned handoff of a slot, because the slot stays here or is no longer owned by
    * this member.
    */
-  unwant(slot: number): void {
+  cancelPlan(slot: number): void {
     const to = this.destinations.get(slot)
     if (to === undefined) return
     this.destinations.delete(slot)
@@ -130,10 +129,10 @@ export class OutgoingHandoffs {
     }
     const fresh: Handoff[] = []
     for (const [to, waiting] of this.waiting) {
-      const room = this.movesMax - (moving.get(to) ?? 0)
+      const room = this.maxSlotsInFlight - (moving.get(to) ?? 0)
       if (waiting.size === 0) this.waiting.delete(to)
       else if (isPaused(to)) this.mayHaveWork = true
-      else if (room >= this.movesMax / 2) fresh.push(this.begin(to, waiting, room))
+      else if (room >= this.maxSlotsInFlight / 2) fresh.push(this.begin(to, waiting, room))
     }
     return fresh
   }

@@ -17,7 +17,7 @@ export type GrantState = 'granted' | 'asked' | 'none'
  */
 const RENEWALS_PER_LEASE = 5
 
-interface LeaseParts extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
+interface LeaseManagerDeps extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
   readonly options: Pick<OwnershipOptions, 'stopAfterMs'>
   /**
    * The voter configuration, or undefined in `lease` mode, where an external store grants the
@@ -29,7 +29,7 @@ interface LeaseParts extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> 
 /** Requests and renews the leases on this member's slots, from the voters or from a lease store. */
 export class LeaseManager {
   private readonly quorum: LeaseQuorum
-  private readonly parts: LeaseParts
+  private readonly deps: LeaseManagerDeps
   /** Owned slots that switch to a higher term as soon as the voters grant that term. */
   private readonly pendingRaises = new Map<number, Term>()
   /** The highest term that a voter has reported when denying a request. */
@@ -37,14 +37,14 @@ export class LeaseManager {
   /** The time of the next round of lease requests. */
   private askAt = -Infinity
 
-  constructor(parts: LeaseParts) {
-    this.parts = parts
-    const { voterConfig, options } = parts
+  constructor(deps: LeaseManagerDeps) {
+    this.deps = deps
+    const { voterConfig, options } = deps
     const store = [[STORE]]
     const votersOf = (slot: number): readonly (readonly string[])[] => {
       return voterConfig?.votersOf(slot) ?? store
     }
-    this.quorum = new LeaseQuorum({ votersOf }, options)
+    this.quorum = new LeaseQuorum(votersOf, options.stopAfterMs)
   }
 
   /** Whether there are any leases to request or renew. */
@@ -73,7 +73,7 @@ export class LeaseManager {
   want(slots: readonly number[], above: (slot: number) => Term, giver: RunId = ''): void {
     const fresh = slots.filter((slot) => this.quorum.term(slot) <= above(slot))
     if (fresh.length === 0) return
-    const term = this.parts.clock.mint()
+    const term = this.deps.clock.mint()
     for (const slot of fresh) this.quorum.want(slot, term, giver)
     this.askAt = -Infinity
   }
@@ -90,7 +90,7 @@ export class LeaseManager {
   /** Whether this member owns a slot only under the lease of the member that handed the slot off. */
   isInherited(slot: number): boolean {
     const giver = this.quorum.giver(slot)
-    return giver !== '' && giver !== this.parts.runId && !this.quorum.isGranted(-Infinity, slot)
+    return giver !== '' && giver !== this.deps.runId && !this.quorum.isGranted(-Infinity, slot)
   }
 
   /**
@@ -99,7 +99,7 @@ export class LeaseManager {
    * pledged for a handoff or a raise.
    */
   reacquire(slot: number): Term {
-    const { held, runId } = this.parts
+    const { held, runId } = this.deps
     const { term } = held.get(slot) as HeldSlot
     this.pendingRaises.delete(slot)
     const isKnown = this.quorum.term(slot) === term || this.quorum.isGranted(-Infinity, slot)
@@ -114,7 +114,7 @@ export class LeaseManager {
    */
   pledge(slots: readonly number[], term: Term): void {
     for (const slot of slots) {
-      this.quorum.want(slot, term, this.parts.runId, this.quorum.until(slot))
+      this.quorum.want(slot, term, this.deps.runId, this.quorum.until(slot))
       this.pendingRaises.delete(slot)
     }
     this.askAt = -Infinity
@@ -127,7 +127,7 @@ export class LeaseManager {
   requestHigherTerm(ours: readonly number[], above: Term): void {
     const slots = ours.filter((slot) => this.quorum.term(slot) <= above)
     if (slots.length === 0) return
-    const term = this.parts.clock.mint()
+    const term = this.deps.clock.mint()
     this.pledge(slots, term)
     this.raiseTo(slots, term)
   }
@@ -158,10 +158,10 @@ export class LeaseManager {
    */
   *dueRequests(now: number): Generator<{ readonly voter: string; readonly ask: Ask }> {
     if (now < this.askAt) return
-    this.askAt = now + this.parts.options.stopAfterMs / RENEWALS_PER_LEASE
-    const voters = this.parts.voterConfig?.hash ?? 0
+    this.askAt = now + this.deps.options.stopAfterMs / RENEWALS_PER_LEASE
+    const voters = this.deps.voterConfig?.hash ?? 0
     for (const { voter, ...asking } of this.quorum.buildRequests(now)) {
-      yield { voter, ask: { kind: 'ask', asker: this.parts.runId, voters, ...asking } }
+      yield { voter, ask: { kind: 'ask', asker: this.deps.runId, voters, ...asking } }
     }
   }
 
@@ -182,7 +182,7 @@ export class LeaseManager {
    */
   raiseRefusedTerms(now: number): void {
     if (this.highestRefusal === NO_TERM) return
-    const { held, options } = this.parts
+    const { held, options } = this.deps
     const halfOver = now + options.stopAfterMs / 2
     const low = [...held.values()].filter(({ slot, term }) => {
       const asked = this.quorum.term(slot)
@@ -200,7 +200,7 @@ export class LeaseManager {
   takeGrantedRaises(now: number): Map<Term, number[]> {
     const slots = [...this.pendingRaises.keys()].filter((slot) => {
       const term = this.pendingRaises.get(slot) as Term
-      return this.parts.held.has(slot) && this.grantOf(now, slot, term) === 'granted'
+      return this.deps.held.has(slot) && this.grantOf(now, slot, term) === 'granted'
     })
     for (const slot of slots) this.pendingRaises.delete(slot)
     return groupByTerm(slots, (slot) => this.quorum.term(slot))
@@ -211,10 +211,10 @@ export class LeaseManager {
    * by term.
    */
   granted(now: number, from: string, { round, slots, seen }: Grant): Map<Term, number[]> {
-    this.parts.clock.observe(seen)
+    this.deps.clock.observe(seen)
     if (seen > this.highestRefusal) this.highestRefusal = seen
     const won = this.quorum.granted(now, from, round, slots)
-    const fresh = won.filter((slot) => !this.parts.held.has(slot))
+    const fresh = won.filter((slot) => !this.deps.held.has(slot))
     return groupByTerm(fresh, (slot) => this.quorum.term(slot))
   }
 
@@ -228,7 +228,7 @@ export class LeaseManager {
     if (seen === NO_TERM) return []
     this.quorum.outbid(voter, seen)
     const low = this.quorum.wantedUpTo(seen).filter((slot) => {
-      return !this.parts.held.has(slot) && this.quorum.needsHigherTerm(slot)
+      return !this.deps.held.has(slot) && this.quorum.needsHigherTerm(slot)
     })
     this.want(low, () => seen)
     return low

@@ -1,6 +1,5 @@
 import { assert } from '../../base/error.js'
 import type { RunId, Want } from '../model/messages.js'
-import type { OwnershipOptions } from '../model/voters.js'
 import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 
 /** The state of the lease on a slot that this member holds or is requesting. */
@@ -53,10 +52,8 @@ const SLOT_BYTES = 3
 /** Maximum number of pending requests to remember. Responses to older requests are ignored. */
 const MAX_PENDING_ASKS = 4_096
 
-interface QuorumParts {
-  /** Returns the voter lists of a slot. A lease needs a majority of each list. */
-  readonly votersOf: (slot: number) => readonly (readonly string[])[]
-}
+/** Returns the voter lists of a slot. A lease needs a majority of each list. */
+type VotersOf = (slot: number) => readonly (readonly string[])[]
 
 /**
  * Counts the voters' grants for this member's leases. A lease is valid once a majority of the
@@ -64,15 +61,15 @@ interface QuorumParts {
  * was sent, so a slow response can only shorten the lease.
  */
 export class LeaseQuorum {
-  private readonly parts: QuorumParts
-  private readonly options: Pick<OwnershipOptions, 'stopAfterMs'>
+  private readonly votersOf: VotersOf
+  private readonly stopAfterMs: number
   private readonly claimed = new Map<number, LeaseState>()
   private readonly rounds = new Map<number, PendingAsk>()
   private round = 0
 
-  constructor(parts: QuorumParts, options: Pick<OwnershipOptions, 'stopAfterMs'>) {
-    this.parts = parts
-    this.options = options
+  constructor(votersOf: VotersOf, stopAfterMs: number) {
+    this.votersOf = votersOf
+    this.stopAfterMs = stopAfterMs
   }
 
   /**
@@ -130,7 +127,7 @@ export class LeaseQuorum {
   buildRequests(now: number): OutgoingAsk[] {
     const batches = new Map<string, { voter: string; giver: RunId; slots: number[] }>()
     for (const [slot, { giver, grants }] of this.claimed) {
-      for (const voter of new Set(this.parts.votersOf(slot).flat())) {
+      for (const voter of new Set(this.votersOf(slot).flat())) {
         const key = `${voter}\n${giver}\n${grants.has(voter)}`
         const batch = batches.get(key)
         if (batch === undefined) batches.set(key, { voter, giver, slots: [slot] })
@@ -180,7 +177,7 @@ export class LeaseQuorum {
     if (asked === undefined || asked.voter !== voter) return []
     this.rounds.delete(round)
     this.noteRefusals(asked, slots)
-    const latest = now + this.options.stopAfterMs
+    const latest = now + this.stopAfterMs
     const terms = new Map(
       asked.wants.flatMap(({ term, slots: some }) => some.map((one) => [one, term])),
     )
@@ -189,7 +186,7 @@ export class LeaseQuorum {
       // Ignore a grant for an earlier term, because it does not apply to the term that is now
       // requested.
       const isAsked = claimed?.term === terms.get(slot)
-      if (!claimed || !isAsked || !this.parts.votersOf(slot).flat().includes(voter)) return false
+      if (!claimed || !isAsked || !this.votersOf(slot).flat().includes(voter)) return false
       claimed.grants.set(voter, Math.max(asked.sentAt, claimed.grants.get(voter) ?? -Infinity))
       const until = this.grantedUntil(slot, claimed.grants)
       assert(until <= latest, 'a lease no longer than stopAfterMs from now', until)
@@ -241,7 +238,7 @@ export class LeaseQuorum {
 
   private blocksQuorum(slot: number, refusals: ReadonlySet<string> | undefined): boolean {
     if (refusals === undefined || refusals.size === 0) return false
-    return this.parts.votersOf(slot).some((voters) => {
+    return this.votersOf(slot).some((voters) => {
       const others = voters.filter((voter) => !refusals.has(voter))
       return others.length <= voters.length / 2
     })
@@ -268,10 +265,10 @@ export class LeaseQuorum {
    */
   private grantedUntil(slot: number, grants: Map<string, number>): number {
     let until = Infinity
-    for (const voters of this.parts.votersOf(slot)) {
+    for (const voters of this.votersOf(slot)) {
       const most = Math.floor(voters.length / 2) + 1
       const times = voters.map((voter) => grants.get(voter) ?? -Infinity).sort((a, b) => b - a)
-      until = Math.min(until, times[most - 1] + this.options.stopAfterMs)
+      until = Math.min(until, times[most - 1] + this.stopAfterMs)
     }
     return until
   }

@@ -4,25 +4,25 @@ import type { VoterConfig } from '../voters/voter-config.js'
 import type { OwnershipContext } from '../model/host.js'
 import { LeaseGrantTable, highestOf } from './lease-grant-table.js'
 
-interface LeaseVoterParts extends Pick<OwnershipContext, 'claims' | 'clock' | 'host' | 'options'> {
+interface LeaseVoterDeps extends Pick<OwnershipContext, 'claims' | 'clock' | 'host' | 'options'> {
   readonly voterConfig: VoterConfig
 }
 
 /** Responds to lease requests on behalf of a voter in `majority` mode. */
 export class LeaseVoter {
   private readonly grants: LeaseGrantTable
-  private readonly parts: LeaseVoterParts
+  private readonly deps: LeaseVoterDeps
   /**
    * The last seen value of `VoterConfig.entries`, which changes whenever this member becomes a
    * voter again.
    */
   private entries = 0
 
-  constructor(parts: LeaseVoterParts, { now }: { readonly now: number }) {
-    this.parts = parts
-    const { takeAfterMs } = parts.options
+  constructor(deps: LeaseVoterDeps, now: number) {
+    this.deps = deps
+    const { takeAfterMs } = deps.options
     const opensAt = now + takeAfterMs
-    this.grants = new LeaseGrantTable({ slots: parts.claims.slots, takeAfterMs, opensAt })
+    this.grants = new LeaseGrantTable({ slots: deps.claims.slots, takeAfterMs, opensAt })
   }
 
   /**
@@ -30,7 +30,7 @@ export class LeaseVoter {
    * this member's configuration instead.
    */
   answer(now: number, from: string, ask: Ask): void {
-    const { voterConfig, clock, host } = this.parts
+    const { voterConfig, clock, host } = this.deps
     if (ask.voters !== voterConfig.hash) return voterConfig.sendVoters(from, true)
     for (const { term } of ask.wants) clock.observe(term)
     if (voterConfig.entries !== this.entries) this.grants.forgetHolders()

@@ -31,17 +31,6 @@ const ID_MASK = (1 << 20) - 1
 /** The time part of a term has 43 bits, which lasts until the year 2248. */
 const MAX_TERM_MS = 2 ** 43
 
-interface TermClockOptions {
-  readonly id: string
-  /**
-   * The time of the latest term that this member saw before it restarted. New terms stay above it
-   * even if the clock has been set back since.
-   */
-  readonly latestMs?: number | undefined
-  /** The current time on the monotonic clock. */
-  readonly now: number
-}
-
 /**
  * Generates increasing terms that other members will accept. The clock starts from the wall-clock
  * time and then follows the monotonic clock, so changing the system time does not affect it. If the
@@ -61,10 +50,11 @@ export class TermClock {
   /** The largest offset seen so far from the monotonic clock to the wall clock. */
   private highestMs = -Infinity
 
-  constructor(
-    { wallMs }: { readonly wallMs: () => number },
-    { id, latestMs = 0, now }: TermClockOptions,
-  ) {
+  /**
+   * `now` is the current monotonic time. `latestMs` is the time of the latest term that this member saw before it
+   * restarted. New terms stay above that term even if the clock has been set back since.
+   */
+  constructor(id: string, wallMs: () => number, now: number, latestMs: number = 0) {
     this.wallMs = wallMs
     this.now = now
     this.aheadMs = Math.floor(wallMs()) - now

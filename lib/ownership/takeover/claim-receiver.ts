@@ -8,7 +8,10 @@ import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
 import type { RecentConflicts } from '../claims/recent-conflicts.js'
 import type { PlacementReconciler } from './placement-reconciler.js'
 
-interface IncomingParts extends Omit<OwnershipContext, 'host' | 'work' | 'options'> {
+interface ClaimReceiverDeps extends Pick<
+  OwnershipContext,
+  'id' | 'claims' | 'clock' | 'held' | 'view'
+> {
   readonly conflicts: RecentConflicts
   /**
    * The policy for defending slots after a partition. It is undefined in modes with leases, where
@@ -26,15 +29,15 @@ interface IncomingParts extends Omit<OwnershipContext, 'host' | 'work' | 'option
  * member owns.
  */
 export class ClaimReceiver {
-  private readonly parts: IncomingParts
+  private readonly deps: ClaimReceiverDeps
 
-  constructor(parts: IncomingParts) {
-    this.parts = parts
+  constructor(deps: ClaimReceiverDeps) {
+    this.deps = deps
   }
 
   /** Handles a claim sent by the member `from`, which is not necessarily the claim's holder. */
   receive(now: number, from: string, { holder, term, slots }: Claim): void {
-    const { id, claims, clock, held, conflicts, claimSync, ownedSlots, reconciler } = this.parts
+    const { id, claims, clock, held, conflicts, claimSync, ownedSlots, reconciler } = this.deps
     clock.observe(term)
     const others = holder === id ? [] : slots.filter((slot) => held.has(slot))
     if (holder !== undefined) this.defend(now, others, holder, term)
@@ -57,7 +60,7 @@ export class ClaimReceiver {
    * Outbids another member's claim on slots that this member owns, if the heal policy allows that.
    */
   private defend(now: number, slots: readonly number[], holder: string, term: Term): void {
-    const { id, view, healPolicy, ownedSlots, clock } = this.parts
+    const { id, view, healPolicy, ownedSlots, clock } = this.deps
     if (healPolicy === undefined) return
     const isOlder = view.isOlder(id, holder)
     if (healPolicy.isNew(now) && !isOlder) return
@@ -66,7 +69,7 @@ export class ClaimReceiver {
   }
 
   private learn(now: number, slot: number, holder: string | undefined): void {
-    const { id, claimSync, awaited } = this.parts
+    const { id, claimSync, awaited } = this.deps
     claimSync.spread(slot)
     if (holder === id) awaited.add(now, slot, !claimSync.hasSyncedClaims)
     else awaited.delete(slot)

@@ -20,15 +20,18 @@ const SLICE_SLOTS = 1_024
  */
 const PAUSE_INTERVALS = 5
 
-interface ReconcilerParts extends Omit<OwnershipContext, 'host' | 'work'> {
+interface ReconcilerDeps extends Pick<
+  OwnershipContext,
+  'id' | 'options' | 'claims' | 'clock' | 'held' | 'view'
+> {
   readonly claimSync: ClaimSync
   readonly ownedSlots: OwnedSlots
-  readonly outgoing: Pick<OutgoingHandoffs, 'want' | 'unwant'>
+  readonly outgoing: Pick<OutgoingHandoffs, 'plan' | 'cancelPlan'>
   readonly takeoverPolicy: TakeoverPolicy
   readonly quorum: Pick<TakeoverQuorum, 'allows'>
   readonly awaited: AwaitedSlots
   readonly leases: LeaseManager | undefined
-  readonly receiver: Pick<HandoffReceiver, 'senderOf'>
+  readonly receiver: Pick<HandoffReceiver, 'takeSender'>
 }
 
 /** The actions that result from comparing slots with the placement. */
@@ -50,16 +53,16 @@ export class PlacementReconciler {
   /** The next slot to reconcile. It equals the number of slots when the pass is complete. */
   private next: number
   private pausedUntil = -Infinity
-  private readonly parts: ReconcilerParts
+  private readonly deps: ReconcilerDeps
 
-  constructor(parts: ReconcilerParts) {
-    this.parts = parts
-    this.next = parts.claims.slots
+  constructor(deps: ReconcilerDeps) {
+    this.deps = deps
+    this.next = deps.claims.slots
   }
 
   /** Whether the current pass has slots left for `reconcileNextSlice`. */
   get hasMoreSlices(): boolean {
-    return this.next < this.parts.claims.slots
+    return this.next < this.deps.claims.slots
   }
 
   /** Whether takeovers are paused after a stall. */
@@ -69,7 +72,7 @@ export class PlacementReconciler {
 
   /** Pauses takeovers after the process has stalled. */
   pause(now: number): void {
-    this.pausedUntil = now + PAUSE_INTERVALS * this.parts.options.intervalMs
+    this.pausedUntil = now + PAUSE_INTERVALS * this.deps.options.intervalMs
   }
 
   /** Resumes takeovers if the pause has expired. Returns true if they were resumed by this call. */
@@ -91,13 +94,13 @@ export class PlacementReconciler {
 
   reconcileNextSlice(now: number): void {
     const from = this.next
-    this.next = Math.min(this.parts.claims.slots, from + SLICE_SLOTS)
+    this.next = Math.min(this.deps.claims.slots, from + SLICE_SLOTS)
     const slots = Array.from({ length: this.next - from }, (_, i) => from + i)
     this.reconcile(now, slots)
   }
 
   reconcile(now: number, slots: readonly number[]): void {
-    const { view, awaited, claimSync } = this.parts
+    const { view, awaited, claimSync } = this.deps
     const found: ReconcileActions = { taking: new Map(), disowned: [] }
     const takes = claimSync.hasSyncedClaims && now >= this.pausedUntil
     for (const slot of slots) this.compare(now, slot, takes, found)
@@ -114,7 +117,7 @@ export class PlacementReconciler {
     from: string | undefined,
     reason: Reason,
   ): void {
-    this.parts.ownedSlots.acquire(slots, term, from, reason)
+    this.deps.ownedSlots.acquire(slots, term, from, reason)
     this.reconcile(now, slots)
   }
 
@@ -123,7 +126,7 @@ export class PlacementReconciler {
    * the request.
    */
   win(now: number, slots: readonly number[], term: Term, leases: LeaseManager): void {
-    const { id, ownedSlots, takeoverPolicy: successor, receiver, claims } = this.parts
+    const { id, ownedSlots, takeoverPolicy: successor, receiver, claims } = this.deps
     const back: number[] = []
     const handedOff: ReconcileActions['taking'] = new Map()
     const taking: ReconcileActions['taking'] = new Map()
@@ -133,7 +136,7 @@ export class PlacementReconciler {
       else if (verdict !== 'take') leases.want([slot], () => claims.term(slot))
       else if (ownedSlots.lapsed.get(slot) === term) back.push(slot)
       else {
-        const sender = receiver.senderOf(slot)
+        const sender = receiver.takeSender(slot)
         if (sender === undefined) groupBy(taking, claims.holder(slot), slot)
         else groupBy(handedOff, sender, slot)
       }
@@ -156,11 +159,11 @@ export class PlacementReconciler {
       takeoverPolicy: successor,
       leases,
       ownedSlots,
-    } = this.parts
+    } = this.deps
     if (held.has(slot)) {
       const target = view.target(slot)
-      if (target === undefined || target === id) outgoing.unwant(slot)
-      else outgoing.want(slot, target)
+      if (target === undefined || target === id) outgoing.cancelPlan(slot)
+      else outgoing.plan(slot, target)
       return
     }
     // Try to renew an expired lease even if the slot should move, so that its state can be handed
@@ -169,7 +172,7 @@ export class PlacementReconciler {
     const holder = claims.holder(slot)
     if (!takes || (holder === id && awaited.has(now, slot))) return
     if (successor.takerOf(now, slot) === id) {
-      if (this.parts.quorum.allows(now, holder)) groupBy(found.taking, holder, slot)
+      if (this.deps.quorum.allows(now, holder)) groupBy(found.taking, holder, slot)
       return
     }
     leases?.drop(slot)
@@ -177,7 +180,7 @@ export class PlacementReconciler {
   }
 
   private act(now: number, { taking, disowned }: ReconcileActions): void {
-    const { id, claims, clock, claimSync, leases, takeoverPolicy: successor } = this.parts
+    const { id, claims, clock, claimSync, leases, takeoverPolicy: successor } = this.deps
     if (disowned.length > 0) claimSync.claim(disowned, undefined, clock.mint())
     for (const [from, slots] of taking) {
       // If the existing claim is already in this member's name, a pending request under the same

@@ -1,12 +1,17 @@
-import type { Reason, OwnershipContext } from '../model/host.js'
+import type { ClaimTable } from '../model/claim-table.js'
+import type { Reason, RingView } from '../model/host.js'
 import type { Term } from '../model/term.js'
 
 /** Decides which member takes over a slot that has no live owner. */
 export class TakeoverPolicy {
-  private readonly parts: Pick<OwnershipContext, 'id' | 'claims' | 'view'>
+  private readonly id: string
+  private readonly claims: ClaimTable
+  private readonly view: RingView
 
-  constructor(parts: Pick<OwnershipContext, 'id' | 'claims' | 'view'>) {
-    this.parts = parts
+  constructor(id: string, claims: ClaimTable, view: RingView) {
+    this.id = id
+    this.claims = claims
+    this.view = view
   }
 
   /**
@@ -14,7 +19,7 @@ export class TakeoverPolicy {
    * hand it off.
    */
   takerOf(now: number, slot: number): string | undefined {
-    const { id, claims, view } = this.parts
+    const { id, claims, view } = this
     const holder = claims.holder(slot)
     if (holder === undefined || holder === id) return view.target(slot)
     return view.isGone(now, holder) ? view.successor(now, slot, holder) : undefined
@@ -26,7 +31,7 @@ export class TakeoverPolicy {
    * `outbid` if a higher claim requires a new term.
    */
   onWin(now: number, slot: number, term: Term): 'take' | 'drop' | 'outbid' {
-    const { id, claims } = this.parts
+    const { id, claims } = this
     if (claims.holder(slot) !== id && this.takerOf(now, slot) !== id) return 'drop'
     return claims.admits(slot, id, term) ? 'take' : 'outbid'
   }
@@ -36,7 +41,7 @@ export class TakeoverPolicy {
    * had no owner.
    */
   reasonOf(holder: string | undefined): Reason {
-    if (holder === undefined || holder === this.parts.id) return 'join'
-    return this.parts.view.hasLeft(holder) ? 'leave' : 'failure'
+    if (holder === undefined || holder === this.id) return 'join'
+    return this.view.hasLeft(holder) ? 'leave' : 'failure'
   }
 }

@@ -1,5 +1,6 @@
+import type { OwnershipOptions } from '../model/voters.js'
 import type { ClaimSync } from '../claims/claim-sync.js'
-import type { OwnershipContext } from '../model/host.js'
+import type { RingView } from '../model/host.js'
 
 /** How long a reply counts as fresh, in gossip intervals. */
 const FRESH_INTERVALS = 10
@@ -10,10 +11,6 @@ const FRESH_INTERVALS = 10
 const HEAL_INTERVALS = 50
 /** How long the permission for a takeover is retained, in gossip intervals. */
 const PERMIT_INTERVALS = 50
-
-interface TakeoverQuorumParts extends Pick<OwnershipContext, 'id' | 'view' | 'options'> {
-  readonly claimSync: Pick<ClaimSync, 'requestDigest'>
-}
 
 /** A takeover of the slots of one dead member. */
 interface Takeover {
@@ -28,7 +25,10 @@ interface Takeover {
  * member declares its first peer dead while all other peers still look alive.
  */
 export class TakeoverQuorum {
-  private readonly parts: TakeoverQuorumParts
+  private readonly id: string
+  private readonly view: RingView
+  private readonly options: OwnershipOptions
+  private readonly claimSync: Pick<ClaimSync, 'requestDigest'>
   /**
    * The takeovers, keyed by the id of the dead owner. There cannot be more of them than slot
    * owners.
@@ -37,8 +37,16 @@ export class TakeoverQuorum {
   /** The time of each member's last reply. The map is cleared when no takeover is waiting. */
   private readonly repliedAt = new Map<string, number>()
 
-  constructor(parts: TakeoverQuorumParts) {
-    this.parts = parts
+  constructor(
+    id: string,
+    view: RingView,
+    options: OwnershipOptions,
+    claimSync: Pick<ClaimSync, 'requestDigest'>,
+  ) {
+    this.id = id
+    this.view = view
+    this.options = options
+    this.claimSync = claimSync
   }
 
   get isWaiting(): boolean {
@@ -47,7 +55,7 @@ export class TakeoverQuorum {
 
   /** Returns whether the slots of `owner` may be taken. If not, starts to collect replies. */
   allows(now: number, owner: string | undefined): boolean {
-    const { id, view, options } = this.parts
+    const { id, view, options } = this
     const { minorityWaitMs = 0 } = options
     if (minorityWaitMs === 0 || owner === undefined || owner === id) return true
     if (view.hasLeft(owner)) return true
@@ -62,7 +70,7 @@ export class TakeoverQuorum {
 
   /** Cancels the takeovers of members that have returned, so that their next failure needs new replies. */
   membersChanged(): void {
-    for (const id of this.parts.view.participants) this.takeovers.delete(id)
+    for (const id of this.view.participants) this.takeovers.delete(id)
   }
 
   /** Records a reply. Returns whether a takeover has become allowed. */
@@ -74,7 +82,7 @@ export class TakeoverQuorum {
 
   /** Repeats unanswered requests. Returns whether a takeover has become allowed. */
   round(now: number): boolean {
-    const expiredAt = now - PERMIT_INTERVALS * this.parts.options.intervalMs
+    const expiredAt = now - PERMIT_INTERVALS * this.options.intervalMs
     for (const [owner, { isAllowed, allowedAt }] of this.takeovers) {
       if (isAllowed && allowedAt <= expiredAt) this.takeovers.delete(owner)
     }
@@ -87,13 +95,13 @@ export class TakeoverQuorum {
   }
 
   private request(now: number): void {
-    const { view, claimSync } = this.parts
+    const { view, claimSync } = this
     for (const id of view.participants) if (!this.isFresh(now, id)) claimSync.requestDigest(id)
   }
 
   private decide(now: number): boolean {
-    const { baseline } = this.parts.view
-    const { intervalMs } = this.parts.options
+    const { baseline } = this.view
+    const { intervalMs } = this.options
     const hasQuorum =
       2 * [...baseline].filter((id) => this.isFresh(now, id)).length >= baseline.size
     let hasChanged = false
@@ -110,6 +118,6 @@ export class TakeoverQuorum {
 
   private isFresh(now: number, id: string): boolean {
     const ageMs = now - (this.repliedAt.get(id) ?? -Infinity)
-    return id === this.parts.id || ageMs <= FRESH_INTERVALS * this.parts.options.intervalMs
+    return id === this.id || ageMs <= FRESH_INTERVALS * this.options.intervalMs
   }
 }

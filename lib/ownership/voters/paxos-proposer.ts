@@ -1,6 +1,6 @@
-import type { OwnershipContext } from '../model/host.js'
+import type { OwnershipHost } from '../model/host.js'
 import type { Proposal, Vote } from '../model/messages.js'
-import { NO_TERM, type Term } from '../model/term.js'
+import { NO_TERM, type Term, type TermClock } from '../model/term.js'
 import { type Voters, isMajority } from '../model/voters.js'
 
 export const NO_VOTE: Vote = { ballot: NO_TERM, next: [] }
@@ -23,7 +23,8 @@ const BALLOT_TIMEOUT_INTERVALS = [8, 24] as const
  * choice.
  */
 export class PaxosProposer {
-  private readonly parts: Pick<OwnershipContext, 'clock' | 'host'>
+  private readonly clock: TermClock
+  private readonly host: OwnershipHost
   private ballot: Term = NO_TERM
   private votes = new Set<string>()
   /** The accepted proposal with the highest ballot that any voter has reported. */
@@ -31,8 +32,9 @@ export class PaxosProposer {
   private choice: readonly string[] | undefined
   private endsAt = -Infinity
 
-  constructor(parts: Pick<OwnershipContext, 'clock' | 'host'>) {
-    this.parts = parts
+  constructor(clock: TermClock, host: OwnershipHost) {
+    this.clock = clock
+    this.host = host
   }
 
   /**
@@ -47,9 +49,9 @@ export class PaxosProposer {
   ): { readonly to: string[]; readonly message: Proposal } {
     if (now >= this.endsAt) {
       this.reset()
-      this.ballot = this.parts.clock.mint()
+      this.ballot = this.clock.mint()
       const [least, most] = BALLOT_TIMEOUT_INTERVALS
-      const part = (this.parts.host.random() >>> 0) / 2 ** 32
+      const part = (this.host.random() >>> 0) / 2 ** 32
       this.endsAt = now + intervalMs * (least + part * (most - least))
     }
     const to = [...new Set([...ids, ...desired])].filter((id) => !this.votes.has(id))
@@ -69,7 +71,7 @@ export class PaxosProposer {
   ): { readonly chosen?: readonly string[]; readonly news: boolean } {
     if (ballot !== this.ballot) {
       // The voter may have promised a higher ballot, so make sure that the next ballot exceeds it.
-      this.parts.clock.observe(ballot)
+      this.clock.observe(ballot)
       return { news: false }
     }
     const isVote = this.choice !== undefined

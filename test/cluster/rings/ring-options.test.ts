@@ -211,7 +211,7 @@ t.test('a placement of many slots changes in slices', async (t) => {
     const rings = clusters.map((one) => one.ring('large', { slots: 32_768, batchMs: 5 }))
     await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 120_000 })))
     const plain = new Ring({ slots: 32_768 })
-    const ringMembers = new RingMembers({ ring: plain }, { suspectOwns: true, graceMs: 1 })
+    const ringMembers = new RingMembers(plain, { suspectOwns: true, graceMs: 1 })
     const waiting: (() => void)[] = []
     const runtime = {
       ...systemRuntime,

@@ -39,12 +39,9 @@ for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS
 t.test('terms stay above those of an earlier run, within a day', async (t) => {
   const now = 1_800_000_000_000
   const later = now + 10 * MINUTE_MS
-  t.equal(
-    termMs(new TermClock({ wallMs: () => now }, { id: 'a', now: 0, latestMs: later }).mint()),
-    later + 1,
-  )
-  t.equal(termMs(new TermClock({ wallMs: () => now }, { id: 'a', now: 0 }).mint()), now)
-  const wrong = new TermClock({ wallMs: () => now }, { id: 'a', now: 0, latestMs: 2 * now })
+  t.equal(termMs(new TermClock('a', () => now, 0, later).mint()), later + 1)
+  t.equal(termMs(new TermClock('a', () => now, 0).mint()), now)
+  const wrong = new TermClock('a', () => now, 0, 2 * now)
   t.equal(
     termMs(wrong.mint()),
     now + 22 * 60 * MINUTE_MS + 1,

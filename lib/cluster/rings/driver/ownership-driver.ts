@@ -106,22 +106,22 @@ export class OwnershipDriver implements OwnershipHost {
     this.ring = new Ring({ ...settings.ring, seed: name })
     const { ring } = this
     const graceMs = GRACE_INTERVALS * intervalMs
-    this.ringMembers = new RingMembers({ ring }, { suspectOwns, graceMs })
+    this.ringMembers = new RingMembers(ring, { suspectOwns, graceMs })
     const firstWaitMs = FIRST_WAIT_INTERVALS * intervalMs
     const waits = { aloneWaitMs, firstWaitMs, minorityWaitMs: settings.minorityWaitMs }
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
-    this.ownership = new OwnershipProtocol(
-      { host: this, work: parts.work, view: this.ringMembers },
-      {
-        id,
-        incarnation,
-        latestTermMs,
-        voterMemory,
-        slots: settings.ring.slots,
-        options: { ...rules, fanout: Math.max(1, fanout) },
-        now: runtime.now(),
-      },
-    )
+    this.ownership = new OwnershipProtocol({
+      host: this,
+      work: parts.work,
+      view: this.ringMembers,
+      id,
+      incarnation,
+      latestTermMs,
+      voterMemory,
+      slots: settings.ring.slots,
+      options: { ...rules, fanout: Math.max(1, fanout) },
+      now: runtime.now(),
+    })
     this.ringMembers.setVoters(this.voterLists)
     const followed = (moves: readonly Move[]): void => this.followed(moves)
     const failed = (error: unknown): void => {
