@@ -3,12 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import type { ChoiceOptionSpec, NumberOptionSpec } from '../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../lib/cluster/messages/message.js'
-import { RING_ROWS } from '../lib/cluster/rings/options/ring-settings.js'
-import { ROUTE_ROWS } from '../lib/cluster/rings/routing/served-route.js'
+import { RING_OPTION_SPECS } from '../lib/cluster/rings/options/ring-settings.js'
+import { ROUTE_OPTION_SPECS } from '../lib/cluster/rings/routing/served-route.js'
 import { EXPERIMENTS } from '../lib/core/options/experiment-options.js'
 import { OPERATION, type OPTIONS, type OptionRow } from '../lib/core/options/protocol-options.js'
 import { PROFILES, type ProfileName } from '../lib/core/index.js'
-import { HTTP_ROWS } from '../lib/adapters/http/listener-options.js'
+import { HTTP_OPTION_SPECS } from '../lib/adapters/http/listener-options.js'
 import { PLACEMENT_ROWS } from '../lib/ring/index.js'
 
 type Row = (NumberOptionSpec | ChoiceOptionSpec) & {
@@ -44,7 +44,7 @@ export const GROUPS: readonly Group[] = [
     title: 'Rings',
     says: 'Options of `cluster.ring`.',
     file: 'lib/cluster/rings/options/ring-settings.ts',
-    rows: RING_ROWS,
+    rows: RING_OPTION_SPECS,
   },
   {
     title: 'Placement of rings',
@@ -56,13 +56,13 @@ export const GROUPS: readonly Group[] = [
     title: 'HTTP',
     says: 'Numbers among the options of `httpOnRing` of `gyre/http`.',
     file: 'lib/adapters/http/listener-options.ts',
-    rows: HTTP_ROWS,
+    rows: HTTP_OPTION_SPECS,
   },
   {
     title: 'Routes',
     says: 'Options of `ring.handle`.',
     file: 'lib/cluster/rings/routing/served-route.ts',
-    rows: ROUTE_ROWS,
+    rows: ROUTE_OPTION_SPECS,
   },
   {
     title: 'Calls',

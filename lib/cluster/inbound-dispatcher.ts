@@ -133,7 +133,7 @@ export class Inbound implements DriverListener {
       this.parts.networkFaults.look(now)
     }
     if (!notifier.flush(this.refreshRings)) return
-    rings.stepAside()
+    rings.yieldSlotsIfIsolated()
     this.watchAlone()
     if (driver.transport.failures.streamsUnopened > this.unopened.count) this.tellUnopened()
   }

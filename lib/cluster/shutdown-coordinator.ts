@@ -14,7 +14,7 @@ import type { Snapshot } from './joining/snapshot-file.js'
 import type { OperatorLog } from './members/cluster-event-logger.js'
 import type { Roster } from './members/member-roster.js'
 import type { Messenger } from './messages/messenger.js'
-import type { Rings } from './rings/ring-registry.js'
+import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
 import type { Spreader } from './dissemination/gossip-disseminator.js'
 import type { EngineLoop } from './driver/engine-loop.js'
@@ -38,7 +38,7 @@ export interface ShutdownParts {
   readonly driver: Driver
   readonly joiner: Joiner
   readonly reachability: Reachability
-  readonly rings: Rings
+  readonly rings: RingRegistry
   readonly messenger: Messenger
   readonly roster: Pick<Roster, 'supersede'>
   readonly spreader: Spreader

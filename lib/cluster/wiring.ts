@@ -20,8 +20,8 @@ import { Judge } from './diagnostics/cluster-diagnosis.js'
 import { ClusterKeys } from './admin/cluster-keys.js'
 import { NetworkFaults } from './diagnostics/network-diagnosis.js'
 import { PacketWatch } from './diagnostics/packet-watcher.js'
-import type { OwnershipDriverOf } from './rings/driver/ownership-driver.js'
-import { Rings } from './rings/ring-registry.js'
+import type { OwnershipDriverFactory } from './rings/driver/ownership-driver.js'
+import { RingRegistry } from './rings/ring-registry.js'
 import { RingInquiry } from './dissemination/ring-list-fetcher.js'
 import { Spreader } from './dissemination/gossip-disseminator.js'
 import { GyreError, badOption } from '../base/error.js'
@@ -32,7 +32,7 @@ export interface ClusterGround {
   readonly runtime: Runtime
   readonly transport: Transport
   readonly engineOf?: EngineOf
-  readonly ownershipDriverOf?: OwnershipDriverOf
+  readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly versions?: WireVersions
 }
 
@@ -108,7 +108,7 @@ export function makeParts(
   const voterMemories = new VoterMemories({ keep }, { past: past.voters })
   const bounds = { leaveMs: settings.leaveMs, aloneUntil, latestTermMs: past.termMs }
   const talks = { messenger, reachability, ownershipDriverOf, voterMemories }
-  const rings = new Rings({ ...base, ...bounds, ...talks, cluster: name, traits: ownTraits })
+  const rings = new RingRegistry({ ...base, ...bounds, ...talks, cluster: name, traits: ownTraits })
   const networkFaults = new NetworkFaults({ ...base, messenger, reachability, rings })
   const file = { cluster: name, past }
   const snapshot = path ? new Snapshot({ ...base, rings, identity }, { ...file, path }) : undefined

@@ -1,4 +1,8 @@
-import { OwnershipDriver, type Cluster, type OwnershipDriverOf } from '../../lib/cluster/index.js'
+import {
+  OwnershipDriver,
+  type Cluster,
+  type OwnershipDriverFactory,
+} from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import {
   ownedMs,
@@ -32,7 +36,7 @@ export class OwnershipMonitor {
   /**
    * Returns a factory for a node's ownership drivers, which registers each driver with the checks.
    */
-  driverFactoryOf(index: number): OwnershipDriverOf {
+  driverFactoryOf(index: number): OwnershipDriverFactory {
     return (surroundings, of) => this.createDriver(index, surroundings, of)
   }
 

@@ -3,7 +3,7 @@ import type {
   Cluster,
   ClusterRing,
   OwnershipDriver,
-  OwnershipDriverOf,
+  OwnershipDriverFactory,
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
@@ -52,7 +52,7 @@ export class SlotChecks {
   }
 
   /** Wraps the factory of a process's ownership drivers, in order to see which slots it owns. */
-  driverOf(guest: UserProcess, create: OwnershipDriverOf): OwnershipDriverOf {
+  driverOf(guest: UserProcess, create: OwnershipDriverFactory): OwnershipDriverFactory {
     return (surroundings, options) => {
       const { name, settings } = options
       const key = `${this.world.clusterOf(guest.index)} ${options.wireName}`

@@ -13,9 +13,9 @@ import { type Passed, ResponseRelay } from '../../lib/adapters/http/response-rel
 import type { Client } from '../../lib/adapters/http/downstream-client.js'
 import { fetchOnRing } from '../../lib/adapters/http/index.js'
 import {
-  type ListenerParts,
+  type ListenerDeps,
   otherOwner,
-  runIfOurs,
+  runIfOwner,
 } from '../../lib/adapters/http/listener-options.js'
 import { OwnerSearch } from '../../lib/adapters/http/owner-search.js'
 import type { ClusterRing, SlotContext } from '../../lib/index.js'
@@ -33,15 +33,15 @@ t.test('a key that moves at the last moment has not been handled here', async (t
   const parts = {
     ring: { owns: () => true },
     run: () => Promise.reject(lost),
-  } as unknown as ListenerParts
-  t.equal(await runIfOurs(parts, 'key', () => Promise.resolve()), false)
+  } as unknown as ListenerDeps
+  t.equal(await runIfOwner(parts, 'key', () => Promise.resolve()), false)
   const run = (_key: unknown, work: (own: SlotContext) => Promise<void>): Promise<void> =>
     work({} as SlotContext)
-  const begun = runIfOurs({ ...parts, run } as ListenerParts, 'key', () => Promise.reject(lost))
+  const begun = runIfOwner({ ...parts, run } as ListenerDeps, 'key', () => Promise.reject(lost))
   await t.rejects(begun, { code: 'NOT_OWNER' }, 'what the work says is no word of ours')
   for (const error of [new Error('a bug'), new GyreError('CLOSED', 'a bug')]) {
-    const odd = { ...parts, run: () => Promise.reject(error) } as ListenerParts
-    const broken = runIfOurs(odd, 'key', () => Promise.resolve())
+    const odd = { ...parts, run: () => Promise.reject(error) } as ListenerDeps
+    const broken = runIfOwner(odd, 'key', () => Promise.resolve())
     await t.rejects(broken, { message: 'a bug' })
   }
 })

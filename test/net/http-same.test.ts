@@ -3,7 +3,7 @@ import { request, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { pathPart } from '../../lib/adapters/http/index.js'
-import { ownerHeader, ownerIn } from '../../lib/adapters/http/headers.js'
+import { ownerHeader, parseOwnerHeader } from '../../lib/adapters/http/headers.js'
 import { agent } from './ask.js'
 import { raw } from './raw.js'
 import { several } from '../base/systems.js'
@@ -105,10 +105,10 @@ t.test('refusals name owners in any script', (t) => {
   ]) {
     const headers = ownerHeader(id)
     t.match(headers['gyre-owner'], /^[!-~]+$/)
-    t.equal(ownerIn(421, headers), id)
+    t.equal(parseOwnerHeader(421, headers), id)
   }
-  t.equal(ownerIn(421, { 'gyre-owner': '100%' }), '100%', 'as earlier builds have it')
-  t.equal(ownerIn(200, { 'gyre-owner': 'a' }), undefined)
+  t.equal(parseOwnerHeader(421, { 'gyre-owner': '100%' }), '100%', 'as earlier builds have it')
+  t.equal(parseOwnerHeader(200, { 'gyre-owner': 'a' }), undefined)
   t.end()
 })
 

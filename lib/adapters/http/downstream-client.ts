@@ -43,7 +43,7 @@ export class Client {
   }
 
   /** Whether earlier requests on the same connection must be answered first. */
-  get awaitsTurn(): boolean {
+  get isPipelined(): boolean {
     return !this.gone && this.response.socket === null
   }
 
@@ -55,7 +55,7 @@ export class Client {
   }
 
   /** Ends an answer that has begun so that the client sees that it is not whole. */
-  breakOff(): void {
+  abortResponse(): void {
     const { stream } = this.response as Http2Message
     if (stream === undefined) this.response.destroy()
     else stream.close(INTERNAL_ERROR)

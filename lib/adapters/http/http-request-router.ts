@@ -6,16 +6,16 @@ import { keyOfHash } from '../../ring/index.js'
 import { Client } from './downstream-client.js'
 import {
   type Body,
-  EVENTS,
+  EVENT_STREAM_TYPE,
   MISDIRECTED,
   ownerHeader,
-  showAsAsked,
-  showAsEmpty,
-  takeOwnHeaders,
+  restoreClientAddress,
+  restoreEmptyBodyHeaders,
+  takeInternalHeaders,
 } from './headers.js'
-import { type HttpHandler, type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
+import { type HttpHandler, type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
-import { KeptBody, ParsedBody, hasBody } from './request-body.js'
+import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
 
 /** Interval at which answers of a slot that is to move are checked for streams of events. */
 const EVENTS_POLL_MS = 100
@@ -40,48 +40,49 @@ export function ownOf(request: IncomingMessage): SlotContext | undefined {
 }
 
 /** Answers one request: here, or by the owner of its key. */
-export class Exchange {
-  private readonly parts: ListenerParts
+export class HttpRequestRouter {
+  private readonly deps: ListenerDeps
   private readonly client: Client
   private readonly handler: HttpHandler
   /** Milliseconds after which the member that passes the request on wants a 102; undefined: a client asks. */
   private readonly peerWaitsMs: number | undefined
   /** Key that the other member has told. */
-  private readonly peersKey: RingKey | undefined
+  private readonly forwardedKey: RingKey | undefined
   private readonly body: Body
 
   constructor(
-    parts: ListenerParts,
+    deps: ListenerDeps,
     request: IncomingMessage,
     response: ServerResponse,
     handler: HttpHandler,
   ) {
-    this.parts = parts
+    this.deps = deps
     this.client = Client.of({ request, response })
     this.handler = handler
     this.body = request.readableDidRead
-      ? new ParsedBody(request)
-      : new KeptBody(request, parts.keptBytes)
-    const { peer, waitsMs, hash, from, empty } = takeOwnHeaders(request)
-    const isPeers = peer === parts.ring.peers.tokens.own
-    if (isPeers && from !== undefined) showAsAsked(request, from)
-    if (isPeers && empty !== undefined) showAsEmpty(request, empty)
-    this.peerWaitsMs = isPeers ? waitsMs : undefined
-    this.peersKey = isPeers && Number.isInteger(hash) ? keyOfHash(hash) : undefined
+      ? new ParsedRequestBody(request)
+      : new BufferedRequestBody(request, deps.keptBytes)
+    const { peer, waitsMs, hash, from, empty } = takeInternalHeaders(request)
+    const isFromPeer = peer === deps.ring.peers.tokens.own
+    if (isFromPeer && from !== undefined) restoreClientAddress(request, from)
+    if (isFromPeer && empty !== undefined) restoreEmptyBodyHeaders(request, empty)
+    this.peerWaitsMs = isFromPeer ? waitsMs : undefined
+    this.forwardedKey = isFromPeer && Number.isInteger(hash) ? keyOfHash(hash) : undefined
   }
 
   /** Never rejects. */
   async run(): Promise<void> {
-    const { parts, client } = this
+    const { deps: parts, client } = this
     // Of requests that come without waiting for answers, each waits for its turn. If the client goes before
     // that, nothing is left to do, and nothing would ever tell us.
-    if (client.awaitsTurn) await new Promise((resolve) => client.response.once('socket', resolve))
+    if (client.isPipelined) await new Promise((resolve) => client.response.once('socket', resolve))
     // So that a server that ends need not wait for connections without requests.
     if (parts.ring.closed) client.response.shouldKeepAlive = false
     let key: RingKey | undefined
     try {
       // `OPTIONS *` is about the server itself.
-      key = client.request.url === '*' ? undefined : (this.peersKey ?? parts.keyOf(client.request))
+      key =
+        client.request.url === '*' ? undefined : (this.forwardedKey ?? parts.keyOf(client.request))
       if (key !== undefined) parts.ring.slotOf(key)
     } catch {
       return this.fail(400, 'the request has no valid routing key')
@@ -98,30 +99,30 @@ export class Exchange {
   }
 
   private async route(key: RingKey): Promise<void> {
-    if (await this.here(key)) return
-    if (this.peerWaitsMs !== undefined) return this.refuse(key)
-    const { parts, client } = this
+    if (await this.tryLocally(key)) return
+    if (this.peerWaitsMs !== undefined) return this.redirect(key)
+    const { deps: parts, client } = this
     // The client may take long to send it, and the key may move meanwhile.
     if (hasBody(client.request)) {
       await this.body.small().catch(() => {})
-      if (await this.here(key)) return
+      if (await this.tryLocally(key)) return
     }
-    const seeking = new OwnerSearch(parts.ring, key, parts.timeoutMs)
-    while (seeking.leftMs > 0 && !client.gone) {
-      const owner = seeking.next()
-      if (owner !== undefined && (await this.elsewhere(owner, key, seeking))) return
+    const search = new OwnerSearch(parts.ring, key, parts.timeoutMs)
+    while (search.leftMs > 0 && !client.gone) {
+      const owner = search.next()
+      if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
       if (owner === undefined && parts.ring.closed) break
-      await seeking.pause()
-      if (await this.here(key)) return
+      await search.pause()
+      if (await this.tryLocally(key)) return
     }
-    if (seeking.losses > 0) return this.failLost()
-    if (!client.gone && seeking.leftMs === 0) parts.unowned.tell(seeking.failure)
+    if (search.losses > 0) return this.failLost()
+    if (!client.gone && search.leftMs === 0) parts.unowned.report(search.failure)
     this.fail(503, 'no owner of the key accepted the request in time')
   }
 
   /** Answers the request here if we own its key. Returns whether we do. */
-  private here(key: RingKey): Promise<boolean> {
-    return runIfOurs(this.parts, key, (own) => this.handle(own))
+  private tryLocally(key: RingKey): Promise<boolean> {
+    return runIfOwner(this.deps, key, (own) => this.handle(own))
   }
 
   /** Has the handler answer; resolves once the response has ended. */
@@ -130,7 +131,7 @@ export class Exchange {
     // It may have asked again meanwhile.
     if (gone) return
     this.body.restore()
-    const stopTelling = this.tellAtWork()
+    const cancelProcessing = this.sendProcessing()
     let stopEnding: (() => void) | undefined
     if (own !== undefined) {
       ;(request as OwnedRequest)[OWN] = own
@@ -140,11 +141,11 @@ export class Exchange {
       await this.handler(request, response, own as SlotContext)
     } catch (cause) {
       const sentence = `${request.method} ${request.url}: the handler threw: ${errorMessage(cause)}`
-      this.parts.ring.peers.fault(new GyreError('HANDLER_FAILED', sentence, { cause }))
+      this.deps.ring.peers.fault(new GyreError('HANDLER_FAILED', sentence, { cause }))
       this.fail(500, 'the handler failed')
     }
     await this.client.end
-    stopTelling()
+    cancelProcessing()
     stopEnding?.()
   }
 
@@ -179,17 +180,17 @@ export class Exchange {
     const { _header: head } = response as { readonly _header?: string }
     const type =
       response.getHeader('content-type') ?? /^content-type: (.*)/im.exec(String(head))?.[1]
-    if (EVENTS.test(String(type ?? request.headers.accept))) {
+    if (EVENT_STREAM_TYPE.test(String(type ?? request.headers.accept))) {
       // The handler may still write to it; without a listener, that error would end the process.
       response.on('error', () => {}).end()
       // A client that reads nothing would hold up the move.
-      const timer = setTimeout(() => client.breakOff(), EVENTS_END_MS).unref()
+      const timer = setTimeout(() => client.abortResponse(), EVENTS_END_MS).unref()
       client.onGone(() => clearTimeout(timer))
     }
   }
 
   /** Tells the member that has passed the request on that we have taken it. */
-  private tellAtWork(): () => void {
+  private sendProcessing(): () => void {
     const { response } = this.client
     if (this.peerWaitsMs === undefined) return () => {}
     const tell = (): void => {
@@ -201,9 +202,9 @@ export class Exchange {
   }
 
   /** Passes the request on. Returns whether it is done with, answered or not. */
-  private async elsewhere(owner: Member, key: RingKey, seeking: OwnerSearch): Promise<boolean> {
-    const { parts, body, client } = this
-    const { leftMs } = seeking
+  private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
+    const { deps: parts, body, client } = this
+    const { leftMs } = search
     const idempotent = parts.idempotent(client.request)
     const passed = await parts.upstream.pass(owner, { client, key, body, leftMs, idempotent })
     if (passed.outcome === 'answered' || client.gone) return true
@@ -214,24 +215,24 @@ export class Exchange {
     if (passed.outcome === 'unreadable') {
       const { method, url } = client.request
       const sentence = `cannot relay the response of "${owner.id}" to ${method} ${url}`
-      parts.unowned.tell(new GyreError('CALL_LOST', `${sentence}: ${passed.why}`))
+      parts.unowned.report(new GyreError('CALL_LOST', `${sentence}: ${passed.why}`))
       this.fail(502, 'the response from the owner is not valid HTTP, or its headers are too long')
       return true
     }
-    if (passed.outcome === 'refused') seeking.refused(owner, passed.owner)
+    if (passed.outcome === 'refused') search.refused(owner, passed.owner)
     else if (passed.sent) {
-      const again = seeking.lost(owner) && body.whole && idempotent
+      const again = search.lost(owner) && body.whole && idempotent
       if (!again) this.failLost()
       return !again
-    } else seeking.unreached(owner)
+    } else search.unreached(owner)
     return false
   }
 
   /** Refuses a request of another member: the key has another owner. */
-  private refuse(key: RingKey): void {
+  private redirect(key: RingKey): void {
     const { request, response } = this.client
     request.resume()
-    const headers = { ...ownerHeader(otherOwner(this.parts.ring, key)), 'content-length': 0 }
+    const headers = { ...ownerHeader(otherOwner(this.deps.ring, key)), 'content-length': 0 }
     response.writeHead(MISDIRECTED, headers).end()
   }
 
@@ -242,7 +243,7 @@ export class Exchange {
   private fail(status: number, why: string): void {
     const { response } = this.client
     if (this.client.gone || response.writableEnded) return
-    if (response.headersSent) return this.client.breakOff()
+    if (response.headersSent) return this.client.abortResponse()
     const again = status === 503 ? { 'retry-after': '1' } : {}
     response.writeHead(status, { 'content-type': 'text/plain', ...again }).end(`${why}\n`)
   }

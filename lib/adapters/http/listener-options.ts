@@ -3,10 +3,10 @@ import type { Duplex } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
 import type { NamesOf, OptionSpecs } from '../../base/option-validation.js'
 import type { ClusterRing, Member, SlotContext, RingKey } from '../../index.js'
-import type { Upstream } from './peer-http-client.js'
+import type { PeerHttpClient } from './peer-http-client.js'
 import { GyreError } from '../../base/error.js'
 import { decoded } from './headers.js'
-import type { ThrottledFault } from './throttled-fault-reporter.js'
+import type { ThrottledFaultReporter } from './throttled-fault-reporter.js'
 
 /** Answers a request whose key this member owns. Any listener of `node:http` fits, such as an Express app. */
 export type HttpHandler = (
@@ -78,13 +78,13 @@ export function pathPart(
 }
 
 /** The numeric options: their ranges and defaults. */
-export const HTTP_ROWS: OptionSpecs<'timeoutMs' | 'keptBytes'> = {
+export const HTTP_OPTION_SPECS: OptionSpecs<'timeoutMs' | 'keptBytes'> = {
   timeoutMs: { range: [1, 3_600_000], whole: false, default: 10_000 },
   keptBytes: { range: [0, 16_777_216], whole: true, default: 65_536 },
 }
 
-export const HTTP_NAMES: NamesOf<HttpOnRingOptions> = {
-  ...HTTP_ROWS,
+export const HTTP_OPTION_NAMES: NamesOf<HttpOnRingOptions> = {
+  ...HTTP_OPTION_SPECS,
   keyOf: true,
   addressOf: true,
   idempotent: true,
@@ -96,18 +96,18 @@ export const HTTP_NAMES: NamesOf<HttpOnRingOptions> = {
 export type Runner = (key: RingKey, work: (own: SlotContext) => Promise<void>) => Promise<void>
 
 /** Parts that all requests of a listener share. */
-export interface ListenerParts extends Required<Omit<HttpOnRingOptions, 'tls' | 'upgrade'>> {
+export interface ListenerDeps extends Required<Omit<HttpOnRingOptions, 'tls' | 'upgrade'>> {
   readonly ring: ClusterRing
-  readonly upstream: Upstream
+  readonly upstream: PeerHttpClient
   readonly upgrade: UpgradeHandler | undefined
   readonly run: Runner
   /** Reports requests that no owner has taken. */
-  readonly unowned: ThrottledFault
+  readonly unowned: ThrottledFaultReporter
 }
 
 /** Does the work for a key here if this member owns it. Returns whether it has begun. */
-export async function runIfOurs(
-  { ring, run }: Pick<ListenerParts, 'ring' | 'run'>,
+export async function runIfOwner(
+  { ring, run }: Pick<ListenerDeps, 'ring' | 'run'>,
   key: RingKey,
   work: (own: SlotContext) => Promise<void>,
 ): Promise<boolean> {

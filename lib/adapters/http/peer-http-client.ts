@@ -13,7 +13,7 @@ import { type Body, EMPTY_HEADER, HASH_HEADER, WAITS_HEADER, passedHeaders } fro
 import { hashKey } from '../../ring/index.js'
 
 /** Request on its way to another member. */
-export interface PassedRequest {
+export interface ForwardedRequest {
   readonly client: Client
   readonly key: RingKey
   readonly body: Body
@@ -31,7 +31,7 @@ export interface PendingResponse {
 }
 
 /** Options of undici, with `servername`, which its types lack. */
-export type PassedOptions = Dispatcher.DispatchOptions & {
+export type ForwardingOptions = Dispatcher.DispatchOptions & {
   readonly headers: string[]
   readonly servername: string
 }
@@ -51,13 +51,13 @@ interface Awaited {
 }
 
 /** Passes requests on to other members, over connections that are kept. */
-export class Upstream {
+export class PeerHttpClient {
   private readonly ring: ClusterRing
   private readonly addressOf: (member: Member) => string
   readonly agent: Agent
   private readonly scheme: string
   /** Responses that are due, each with the member that owes it. */
-  private readonly underWay = new Map<PendingResponse, Awaited>()
+  private readonly inFlight = new Map<PendingResponse, Awaited>()
   private timer: NodeJS.Timeout | undefined
   /** Whether a bad address was reported. */
   private reported = false
@@ -83,7 +83,7 @@ export class Upstream {
     request: IncomingMessage,
     key: RingKey,
     body?: Body,
-  ): Promise<PassedOptions | undefined> {
+  ): Promise<ForwardingOptions | undefined> {
     const address = this.validAddressOf(owner)
     const token = await this.ring.peers.tokens.of(owner.id).catch(() => undefined)
     if (address === undefined || token === undefined) return undefined
@@ -106,7 +106,7 @@ export class Upstream {
    * Passes a request on, and the answer back. Resolves once the client has all of it, or the request was
    * refused or lost before the client got anything.
    */
-  async pass(owner: Member, passing: PassedRequest): Promise<Passed> {
+  async pass(owner: Member, passing: ForwardedRequest): Promise<Passed> {
     const { client, key, body, leftMs, idempotent } = passing
     const small = await body.small()
     const options = await this.optionsFor(owner, client.request, key, body)
@@ -143,13 +143,13 @@ export class Upstream {
 
   /** Aborts a response once the member that owes it is known to be dead. */
   watch(waiting: PendingResponse, id: string): void {
-    this.underWay.set(waiting, { id, leftAt: undefined })
+    this.inFlight.set(waiting, { id, leftAt: undefined })
     this.timer ??= setInterval(() => {
-      for (const [one, awaited] of this.underWay) {
-        if (!this.mayAnswer(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
+      for (const [one, awaited] of this.inFlight) {
+        if (!this.mayRespond(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
         else if (this.ring.closed) one.leave()
       }
-      if (this.underWay.size > 0) return
+      if (this.inFlight.size > 0) return
       clearInterval(this.timer)
       this.timer = undefined
     }, POLL_MS).unref()
@@ -157,11 +157,11 @@ export class Upstream {
 
   /** Ends the watch over a response. */
   forget(waiting: PendingResponse): void {
-    this.underWay.delete(waiting)
+    this.inFlight.delete(waiting)
   }
 
   /** Whether a member may still answer: also one that has left as planned, for a while. */
-  private mayAnswer(awaited: Awaited): boolean {
+  private mayRespond(awaited: Awaited): boolean {
     const { ring } = this
     if (ring.peers.live(awaited.id) !== undefined) return true
     if (!ring.peers.hasLeft(awaited.id)) return false

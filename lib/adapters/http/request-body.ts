@@ -9,9 +9,9 @@ const NO_BYTES = Buffer.alloc(0)
  * bytes are kept. Its last byte stays in the request, so that the request never ends while we read. So
  * `restore` can put the rest back, and any framework reads it as if nothing had happened.
  */
-export class KeptBody implements Body {
+export class BufferedRequestBody implements Body {
   private readonly request: IncomingMessage
-  private readonly most: number
+  private readonly maxBytes: number
   private chunks: Buffer[] = []
   private size = 0
   private last: Buffer | undefined
@@ -27,7 +27,7 @@ export class KeptBody implements Body {
   /** Must be called in the turn in which the request comes: an empty body could end unseen. */
   constructor(request: IncomingMessage, keptBytes: number) {
     this.request = request
-    this.most = keptBytes
+    this.maxBytes = keptBytes
     // From now on it is being read, and a listener of `readable` does not read by itself.
     if (hasBody(request)) request.read(0)
     else this.joined = NO_BYTES
@@ -35,7 +35,7 @@ export class KeptBody implements Body {
 
   /** The whole body, if it has at most `most` bytes. @throws Error if the client has gone */
   async small(): Promise<Buffer | undefined> {
-    while (this.joined === undefined && this.size <= this.most) {
+    while (this.joined === undefined && this.size <= this.maxBytes) {
       if ((await this.next()) === undefined) this.joined = Buffer.concat(this.chunks)
     }
     return this.joined
@@ -159,7 +159,7 @@ interface ParsedRequest extends IncomingMessage {
 const FORM = 'application/x-www-form-urlencoded'
 
 /** Body that a parser has read already: it is written anew, in the form that the headers tell. */
-export class ParsedBody implements Body {
+export class ParsedRequestBody implements Body {
   readonly whole = true
   readonly decoded = true
   private readonly request: ParsedRequest

@@ -1,7 +1,7 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import type { Dispatcher } from 'undici'
-import { EVENTS, SEEN_HEADER, answeredHeaders, ownerIn } from './headers.js'
+import { EVENT_STREAM_TYPE, SEEN_HEADER, answeredHeaders, parseOwnerHeader } from './headers.js'
 import type { Client } from './downstream-client.js'
 
 /** Outcome of a request that was passed on. */
@@ -28,7 +28,7 @@ const UNREADABLE = /^(HPE_|UND_ERR_HEADERS_OVERFLOW)/
 /** Upper bound on a body that goes out together with its headers, in one system call. */
 const SHORT_BODY_BYTES = 16_384
 
-interface RelayParts {
+interface ResponseRelayDeps {
   readonly client: Client
   readonly settle: (passed: Passed) => void
 }
@@ -46,7 +46,7 @@ interface RelayOptions {
 export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Resolves once the owner has taken the request. */
   readonly accepted: Promise<void>
-  private readonly parts: RelayParts
+  private readonly deps: ResponseRelayDeps
   private readonly options: RelayOptions
   private readonly deadline: NodeJS.Timeout | undefined
   private stopWaiting = (): void => {}
@@ -59,7 +59,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Whether it is a stream of events. */
   private isEndless = false
   /** Whether the owner has said that it has taken the request. */
-  private isTaken = false
+  private isAccepted = false
   /** How long the body is, if that is told. */
   private length: number | undefined
   /** A short body, as a whole. */
@@ -67,8 +67,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Whether the headers wait for a part of the body, which mostly comes in the same read. */
   private isHeadHeld = false
 
-  constructor(parts: RelayParts, options: RelayOptions) {
-    this.parts = parts
+  constructor(deps: ResponseRelayDeps, options: RelayOptions) {
+    this.deps = deps
     this.options = options
     const { leftMs } = options
     this.accepted = new Promise((resolve) => void (this.accept = resolve))
@@ -78,7 +78,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
         leftMs,
       )
     }
-    this.stopWaiting = parts.client.onGone(() => this.abort('the client disconnected'))
+    this.stopWaiting = deps.client.onGone(() => this.abort('the client disconnected'))
   }
 
   abort(why: string): void {
@@ -103,24 +103,24 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     headers: IncomingHttpHeaders,
     message?: string,
   ): void {
-    this.refusal = ownerIn(status, headers)
+    this.refusal = parseOwnerHeader(status, headers)
     clearTimeout(this.deadline)
     if (this.refusal !== undefined) return
-    this.isTaken = true
+    this.isAccepted = true
     if (status === PROCESSING) this.accept()
     if (status === EARLY_HINTS) this.hint(headers.link)
     if (status < 200) return
     this.accept()
     this.status = status
     if (headers[SEEN_HEADER] !== undefined) this.options.seen?.(String(headers[SEEN_HEADER]))
-    const { response, request } = this.parts.client
+    const { response, request } = this.deps.client
     // HTTP/2 has no such message.
     if (message && PHRASE.test(message) && request.httpVersionMajor === 1) {
       response.statusMessage = message
     }
     const type = headers['content-type']
     // What is given to `writeHead` alone cannot be read again, and such streams must be known.
-    this.isEndless = EVENTS.test(String(type))
+    this.isEndless = EVENT_STREAM_TYPE.test(String(type))
     if (this.isEndless) response.setHeader('content-type', type as string)
     response.writeHead(status, answeredHeaders(headers))
     this.length = Number(headers['content-length'])
@@ -130,7 +130,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
 
   /** Passes on links that a browser can load while it waits. */
   private hint(link: string | string[] | undefined): void {
-    const { response, request } = this.parts.client
+    const { response, request } = this.deps.client
     if (link === undefined || request.httpVersion === '1.0') return
     try {
       response.writeEarlyHints({ link })
@@ -140,7 +140,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
-    const { response } = this.parts.client
+    const { response } = this.deps.client
     const isAnswer = this.refusal === undefined
     this.isHeadHeld = false
     // Its end comes at once.
@@ -153,7 +153,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   onResponseEnd(_controller: unknown, trailers: IncomingHttpHeaders = {}): void {
-    const { response } = this.parts.client
+    const { response } = this.deps.client
     this.isHeadHeld = false
     if (this.refusal === undefined) {
       if (Object.keys(trailers).length > 0) response.addTrailers(trailers as OutgoingHttpHeaders)
@@ -170,7 +170,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
       return this.onResponseEnd(_controller)
     }
     if (this.status > 0) {
-      this.parts.client.breakOff()
+      this.deps.client.abortResponse()
       this.end({ outcome: 'answered' })
     } else if (error.code === 'UND_ERR_INVALID_ARG') this.end({ outcome: 'malformed' })
     else if (UNREADABLE.test(String(error.code))) {
@@ -181,13 +181,13 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Whether the owner may have begun, or begins later: a process that is only paused does. */
   private get mayHaveBegun(): boolean {
     if (this.controller === undefined) return false
-    return this.isTaken || !this.options.needsWord || this.aborted !== undefined
+    return this.isAccepted || !this.options.needsWord || this.aborted !== undefined
   }
 
   private end(passed: Passed): void {
     clearTimeout(this.deadline)
     this.stopWaiting()
-    this.parts.settle(
+    this.deps.settle(
       this.refusal === undefined ? passed : { outcome: 'refused', owner: this.refusal },
     )
   }

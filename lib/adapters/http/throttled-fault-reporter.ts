@@ -8,7 +8,7 @@ const REPORT_INTERVAL_MS = 10_000
  * Reports why requests fail, at most once in 10 s: a cluster that has lost half of its members fails every
  * other one.
  */
-export class ThrottledFault {
+export class ThrottledFaultReporter {
   private readonly ring: ClusterRing
   private quietUntil = 0
 
@@ -16,7 +16,7 @@ export class ThrottledFault {
     this.ring = ring
   }
 
-  tell(failure: unknown): void {
+  report(failure: unknown): void {
     const now = performance.now()
     if (now < this.quietUntil) return
     this.quietUntil = now + REPORT_INTERVAL_MS

@@ -9,13 +9,13 @@ import {
   answeredHeaders,
   MISDIRECTED,
   ownerHeader,
-  ownerIn,
-  showAsAsked,
-  takeOwnHeaders,
+  parseOwnerHeader,
+  restoreClientAddress,
+  takeInternalHeaders,
 } from './headers.js'
-import { type ListenerParts, otherOwner, runIfOurs } from './listener-options.js'
+import { type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
-import type { PassedOptions } from './peer-http-client.js'
+import type { ForwardingOptions } from './peer-http-client.js'
 
 /**
  * A close frame of a server, with 1012 (service restart): RFC 6455, section 5.5.1, and the registry of
@@ -24,7 +24,8 @@ import type { PassedOptions } from './peer-http-client.js'
 export const SERVICE_RESTART: Buffer = Buffer.from([0x88, 0x02, 0x03, 0xf4])
 
 /** Answer to a client whose request to upgrade has none yet: it is to ask again. */
-const NOT_YET = 'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n'
+const RETRY_RESPONSE =
+  'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n'
 const HEAD_END = '\r\n\r\n'
 /** Length of `HTTP/1.1 101`. */
 const STATUS_CHARS = 12
@@ -33,7 +34,7 @@ const STATUS_CHARS = 12
  * Follows what the client of an upgraded connection is sent, to end that where it fits: before the answer by
  * a refusal, between two frames by a close frame, within one without a word (RFC 6455, section 5.5).
  */
-class ClientSide {
+class UpgradedSocketTracker {
   isEnded = false
   private readonly socket: Duplex
   private readonly isWebSocket: boolean
@@ -73,7 +74,7 @@ class ClientSide {
     if (this.isEnded || this.socket.writableEnded) return
     this.isEnded = true
     const isBetween = this.phase === 'frames' && this.missing === 0 && this.head.length === 0
-    if (this.status === '') this.socket.end(NOT_YET)
+    if (this.status === '') this.socket.end(RETRY_RESPONSE)
     else this.socket.end(isBetween ? SERVICE_RESTART : undefined)
   }
 
@@ -119,11 +120,11 @@ function payloadOf([, first, ...longer]: readonly number[]): number | undefined 
 }
 
 /** The side of the client, for each connection that is to be upgraded. */
-const clientSides = new WeakMap<Duplex, ClientSide>()
+const trackers = new WeakMap<Duplex, UpgradedSocketTracker>()
 
 /** Ends an upgraded connection so that its client connects again. */
 export function endUpgraded(socket: Duplex): void {
-  clientSides.get(socket)?.end()
+  trackers.get(socket)?.end()
 }
 
 /** Time-out of a client that has to end its side of a connection which this member has ended. */
@@ -138,35 +139,35 @@ export function offersHttp2({ headers }: IncomingMessage): boolean {
 const OFFER: ReadonlySet<string> = new Set(['upgrade', 'connection', 'http2-settings'])
 
 /** Leads a connection that is upgraded, such as a WebSocket, to the owner of its key. */
-export class Upgrade {
-  private readonly parts: ListenerParts
+export class UpgradeRouter {
+  private readonly deps: ListenerDeps
   private readonly request: IncomingMessage
   private readonly socket: Duplex
   private readonly head: Buffer
-  private readonly isPeers: boolean
+  private readonly isFromPeer: boolean
   /** Key that the other member has told. */
-  private readonly peersKey: RingKey | undefined
+  private readonly forwardedKey: RingKey | undefined
 
-  constructor(parts: ListenerParts, request: IncomingMessage, socket: Duplex, head: Buffer) {
-    this.parts = parts
+  constructor(deps: ListenerDeps, request: IncomingMessage, socket: Duplex, head: Buffer) {
+    this.deps = deps
     this.request = request
     this.socket = socket
     this.head = head
-    const { peer, hash, from } = takeOwnHeaders(request)
-    this.isPeers = peer === parts.ring.peers.tokens.own
-    if (this.isPeers && from !== undefined) showAsAsked(request, from)
-    this.peersKey = this.isPeers && Number.isInteger(hash) ? keyOfHash(hash) : undefined
+    const { peer, hash, from } = takeInternalHeaders(request)
+    this.isFromPeer = peer === deps.ring.peers.tokens.own
+    if (this.isFromPeer && from !== undefined) restoreClientAddress(request, from)
+    this.forwardedKey = this.isFromPeer && Number.isInteger(hash) ? keyOfHash(hash) : undefined
   }
 
   /** Never rejects. */
   async run(): Promise<void> {
-    const { request, parts } = this
+    const { request, deps: parts } = this
     if (offersHttp2(request)) return this.decline()
     this.socket.on('error', () => this.socket.destroy())
-    clientSides.set(this.socket, new ClientSide(request, this.socket))
+    trackers.set(this.socket, new UpgradedSocketTracker(request, this.socket))
     let key: RingKey | undefined
     try {
-      key = this.peersKey ?? parts.keyOf(request)
+      key = this.forwardedKey ?? parts.keyOf(request)
       if (key !== undefined) parts.ring.slotOf(key)
     } catch {
       return this.answer(400)
@@ -197,72 +198,72 @@ export class Upgrade {
   }
 
   private async route(key: RingKey): Promise<void> {
-    const { parts, socket } = this
-    if (await this.here(key)) return
-    const seeking = new OwnerSearch(parts.ring, key, parts.timeoutMs)
-    if (this.isPeers) return this.answer(MISDIRECTED, ownerHeader(otherOwner(parts.ring, key)))
-    while (seeking.leftMs > 0 && !socket.destroyed) {
-      const owner = seeking.next()
-      if (owner !== undefined && (await this.elsewhere(owner, key, seeking))) return
+    const { deps: parts, socket } = this
+    if (await this.tryLocally(key)) return
+    const search = new OwnerSearch(parts.ring, key, parts.timeoutMs)
+    if (this.isFromPeer) return this.answer(MISDIRECTED, ownerHeader(otherOwner(parts.ring, key)))
+    while (search.leftMs > 0 && !socket.destroyed) {
+      const owner = search.next()
+      if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
       if (owner === undefined && parts.ring.closed) break
-      if (seeking.losses > 1) return this.answer(502, { 'retry-after': '1' })
-      await seeking.pause()
-      if (await this.here(key)) return
+      if (search.losses > 1) return this.answer(502, { 'retry-after': '1' })
+      await search.pause()
+      if (await this.tryLocally(key)) return
     }
-    if (!socket.destroyed && seeking.leftMs === 0) parts.unowned.tell(seeking.failure)
+    if (!socket.destroyed && search.leftMs === 0) parts.unowned.report(search.failure)
     this.answer(503, { 'retry-after': '1' })
   }
 
   /** Hands the connection to the user if we own its key. */
-  private here(key: RingKey): Promise<boolean> {
-    return runIfOurs(this.parts, key, (own) => this.handle(own))
+  private tryLocally(key: RingKey): Promise<boolean> {
+    return runIfOwner(this.deps, key, (own) => this.handle(own))
   }
 
   /** Resolves when the connection has ended, which it does as soon as the slot is to move. */
   private async handle(own: SlotContext | undefined): Promise<void> {
-    const { request, socket, head, parts } = this
+    const { request, socket, head, deps: parts } = this
     if (parts.upgrade === undefined) return this.answer(400)
     const closed = new Promise<void>((resolve) => void socket.once('close', () => resolve()))
     const isMoving = own?.moving.aborted
-    own?.moving.addEventListener('abort', this.sendAway)
+    own?.moving.addEventListener('abort', this.disconnectClient)
     await parts.upgrade(request, socket, head, own as SlotContext)
-    if (isMoving) this.sendAway()
+    if (isMoving) this.disconnectClient()
     if (!socket.destroyed) await closed
-    own?.moving.removeEventListener('abort', this.sendAway)
+    own?.moving.removeEventListener('abort', this.disconnectClient)
   }
 
   /** The client is to connect again: the owner will be another one. */
-  private readonly sendAway = (): void => endUpgraded(this.socket)
+  private readonly disconnectClient = (): void => endUpgraded(this.socket)
 
   /** Passes the request on. Returns whether it is done with. */
-  private async elsewhere(owner: Member, key: RingKey, seeking: OwnerSearch): Promise<boolean> {
-    const options = await this.parts.upstream.optionsFor(owner, this.request, key)
-    if (options !== undefined) return this.connect(owner, options, seeking)
-    seeking.unreached(owner)
+  private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
+    const options = await this.deps.upstream.optionsFor(owner, this.request, key)
+    if (options !== undefined) return this.connect(owner, options, search)
+    search.unreached(owner)
     return false
   }
 
   /** Connects the two sides. Returns whether the request is done with. */
-  private connect(owner: Member, passed: PassedOptions, seeking: OwnerSearch): Promise<boolean> {
+  private connect(owner: Member, passed: ForwardingOptions, search: OwnerSearch): Promise<boolean> {
     const { request, socket } = this
-    const { upstream } = this.parts
+    const { upstream } = this.deps
     const { upgrade = 'websocket' } = request.headers
     return new Promise((resolve) => {
       let controller: Dispatcher.DispatchController | undefined
-      let far: Duplex | undefined
+      let ownerSocket: Duplex | undefined
       let [isRefused, isAnswered] = [false, false]
       const waiting = {
         abort: (why: string): void => {
-          if (far === undefined) return controller?.abort(new Error(why))
+          if (ownerSocket === undefined) return controller?.abort(new Error(why))
           upstream.forget(waiting)
-          far.destroy()
-          this.sendAway()
+          ownerSocket.destroy()
+          this.disconnectClient()
         },
-        leave: (): void => void (far && waiting.abort('')),
+        leave: (): void => void (ownerSocket && waiting.abort('')),
       }
       const deadline = setTimeout(
         () => waiting.abort('the owner did not respond in time'),
-        seeking.leftMs,
+        search.leftMs,
       )
       const close = (): void => {
         upstream.forget(waiting)
@@ -270,7 +271,7 @@ export class Upgrade {
       }
       const settle = (isDone: boolean): void => {
         clearTimeout(deadline)
-        if (far === undefined) upstream.forget(waiting)
+        if (ownerSocket === undefined) upstream.forget(waiting)
         if (!isDone) socket.off('close', close)
         resolve(isDone)
       }
@@ -282,15 +283,15 @@ export class Upgrade {
           if (socket.destroyed) close()
         },
         onRequestUpgrade: (_controller, status, headers, upgraded) => {
-          far = upgraded
+          ownerSocket = upgraded
           joinSockets({ socket, head: this.head, upgrade }, upgraded, status, headers)
           settle(true)
         },
         onResponseStart: (_controller, status, headers) => {
           if (status < 200) return
-          const refusal = ownerIn(status, headers)
+          const refusal = parseOwnerHeader(status, headers)
           ;[isRefused, isAnswered] = [refusal !== undefined, refusal === undefined]
-          if (refusal !== undefined) seeking.refused(owner, refusal)
+          if (refusal !== undefined) search.refused(owner, refusal)
           else say(this.socket, status, { ...answeredHeaders(headers), connection: 'close' })
           settle(!isRefused)
         },
@@ -298,8 +299,8 @@ export class Upgrade {
         onResponseEnd: () => void (isRefused || endUnread(socket)),
         onResponseError: () => {
           if (isAnswered) return void socket.destroy()
-          if (controller === undefined) seeking.unreached(owner)
-          else seeking.lost(owner)
+          if (controller === undefined) search.unreached(owner)
+          else search.lost(owner)
           settle(false)
         },
       }
@@ -317,21 +318,21 @@ export class Upgrade {
 /** Connects a client whose connection is upgraded with the other side, which has agreed. */
 export function joinSockets(
   client: { readonly socket: Duplex; readonly head: Buffer; readonly upgrade: string | undefined },
-  far: Duplex,
+  ownerSocket: Duplex,
   status: number,
   headers: IncomingHttpHeaders,
 ): void {
   const { socket, head, upgrade } = client
   // It may have gone meanwhile; no event tells that again.
-  if (socket.destroyed) return void far.destroy()
+  if (socket.destroyed) return void ownerSocket.destroy()
   // The answer names the protocol that was chosen of those that the client has offered.
   const chosen = headers.upgrade ?? upgrade
   say(socket, status, { ...answeredHeaders(headers), connection: 'upgrade', upgrade: chosen })
-  far.write(head)
-  far.pipe(socket).pipe(far)
-  far.on('error', () => far.destroy())
-  far.on('close', () => endUnread(socket))
-  socket.once('close', () => void far.destroy())
+  ownerSocket.write(head)
+  ownerSocket.pipe(socket).pipe(ownerSocket)
+  ownerSocket.on('error', () => ownerSocket.destroy())
+  ownerSocket.on('close', () => endUnread(socket))
+  socket.once('close', () => void ownerSocket.destroy())
 }
 
 /** Writes the first line and the headers of an answer. */

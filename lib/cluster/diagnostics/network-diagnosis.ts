@@ -5,7 +5,7 @@ import type { Driver } from '../driver/network-driver.js'
 import { areApart, type Reachability } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
 import type { Roster } from '../members/member-roster.js'
-import type { Rings } from '../rings/ring-registry.js'
+import type { RingRegistry } from '../rings/ring-registry.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 
@@ -60,7 +60,7 @@ interface FaultsParts {
     Reachability,
     'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
   >
-  readonly rings: Pick<Rings, 'refusers'>
+  readonly rings: Pick<RingRegistry, 'refusers'>
   readonly notifier: Pick<EventNotifier, 'fault' | 'hasFaultListener' | 'log'>
 }
 

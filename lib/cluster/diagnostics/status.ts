@@ -11,7 +11,7 @@ import { explain } from './explain-member.js'
 import { judge, type Trouble } from './cluster-diagnosis.js'
 import type { NetworkFault, NetworkFaults } from './network-diagnosis.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
-import type { Rings } from '../rings/ring-registry.js'
+import type { RingRegistry } from '../rings/ring-registry.js'
 import type { TransportFailures } from '../../transport/index.js'
 import type { MessageCounters } from '../messages/message.js'
 
@@ -119,7 +119,7 @@ interface StatusParts {
   readonly runtime: Pick<Runtime, 'now' | 'wallMs'>
   readonly driver: Driver
   readonly roster: Roster
-  readonly rings: Rings
+  readonly rings: RingRegistry
   readonly keys: { readonly used: string; readonly ids: readonly string[] } | undefined
   readonly open: boolean
   readonly networkFaults: Pick<NetworkFaults, 'present'>

@@ -6,46 +6,50 @@ import type { Member } from '../members/member.js'
 import type { OwnTraits, RingPart } from '../members/traits.js'
 import type { Reachability } from '../connectivity/reachability-monitor.js'
 import { ClusterRing } from './cluster-ring.js'
-import type { RingParts } from './slots/ring-deps.js'
+import type { RingDeps } from './slots/ring-deps.js'
 import {
   type RingConfig,
-  earlier,
-  enrol,
-  holding,
-  isDue,
-  laterOf,
-  mismatch,
-  othersIn,
+  findEarlierConfig,
+  toParticipant,
+  findEffectiveRules,
+  isGenerationDue,
+  findLaterConfig,
+  mismatchError,
+  otherParticipants,
   configOf,
 } from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { RunBook } from './slots/active-runs.js'
-import { type ClusterRingOptions, RING_NAMES, ringSettings } from './options/ring-settings.js'
+import { ActiveRuns } from './slots/active-runs.js'
+import {
+  type ClusterRingOptions,
+  RING_OPTION_NAMES,
+  ringSettings,
+} from './options/ring-settings.js'
 
-interface OwnParts extends RingParts {
+interface RingRegistryDeps extends RingDeps {
   readonly traits: OwnTraits
   readonly reachability: Pick<Reachability, 'isCutOff'>
 }
 
 /** The rings of one cluster, by name. */
-export class Rings {
+export class RingRegistry {
   private readonly opened = new Map<string, OpenRing>()
   /** Errors of rings that have ended here: most members have other options, or a bug has ended ours. */
-  private readonly refused = new Map<string, GyreError>()
-  private readonly parts: OwnParts
+  private readonly failures = new Map<string, GyreError>()
+  private readonly deps: RingRegistryDeps
   /** Latest `Roster.version` that our rings have followed. */
   private seenVersion = -1
   /** Whether a ring is being opened here, which changes nothing for the others. */
   private isOpening = false
   /** Rings that we take no part in at the moment: see `stepAside`. */
-  private aside: readonly string[] = []
+  private yieldedRings: readonly string[] = []
   /** Highest `latestTermMs` so far: rings that have ended count too. */
   private seenTermMs = 0
-  private leavesAll = false
+  private isLeavingAll = false
   private closed = false
 
-  constructor(parts: Omit<OwnParts, 'book'>) {
-    this.parts = { ...parts, book: new RunBook(parts.runtime.random()) }
+  constructor(deps: Omit<RingRegistryDeps, 'book'>) {
+    this.deps = { ...deps, book: new ActiveRuns(deps.runtime.random()) }
   }
 
   /** Members that refuse the slots that we hand off to them. */
@@ -56,13 +60,13 @@ export class Rings {
   /** Time of the latest term that our rings know, in milliseconds since 1970; 0: none is open. */
   get latestTermMs(): number {
     const latest = [...this.opened.values()].map(({ ring }) => ring.latestTermMs)
-    this.seenTermMs = Math.max(this.parts.latestTermMs, this.seenTermMs, ...latest)
+    this.seenTermMs = Math.max(this.deps.latestTermMs, this.seenTermMs, ...latest)
     return this.seenTermMs
   }
 
   /** Memories of the voters of our rings, by ring: kept for the next run of this process. */
   get voters(): ReadonlyMap<string, VoterMemory> {
-    return this.parts.voterMemories.all
+    return this.deps.voterMemories.all
   }
 
   /** Status of each open ring. */
@@ -82,9 +86,9 @@ export class Rings {
    * @throws GyreError `BAD_OPTION`, `RING_MISMATCH`
    */
   of(name: string, wanted: ClusterRingOptions): ClusterRing {
-    checkOptionNames(RING_NAMES, wanted, `ring "${name}"`)
+    checkOptionNames(RING_OPTION_NAMES, wanted, `ring "${name}"`)
     const known = this.opened.get(name)
-    const refusal = this.refused.get(name)
+    const refusal = this.failures.get(name)
     // Once the others are gone, or have our options, the ring can be opened again.
     if (refusal?.code === 'RING_MISMATCH') return this.open(name, { ...known?.options, ...wanted })
     if (refusal !== undefined) throw refusal
@@ -101,7 +105,7 @@ export class Rings {
 
   /** Gives the rings the list of members, if it has changed. */
   refresh(): void {
-    const { version } = this.parts.roster
+    const { version } = this.deps.roster
     if (this.closed || version === this.seenVersion) return
     const isOurs = this.isOpening && version === this.seenVersion + 1
     this.seenVersion = version
@@ -113,30 +117,32 @@ export class Rings {
    * Leaves our slots to others while no stream opens between us and anybody. If that holds for all members of
    * a ring, the one with the lowest id goes on alone. Call it after each input.
    */
-  stepAside(): void {
-    const { id, reachability, roster } = this.parts
-    if (this.closed || (!reachability.isCutOff && this.aside.length === 0)) return
+  yieldSlotsIfIsolated(): void {
+    const { id, reachability, roster } = this.deps
+    if (this.closed || (!reachability.isCutOff && this.yieldedRings.length === 0)) return
     const isLast = (name: string): boolean => {
-      return othersIn(roster, name).every(({ hanging, member }) => hanging && id < member.id)
+      return otherParticipants(roster, name).every(
+        ({ hanging, member }) => hanging && id < member.id,
+      )
     }
     const names = reachability.isCutOff ? [...this.opened.keys()] : []
-    const aside = names.filter((name) => !isLast(name))
-    if (aside.join() === this.aside.join()) return
-    this.aside = aside
+    const yieldedRings = names.filter((name) => !isLast(name))
+    if (yieldedRings.join() === this.yieldedRings.join()) return
+    this.yieldedRings = yieldedRings
     this.announce()
   }
 
   /** Takes a message from another member, see `OwnershipDriver`. Returns whether we have such a ring. */
-  receive(from: string, name: string, message: RingMessage, isDetoured: boolean): boolean {
+  receive(from: string, name: string, message: RingMessage, viaFallback: boolean): boolean {
     const opened = this.opened.get(name.slice(0, name.lastIndexOf('#')))
     if (opened?.config.wireName !== name) return false
-    opened.ring.receive(from, message, isDetoured)
+    opened.ring.receive(from, message, viaFallback)
     return true
   }
 
   /** Leaves all rings: hands off our slots, and closes the rings. */
   async leaveAll(): Promise<void> {
-    this.leavesAll = true
+    this.isLeavingAll = true
     await Promise.all([...this.opened].map(([name, opened]) => this.leave(name, opened)))
   }
 
@@ -157,16 +163,18 @@ export class Rings {
 
   /** Hands off our slots of a ring, for at most `leaveMs`, and closes it. */
   private async leaveOne(name: string, opened: OpenRing): Promise<void> {
-    const { runtime, notifier, leaveMs } = this.parts
+    const { runtime, notifier, leaveMs } = this.deps
     const { ring } = opened
     // `leaving` is set once this has returned.
     await sleep(runtime, 0)
     this.announce()
-    this.warnOfLostVoters(name, ring.voters, opened.config.settings.takeAfterMs)
-    const hasHeirs = (): boolean => {
-      return !this.closed && othersIn(this.parts.roster, name).some((other) => !other.leaving)
+    this.warnIfQuorumLost(name, ring.voters, opened.config.settings.takeAfterMs)
+    const hasSuccessors = (): boolean => {
+      return (
+        !this.closed && otherParticipants(this.deps.roster, name).some((other) => !other.leaving)
+      )
     }
-    const left = await ring.vacate(hasHeirs, runtime.now() + leaveMs)
+    const left = await ring.vacate(hasSuccessors, runtime.now() + leaveMs)
     if (left > 0) {
       const sentence = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`
       notifier.fault(new GyreError('SLOTS_LEFT', sentence))
@@ -174,15 +182,15 @@ export class Rings {
     ring.end(false)
     this.seenTermMs = this.latestTermMs
     if (this.opened.get(name) === opened) this.opened.delete(name)
-    if (!this.leavesAll) this.announce()
+    if (!this.isLeavingAll) this.announce()
   }
 
   /**
    * Tells operators if the voters that remain are no majority any more. One that has just started grants
    * nothing for `takeAfterMs`: it may have forgotten what it has promised.
    */
-  private warnOfLostVoters(name: string, voters: readonly string[], takeAfterMs: number): void {
-    const { id, roster, notifier, runtime } = this.parts
+  private warnIfQuorumLost(name: string, voters: readonly string[], takeAfterMs: number): void {
+    const { id, roster, notifier, runtime } = this.deps
     const grants = (voter: string): boolean => {
       return roster.isLive(voter) && runtime.now() - roster.since(voter) >= takeAfterMs
     }
@@ -199,33 +207,33 @@ export class Rings {
     try {
       if (!this.closed) this.publish()
     } catch (error) {
-      this.parts.notifier.fault(error)
+      this.deps.notifier.fault(error)
     }
   }
 
   private open(name: string, wanted: ClusterRingOptions): ClusterRing {
-    if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX) {
-      const sentence = `expected a ring name of 1…${NAME_BYTES_MAX} bytes, got ${JSON.stringify(name)}`
+    if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
+      const sentence = `expected a ring name of 1…${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
       throw new GyreError('BAD_OPTION', sentence)
     }
-    const { id, roster, runtime } = this.parts
+    const { id, roster, runtime } = this.deps
     const settings = ringSettings(name, wanted)
     const self = roster.get(id) as Member
     const isIn = settings.role === undefined || self.roles.includes(settings.role)
     const since = Math.floor(runtime.wallMs() / 1_000)
     const next = configOf(name, settings)
-    const others = othersIn(roster, name)
-    const before = earlier(name, next, others)
+    const others = otherParticipants(roster, name)
+    const before = findEarlierConfig(name, next, others)
     const config = before ?? next
-    const { other, ours } = holding({ member: self, since, ...config }, others)
-    if (other !== undefined) throw mismatch(name, ours, other)
-    this.refused.delete(name)
+    const { other, ours } = findEffectiveRules({ member: self, since, ...config }, others)
+    if (other !== undefined) throw mismatchError(name, ours, other)
+    this.failures.delete(name)
     const failed = (error: unknown): void =>
-      this.refuse(name, internalError(`ring "${name}"`, error))
+      this.closeWithError(name, internalError(`ring "${name}"`, error))
     const leave = (): Promise<void> => this.leave(name, opened)
     const votersChanged = (): void => this.announce()
-    const ring = new ClusterRing(this.parts, { failed, votersChanged, leave }, name, config)
-    this.parts.notifier.trackContexts(ring)
+    const ring = new ClusterRing(this.deps, { failed, votersChanged, leave }, name, config)
+    this.deps.notifier.trackContexts(ring)
     const { mode, ...rest } = settings
     const options = { mode, ...settings.ring, ...rest }
     const later = before === undefined ? undefined : next
@@ -254,31 +262,32 @@ export class Rings {
   }
 
   private publish(): void {
-    const parts = [...this.opened].filter(([name, { isIn }]) => isIn && !this.refused.has(name))
-    this.parts.traits.changeRings(
-      parts.map(([name, opened]) => partOf(name, opened, this.aside.includes(name))),
+    const deps = [...this.opened].filter(([name, { isIn }]) => isIn && !this.failures.has(name))
+    this.deps.traits.changeRings(
+      deps.map(([name, opened]) => partOf(name, opened, this.yieldedRings.includes(name))),
     )
   }
 
   private refreshOne(name: string, opened: OpenRing): void {
     const { ring, config, next, since } = opened
     if (opened.isEnding) return
-    const { id, roster } = this.parts
-    const others = othersIn(roster, name)
-    const later = opened.isIn ? undefined : laterOf(name, config, others)
-    const newer = next !== undefined && isDue(next, others) ? next : later
+    const { id, roster } = this.deps
+    const others = otherParticipants(roster, name)
+    const later = opened.isIn ? undefined : findLaterConfig(name, config, others)
+    const newer = next !== undefined && isGenerationDue(next, others) ? next : later
     if (newer !== undefined) {
       opened.isEnding = true
       return void this.replace(name, opened, newer)
     }
     const own = { member: roster.get(id) as Member, since, voters: votersOf(opened) }
-    const { other, ours, holds } = holding({ ...config, ...own }, others)
-    if (other !== undefined && !this.refused.has(name)) {
-      this.refuse(name, mismatch(name, ours, other))
+    const { other, ours, holds } = findEffectiveRules({ ...config, ...own }, others)
+    if (other !== undefined && !this.failures.has(name)) {
+      this.closeWithError(name, mismatchError(name, ours, other))
     }
     const { generation } = config.settings
     opened.isWaiting &&= others.some(({ sent }) => sent.generation < generation)
-    if (!opened.isWaiting) ring.refresh(roster.all().map((member) => enrol(member, name, holds)))
+    if (!opened.isWaiting)
+      ring.refresh(roster.all().map((member) => toParticipant(member, name, holds)))
   }
 
   /**
@@ -289,7 +298,7 @@ export class Rings {
     try {
       await ring.replace(next.settings, next.wireName)
     } catch (error) {
-      return this.refuse(name, internalError(`ring "${name}"`, error))
+      return this.closeWithError(name, internalError(`ring "${name}"`, error))
     }
     if (ring.closed) return
     Object.assign(opened, { config: next, next: undefined, isEnding: false, isWaiting: true })
@@ -298,15 +307,15 @@ export class Rings {
   }
 
   /** Closes a ring for good: the others no longer count on us, and users get the reason as a `fault`. */
-  private refuse(name: string, why: GyreError): void {
-    this.refused.set(name, why)
+  private closeWithError(name: string, why: GyreError): void {
+    this.failures.set(name, why)
     this.opened.get(name)?.ring.end(true)
     this.publish()
-    this.parts.notifier.fault(why)
+    this.deps.notifier.fault(why)
   }
 }
 
-const NAME_BYTES_MAX = 64
+const MAX_NAME_BYTES = 64
 
 function isSame(one: unknown, other: unknown): boolean {
   if (!Array.isArray(one) || !Array.isArray(other)) return one === other
@@ -336,7 +345,7 @@ interface OpenRing {
 }
 
 /** Our part in a ring, as other members get it. */
-function partOf(name: string, opened: OpenRing, isAside: boolean): RingPart {
+function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
   const { config, next, since } = opened
   return {
     name,
@@ -347,7 +356,7 @@ function partOf(name: string, opened: OpenRing, isAside: boolean): RingPart {
     leaving: opened.leaving !== undefined,
     next: next?.rules ?? '',
     nextData: next?.rulesData,
-    hanging: isAside || undefined,
+    hanging: isYielded || undefined,
   }
 }
 

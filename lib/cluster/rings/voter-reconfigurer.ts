@@ -2,40 +2,40 @@ import type { Runtime } from '../../runtime/index.js'
 import { type CallOptions, badOption } from '../messages/message.js'
 import { RingGeneration } from './slots/ring-generation.js'
 import { checkVoters } from './options/ring-settings.js'
-import { waitFor } from './wait-for-ring.js'
+import { waitForRing } from './wait-for-ring.js'
 
 /** Upper bound on the ids of voters together: old and new ones must fit into a datagram. */
-const VOTERS_BYTES_MAX = 400
+const MAX_VOTER_ID_BYTES = 400
 
 /** Replaces the voters of a ring: see `ClusterRing.changeVoters`. */
-export class RingVoters {
+export class VoterReconfigurer {
   private readonly ring: { readonly name: string; readonly closed: boolean }
-  private readonly present: () => RingGeneration
+  private readonly currentGeneration: () => RingGeneration
   private readonly runtime: Runtime
   /** Settles once all earlier changes that were requested here have ended. */
   private last: Promise<unknown> = Promise.resolve()
 
   constructor(
     ring: { readonly name: string; readonly closed: boolean },
-    present: () => RingGeneration,
+    currentGeneration: () => RingGeneration,
     runtime: Runtime,
   ) {
     this.ring = ring
-    this.present = present
+    this.currentGeneration = currentGeneration
     this.runtime = runtime
   }
 
   change(ids: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, present } = this
+    const { ring, currentGeneration: present } = this
     const of = `ring "${ring.name}"`
     if (present().ownership.voterConfig === undefined) {
       throw badOption(`${of}: changeVoters() requires mode "majority"`)
     }
     checkVoters(of, ids)
     const length = Buffer.byteLength(ids.join(''))
-    if (length > VOTERS_BYTES_MAX) {
+    if (length > MAX_VOTER_ID_BYTES) {
       throw badOption(
-        `${of}: voters: expected ids of at most ${VOTERS_BYTES_MAX} bytes in total, got ${length}`,
+        `${of}: voters: expected ids of at most ${MAX_VOTER_ID_BYTES} bytes in total, got ${length}`,
       )
     }
     const change = this.last.then(() => this.changeTo([...ids], options))
@@ -43,20 +43,21 @@ export class RingVoters {
     return change
   }
 
-  private async changeTo(wish: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, present, runtime } = this
+  private async changeTo(newVoters: readonly string[], options: CallOptions): Promise<void> {
+    const { ring, currentGeneration: present, runtime } = this
     const { ownershipDriver, ownership } = present()
     const voterConfig = ownership.voterConfig as NonNullable<typeof ownership.voterConfig>
     const missing = (): string => {
-      const forgetful = [...voterConfig.nonDurable].join(', ')
-      const why = forgetful === '' ? '' : `; set the snapshot option on these voters: ${forgetful}`
+      const nonDurable = [...voterConfig.nonDurable].join(', ')
+      const why =
+        nonDurable === '' ? '' : `; set the snapshot option on these voters: ${nonDurable}`
       return `the voters to agree on the new list${why}`
     }
-    ownershipDriver.changeVoters(wish)
+    ownershipDriver.changeVoters(newVoters)
     try {
-      await waitFor(ring, runtime, options, () => !voterConfig.wants(wish), missing)
+      await waitForRing(ring, runtime, options, () => !voterConfig.wants(newVoters), missing)
     } finally {
-      if (voterConfig.wants(wish)) ownershipDriver.changeVoters(undefined)
+      if (voterConfig.wants(newVoters)) ownershipDriver.changeVoters(undefined)
     }
   }
 }

@@ -11,12 +11,12 @@ const POLL_MS = 20
  * reason in the error after the time-out.
  * @throws GyreError `BAD_OPTION`, `DEADLINE`, `ABORTED`, `CLOSED`
  */
-export async function waitFor(
+export async function waitForRing(
   ring: { readonly name: string; readonly closed: boolean },
   runtime: Runtime,
   options: CallOptions,
-  holds: () => boolean,
-  missing: () => string,
+  condition: () => boolean,
+  describeCondition: () => string,
 ): Promise<void> {
   checkOptionNames(CALL_NAMES, options)
   const { timeoutMs = 30_000, signal } = options
@@ -24,11 +24,14 @@ export async function waitFor(
 
   const of = `ring "${ring.name}"`
   const isDone = (): boolean => {
-    if (holds()) return true
+    if (condition()) return true
     if (ring.closed) throw new GyreError('CLOSED', `${of} is closed`)
     if (signal?.aborted) throw aborted(of, signal)
     return false
   }
   if (await waitUntil(runtime, isDone, { intervalMs: POLL_MS, timeoutMs })) return
-  throw new GyreError('DEADLINE', `${of} timed out after ${timeoutMs} ms waiting for ${missing()}`)
+  throw new GyreError(
+    'DEADLINE',
+    `${of} timed out after ${timeoutMs} ms waiting for ${describeCondition()}`,
+  )
 }

@@ -1,7 +1,7 @@
 import {
   OwnershipDriver,
   type RingSettings,
-  type RingSurroundings,
+  type OwnershipDriverHost,
 } from '../../../lib/cluster/index.js'
 import * as core from '../../../lib/core/index.js'
 import type {
@@ -64,7 +64,7 @@ const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
  * The ring membership of one process instance. It runs the production ownership code on top of the
  * engine's membership view, and sends ring messages in the engine's datagrams.
  */
-export class SimulatedRingMember implements RingSurroundings, SlotWork {
+export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   readonly index: number
   readonly boot: number
   readonly incarnation: number

@@ -11,16 +11,16 @@ import {
   type Announcement,
   type RingConfig,
   configOf,
-  earlier,
-  holding,
-  isDue,
-  mismatch,
-  othersIn,
+  findEarlierConfig,
+  findEffectiveRules,
+  isGenerationDue,
+  mismatchError,
+  otherParticipants,
 } from '../../../lib/cluster/rings/options/rule-negotiation.js'
 import {
   ringSettings,
   rulesOf,
-  settingsUnder,
+  applyRules,
 } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'
 
@@ -82,13 +82,13 @@ function announced(parts: readonly RingPart[]): Announcement[] {
     const traits = decodeTraits(encodeTraits({ ...NO_TRAITS, rings: [part] }))
     return { ...traits, id: 'abcdef'[i], state: 'alive', isSelf: false } as unknown as Member
   })
-  return othersIn({ all: () => all }, 'jobs')
+  return otherParticipants({ all: () => all }, 'jobs')
 }
 
 /** The id of the member whose rules hold against those of the first one; undefined: the first one's hold. */
 function overruledBy(...parts: readonly RingPart[]): string | undefined {
   const [own, ...others] = announced(parts)
-  return holding(own, others).other?.member.id
+  return findEffectiveRules(own, others).other?.member.id
 }
 
 t.test('rules are sent as the first release does, and as data', async (t) => {
@@ -110,7 +110,7 @@ t.test('rules are read back from data, and from text', async (t) => {
     })
     t.same(readRules(text, undefined), readRules('', data))
     const given = ringSettings('jobs', { ...options, replicas: 8, loadBound: 9, drainMs: 5 })
-    t.same(settingsUnder('jobs', rules, given), { ...settings, drainMs: 5 })
+    t.same(applyRules('jobs', rules, given), { ...settings, drainMs: 5 })
   }
 })
 
@@ -158,12 +158,12 @@ t.test('a rule of a later release is never equal to ours, though the text is', a
     t.equal(overruledBy(today({}), odd, odd), 'b', 'two such members overrule one')
     t.equal(overruledBy(today({}), today({}), odd), undefined)
     const [own, other] = announced([today({}), odd])
-    t.equal(holding(own, [other]).holds(other), false, 'and none of them takes part')
-    t.throws(() => earlier('jobs', configWith({ generation: 1 }), [other]), {
+    t.equal(findEffectiveRules(own, [other]).holds(other), false, 'and none of them takes part')
+    t.throws(() => findEarlierConfig('jobs', configWith({ generation: 1 }), [other]), {
       code: 'RING_MISMATCH',
       message: /has the options \(generation 1, slots 1024\) here/,
     })
-    t.match(mismatch('jobs', 'slots 1024', other), {
+    t.match(mismatchError('jobs', 'slots 1024', other), {
       message: /differ in an option from another gyre release;/,
     })
   }
@@ -185,7 +185,7 @@ t.test('a rule of a later release is never equal to ours, though the text is', a
   }
   const given = ringSettings('jobs', {})
   for (const wrong of [{ slots: 5 }, { mode: 'majority' }, { mode: 'lease' }] as const) {
-    t.equal(settingsUnder('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
+    t.equal(applyRules('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
   }
 })
 
@@ -196,16 +196,16 @@ t.test('members of the first release share rings with those of today', async (t)
   const next = configWith({ slots: 256, generation: 1 })
   const old = first('slots 64')
   const ready = first('slots 64', 'generation 1, slots 256')
-  t.equal(earlier('jobs', next, announced([old]))?.rules, 'slots 64')
-  t.equal(isDue(next, announced([ready, old])), false)
+  t.equal(findEarlierConfig('jobs', next, announced([old]))?.rules, 'slots 64')
+  t.equal(isGenerationDue(next, announced([ready, old])), false)
   t.equal(
-    isDue(
+    isGenerationDue(
       next,
       announced([ready, { ...today({ slots: 64 }), next: next.rules, nextData: next.rulesData }]),
     ),
     true,
   )
-  t.equal(isDue(next, announced([old, first('generation 1, slots 256')])), true)
+  t.equal(isGenerationDue(next, announced([old, first('generation 1, slots 256')])), true)
 })
 
 t.test('rules of a later generation hold, then those of most members', async (t) => {

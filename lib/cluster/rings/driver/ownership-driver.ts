@@ -20,7 +20,7 @@ import { encodeUserPacket } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { PlacementFollower } from './placement-follower.js'
 import { roleOf } from './message-roles.js'
-import { Detours } from '../../connectivity/ring-path-selector.js'
+import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 
 /** Time in which an announcement reaches all members and comes back, in gossip intervals. */
 const FIRST_WAIT_INTERVALS = 5
@@ -28,7 +28,7 @@ const FIRST_WAIT_INTERVALS = 5
 const GRACE_INTERVALS = 20
 
 /** Host of a ring's ownership: a cluster, or a node of the simulator. */
-export interface RingSurroundings {
+export interface OwnershipDriverHost {
   /** Our member's id. */
   readonly id: string
   /** Incarnation with which this process started. */
@@ -72,7 +72,7 @@ export interface OwnershipDriverOptions {
 }
 
 /** Creates the driver of a ring: `new OwnershipDriver(…)`, or one that the simulator can observe. */
-export type OwnershipDriverOf = (
+export type OwnershipDriverFactory = (
   ...of: ConstructorParameters<typeof OwnershipDriver>
 ) => OwnershipDriver
 
@@ -85,15 +85,15 @@ export class OwnershipDriver implements OwnershipHost {
   readonly ringMembers: RingMembers
   readonly follower: PlacementFollower
   readonly ownership: OwnershipProtocol
-  private readonly parts: RingSurroundings
+  private readonly parts: OwnershipDriverHost
   /** Name of the ring in datagrams. */
   private readonly wireName: string
-  private readonly detours = new Detours()
+  private readonly detours = new RingPathSelector()
   private cancelTick: () => void = () => {}
   private tickAt = Infinity
   private closed = false
 
-  constructor(parts: RingSurroundings, of: OwnershipDriverOptions) {
+  constructor(parts: OwnershipDriverHost, of: OwnershipDriverOptions) {
     const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = parts
     const { voterMemory } = parts
     const { name, wireName, settings } = of
@@ -123,14 +123,21 @@ export class OwnershipDriver implements OwnershipHost {
       now: runtime.now(),
     })
     this.ringMembers.setVoters(this.voterLists)
-    const followed = (moves: readonly Move[]): void => this.followed(moves)
+    const onPlacementUpdated = (moves: readonly Move[]): void => this.onPlacementUpdated(moves)
     const failed = (error: unknown): void => {
       this.input(() => {
         throw error
       })
     }
     const { ringMembers } = this
-    this.follower = new PlacementFollower({ ring, ringMembers, runtime, batchMs, followed, failed })
+    this.follower = new PlacementFollower({
+      ring,
+      ringMembers,
+      runtime,
+      batchMs,
+      followed: onPlacementUpdated,
+      failed,
+    })
   }
 
   /** Takes the list of all members: the placement follows it, in slices. */
@@ -139,8 +146,8 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   /** Takes a message from another member of the ring. `isDetoured`: it has come over a stream. */
-  receive(from: string, message: RingMessage, isDetoured: boolean = false): void {
-    this.detours.heard(this.now, from, roleOf(message) === 'response', isDetoured)
+  receive(from: string, message: RingMessage, viaFallback: boolean = false): void {
+    this.detours.recordReceived(this.now, from, roleOf(message) === 'response', viaFallback)
     this.ringMembers.recordMessage(this.now, from)
     this.input((now) => this.ownership.receive(now, from, message))
   }
@@ -156,8 +163,8 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   /** Requests a change of the voters; undefined: the user waits for it no longer. */
-  changeVoters(wish: readonly string[] | undefined): void {
-    this.input((now) => this.ownership.changeVoters(now, wish))
+  changeVoters(newVoters: readonly string[] | undefined): void {
+    this.input((now) => this.ownership.changeVoters(now, newVoters))
   }
 
   /** Notes a term that a store has seen. */
@@ -239,7 +246,7 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   /** Has ownership follow the placement, which has caught up with the members. */
-  private followed(moves: readonly Move[]): void {
+  private onPlacementUpdated(moves: readonly Move[]): void {
     this.ringMembers.prune(this.now, this.parts.id)
     if (moves.length > 0) this.parts.placed(moves)
     this.input((now) => this.ownership.membersChanged(now))

@@ -2,7 +2,7 @@ import { RingMembers, type Participant } from '../../../ownership/index.js'
 import { Ring, diff, type Assignment, type Move } from '../../../ring/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 
-interface FollowerParts {
+interface PlacementFollowerDeps {
   readonly ring: Ring
   readonly ringMembers: RingMembers
   readonly runtime: Pick<Runtime, 'after' | 'soon'>
@@ -15,18 +15,18 @@ interface FollowerParts {
 
 /** Updates the placement when members change: once for all changes within `batchMs`, in slices. */
 export class PlacementFollower {
-  private readonly parts: FollowerParts
+  private readonly deps: PlacementFollowerDeps
   private batchMs: number
   private last: Assignment
   private change: Generator<void, void> | undefined
   private next: readonly Participant[] | undefined
   private cancel: () => void = () => {}
 
-  constructor(parts: FollowerParts) {
-    const { batchMs } = parts
-    this.parts = parts
+  constructor(deps: PlacementFollowerDeps) {
+    const { batchMs } = deps
+    this.deps = deps
     this.batchMs = batchMs
-    this.last = parts.ring.assignment()
+    this.last = deps.ring.assignment()
   }
 
   /** Whether the placement still has to catch up with the members. */
@@ -38,24 +38,24 @@ export class PlacementFollower {
   follow(members: readonly Participant[]): void {
     const waits = this.busy
     this.next = members
-    if (!waits) this.begin()
+    if (!waits) this.scheduleUpdate()
   }
 
   /** Ends the batching of changes: we are leaving the ring. */
-  hurry(): void {
+  stopBatching(): void {
     this.batchMs = 0
     if (this.next === undefined || this.change !== undefined) return
     this.cancel()
-    this.begin()
+    this.scheduleUpdate()
   }
 
   stop(): void {
     this.cancel()
   }
 
-  private begin(): void {
-    this.cancel = soonOrAfter(this.parts.runtime, this.batchMs, () => {
-      this.change = this.parts.ringMembers.change(this.next as readonly Participant[])
+  private scheduleUpdate(): void {
+    this.cancel = soonOrAfter(this.deps.runtime, this.batchMs, () => {
+      this.change = this.deps.ringMembers.change(this.next as readonly Participant[])
       this.next = undefined
       this.step()
     })
@@ -64,16 +64,16 @@ export class PlacementFollower {
   private step(): void {
     try {
       if (this.change?.next().done !== true) {
-        this.cancel = soonOrAfter(this.parts.runtime, 0, () => this.step())
+        this.cancel = soonOrAfter(this.deps.runtime, 0, () => this.step())
         return
       }
     } catch (error) {
-      return this.parts.failed(error)
+      return this.deps.failed(error)
     }
     this.change = undefined
     const before = this.last
-    this.last = this.parts.ring.assignment()
-    if (this.next !== undefined) this.begin()
-    this.parts.followed(diff(before, this.last))
+    this.last = this.deps.ring.assignment()
+    if (this.next !== undefined) this.scheduleUpdate()
+    this.deps.followed(diff(before, this.last))
   }
 }

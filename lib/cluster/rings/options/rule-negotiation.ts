@@ -9,7 +9,7 @@ import {
   rulesAsData,
   rulesAsText,
 } from '../../members/ring-rules-codec.js'
-import { type RingSettings, rulesOf, settingsUnder, votersAsText } from './ring-settings.js'
+import { type RingSettings, rulesOf, applyRules, votersAsText } from './ring-settings.js'
 import { hash32String } from '../../../base/hash.js'
 
 // Which options are in force in a ring whose members were started with different ones.
@@ -30,7 +30,7 @@ export interface Announcement extends ReadPart {
 type OwnPart = Pick<Announcement, 'member' | 'rules' | 'voters' | 'since' | 'sent'>
 
 /** Rules in force in a ring. */
-export interface Holding {
+export interface EffectiveRules {
   /** Member that has the rules in force, if these are not ours. */
   readonly other: { readonly member: Member; readonly rules: string } | undefined
   /** Our rules, as text. */
@@ -58,7 +58,7 @@ function readPart(part: RingPart): ReadPart {
 }
 
 /** Parts of the other live members in a ring. */
-export function othersIn(roster: Pick<Roster, 'all'>, name: string): Announcement[] {
+export function otherParticipants(roster: Pick<Roster, 'all'>, name: string): Announcement[] {
   return roster
     .all()
     .filter((member) => isLiveMember(member) && !member.isSelf)
@@ -73,7 +73,7 @@ export function othersIn(roster: Pick<Roster, 'all'>, name: string): Announcemen
  * those of the member that opened the ring first. So one member with a wrong option cannot end the ring on
  * all others. Rules are compared together with the first voters, unless these were changed.
  */
-export function holding(own: OwnPart, parts: readonly Announcement[]): Holding {
+export function findEffectiveRules(own: OwnPart, parts: readonly Announcement[]): EffectiveRules {
   const areChanged = [own, ...parts].some(({ sent, voters }) => {
     return voters === '' && sent.mode === 'majority'
   })
@@ -87,13 +87,13 @@ export function holding(own: OwnPart, parts: readonly Announcement[]): Holding {
     }
   }
   const ours = withVoters(own)
-  const other = overruling(ours, parts.map(withVoters))
+  const other = findOverrulingMember(ours, parts.map(withVoters))
   const { key } = (other ?? ours).sent
   return { other, ours: ours.rules, holds: (part) => withVoters(part).sent.key === key }
 }
 
 /** Finds the member whose rules are in force among the others, whatever ours are. */
-export function leading(others: readonly Announcement[]): Announcement | undefined {
+export function findLeadingMember(others: readonly Announcement[]): Announcement | undefined {
   const count = (key: string): number => others.filter(({ sent }) => sent.key === key).length
   const [first] = others.toSorted((one, other) => {
     const newer = other.sent.generation - one.sent.generation
@@ -102,9 +102,12 @@ export function leading(others: readonly Announcement[]): Announcement | undefin
   return first
 }
 
-function overruling(own: OwnPart, others: readonly Announcement[]): Announcement | undefined {
+function findOverrulingMember(
+  own: OwnPart,
+  others: readonly Announcement[],
+): Announcement | undefined {
   const isOurs = ({ sent }: Announcement): boolean => sent.key === own.sent.key
-  const first = leading(others.filter((other) => !isOurs(other)))
+  const first = findLeadingMember(others.filter((other) => !isOurs(other)))
   if (first === undefined) return undefined
   const newer = first.sent.generation - own.sent.generation
   if (newer !== 0) return newer > 0 ? first : undefined
@@ -123,7 +126,11 @@ function byAge(one: Aged, other: Aged): number {
 }
 
 /** Describes a member to the placement. With rules that are not in force it does not take part. */
-export function enrol(member: Member, name: string, holds: Holding['holds']): Participant {
+export function toParticipant(
+  member: Member,
+  name: string,
+  holds: EffectiveRules['holds'],
+): Participant {
   const { id, state, weight, zone, host } = member
   const part = partOf(member, name)
   const isIn = part !== undefined && !part.hanging && holds(part)
@@ -131,7 +138,7 @@ export function enrol(member: Member, name: string, holds: Holding['holds']): Pa
   return { id, state, weight, zone, host, since: part?.since, part: isIn ? role : 'out' }
 }
 
-export function mismatch(
+export function mismatchError(
   name: string,
   rules: string,
   other: { readonly member: Member; readonly rules: string },
@@ -173,24 +180,24 @@ export function configOf(name: string, settings: RingSettings): RingConfig {
  * Config that is in force while some members of the ring have the options of an earlier generation;
  * undefined: ours is. Leases of a store are for slots: their number cannot change, nor who grants them.
  */
-export function earlier(
+export function findEarlierConfig(
   name: string,
   next: RingConfig,
   others: readonly Announcement[],
 ): RingConfig | undefined {
-  const first = leading(others)
+  const first = findLeadingMember(others)
   if (first === undefined || first.sent.generation >= next.settings.generation) return undefined
-  const settings = followed(name, first, next.settings)
+  const settings = adoptRules(name, first, next.settings)
   const modes = [settings?.mode, next.settings.mode]
   const isKept = modes[0] === modes[1] && settings?.ring.slots === next.settings.ring.slots
   if (settings === undefined || (modes.includes('lease') && !isKept)) {
-    throw mismatch(name, next.rules, first)
+    throw mismatchError(name, next.rules, first)
   }
   return configOf(name, settings)
 }
 
 /** Whether all others have the options of the next generation, or one of them follows them already. */
-export function isDue({ sent }: RingConfig, others: readonly Announcement[]): boolean {
+export function isGenerationDue({ sent }: RingConfig, others: readonly Announcement[]): boolean {
   return (
     others.every(({ nextKey }) => nextKey === sent.key) ||
     others.some((other) => other.sent.key === sent.key)
@@ -198,22 +205,22 @@ export function isDue({ sent }: RingConfig, others: readonly Announcement[]): bo
 }
 
 /** Config of a later generation that the others follow: a member that only looks up goes along with it. */
-export function laterOf(
+export function findLaterConfig(
   name: string,
   { settings, sent }: RingConfig,
   others: readonly Announcement[],
 ): RingConfig | undefined {
-  const first = leading(others)
+  const first = findLeadingMember(others)
   if (first === undefined || first.sent.generation <= sent.generation) return undefined
-  const found = followed(name, first, settings)
+  const found = adoptRules(name, first, settings)
   return found && configOf(name, found)
 }
 
 /** Settings of this member under the rules of another one; undefined: these cannot hold here. */
-function followed(
+function adoptRules(
   name: string,
   { sent }: Announcement,
   given: RingSettings,
 ): RingSettings | undefined {
-  return sent.rules && settingsUnder(name, sent.rules, given)
+  return sent.rules && applyRules(name, sent.rules, given)
 }

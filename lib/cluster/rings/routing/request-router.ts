@@ -16,13 +16,13 @@ import {
   copied,
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
-import type { RingParts } from '../slots/ring-deps.js'
-import { calledFrom, runsNow } from '../slots/active-runs.js'
+import type { RingDeps } from '../slots/ring-deps.js'
+import { withEnclosingRuns, enclosingRunIds } from '../slots/active-runs.js'
 import type { KeyLocks } from '../slots/key-locks.js'
-import { RequestOrder, type Ticket } from './request-sequencer.js'
+import { RequestSequencer, type RequestTicket } from './request-sequencer.js'
 import {
   type HedgedRequest,
-  ROUTE_ROWS,
+  ROUTE_OPTION_SPECS,
   type RouteHandler,
   type RouteOptions,
   ServedRoute,
@@ -47,7 +47,7 @@ export interface ForwardOptions extends CallOptions {
 const FORWARD_NAMES: NamesOf<ForwardOptions> = { ...CALL_NAMES, idempotent: true }
 
 /** A request from this member, over all of its attempts. */
-interface Outbound extends envelope.Forwarded, CallOptions {
+interface OutboundRequest extends envelope.Forwarded, CallOptions {
   readonly route: string
   /** The time that is left for the current attempt. */
   timeoutMs: number
@@ -61,33 +61,33 @@ interface Outbound extends envelope.Forwarded, CallOptions {
   failure: GyreError | undefined
 }
 
-interface RouterParts extends Pick<
-  RingParts,
+interface RequestRouterDeps extends Pick<
+  RingDeps,
   'id' | 'messenger' | 'notifier' | 'roster' | 'runtime'
 > {
   readonly locks: KeyLocks
   /** The ring's generation now. */
-  readonly present: () => RingGeneration
+  readonly currentGeneration: () => RingGeneration
   /** Name of the ring. */
   readonly name: string
 }
 
 /** Has requests handled by the owner of their key, whichever member is asked. */
-export class Router {
-  private readonly parts: RouterParts
+export class RequestRouter {
+  private readonly deps: RequestRouterDeps
   private readonly name: string
   private readonly topicPrefix: string
   private readonly routes = new Map<string, ServedRoute>()
   /** Functions that remove the handlers of our routes. */
   private readonly stops = new Set<() => void>()
-  private readonly order: RequestOrder
+  private readonly order: RequestSequencer
   private closed = false
 
-  constructor(parts: RouterParts) {
-    const { name } = parts
-    this.parts = parts
+  constructor(deps: RequestRouterDeps) {
+    const { name } = deps
+    this.deps = deps
     this.name = name
-    this.order = new RequestOrder(parts.runtime)
+    this.order = new RequestSequencer(deps.runtime)
     // Not `ring:`, under which an earlier version took requests in another form.
     // So the ring `jobs:eu` with the route `do` is not the ring `jobs` with the route `eu:do`.
     this.topicPrefix = `${ENVELOPE_TOPIC}${name.replaceAll(/[%:]/g, encodeURIComponent)}:`
@@ -95,9 +95,9 @@ export class Router {
 
   /** @throws GyreError `BAD_OPTION` */
   handler(name: string, handler: RouteHandler<HedgedRequest>, options: RouteOptions): () => void {
-    checkOptionNames(ROUTE_ROWS, options, name)
-    const route = new ServedRoute(handler, options, this.parts.locks, this.parts.notifier)
-    const { handlers } = this.parts.messenger
+    checkOptionNames(ROUTE_OPTION_SPECS, options, name)
+    const route = new ServedRoute(handler, options, this.deps.locks, this.deps.notifier)
+    const { handlers } = this.deps.messenger
     const stop = handlers.add(this.topic(name), (message) => this.serve(route, message))
     this.routes.set(name, route)
     this.stops.add(stop)
@@ -118,17 +118,17 @@ export class Router {
     given: Uint8Array,
     options: ForwardOptions,
   ): Promise<Uint8Array> {
-    const { roster, runtime } = this.parts
+    const { roster, runtime } = this.deps
     checkOptionNames(FORWARD_NAMES, options, name)
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
-    checkOption('idempotent', ROUTE_ROWS.idempotent, idempotent ?? false)
+    checkOption('idempotent', ROUTE_OPTION_SPECS.idempotent, idempotent ?? false)
     // Refuses what cannot be a key: in a ring of one slot, `slotOf` does not look at it.
     const hash = hashKey(givenKey)
     checkWait(timeoutMs, signal)
     checkBody(name, given)
     const route = this.routes.get(name)
     const isIdempotent = idempotent ?? route?.options.idempotent ?? false
-    const request: Outbound = {
+    const request: OutboundRequest = {
       route: name,
       // The caller may reuse its buffers before the last attempt.
       key: copied(givenKey),
@@ -148,7 +148,7 @@ export class Router {
     let retries: OwnerRetryPolicy | undefined
     try {
       for (; now < endsAt; now = runtime.now()) {
-        const to = this.targetOf(request, hint)
+        const to = this.pickTarget(request, hint)
         request.timeoutMs = endsAt - now
         const isAdmitted = to !== undefined && this.order.admit(ticket, to, window)
         const reply = isAdmitted ? await this.attempt(to, request, ticket) : NO_HINT
@@ -159,7 +159,7 @@ export class Router {
         const delayMs = retries.nextDelayMs(hint !== to && roster.isLive(hint))
         if (delayMs > 0) hint = await this.order.pause(ticket, Math.min(delayMs, request.timeoutMs))
       }
-      throw this.late(request, timeoutMs, ticket.isHeldByRoute)
+      throw this.timeoutError(request, timeoutMs, ticket.isHeldByRoute)
     } finally {
       this.order.leave(ticket)
     }
@@ -172,8 +172,11 @@ export class Router {
   }
 
   /** Picks the member for the next attempt. @throws GyreError `ABORTED`, `CLOSED` */
-  private targetOf({ key, signal }: Outbound, hint: string | undefined): string | undefined {
-    const { ring, ownerLookup } = this.parts.present()
+  private pickTarget(
+    { key, signal }: OutboundRequest,
+    hint: string | undefined,
+  ): string | undefined {
+    const { ring, ownerLookup } = this.deps.currentGeneration()
     const slot = ring.slotOf(key)
     if (signal?.aborted) throw aborted(`slot ${slot}`, signal)
     if (this.closed) throw new GyreError('CLOSED', `ring "${this.name}" is closed`)
@@ -181,9 +184,13 @@ export class Router {
   }
 
   /** Sends the request to one member. A failure that allows a retry is returned as a refusal. */
-  private attempt(to: string, request: Outbound, ticket: Ticket): Promise<envelope.ForwardReply> {
+  private attempt(
+    to: string,
+    request: OutboundRequest,
+    ticket: RequestTicket,
+  ): Promise<envelope.ForwardReply> {
     request.failure = undefined
-    const reply = to === this.parts.id ? this.here(request) : this.remote(to, request)
+    const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
     return reply.catch((error: GyreError) => {
       const { code, message } = error
       // If the caller is a handler and rethrows the error, that handler has failed like any other.
@@ -196,33 +203,33 @@ export class Router {
     })
   }
 
-  private async here(request: Outbound): Promise<envelope.ForwardReply> {
+  private async handleLocally(request: OutboundRequest): Promise<envelope.ForwardReply> {
     const { route: name, key, body } = request
     const route = this.routes.get(name)
     if (route === undefined)
       throw new GyreError('NO_HANDLER', `no handler is registered for route "${name}"`)
-    const { ring, ownSlots } = this.parts.present()
+    const { ring, ownSlots } = this.deps.currentGeneration()
     const slot = ring.slotOf(key)
-    const work = route.workFor({ key, body, from: this.parts.id })
+    const work = route.workFor({ key, body, from: this.deps.id })
     const handled = await ownSlots.runner.serveLocal(slot, work, request, route.lockFor(slot, key))
     // The handler may go on using its buffer, which a remote caller would not notice either.
     return { handled: Buffer.from(handled) }
   }
 
-  private remote(to: string, request: Outbound): Promise<envelope.ForwardReply> {
-    const first = this.ask(to, request)
+  private sendToOwner(to: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
+    const first = this.sendTo(to, request)
     if (!this.routes.get(request.route)?.options.hedge) return first
-    const { roster } = this.parts
-    const replicas = this.parts.present().ring.owners(request.key, 2)
+    const { roster } = this.deps
+    const replicas = this.deps.currentGeneration().ring.owners(request.key, 2)
     const replica = replicas.find((id) => id !== to && roster.isKnown(id))
     if (replica === undefined) return first
-    return this.hedged(first, to, () => this.ask(replica, { ...request, hedged: true }))
+    return this.hedged(first, to, () => this.sendTo(replica, { ...request, hedged: true }))
   }
 
-  private ask(member: string, request: Outbound): Promise<envelope.ForwardReply> {
-    const { messenger } = this.parts
+  private sendTo(member: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
+    const { messenger } = this.deps
     const { route: name, key, body, hedged, mayResend } = request
-    const bytes = envelope.encodeForwarded({ key, body, hedged, runs: runsNow() })
+    const bytes = envelope.encodeForwarded({ key, body, hedged, runs: enclosingRunIds() })
     return messenger.request(member, this.topic(name), bytes, request, mayResend).then((answer) => {
       const reply = envelope.decodeForwardReply(answer)
       if (reply !== undefined) return reply
@@ -241,7 +248,7 @@ export class Router {
     const state = { over: false }
     const done = first.finally(() => (state.over = true))
     const suspected = (async (): Promise<T> => {
-      const { roster, runtime } = this.parts
+      const { roster, runtime } = this.deps
       const isDecided = (): boolean => state.over || roster.get(to)?.state !== 'alive'
       await waitUntil(runtime, isDecided, { intervalMs: POLL_MS })
       return state.over ? first : second()
@@ -253,7 +260,7 @@ export class Router {
   private async serve(route: ServedRoute, message: Message): Promise<Uint8Array> {
     const request = envelope.decodeForwarded(message.body)
     if (request === undefined) {
-      this.parts.messenger.counters.messagesMalformed++
+      this.deps.messenger.counters.messagesMalformed++
       return envelope.encodeForwardReply({ refused: '' })
     }
     const { key, body, hedged, runs = [] } = request
@@ -261,13 +268,13 @@ export class Router {
     try {
       if (hedged && route.options.hedge) {
         const { signal } = message
-        const handled = await route.asReplica({ key, body, from, signal })
+        const handled = await route.handleAsReplica({ key, body, from, signal })
         return envelope.encodeForwardReply({ handled })
       }
-      const { ring, ownSlots } = this.parts.present()
+      const { ring, ownSlots } = this.deps.currentGeneration()
       const slot = ring.slotOf(key)
       const work = route.workFor({ key, body, from })
-      const handled = await calledFrom(runs, () => {
+      const handled = await withEnclosingRuns(runs, () => {
         return ownSlots.runner.serve(slot, work, message, route.lockFor(slot, key))
       })
       return envelope.encodeForwardReply({ handled })
@@ -275,7 +282,7 @@ export class Router {
       if (!(error instanceof GyreError)) throw error
       // The route has reported its handler's errors. Other errors mean that the handler has not run.
       if (error.code !== 'NOT_OWNER') throw new RelayedError(error.code, error.message, error)
-      const { ring, ownerLookup } = this.parts.present()
+      const { ring, ownerLookup } = this.deps.currentGeneration()
       const owner = ownerLookup.ownerOfSlot(ring.slotOf(key))?.member.id
       return envelope.encodeForwardReply({ refused: owner ?? '' })
     }
@@ -286,12 +293,12 @@ export class Router {
   }
 
   /** Builds the error of a request whose time has run out between attempts. */
-  private late(
-    { route, key, failure }: Outbound,
+  private timeoutError(
+    { route, key, failure }: OutboundRequest,
     timeoutMs: number,
     isHeldByRoute: boolean,
   ): GyreError {
-    const { ring, ringMembers } = this.parts.present()
+    const { ring, ringMembers } = this.deps.currentGeneration()
     const slot = ring.slotOf(key)
     const about = { ring: this.name, slots: [slot] }
     if (failure?.code === 'NO_HANDLER') return failure
@@ -308,7 +315,7 @@ export class Router {
   }
 }
 
-function isRetryable(code: GyreErrorCode, { timeoutMs, idempotent }: Outbound): boolean {
+function isRetryable(code: GyreErrorCode, { timeoutMs, idempotent }: OutboundRequest): boolean {
   // The member may have opened the ring without having registered the route yet.
   if (code === 'NO_HANDLER') return timeoutMs > MAX_OWNER_RETRY_DELAY_MS
   if (code === 'CALL_LOST') return idempotent

@@ -35,7 +35,7 @@ export class ServedRoute {
     this.handler = handler
     this.locks = locks
     this.notifier = notifier
-    this.options = resolveOptions(ROUTE_ROWS, options)
+    this.options = resolveOptions(ROUTE_OPTION_SPECS, options)
     const { hedge, idempotent, exclusive, queueMax, inFlightMax } = this.options
     if (hedge && !idempotent)
       throw badOption(
@@ -55,11 +55,11 @@ export class ServedRoute {
 
   /** Returns the work that handles a request as the owner of its slot. */
   workFor(call: RouteCall): (own: SlotContext) => Promise<Uint8Array> {
-    return (own) => this.handle(new Routed(own, own, call))
+    return (own) => this.handle(new IncomingRoutedRequest(own, own, call))
   }
 
   /** Handles a request in place of an owner that is suspect. */
-  asReplica(call: RouteCall & Abortable): Promise<Uint8Array> {
+  handleAsReplica(call: RouteCall & Abortable): Promise<Uint8Array> {
     return this.handle({ ...call, own: undefined })
   }
 
@@ -163,7 +163,7 @@ export interface RouteOptions {
 export type OwnersOnly = RouteOptions & { readonly hedge?: false | undefined }
 
 /** The table of a route's options. */
-export const ROUTE_ROWS: OptionSpecs<keyof RouteOptions> = {
+export const ROUTE_OPTION_SPECS: OptionSpecs<keyof RouteOptions> = {
   idempotent: { choices: [false, true], default: false },
   hedge: { choices: [false, true], default: false },
   inFlightMax: { range: [1, 1_000_000], whole: true, default: 1_024 },
@@ -173,7 +173,10 @@ export const ROUTE_ROWS: OptionSpecs<keyof RouteOptions> = {
 }
 
 /** A `RoutedRequest` whose body is bytes or a value. `asked`: aborted when the answer is no longer needed. */
-export class Routed<B> extends AbortSignalHolder implements Omit<RoutedRequest, 'body'> {
+export class IncomingRoutedRequest<B>
+  extends AbortSignalHolder
+  implements Omit<RoutedRequest, 'body'>
+{
   readonly key: RingKey
   readonly body: B
   readonly from: string
@@ -181,10 +184,10 @@ export class Routed<B> extends AbortSignalHolder implements Omit<RoutedRequest, 
 
   constructor(
     own: SlotContext,
-    asked: Abortable,
+    caller: Abortable,
     { key, body, from }: Omit<RouteCall, 'body'> & { readonly body: B },
   ) {
-    super(asked)
+    super(caller)
     this.key = key
     this.body = body
     this.from = from

@@ -1,8 +1,8 @@
 import { GyreError } from '../../../base/error.js'
 import type { RingKey } from '../../../ring/index.js'
 import type { Abortable } from '../../../runtime/index.js'
-import { runsNow } from './active-runs.js'
-import type { RingParts } from './ring-deps.js'
+import { enclosingRunIds } from './active-runs.js'
+import type { RingDeps } from './ring-deps.js'
 
 /** Maximum number of characters of a key that an error message shows. */
 const MAX_SHOWN_KEY_LENGTH = 64
@@ -32,7 +32,7 @@ interface Lock {
   cancelReport: (() => void) | undefined
 }
 
-interface KeyLocksParts extends Pick<RingParts, 'runtime' | 'notifier' | 'book'> {
+interface KeyLocksDeps extends Pick<RingDeps, 'runtime' | 'notifier' | 'book'> {
   readonly drainMs: () => number
   /** Name of the ring. */
   readonly ring: string
@@ -43,13 +43,13 @@ interface KeyLocksParts extends Pick<RingParts, 'runtime' | 'notifier' | 'book'>
  * ring's options, because a run can do so too. A lock exists only while it is held.
  */
 export class KeyLocks {
-  private readonly parts: KeyLocksParts
+  private readonly deps: KeyLocksDeps
   private readonly ring: string
   private readonly locks = new Map<string, Lock>()
 
-  constructor(parts: KeyLocksParts) {
-    const { ring } = parts
-    this.parts = parts
+  constructor(deps: KeyLocksDeps) {
+    const { ring } = deps
+    this.deps = deps
     this.ring = ring
   }
 
@@ -70,7 +70,7 @@ export class KeyLocks {
     if (held === undefined) this.locks.set(id, lock)
     else await this.wait(lock, request, caller)
     try {
-      return await start(() => void (lock.holder = runsNow().at(-1)))
+      return await start(() => void (lock.holder = enclosingRunIds().at(-1)))
     } finally {
       this.release(id, lock)
     }
@@ -100,11 +100,11 @@ export class KeyLocks {
       const why = `${queueMax} requests are already waiting (queueMax)`
       throw this.error('BUSY', request, `is busy: ${why}`)
     }
-    const isNested = runsNow().includes(lock.holder as string)
+    const isNested = enclosingRunIds().includes(lock.holder as string)
     // A run inherits the deadline of the request or run that started it. A request has its own deadline.
     // Either inherits every enclosing deadline if it waits for the run that it is nested in, because that
     // may be a deadlock.
-    const enclosing = this.parts.book.callers()
+    const enclosing = this.deps.book.callers()
     const inherited = isNested ? enclosing : queueMax === undefined ? enclosing.slice(-1) : []
     const signals = [...(caller ? [caller] : []), ...inherited].map(({ signal }) => signal)
     return new Promise((resolve, reject) => {
@@ -143,8 +143,8 @@ export class KeyLocks {
 
   /** Reports a holder that blocks other runs for `drainMs`. Each holder is reported at most once. */
   private scheduleReport(lock: Lock, request: LockRequest): void {
-    const { runtime, notifier } = this.parts
-    const drainMs = this.parts.drainMs()
+    const { runtime, notifier } = this.deps
+    const drainMs = this.deps.drainMs()
     lock.cancelReport ??= runtime.after(drainMs, () => {
       // A holder that has not started is waiting for a handoff, which has its own limits and reports.
       if (lock.holder === undefined) return this.restartReport(lock, request)

@@ -5,7 +5,7 @@ import {
   type Abortable,
   type Runtime,
 } from '../../../runtime/index.js'
-import type { SlotRuns } from './slot-run-gate.js'
+import type { SlotRunGate } from './slot-run-gate.js'
 
 /** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
 export interface SlotContext {
@@ -38,44 +38,44 @@ export interface SlotContext {
 /** @deprecated Use `SlotContext`. */
 export type Own = SlotContext
 
-interface OwnSlotParts {
+interface OwnedSlotDeps {
   readonly ownership: Pick<OwnershipProtocol, 'check'>
   readonly runtime: Pick<Runtime, 'now'>
   readonly slot: number
   readonly term: Term
-  readonly runs: SlotRuns
-  readonly before: OwnSlot | undefined
+  readonly runs: SlotRunGate
+  readonly before: OwnedSlot | undefined
 }
 
 /**
  * Slot that we own, and the work that runs for it. Work is given the slot under its `present` term; carriers
  * and listeners get the slot itself, for as long as it is ours.
  */
-export class OwnSlot implements SlotContext {
+export class OwnedSlot implements SlotContext {
   readonly slot: number
   /** Rises while the slot stays ours. */
   term: Term
-  readonly runs: SlotRuns
+  readonly runs: SlotRunGate
   /** Whether `release` listeners know that the slot is to go. */
-  isTold = false
+  isReleaseAnnounced = false
   /** Whether the slot is no longer ours. */
   isGone = false
   /** Same slot before a hand-off that was called off: work that runs since then must hear of the end, too. */
-  private readonly before: OwnSlot | undefined
+  private readonly before: OwnedSlot | undefined
   private readonly ending = new LazyAbortSignal()
   private readonly leaving = new LazyAbortSignal()
-  private current: OwnTerm | undefined
-  private readonly ownership: OwnSlotParts['ownership']
-  private readonly runtime: OwnSlotParts['runtime']
+  private current: TermScopedSlotContext | undefined
+  private readonly ownership: OwnedSlotDeps['ownership']
+  private readonly runtime: OwnedSlotDeps['runtime']
 
-  constructor(parts: OwnSlotParts) {
-    this.ownership = parts.ownership
-    this.runtime = parts.runtime
-    this.slot = parts.slot
-    this.term = parts.term
-    this.runs = parts.runs
-    this.before = parts.before
-    this.before?.raise(parts.term)
+  constructor(deps: OwnedSlotDeps) {
+    this.ownership = deps.ownership
+    this.runtime = deps.runtime
+    this.slot = deps.slot
+    this.term = deps.term
+    this.runs = deps.runs
+    this.before = deps.before
+    this.before?.raise(deps.term)
   }
 
   get token(): string {
@@ -91,8 +91,8 @@ export class OwnSlot implements SlotContext {
   }
 
   /** Slot under its present term, for work that begins now. */
-  get present(): OwnTerm {
-    return (this.current ??= new OwnTerm(this, this.leaving))
+  get currentContext(): TermScopedSlotContext {
+    return (this.current ??= new TermScopedSlotContext(this, this.leaving))
   }
 
   // An arrow function, so that `const { check } = own` works.
@@ -143,25 +143,25 @@ export class OwnSlot implements SlotContext {
 }
 
 /** Slot that we own, until another owner's term has been outbid: what runs and loops are given. */
-export class OwnTerm implements SlotContext {
+export class TermScopedSlotContext implements SlotContext {
   readonly slot: number
-  private readonly own: OwnSlot
+  private readonly own: OwnedSlot
   private readonly leaving: Abortable
   private readonly outbid = new LazyAbortSignal()
   // Made when they are first read: a ring can have 65,536 slots.
-  private either: CombinedAbortSignal | undefined
-  private eitherMoving: CombinedAbortSignal | undefined
+  private combinedSignal: CombinedAbortSignal | undefined
+  private combinedMoving: CombinedAbortSignal | undefined
   /** Term that it had when another owner was outbid; undefined: none was. */
-  private last: Term | undefined
+  private frozenTerm: Term | undefined
 
-  constructor(own: OwnSlot, leaving: Abortable) {
+  constructor(own: OwnedSlot, leaving: Abortable) {
     this.slot = own.slot
     this.own = own
     this.leaving = leaving
   }
 
   get term(): Term {
-    return this.last ?? this.own.term
+    return this.frozenTerm ?? this.own.term
   }
 
   get token(): string {
@@ -169,14 +169,14 @@ export class OwnTerm implements SlotContext {
   }
 
   get signal(): AbortSignal {
-    return (this.either ??= new CombinedAbortSignal(this.own, this.outbid)).signal
+    return (this.combinedSignal ??= new CombinedAbortSignal(this.own, this.outbid)).signal
   }
 
   get moving(): AbortSignal {
-    return (this.eitherMoving ??= new CombinedAbortSignal(this.leaving, this.outbid)).signal
+    return (this.combinedMoving ??= new CombinedAbortSignal(this.leaving, this.outbid)).signal
   }
 
-  readonly check = (): boolean => this.last === undefined && this.own.check()
+  readonly check = (): boolean => this.frozenTerm === undefined && this.own.check()
 
   toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return { slot: this.slot, token: this.token }
@@ -186,31 +186,31 @@ export class OwnTerm implements SlotContext {
    * Returns this slot for work that must end sooner: once the signal of `given` is aborted. Call `stop` when
    * the work has ended.
    */
-  until(given: Abortable): SlotContext & { stop(): void } {
-    return new OwnUntil(this, given)
+  until(caller: Abortable): SlotContext & { stop(): void } {
+    return new CancellableSlotContext(this, caller)
   }
 
   /** Keeps the term as it is, and aborts the work: another owner may have changed the slot's data. */
   end(): void {
-    this.last = this.own.term
+    this.frozenTerm = this.own.term
     this.outbid.abort('superseded' satisfies Reason)
-    this.either?.stop()
-    this.eitherMoving?.stop()
+    this.combinedSignal?.stop()
+    this.combinedMoving?.stop()
   }
 }
 
 /** Slot of ours, for work that must end before the slot is lost. */
-class OwnUntil implements SlotContext {
-  private readonly own: OwnTerm
-  private readonly either: CombinedAbortSignal
+class CancellableSlotContext implements SlotContext {
+  private readonly own: TermScopedSlotContext
+  private readonly combinedSignal: CombinedAbortSignal
 
-  constructor(own: OwnTerm, given: Abortable) {
+  constructor(own: TermScopedSlotContext, caller: Abortable) {
     this.own = own
-    this.either = new CombinedAbortSignal(own, given)
+    this.combinedSignal = new CombinedAbortSignal(own, caller)
   }
 
   stop(): void {
-    this.either.stop()
+    this.combinedSignal.stop()
   }
 
   get slot(): number {
@@ -227,7 +227,7 @@ class OwnUntil implements SlotContext {
   }
 
   get signal(): AbortSignal {
-    return this.either.signal
+    return this.combinedSignal.signal
   }
 
   get moving(): AbortSignal {

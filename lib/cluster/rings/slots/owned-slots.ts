@@ -1,17 +1,17 @@
 import { assert } from '../../../base/error.js'
 import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
-import { type EachSlot, Loops } from './slot-workers.js'
-import { OwnSlot } from './owned-slot.js'
+import { type EachSlot, SlotWorkers } from './slot-workers.js'
+import { OwnedSlot } from './owned-slot.js'
 import { type Invalidation, shareOf } from './ring-events.js'
-import type { RingParts } from './ring-deps.js'
-import { SlotRuns } from './slot-run-gate.js'
+import type { RingDeps } from './ring-deps.js'
+import { SlotRunGate } from './slot-run-gate.js'
 import { SlotRunner } from './slot-runner.js'
 import type { StateTransferHooks } from './state-hook-runner.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
 import type { StateTransfer } from './state-transfer.js'
 
-interface OwnSlotsParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier' | 'book'> {
+interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 'book'> {
   /** The ring, whose listeners are told what happens. */
   readonly emitter: Emitter
   readonly ownership: OwnershipProtocol
@@ -23,63 +23,65 @@ interface OwnSlotsParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier' | 
 }
 
 /** Slots of a ring that we own, and the work for them, for which hand-offs wait. */
-export class OwnSlots {
-  private readonly parts: OwnSlotsParts
-  private readonly ours = new Map<number, OwnSlot>()
+export class OwnedSlots {
+  private readonly deps: OwnedSlotsDeps
+  private readonly owned = new Map<number, OwnedSlot>()
   /** Slots whose lease has expired. They may come back unchanged, so they are not finalized yet. */
-  private readonly lapsed = new Map<number, OwnSlot>()
+  private readonly lapsed = new Map<number, OwnedSlot>()
   private readonly drainMs: number
-  readonly loops: Loops
+  readonly workers: SlotWorkers
   readonly runner: SlotRunner
 
-  constructor(parts: OwnSlotsParts) {
-    const { id, name, drainMs, notifier, ownership, runtime } = parts
-    this.parts = parts
+  constructor(deps: OwnedSlotsDeps) {
+    const { id, name, drainMs, notifier, ownership, runtime } = deps
+    this.deps = deps
     this.drainMs = drainMs
-    this.loops = new Loops({ name, drainMs, notifier, runtime })
-    this.runner = new SlotRunner({ id, name, notifier, ownership, runtime, ours: this.ours })
+    this.workers = new SlotWorkers({ name, drainMs, notifier, runtime })
+    this.runner = new SlotRunner({ id, name, notifier, ownership, runtime, owned: this.owned })
   }
 
   get size(): number {
-    return this.ours.size
+    return this.owned.size
   }
 
   /** Whether we own slots, or are handing some off. */
   get isBusy(): boolean {
-    return this.ours.size > 0 || this.parts.ownership.hasOutgoingHandoffs
+    return this.owned.size > 0 || this.deps.ownership.hasOutgoingHandoffs
   }
 
   /** Picks those of the slots that are ours. */
-  of(slots: readonly number[]): OwnSlot[] {
-    return slots.map((slot) => this.ours.get(slot)).filter((own) => own !== undefined)
+  of(slots: readonly number[]): OwnedSlot[] {
+    return slots.map((slot) => this.owned.get(slot)).filter((own) => own !== undefined)
   }
 
   /** Numbers of our slots, ascending. */
   get slots(): number[] {
-    return [...this.ours.keys()].sort((a, b) => a - b)
+    return [...this.owned.keys()].sort((a, b) => a - b)
   }
 
   /** Whether we may act for a slot now. */
-  acts(slot: number): boolean {
-    return this.ours.get(slot)?.check() === true
+  mayAct(slot: number): boolean {
+    return this.owned.get(slot)?.check() === true
   }
 
   each(worker: EachSlot): () => void {
     // For slots that are still being opened, or handed off, it begins later.
-    const open = [...this.ours.values()].filter(({ runs }) => runs.isOpen)
-    return this.loops.add(worker, open)
+    const open = [...this.owned.values()].filter(({ runs }) => runs.isOpen)
+    return this.workers.add(worker, open)
   }
 
   /** Registers a carrier. It receives the slots that this member owns now, and all later ones. */
   carry(carrier: StateTransferHooks): () => void {
-    const { states, ownership, runtime } = this.parts
+    const { states, ownership, runtime } = this.deps
     const remove = states.carry(carrier)
     // A handoff in progress starts again, because it would move a state that this carrier has not packed.
     ownership.restartHandoffs(this.slots)
     const endsAt = runtime.now() + this.drainMs
     // A slot in a handoff gets the carrier when it is kept, which is after its finalize hooks.
-    for (const own of [...this.ours.values()].filter(({ isTold }) => !isTold)) {
-      const earlierRuns = states.isHeld(own.slot) ? own.runs.outlast(endsAt) : undefined
+    for (const own of [...this.owned.values()].filter(
+      ({ isReleaseAnnounced: isTold }) => !isTold,
+    )) {
+      const earlierRuns = states.isHeld(own.slot) ? own.runs.waitForEarlierRuns(endsAt) : undefined
       void this.open(own, states.adopt(own, earlierRuns))
     }
     states.reportTakeovers()
@@ -88,13 +90,13 @@ export class OwnSlots {
 
   /** Adds slots that are ours from now on. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
-    const { book, emitter, notifier, runtime, states, finalizers, ownership } = this.parts
+    const { book, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
     const owns = slots.map((slot) => {
-      const before = this.ours.get(slot)
+      const before = this.owned.get(slot)
       assert(reason === 'kept' || before === undefined, 'a slot that was not ours', slot)
-      const runs = before?.runs ?? new SlotRuns(runtime, book)
-      const own = new OwnSlot({ ownership, runtime, slot, term, runs, before })
-      this.ours.set(slot, own)
+      const runs = before?.runs ?? new SlotRunGate(runtime, book)
+      const own = new OwnedSlot({ ownership, runtime, slot, term, runs, before })
+      this.owned.set(slot, own)
       this.lapsed.delete(slot)
       return own
     })
@@ -112,7 +114,7 @@ export class OwnSlots {
     states.reportTakeovers()
     notifier.emitOn(emitter, 'acquire', shareOf(owns, reason, from, undefined))
     // A listener may have registered a carrier, whose `acquire` comes before the workers.
-    for (const own of ready) if (own.runs.isOpen) this.loops.begin(own)
+    for (const own of ready) if (own.runs.isOpen) this.workers.begin(own)
   }
 
   /** Keeps slots under a higher term. */
@@ -122,7 +124,7 @@ export class OwnSlots {
 
   /** Keeps slots under a term above that of another owner, `from`, and has all work for them begin anew. */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void {
-    const { emitter, notifier, states } = this.parts
+    const { emitter, notifier, states } = this.deps
     const owns = this.of(slots)
     for (const own of owns) own.outbid(term)
     // Before the listeners are told: runs that they begin must wait for the carrier.
@@ -132,26 +134,26 @@ export class OwnSlots {
   }
 
   /** Whether we hand off a slot to this member. */
-  goesTo(slot: number, id: string): boolean {
-    return this.parts.ownership.destination(slot) === id
+  isMovingTo(slot: number, id: string): boolean {
+    return this.deps.ownership.destination(slot) === id
   }
 
   /** Removes slots that are no longer ours. */
   release(slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
-    const { emitter, notifier } = this.parts
+    const { emitter, notifier } = this.deps
     const gone = this.of(slots.map(({ slot }) => slot))
     // A slot whose lease has ended may come back as it was: see `SlotWork.lost`.
     const mayReturn = reason === 'minority' || reason === 'stalled'
     for (const own of gone) {
-      this.ours.delete(own.slot)
+      this.owned.delete(own.slot)
       own.end(reason)
       if (mayReturn) this.lapsed.set(own.slot, own)
     }
     if (!mayReturn) this.giveUp(gone, reason, to)
     // Listeners know already of slots that were to move.
-    const untold = gone.filter(({ isTold }) => !isTold)
-    if (untold.length === 0) return
-    notifier.emitOn(emitter, 'release', shareOf(untold, reason, undefined, to))
+    const unannounced = gone.filter(({ isReleaseAnnounced: isTold }) => !isTold)
+    if (unannounced.length === 0) return
+    notifier.emitOn(emitter, 'release', shareOf(unannounced, reason, undefined, to))
   }
 
   /** Gives up slots whose lease had expired, and that will not come back unchanged. */
@@ -166,20 +168,20 @@ export class OwnSlots {
    * follows, in which they are tried again. `why`: see `Rings.close`.
    */
   close(why: string | undefined, hasNext: boolean): void {
-    for (const own of this.ours.values()) own.end('closed')
-    this.giveUp([...this.ours.values(), ...this.lapsed.values()], 'leave', undefined)
-    this.ours.clear()
+    for (const own of this.owned.values()) own.end('closed')
+    this.giveUp([...this.owned.values(), ...this.lapsed.values()], 'leave', undefined)
+    this.owned.clear()
     this.lapsed.clear()
     this.runner.close(why, hasNext)
   }
 
   /** Reports lost states, and finalizes the slots that were not finalized while they were still owned. */
-  private giveUp(owns: readonly OwnSlot[], reason: Reason, to: string | undefined): void {
-    const { runtime, states, finalizers } = this.parts
+  private giveUp(owns: readonly OwnedSlot[], reason: Reason, to: string | undefined): void {
+    const { runtime, states, finalizers } = this.deps
     const why = reason === 'moved' ? { reason, to } : ({ reason: 'lost', to: undefined } as const)
     for (const own of owns) {
       void finalizers.run(own, why, () => {
-        const workers = waitAtMost(runtime, this.drainMs, this.loops.ended(own))
+        const workers = waitAtMost(runtime, this.drainMs, this.workers.ended(own))
         return Promise.all([workers, own.runs.finished(this.drainMs), states.settled(own.slot)])
       })
     }
@@ -190,9 +192,9 @@ export class OwnSlots {
   }
 
   /** Begins runs and loops of a slot once it is ready for them. */
-  private async open(own: OwnSlot, ready: Promise<unknown>): Promise<void> {
+  private async open(own: OwnedSlot, ready: Promise<unknown>): Promise<void> {
     await own.runs.open(ready)
     // Of a slot that is being handed off, loops would hold that up: they begin if it stays.
-    if (!own.isGone && !own.isTold) this.loops.begin(own)
+    if (!own.isGone && !own.isReleaseAnnounced) this.workers.begin(own)
   }
 }

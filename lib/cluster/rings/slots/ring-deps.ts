@@ -2,14 +2,14 @@ import type { ProtocolOptions, SwimNode } from '../../../core/index.js'
 import type { EventNotifier, Runtime } from '../../../runtime/index.js'
 import type { Driver } from '../../driver/network-driver.js'
 import type { Roster } from '../../members/member-roster.js'
-import type { OwnershipDriverOf } from '../driver/ownership-driver.js'
+import type { OwnershipDriverFactory } from '../driver/ownership-driver.js'
 import type { Messenger } from '../../messages/messenger.js'
 import type { OperatorLog } from '../../members/cluster-event-logger.js'
-import type { RunBook } from './active-runs.js'
+import type { ActiveRuns } from './active-runs.js'
 import type { VoterMemories } from '../../joining/snapshot-file.js'
 
 /** The parts of a cluster that its rings are built on. */
-export interface RingParts {
+export interface RingDeps {
   /** Id of this member. */
   readonly id: string
   /** Incarnation with which this process started: tells this run from earlier ones. */
@@ -32,8 +32,8 @@ export interface RingParts {
   readonly driver: Pick<Driver, 'post'>
   readonly notifier: EventNotifier
   readonly operatorLog: OperatorLog
-  readonly ownershipDriverOf?: OwnershipDriverOf
+  readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly voterMemories: VoterMemories
   /** Runs of all our rings. */
-  readonly book: RunBook
+  readonly book: ActiveRuns
 }

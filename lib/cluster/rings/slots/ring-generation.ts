@@ -10,29 +10,29 @@ import type {
 } from '../../../ownership/index.js'
 import type { Ring } from '../../../ring/index.js'
 import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
-import { OwnSlots } from './owned-slots.js'
+import { OwnedSlots } from './owned-slots.js'
 import {
   type OwnershipDriverOptions,
   OwnershipDriver,
-  type RingSurroundings,
+  type OwnershipDriverHost,
 } from '../driver/ownership-driver.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import type { RingTally } from './ring-status.js'
+import type { SlotMoveCounter } from './ring-status.js'
 import { OwnerLookup } from './owner-lookup.js'
 import { SlotDrainer } from './slot-drainer.js'
-import { SlotFaults } from './slot-fault-reporter.js'
+import { SlotFaultReporter } from './slot-fault-reporter.js'
 import { SlotFinalizers } from './slot-finalizers.js'
-import { StateExchange } from './state-transfer-endpoint.js'
+import { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
-import { type RingChange, termsAsText } from './ring-events.js'
-import type { RingParts } from './ring-deps.js'
+import { type RingChange, withJsonSupport } from './ring-events.js'
+import type { RingDeps } from './ring-deps.js'
 
 export interface GenerationOptions
-  extends OwnershipDriverOptions, Pick<RingSurroundings, 'failed' | 'votersChanged'> {
+  extends OwnershipDriverOptions, Pick<OwnershipDriverHost, 'failed' | 'votersChanged'> {
   /** The ring, whose listeners are told what happens. */
   readonly emitter: Emitter
-  readonly ringTally: RingTally
+  readonly moveCounter: SlotMoveCounter
 
   /** Time of the latest term that is known here, in milliseconds since 1970; 0: none is. */
   readonly latestTermMs: number
@@ -59,33 +59,33 @@ export class RingGeneration implements SlotWork {
   readonly ringMembers: RingMembers
   readonly ownershipDriver: OwnershipDriver
   readonly ownership: OwnershipProtocol
-  readonly ownSlots: OwnSlots
+  readonly ownSlots: OwnedSlots
   readonly ownerLookup: OwnerLookup
   readonly leases: LeaseClient | undefined
-  private readonly parts: RingParts
+  private readonly deps: RingDeps
   private readonly emitter: Emitter
-  private readonly ringTally: RingTally
+  private readonly moveCounter: SlotMoveCounter
   readonly finalizers: SlotFinalizers
-  readonly exchange: StateExchange
+  readonly exchange: StateTransferEndpoint
   private readonly states: StateTransfer
   private readonly drainer: SlotDrainer
   /** The slots that other members have announced and that have not arrived yet, each with its sender. */
   private readonly announced = new Map<number, string>()
   private isClosed = false
 
-  constructor(parts: RingParts, options: GenerationOptions) {
+  constructor(deps: RingDeps, options: GenerationOptions) {
     const { name, wireName, settings, latestTermMs, emitter, failed, votersChanged } = options
-    const { id, incarnation, protocol, book, node, notifier } = parts
-    const { driver, messenger, roster, runtime, voterMemories } = parts
-    const { ownershipDriverOf = (...of) => new OwnershipDriver(...of) } = parts
-    this.parts = parts
+    const { id, incarnation, protocol, book, node, notifier } = deps
+    const { driver, messenger, roster, runtime, voterMemories } = deps
+    const { ownershipDriverOf = (...of) => new OwnershipDriver(...of) } = deps
+    this.deps = deps
     this.emitter = emitter
-    this.ringTally = options.ringTally
+    this.moveCounter = options.moveCounter
     this.settings = settings
 
     // Who owns the slots: the state machine, on our clock and datagrams.
-    this.leases = leaseClientOf(parts, options)
-    const surroundings: RingSurroundings = {
+    this.leases = createLeaseClient(deps, options)
+    const host: OwnershipDriverHost = {
       id,
       incarnation,
       protocol,
@@ -93,7 +93,7 @@ export class RingGeneration implements SlotWork {
       failed,
       votersChanged,
       latestTermMs,
-      aloneWaitMs: Math.max(0, parts.aloneUntil() - runtime.now()),
+      aloneWaitMs: Math.max(0, deps.aloneUntil() - runtime.now()),
       voterMemory: voterMemories.of(name),
       remember: (memory) => voterMemories.remember(name, memory),
       isUnwritten: () => voterMemories.isUnwritten,
@@ -106,15 +106,15 @@ export class RingGeneration implements SlotWork {
       },
       askStore: (ask, answer) => this.leases?.ask(ask, answer),
       work: this,
-      placed: (moves) => this.tellChange({ moves }),
+      placed: (moves) => this.emitChange({ moves }),
       begunWithout: (ids) => {
         const sentence = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
         const why =
           'most members have received no ring message from them for 10 s; check their network and their event loop'
-        parts.notifier.fault(new GyreError('MEMBER_SILENT', `${sentence}, because ${why}`))
+        deps.notifier.fault(new GyreError('MEMBER_SILENT', `${sentence}, because ${why}`))
       },
     }
-    this.ownershipDriver = ownershipDriverOf(surroundings, { name, wireName, settings })
+    this.ownershipDriver = ownershipDriverOf(host, { name, wireName, settings })
     const { ring, ringMembers, ownership, follower } = this.ownershipDriver
     this.ring = ring
     this.ringMembers = ringMembers
@@ -122,9 +122,9 @@ export class RingGeneration implements SlotWork {
 
     // The work for those that are ours, and look-ups of all.
     const { drainMs } = settings
-    const faults = new SlotFaults(notifier, name)
-    const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === parts.id
-    const exchange = new StateExchange({
+    const faults = new SlotFaultReporter(notifier, name)
+    const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === deps.id
+    const exchange = new StateTransferEndpoint({
       runtime,
       messenger,
       roster,
@@ -136,7 +136,7 @@ export class RingGeneration implements SlotWork {
     const states = new StateTransfer({ runtime, faults, exchange, name, drainMs })
     const finishedLate = (slot: number): void => states.finalizedLate(slot)
     const finalizers = new SlotFinalizers(runtime, faults, drainMs, finishedLate)
-    const ownSlots = new OwnSlots({
+    const ownSlots = new OwnedSlots({
       id,
       name,
       drainMs,
@@ -193,15 +193,15 @@ export class RingGeneration implements SlotWork {
     reason: Reason,
     ownedBefore: readonly number[] = [],
   ): void {
-    this.ringTally.count('acquired', slots.length, reason)
+    this.moveCounter.count('acquired', slots.length, reason)
     for (const slot of slots) this.announced.delete(slot)
     if (reason !== 'moved' && reason !== 'kept') {
-      this.states.takeOver(ownedBefore, from === this.parts.id)
+      this.states.takeOver(ownedBefore, from === this.deps.id)
     }
     const isGained = this.ownSlots.of(slots).length === 0
     this.ownSlots.acquire(slots, term, from, reason)
     this.ownSlots.runner.acquired(slots)
-    if (isGained) this.tellChange({ gained: slots })
+    if (isGained) this.emitChange({ gained: slots })
   }
 
   raised(slots: readonly number[], term: Term): void {
@@ -213,10 +213,10 @@ export class RingGeneration implements SlotWork {
   }
 
   released(gone: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
-    this.ringTally.count('released', gone.length, reason)
+    this.moveCounter.count('released', gone.length, reason)
     this.ownSlots.release(gone, reason, to)
     this.ownSlots.runner.released()
-    this.tellChange({ lost: gone.map(({ slot }) => slot) })
+    this.emitChange({ lost: gone.map(({ slot }) => slot) })
   }
 
   lost(slots: readonly number[], reason: Reason): void {
@@ -224,12 +224,12 @@ export class RingGeneration implements SlotWork {
   }
 
   refused(): void {
-    this.parts.messenger.counters.messagesMalformed++
+    this.deps.messenger.counters.messagesMalformed++
   }
 
   conflict(conflict: Conflict): void {
-    this.ringTally.contest(conflict.won)
-    this.parts.notifier.emitOn(this.emitter, 'conflict', termsAsText({ ...conflict }))
+    this.moveCounter.countConflict(conflict.won)
+    this.deps.notifier.emitOn(this.emitter, 'conflict', withJsonSupport({ ...conflict }))
   }
 
   /**
@@ -243,7 +243,7 @@ export class RingGeneration implements SlotWork {
       if (!isReady) this.ownership.restartHandoffs([slot])
       drained.push(slot)
       if (drained.length > 1) return
-      this.parts.runtime.soon(() => {
+      this.deps.runtime.soon(() => {
         const together = drained
         drained = []
         this.ownershipDriver.drained(move, together)
@@ -261,9 +261,9 @@ export class RingGeneration implements SlotWork {
    * without a successor are shut down. Gives up at `endsAt`. Returns the number of slots that remain although
    * another member could have taken them.
    */
-  async leave(hasHeirs: () => boolean, endsAt: number): Promise<number> {
+  async leave(hasSuccessors: () => boolean, endsAt: number): Promise<number> {
     const { ownSlots, drainer } = this
-    const { runtime } = this.parts
+    const { runtime } = this.deps
     const startedAt = runtime.now()
     this.exchange.receiver.isLeaving = true
     this.exchange.sender.hurriesAt = startedAt + HURRY_AFTER * (endsAt - startedAt)
@@ -273,7 +273,7 @@ export class RingGeneration implements SlotWork {
       const isAwaited = this.isAwaited(runtime.now() - startedAt)
       // If all other members have the weight 0, the time that is left is needed to finalize the slots.
       const isLate = drainer.hasHooks && runtime.now() >= this.exchange.sender.hurriesAt
-      if (hasHeirs() && !(isLate && this.ring.ownerOfSlot(0) === undefined)) {
+      if (hasSuccessors() && !(isLate && this.ring.ownerOfSlot(0) === undefined)) {
         const isBusy = isAwaited || ownSlots.isBusy
         // An expired lease may still be renewed, after which the slot can be handed off with its state.
         if (!isBusy && !(drainer.hasHooks && this.ownership.hasLapsed)) break
@@ -286,13 +286,13 @@ export class RingGeneration implements SlotWork {
           return 0
         }
         // A slot in a handoff is shut down once the handoff has been called off and its state is restored.
-        void drainer.shutDown(owns.filter(({ isTold }) => !isTold))
+        void drainer.shutDown(owns.filter(({ isReleaseAnnounced: isTold }) => !isTold))
         if (!isAwaited && owns.every((own) => drainer.isShutDown(own))) return 0
       }
       await sleep(runtime, POLL_MS)
       if (ownSlots.size < left) [left, movedAt] = [ownSlots.size, runtime.now()]
     }
-    return hasHeirs() ? ownSlots.size : 0
+    return hasSuccessors() ? ownSlots.size : 0
   }
 
   /**
@@ -314,26 +314,26 @@ export class RingGeneration implements SlotWork {
     if (leavingMs >= LAST_FLIP_MS) return false
     const { claims } = this.ownership
     return [...this.announced].some(([slot, from]) => {
-      return [from, this.parts.id].includes(claims.holder(slot) as string)
+      return [from, this.deps.id].includes(claims.holder(slot) as string)
     })
   }
 
-  private tellChange(change: Partial<RingChange>): void {
+  private emitChange(change: Partial<RingChange>): void {
     const members = this.ring.size
     const whole = { gained: [], lost: [], moves: [], members, ...change }
-    this.parts.notifier.emitOn(this.emitter, 'change', whole)
+    this.deps.notifier.emitOn(this.emitter, 'change', whole)
   }
 }
 
 /** Undefined but in mode `lease`. */
-function leaseClientOf(
-  parts: RingParts,
+function createLeaseClient(
+  deps: RingDeps,
   { name, settings }: GenerationOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined
   // One request that gets lost must not cost us our slots.
   const answerMs = stopAfterMs / 3
-  const { cluster, notifier, runtime } = parts
+  const { cluster, notifier, runtime } = deps
   return new LeaseClient({ store, runtime, notifier, ring: `${cluster}/${name}`, ttlMs, answerMs })
 }

@@ -1,11 +1,11 @@
 import type { Reason } from '../../../ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
-import type { OwnSlot } from './owned-slot.js'
-import type { OwnSlots } from './owned-slots.js'
+import type { OwnedSlot } from './owned-slot.js'
+import type { OwnedSlots } from './owned-slots.js'
 import { type Share, shareOf } from './ring-events.js'
-import type { RingParts } from './ring-deps.js'
+import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
 import { OutgoingTransfer, type StateSender } from './state-sender.js'
 import type { StateTransfer } from './state-transfer.js'
@@ -20,10 +20,10 @@ const PARK_ATTEMPTS_MS = [50, 500]
 /** The wait for short runs when an older run has already exceeded `drainMs`. */
 const SHORT_RUNS_MS = 100
 
-interface SlotDrainerParts extends Pick<RingParts, 'runtime' | 'notifier'> {
+interface SlotDrainerDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
   readonly emitter: Emitter
-  readonly faults: SlotFaults
-  readonly ownSlots: OwnSlots
+  readonly faults: SlotFaultReporter
+  readonly ownSlots: OwnedSlots
   readonly states: StateTransfer
   readonly sender: StateSender
   readonly finalizers: SlotFinalizers
@@ -35,26 +35,26 @@ interface SlotDrainerParts extends Pick<RingParts, 'runtime' | 'notifier'> {
  * `release` listeners and workers, runs, the carrier's `release`, the transfer, and the finalize hooks.
  */
 export class SlotDrainer {
-  private readonly parts: SlotDrainerParts
+  private readonly deps: SlotDrainerDeps
   private readonly drainMs: number
   private readonly sending = new Semaphore(MAX_SENDING)
-  private readonly shutdowns = new WeakMap<OwnSlot, Promise<unknown>>()
-  private readonly shutDownSlots = new WeakSet<OwnSlot>()
+  private readonly shutdowns = new WeakMap<OwnedSlot, Promise<unknown>>()
+  private readonly shutDownSlots = new WeakSet<OwnedSlot>()
 
-  constructor(parts: SlotDrainerParts) {
-    const { drainMs } = parts
-    this.parts = parts
+  constructor(deps: SlotDrainerDeps) {
+    const { drainMs } = deps
+    this.deps = deps
     this.drainMs = drainMs
   }
 
   /** Whether hooks must see the final state of a slot, which requires that no run is in progress. */
   get hasHooks(): boolean {
-    return this.parts.states.hasCarrier || this.parts.finalizers.hasHooks
+    return this.deps.states.hasCarrier || this.deps.finalizers.hasHooks
   }
 
   /** Drains slots for a handoff. Each promise resolves with whether its slot is ready to move. */
-  handOff(owns: readonly OwnSlot[], to: string): Promise<boolean>[] {
-    const endsAt = this.parts.runtime.now() + this.drainMs
+  handOff(owns: readonly OwnedSlot[], to: string): Promise<boolean>[] {
+    const endsAt = this.deps.runtime.now() + this.drainMs
     const listeners = this.announce(owns, 'moved', to)
     return owns.map(async (own) => {
       const shutdown = this.shutdowns.get(own)
@@ -65,8 +65,8 @@ export class SlotDrainer {
   }
 
   /** Drains slots for which there is no successor. */
-  async shutDown(owns: readonly OwnSlot[]): Promise<void> {
-    const endsAt = this.parts.runtime.now() + this.drainMs
+  async shutDown(owns: readonly OwnedSlot[]): Promise<void> {
+    const endsAt = this.deps.runtime.now() + this.drainMs
     const listeners = this.announce(owns, 'leave', undefined)
     for (const own of owns) {
       const drained = this.drain(own, undefined, listeners, endsAt)
@@ -78,13 +78,13 @@ export class SlotDrainer {
     await Promise.all(owns.map((own) => this.shutdowns.get(own)))
   }
 
-  isShutDown(own: OwnSlot): boolean {
+  isShutDown(own: OwnedSlot): boolean {
     return this.shutDownSlots.has(own)
   }
 
   /** Calls the listeners of an event, and waits at most `drainMs` for their promises. */
   async callListeners<T extends Pick<Share, 'slots'>>(event: string, detail: T): Promise<void> {
-    const { runtime, notifier, emitter, faults } = this.parts
+    const { runtime, notifier, emitter, faults } = this.deps
     let isDone = false
     const done = notifier.emitAndWait(emitter, event, detail).then(() => void (isDone = true))
     await waitAtMost(runtime, this.drainMs, done)
@@ -97,31 +97,31 @@ export class SlotDrainer {
 
   /** Stops the workers and calls the listeners. New runs still start, or requests would wait for both. */
   private announce(
-    owns: readonly OwnSlot[],
+    owns: readonly OwnedSlot[],
     reason: Reason,
     to: string | undefined,
   ): Promise<void> | undefined {
-    const { emitter, ownSlots } = this.parts
+    const { emitter, ownSlots } = this.deps
     const fresh = owns.filter((own) => !this.shutdowns.has(own))
     for (const own of fresh) {
-      own.isTold = true
+      own.isReleaseAnnounced = true
       own.leave(reason)
-      if (ownSlots.loops.has(own)) own.abort(reason)
+      if (ownSlots.workers.has(own)) own.abort(reason)
     }
     if (emitter.listenerCount('release') === 0 || fresh.length === 0) return undefined
     return this.callListeners('release', shareOf(fresh, reason, undefined, to))
   }
 
   private async drain(
-    own: OwnSlot,
+    own: OwnedSlot,
     to: string | undefined,
     listeners: Promise<void> | undefined,
     endsAt: number,
   ): Promise<boolean> {
-    const { runtime, ownSlots, states, finalizers } = this.parts
-    const earlierRuns = own.runs.outlast(endsAt)
-    if (listeners !== undefined || ownSlots.loops.has(own)) {
-      const stopped = Promise.all([listeners, ownSlots.loops.ended(own)])
+    const { runtime, ownSlots, states, finalizers } = this.deps
+    const earlierRuns = own.runs.waitForEarlierRuns(endsAt)
+    if (listeners !== undefined || ownSlots.workers.has(own)) {
+      const stopped = Promise.all([listeners, ownSlots.workers.ended(own)])
       await waitAtMost(runtime, Math.max(0, endsAt - runtime.now()), stopped)
     }
     if (!this.hasHooks) {
@@ -130,7 +130,7 @@ export class SlotDrainer {
       if (!this.hasHooks) return true
     }
     const isWanted = (): boolean =>
-      !own.isGone && (to === undefined || ownSlots.goesTo(own.slot, to))
+      !own.isGone && (to === undefined || ownSlots.isMovingTo(own.slot, to))
     if (!(await this.parkAndSend(own, to, isWanted, earlierRuns, endsAt))) return false
     if (to !== undefined) await finalizers.run(own, { reason: 'moved', to })
     else if (await finalizers.run(own, { reason: 'shutdown', to })) states.markSaved(own.slot)
@@ -139,13 +139,13 @@ export class SlotDrainer {
 
   /** Parks a slot once the receiver has capacity, and sends its state. Returns false if it was called off. */
   private async parkAndSend(
-    own: OwnSlot,
+    own: OwnedSlot,
     to: string | undefined,
     isWanted: () => boolean,
     earlierRuns: Promise<boolean>,
     carrierDueAt: number,
   ): Promise<boolean> {
-    const { runtime, states, sender } = this.parts
+    const { runtime, states, sender } = this.deps
     const { slot, runs } = own
     const attemptsMs = [...PARK_ATTEMPTS_MS]
     let isStuck = !(await earlierRuns)
@@ -164,27 +164,30 @@ export class SlotDrainer {
           ? this.drainMs
           : (attemptsMs.shift() as number)
       if (isWanted()) await runs.quiesce(runtime.now() + parkMs)
-      const isParked = isWanted() && (isLast || !runs.any)
-      if (isParked) await this.seal(own, transfer)
+      const isParked = isWanted() && (isLast || !runs.hasActiveRuns)
+      if (isParked) await this.freezeAndSend(own, transfer)
       giveBack?.()
       if (isParked && isWanted()) return true
       if (transfer !== undefined) sender.cancel(transfer)
       if (!isWanted()) return false
       runs.unpark()
-      isStuck = !(await runs.outlast(runtime.now() + this.drainMs))
+      isStuck = !(await runs.waitForEarlierRuns(runtime.now() + this.drainMs))
     }
   }
 
   /** Blocks all further runs, whose changes would be missing from the state, and sends the state. */
-  private async seal(own: OwnSlot, transfer: OutgoingTransfer | undefined): Promise<void> {
+  private async freezeAndSend(
+    own: OwnedSlot,
+    transfer: OutgoingTransfer | undefined,
+  ): Promise<void> {
     own.runs.pack()
     this.reportRuns(own)
-    if (own.runs.any) own.abort('moved')
-    if (transfer !== undefined && !own.isGone) await this.parts.states.send(own, transfer)
+    if (own.runs.hasActiveRuns) own.abort('moved')
+    if (transfer !== undefined && !own.isGone) await this.deps.states.send(own, transfer)
   }
 
-  private reportRuns(own: OwnSlot): void {
-    if (own.runs.any && !own.isGone)
-      this.parts.faults.userCodeFailed('a run', [own.slot], this.overdue)
+  private reportRuns(own: OwnedSlot): void {
+    if (own.runs.hasActiveRuns && !own.isGone)
+      this.deps.faults.userCodeFailed('a run', [own.slot], this.overdue)
   }
 }

@@ -5,7 +5,7 @@ import type { EventNotifier } from '../../../runtime/index.js'
 const MAX_LISTED_SLOTS = 8
 
 /** Reports faults that name a ring and some of its slots. */
-export class SlotFaults {
+export class SlotFaultReporter {
   private readonly notifier: EventNotifier
   private readonly ring: string
 

@@ -1,8 +1,8 @@
 import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
-import { HookCalls } from './timed-hook-runner.js'
-import type { SlotContext, OwnSlot } from './owned-slot.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
+import { TimedHookRunner } from './timed-hook-runner.js'
+import type { SlotContext, OwnedSlot } from './owned-slot.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
 
 /** Tells a `Finalizer` why this member gives up a slot. */
 export interface Finalization {
@@ -23,23 +23,23 @@ export type Finalizer = (own: SlotContext, finalization: Finalization) => unknow
 interface RegisteredFinalizer {
   readonly hook: Finalizer
   readonly inContext: RunInContext
-  readonly calls: HookCalls
+  readonly calls: TimedHookRunner
 }
 
 /** Runs the finalize hooks once for each slot that this member gives up. */
 export class SlotFinalizers {
   private readonly runtime: Runtime
-  private readonly faults: SlotFaults
+  private readonly faults: SlotFaultReporter
   /** Called when a hook that had exceeded `drainMs` finishes. */
   private readonly finishedLate: (slot: number) => void
   private readonly drainMs: number
   private readonly registrations = new Set<RegisteredFinalizer>()
   private readonly pending = new Map<number, Promise<boolean>>()
-  private readonly finalized = new WeakSet<OwnSlot>()
+  private readonly finalized = new WeakSet<OwnedSlot>()
 
   constructor(
     runtime: Runtime,
-    faults: SlotFaults,
+    faults: SlotFaultReporter,
     drainMs: number,
     finishedLate: (slot: number) => void,
   ) {
@@ -61,7 +61,7 @@ export class SlotFinalizers {
   add(hook: Finalizer): () => void {
     if (typeof hook !== 'function')
       throw badOption(`finalize: expected a function, got ${typeof hook}`)
-    const calls = new HookCalls(this.runtime, this.drainMs)
+    const calls = new TimedHookRunner(this.runtime, this.drainMs)
     const registration = { hook, calls, inContext: captureContext(this.runtime) }
     this.registrations.add(registration)
     return () => void this.registrations.delete(registration)
@@ -76,7 +76,11 @@ export class SlotFinalizers {
    * Runs the hooks after `workEnded`, unless they have already run for this acquisition. Resolves with true
    * if there were hooks and all of them succeeded. Never rejects.
    */
-  async run(own: OwnSlot, why: Finalization, workEnded?: () => Promise<unknown>): Promise<boolean> {
+  async run(
+    own: OwnedSlot,
+    why: Finalization,
+    workEnded?: () => Promise<unknown>,
+  ): Promise<boolean> {
     if (!this.hasHooks || this.finalized.has(own)) return false
     this.finalized.add(own)
     const earlier = Promise.all([this.pending.get(own.slot), workEnded?.()])
@@ -87,9 +91,11 @@ export class SlotFinalizers {
     return succeeded
   }
 
-  private async callAll(own: OwnSlot, why: Finalization): Promise<boolean> {
+  private async callAll(own: OwnedSlot, why: Finalization): Promise<boolean> {
     const results = [...this.registrations].map(async ({ hook, inContext, calls }) => {
-      const result = await calls.call(own.slot, () => inContext(() => hook(own.present, why)))
+      const result = await calls.call(own.slot, () =>
+        inContext(() => hook(own.currentContext, why)),
+      )
       if (result.status === 'done') return true
       const { problem, cause, finished } = result
       void finished?.then(() => this.finishedLate(own.slot))

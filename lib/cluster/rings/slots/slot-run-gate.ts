@@ -1,6 +1,6 @@
 import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
-import { type RunBook, runInside } from './active-runs.js'
+import { type ActiveRuns, runInside } from './active-runs.js'
 
 /** Time for which new runs wait at the first try to park a slot; doubled at each further one. */
 const PARK_MS = 20
@@ -10,18 +10,18 @@ const PARK_MS = 20
  * this member do not wait, also if another member is in between: each might otherwise wait for the other.
  * Once the state of the slot is packed, they wait too: their changes would be lost.
  */
-export class SlotRuns {
+export class SlotRunGate {
   private readonly runtime: Runtime
-  private readonly book: RunBook
+  private readonly book: ActiveRuns
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
   /** Number of preparations that must end before the slot is ready for runs. */
   private opening = 0
-  private over = false
+  private isEnded = false
   private waiting: (() => void)[] = []
 
-  constructor(runtime: Runtime, book: RunBook) {
+  constructor(runtime: Runtime, book: ActiveRuns) {
     this.runtime = runtime
     this.book = book
   }
@@ -29,7 +29,7 @@ export class SlotRuns {
   /** Whether a new run may begin. If not, look again after the next `change`. */
   get isOpen(): boolean {
     if (this.opening > 0 || this.packed) return false
-    return !this.parked || this.book.isWithin
+    return !this.parked || this.book.isInsideLocalRun
   }
 
   /** Resolves when `isOpen` may have changed, or a run has ended. */
@@ -71,7 +71,7 @@ export class SlotRuns {
   }
 
   /** Whether any are under way. */
-  get any(): boolean {
+  get hasActiveRuns(): boolean {
     return this.active.size > 0
   }
 
@@ -83,9 +83,9 @@ export class SlotRuns {
     const { runtime } = this
     let waitMs = PARK_MS
     await this.quiesce(Math.min(endsAt, runtime.now() + waitMs))
-    while (this.any && !this.over && runtime.now() < endsAt) {
+    while (this.hasActiveRuns && !this.isEnded && runtime.now() < endsAt) {
       this.unpark()
-      await this.outlast(endsAt)
+      await this.waitForEarlierRuns(endsAt)
       waitMs *= 2
       await this.quiesce(Math.min(endsAt, runtime.now() + waitMs))
     }
@@ -99,14 +99,14 @@ export class SlotRuns {
 
   /** Resolves once no hook is preparing the slot. Each of these hooks has its own time limit. */
   async opened(): Promise<void> {
-    while (this.opening > 0 && !this.over) await this.change()
+    while (this.opening > 0 && !this.isEnded) await this.change()
   }
 
   /**
    * Waits until the runs that are in progress now have finished, while new runs keep starting. Resolves with
    * false if one of them is still running at `endsAt`.
    */
-  async outlast(endsAt: number): Promise<boolean> {
+  async waitForEarlierRuns(endsAt: number): Promise<boolean> {
     const earlier = this.active.keys()
     const haveFinished = (): boolean => !earlier.some((run) => this.active.get(run))
     await this.wait(endsAt, haveFinished)
@@ -116,7 +116,7 @@ export class SlotRuns {
   /** Resolves once the runs of a slot that is gone have finished, or after `limitMs`. */
   async finished(limitMs: number): Promise<void> {
     const finish = async (): Promise<void> => {
-      while (this.any) await this.change()
+      while (this.hasActiveRuns) await this.change()
     }
     await waitAtMost(this.runtime, limitMs, finish())
   }
@@ -135,12 +135,12 @@ export class SlotRuns {
 
   /** Has waiting runs go on and be refused: the slot is no longer ours. */
   end(): void {
-    this.over = true
+    this.isEnded = true
     this.unpark()
   }
 
   private async wait(until: number, isDone: () => boolean): Promise<void> {
-    while (!isDone() && !this.over) {
+    while (!isDone() && !this.isEnded) {
       const leftMs = until - this.runtime.now()
       if (leftMs <= 0) return
       await waitAtMost(this.runtime, leftMs, this.change())

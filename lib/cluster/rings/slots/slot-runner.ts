@@ -4,10 +4,10 @@ import type { OwnershipProtocol } from '../../../ownership/index.js'
 import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { aborted, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
-import type { SlotRuns } from './slot-run-gate.js'
-import type { SlotContext, OwnSlot } from './owned-slot.js'
-import type { RingParts } from './ring-deps.js'
-import { SlotQueues } from './slot-wait-queues.js'
+import type { SlotRunGate } from './slot-run-gate.js'
+import type { SlotContext, OwnedSlot } from './owned-slot.js'
+import type { RingDeps } from './ring-deps.js'
+import { SlotWaitQueues } from './slot-wait-queues.js'
 
 /** Limits on `ClusterRing.run`, `runSlot` and `settled`. */
 export interface RunOptions {
@@ -40,10 +40,10 @@ type Work<T> = (own: SlotContext) => T | Promise<T>
 /** A `leaf` starts no other runs. A `request` was forwarded, and its caller retries it if it is rejected. */
 type Kind = 'run' | 'leaf' | 'request'
 
-interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'> {
+interface SlotRunnerDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
   readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
-  readonly ours: ReadonlyMap<number, OwnSlot>
+  readonly owned: ReadonlyMap<number, OwnedSlot>
   /** Name of the ring. */
   readonly name: string
 }
@@ -53,23 +53,23 @@ interface SlotRunnerParts extends Pick<RingParts, 'id' | 'runtime' | 'notifier'>
  * work then waits until its slot is open. Work leaves either queue when its caller gives up.
  */
 export class SlotRunner {
-  private readonly parts: SlotRunnerParts
+  private readonly deps: SlotRunnerDeps
   private readonly name: string
-  private readonly queues = new SlotQueues()
+  private readonly queues = new SlotWaitQueues()
   /** The slots whose queues are flushed at their next change. */
-  private readonly watched = new Set<SlotRuns>()
+  private readonly watched = new Set<SlotRunGate>()
   /** Slots that are being handed off to this member, each with the timer of the requests that wait for it. */
   private readonly expected = new Map<number, (() => void) | undefined>()
   /** The ring's locks, once an exclusive run has used them. */
   private locks: KeyLocks | undefined
   /** Limits of the runs that callers wait for. */
-  private readonly limits = new Set<RunLimit>()
+  private readonly limits = new Set<RunDeadline>()
   /** Why this member owns nothing, if another process has taken its id. */
   private closed: string | undefined
 
-  constructor(parts: SlotRunnerParts) {
-    const { name } = parts
-    this.parts = parts
+  constructor(deps: SlotRunnerDeps) {
+    const { name } = deps
+    this.deps = deps
     this.name = name
   }
 
@@ -127,7 +127,7 @@ export class SlotRunner {
         )
       : new GyreError('CLOSED', `ring "${this.name}" is closed`)
     // Work that has started is left to finish, because a retry would run it twice.
-    for (const one of this.limits) if (!hasNext || !one.hasBegun) one.end(error)
+    for (const one of this.limits) if (!hasNext || !one.hasStarted) one.end(error)
     for (const slot of this.expected.keys()) this.stopExpecting(slot)
     this.released()
   }
@@ -139,14 +139,14 @@ export class SlotRunner {
     kind: Kind,
     lock: LockRequest | undefined,
   ): Promise<T> {
-    const { name: ring, notifier, runtime } = this.parts
-    const limit = new RunLimit({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
+    const { name: ring, notifier, runtime } = this.deps
+    const limit = new RunDeadline({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
     const begun = (own: SlotContext): T | Promise<T> => {
-      limit.hasBegun = true
+      limit.hasStarted = true
       return work(own)
     }
     this.limits.add(limit)
-    const outcome = signal?.aborted ? limit.over : this.submit(slot, begun, limit, kind, lock)
+    const outcome = signal?.aborted ? limit.expired : this.submit(slot, begun, limit, kind, lock)
     return limit.wait(outcome).finally(() => this.limits.delete(limit))
   }
 
@@ -173,7 +173,7 @@ export class SlotRunner {
   }
 
   private accepts(slot: number): boolean {
-    return this.parts.ours.has(slot) || this.expected.has(slot)
+    return this.deps.owned.has(slot) || this.expected.has(slot)
   }
 
   /** Runs the work as soon as the slot is open, after any work that has been waiting for the slot. */
@@ -205,7 +205,7 @@ export class SlotRunner {
   }
 
   private mustWait(slot: number, kind: Kind): boolean {
-    const own = this.parts.ours.get(slot)
+    const own = this.deps.owned.get(slot)
     return own === undefined ? kind === 'request' && this.expected.has(slot) : !own.runs.isOpen
   }
 
@@ -220,16 +220,16 @@ export class SlotRunner {
     kind: Kind,
   ): Promise<T> | undefined {
     if (this.mustWait(slot, kind)) return void this.watch(slot)
-    const own = this.parts.ours.get(slot)
+    const own = this.deps.owned.get(slot)
     if (own?.check() !== true) return Promise.reject(this.notOwner(slot))
-    const { present } = own
+    const { currentContext: present } = own
     const until = caller && present.until(caller)
     return own.runs.run(() => work(until ?? present), kind === 'leaf', until, caller)
   }
 
   /** Arranges for a slot's queue to be flushed when the slot may have opened. */
   private watch(slot: number): void {
-    const runs = this.parts.ours.get(slot)?.runs
+    const runs = this.deps.owned.get(slot)?.runs
     if (runs === undefined) return this.limitArrivalWait(slot)
     if (this.watched.has(runs)) return
     this.watched.add(runs)
@@ -241,7 +241,7 @@ export class SlotRunner {
 
   private limitArrivalWait(slot: number): void {
     if (this.expected.get(slot) !== undefined) return
-    const cancel = this.parts.runtime.after(MAX_ARRIVAL_WAIT_MS, () => {
+    const cancel = this.deps.runtime.after(MAX_ARRIVAL_WAIT_MS, () => {
       this.stopExpecting(slot)
       this.released()
     })
@@ -254,7 +254,7 @@ export class SlotRunner {
     if (cancel === undefined) return
     cancel()
     // Handlers must not run inside the ownership state machine, which is the caller here.
-    this.parts.runtime.soon(() => this.queues.flush(slot))
+    this.deps.runtime.soon(() => this.queues.flush(slot))
   }
 
   private notOwner(slot: number): GyreError {
@@ -262,19 +262,19 @@ export class SlotRunner {
       const sentence = `this member does not own slot ${slot} of ring "${this.name}": ${this.closed}`
       return new GyreError('NOT_OWNER', sentence)
     }
-    const holder = this.parts.ownership.claims.holder(slot)
+    const holder = this.deps.ownership.claims.holder(slot)
     const why =
       holder === undefined
         ? 'has no owner yet; wait for ring.settled()'
-        : holder === this.parts.id
+        : holder === this.deps.id
           ? 'is assigned to this member, but its ownership is not confirmed at the moment; retry later'
           : `is owned by "${holder}"; use ring.forward() to reach the owner`
     return new GyreError('NOT_OWNER', `slot ${slot} of ring "${this.name}" ${why}`)
   }
 }
 
-interface RunLimitParts
-  extends Pick<RingParts, 'runtime' | 'notifier'>, Pick<RunOptions, 'timeoutMs' | 'signal'> {
+interface RunDeadlineDeps
+  extends Pick<RingDeps, 'runtime' | 'notifier'>, Pick<RunOptions, 'timeoutMs' | 'signal'> {
   readonly ring: string
   readonly slot: number
   readonly lock: LockRequest | undefined
@@ -285,28 +285,28 @@ interface RunLimitParts
  * Limits how long a caller waits for a run, by a time-out or a signal; the run's own signal is aborted when
  * the wait ends.
  */
-class RunLimit implements Abortable {
+class RunDeadline implements Abortable {
   /** Whether the work has begun. */
-  hasBegun = false
+  hasStarted = false
   private readonly control = new LazyAbortSignal()
   /** Rejects when the wait ends. */
-  readonly over: Promise<never>
+  readonly expired: Promise<never>
   private giveUp!: (error: GyreError) => void
   private readonly stopTimer: () => void
-  private readonly parts: RunLimitParts
+  private readonly deps: RunDeadlineDeps
 
-  constructor(parts: RunLimitParts) {
-    const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = parts
-    this.parts = parts
-    this.over = new Promise((_, reject) => (this.giveUp = reject))
+  constructor(deps: RunDeadlineDeps) {
+    const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = deps
+    this.deps = deps
+    this.expired = new Promise((_, reject) => (this.giveUp = reject))
     // If `wait` is not called, this must not become an unhandled rejection.
-    this.over.catch(() => {})
+    this.expired.catch(() => {})
     const late = (): void => {
-      const what = `the run for ${this.subject} did not ${this.hasBegun ? 'finish' : 'start'}`
+      const what = `the run for ${this.subject} did not ${this.hasStarted ? 'finish' : 'start'}`
       const about = { ring, slots: [slot] }
       const error = new GyreError('DEADLINE', `${what} within ${timeoutMs} ms`, about)
       // A request that expires in a queue is not a fault of the owner, wherever its caller is.
-      if (this.hasBegun || kind !== 'request') notifier.fault(error)
+      if (this.hasStarted || kind !== 'request') notifier.fault(error)
       this.end(error)
     }
     this.stopTimer = timeoutMs < Infinity ? soonOrAfter(runtime, timeoutMs, late) : () => {}
@@ -319,22 +319,22 @@ class RunLimit implements Abortable {
   }
 
   private get subject(): string {
-    const { ring, slot, lock } = this.parts
+    const { ring, slot, lock } = this.deps
     return lock?.locks.describe(lock) ?? `slot ${slot} of ring "${ring}"`
   }
 
   /** Waits for the work, within the limit. */
   async wait<T>(work: Promise<T>): Promise<T> {
     try {
-      return await Promise.race([this.over, work])
+      return await Promise.race([this.expired, work])
     } finally {
       this.stopTimer()
-      this.parts.signal?.removeEventListener('abort', this.stop)
+      this.deps.signal?.removeEventListener('abort', this.stop)
     }
   }
 
   private readonly stop = (): void => {
-    this.end(aborted(this.subject, this.parts.signal))
+    this.end(aborted(this.subject, this.deps.signal))
   }
 
   /** Ends the wait with this error. */

@@ -6,7 +6,7 @@ import { aborted } from '../../messages/message.js'
 type Attempt<T> = () => Promise<T> | undefined
 
 /** The work that waits for slots to open during handoffs. The work for one slot starts in arrival order. */
-export class SlotQueues {
+export class SlotWaitQueues {
   private readonly queues = new Map<number, Set<() => void>>()
   private isFlushing = false
 

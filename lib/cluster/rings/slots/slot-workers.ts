@@ -1,15 +1,15 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type RunInContext, captureContext } from '../../../runtime/index.js'
-import type { SlotContext, OwnSlot, OwnTerm } from './owned-slot.js'
-import type { RingParts } from './ring-deps.js'
+import type { SlotContext, OwnedSlot, TermScopedSlotContext } from './owned-slot.js'
+import type { RingDeps } from './ring-deps.js'
 import { Backoff } from '../../../base/backoff.js'
 
 /** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */
 export type EachSlot = (own: SlotContext) => unknown
 
 /** Backoff before a worker that threw is restarted. It doubles each time, up to the maximum. */
-const PAUSE_MS = 100
-const PAUSE_MS_MAX = 30_000
+const INITIAL_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 30_000
 /** Number of slots that the message of a fault lists. Its `slots` field lists all of them. */
 const MAX_LISTED_SLOTS = 8
 
@@ -21,10 +21,10 @@ interface Registration {
   /** For each slot, a promise that resolves when its latest worker has stopped or is overdue. */
   readonly ends: Map<number, Promise<void>>
   /** Acquisitions for which a worker was started. A slot that leaves and returns is a new acquisition. */
-  readonly owns: WeakSet<OwnTerm>
+  readonly owns: WeakSet<TermScopedSlotContext>
 }
 
-interface LoopsParts extends Pick<RingParts, 'runtime' | 'notifier'> {
+interface SlotWorkersDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
   /** The ring's name, for errors. */
   readonly name: string
   /** Time that a worker has to stop after its signal was aborted. */
@@ -35,17 +35,17 @@ interface LoopsParts extends Pick<RingParts, 'runtime' | 'notifier'> {
  * Starts the registered workers for each slot that this member acquires. A handoff, and the next worker of
  * the same slot, wait for a worker to stop, but for no longer than `drainMs` after its signal was aborted.
  */
-export class Loops {
+export class SlotWorkers {
   private readonly registrations = new Set<Registration>()
-  private readonly running = new Map<OwnSlot, Set<Promise<void>>>()
+  private readonly running = new Map<OwnedSlot, Set<Promise<void>>>()
   /** Workers that are still running although their signal was aborted more than `drainMs` ago. */
   private overdue = 0
   /** Slots of the overdue workers that the next fault will report. */
   private readonly unreported = new Set<number>()
-  private readonly parts: LoopsParts
+  private readonly deps: SlotWorkersDeps
 
-  constructor(parts: LoopsParts) {
-    this.parts = parts
+  constructor(deps: SlotWorkersDeps) {
+    this.deps = deps
   }
 
   /** Number of workers that are still running more than `drainMs` after their signal was aborted. */
@@ -54,8 +54,8 @@ export class Loops {
   }
 
   /** Starts a worker for each slot, ours now or later. Returns a function that stops further starts. */
-  add(worker: EachSlot, ours: Iterable<OwnSlot>): () => void {
-    const inContext = captureContext(this.parts.runtime)
+  add(worker: EachSlot, ours: Iterable<OwnedSlot>): () => void {
+    const inContext = captureContext(this.deps.runtime)
     const registration: Registration = { worker, inContext, ends: new Map(), owns: new WeakSet() }
     this.registrations.add(registration)
     for (const own of ours) this.start(registration, own)
@@ -63,37 +63,37 @@ export class Loops {
   }
 
   /** Whether a slot has a worker that is neither stopped nor overdue. */
-  has(own: OwnSlot): boolean {
+  has(own: OwnedSlot): boolean {
     return this.running.has(own)
   }
 
-  begin(own: OwnSlot): void {
+  begin(own: OwnedSlot): void {
     for (const registration of this.registrations) this.start(registration, own)
   }
 
   /** Resolves when every worker of a slot has stopped or is overdue. */
-  async ended(own: OwnSlot): Promise<void> {
+  async ended(own: OwnedSlot): Promise<void> {
     await Promise.all(this.running.get(own) ?? [])
   }
 
   /** Starts a worker for a slot, once the worker of the previous acquisition has stopped or is overdue. */
-  private start(registration: Registration, own: OwnSlot): void {
-    const { slot, present } = own
+  private start(registration: Registration, own: OwnedSlot): void {
+    const { slot, currentContext: present } = own
     const { ends, owns } = registration
     // An `acquire` listener may have registered the worker, which started it already.
     if (owns.has(present)) return
     owns.add(present)
     const before = ends.get(slot)
-    const loops = this.running.get(own) ?? new Set()
-    this.running.set(own, loops)
+    const workers = this.running.get(own) ?? new Set()
+    this.running.set(own, workers)
     const run = (): Promise<void> => this.supervise(registration, present)
-    const loop = before === undefined ? run() : before.then(run)
-    loops.add(loop)
-    ends.set(slot, loop)
-    void loop.finally(() => {
-      loops.delete(loop)
-      if (loops.size === 0) this.running.delete(own)
-      if (ends.get(slot) === loop) ends.delete(slot)
+    const finished = before === undefined ? run() : before.then(run)
+    workers.add(finished)
+    ends.set(slot, finished)
+    void finished.finally(() => {
+      workers.delete(finished)
+      if (workers.size === 0) this.running.delete(own)
+      if (ends.get(slot) === finished) ends.delete(slot)
     })
   }
 
@@ -104,7 +104,7 @@ export class Loops {
       let isOverdue = false
       let cancelTimer: (() => void) | undefined
       const startTimer = (): void => {
-        cancelTimer = this.parts.runtime.after(this.parts.drainMs, () => {
+        cancelTimer = this.deps.runtime.after(this.deps.drainMs, () => {
           isOverdue = true
           this.overdue++
           this.report(slot)
@@ -127,8 +127,8 @@ export class Loops {
     const isScheduled = this.unreported.size > 0
     this.unreported.add(slot)
     if (isScheduled) return
-    this.parts.runtime.soon(() => {
-      const { name: ring, drainMs } = this.parts
+    this.deps.runtime.soon(() => {
+      const { name: ring, drainMs } = this.deps
       const slots = [...this.unreported].toSorted((a, b) => a - b)
       this.unreported.clear()
       const others = slots.length > MAX_LISTED_SLOTS ? ' and others' : ''
@@ -137,7 +137,7 @@ export class Loops {
         `the worker for ${listed.join(', ')}${others} of ring "${ring}" is still running ${drainMs} ms ` +
         '(drainMs) after its signal was aborted, and may overlap with the next worker; ' +
         'pass own.signal or a timeout to everything that it awaits'
-      this.parts.notifier.fault(new GyreError('HANDLER_FAILED', message, { ring, slots }))
+      this.deps.notifier.fault(new GyreError('HANDLER_FAILED', message, { ring, slots }))
     })
   }
 
@@ -146,16 +146,16 @@ export class Loops {
     const { worker } = registration
     let backoff: Backoff | undefined
     while (!own.signal.aborted && this.registrations.has(registration)) {
-      const began = this.parts.runtime.now()
+      const began = this.deps.runtime.now()
       try {
         return void (await worker(own))
       } catch (cause) {
         if (own.signal.aborted) return
-        const ranLong = this.parts.runtime.now() - began > PAUSE_MS_MAX
+        const ranLong = this.deps.runtime.now() - began > MAX_BACKOFF_MS
         // Reported once, not each time that it fails again.
         if (backoff === undefined || ranLong) {
-          this.parts.notifier.fault(this.failed(own.slot, cause))
-          backoff = new Backoff(PAUSE_MS, PAUSE_MS_MAX)
+          this.deps.notifier.fault(this.failed(own.slot, cause))
+          backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
         }
       }
       await this.pause(backoff.next(), own.signal)
@@ -163,11 +163,11 @@ export class Loops {
   }
 
   private failed(slot: number, cause: unknown): GyreError {
-    const where = `slot ${slot} of ring "${this.parts.name}"`
+    const where = `slot ${slot} of ring "${this.deps.name}"`
     const message = `the worker for ${where} threw and will be restarted: ${errorMessage(cause)}`
     return new GyreError('HANDLER_FAILED', message, {
       cause,
-      ring: this.parts.name,
+      ring: this.deps.name,
       slots: [slot],
     })
   }
@@ -179,7 +179,7 @@ export class Loops {
         signal.removeEventListener('abort', end)
         resolve()
       }
-      const stop = this.parts.runtime.after(ms, end)
+      const stop = this.deps.runtime.after(ms, end)
       signal.addEventListener('abort', end)
     })
   }

@@ -1,10 +1,10 @@
 import { type RunInContext, type Runtime, captureContext, sleep } from '../../../runtime/index.js'
 import { badOption, checkBody } from '../../messages/message.js'
-import { HookCalls, type HookResult } from './timed-hook-runner.js'
-import type { SlotContext, OwnSlot } from './owned-slot.js'
+import { TimedHookRunner, type HookResult } from './timed-hook-runner.js'
+import type { SlotContext, OwnedSlot } from './owned-slot.js'
 import type { Semaphore } from './semaphore.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
-import { SLOT_STATE_BYTES_MAX } from './state-protocol.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
+import { MAX_SLOT_STATE_BYTES } from './state-protocol.js'
 import { Backoff } from '../../../base/backoff.js'
 
 /**
@@ -42,7 +42,7 @@ export interface StateTransferHooks {
 export type Carrier = StateTransferHooks
 
 /** A carrier, with the async context in which it was registered. */
-export interface RegisteredCarrier {
+export interface RegisteredHooks {
   readonly carrier: StateTransferHooks
   readonly inContext: RunInContext
 }
@@ -52,36 +52,36 @@ const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1_000
 
 /** Calls the hooks of a carrier with a time limit and retries, and reports their failures. */
-export class CarrierCalls {
+export class StateHookRunner {
   private readonly runtime: Runtime
-  private readonly faults: SlotFaults
+  private readonly faults: SlotFaultReporter
   /** Limits the concurrent calls of `acquire` and `invalidate`. */
   private readonly unpacking: Semaphore
   private readonly drainMs: number
-  private readonly calls: HookCalls
+  private readonly calls: TimedHookRunner
 
-  constructor(runtime: Runtime, faults: SlotFaults, unpacking: Semaphore, drainMs: number) {
+  constructor(runtime: Runtime, faults: SlotFaultReporter, unpacking: Semaphore, drainMs: number) {
     this.runtime = runtime
     this.faults = faults
     this.unpacking = unpacking
     this.drainMs = drainMs
-    this.calls = new HookCalls(runtime, drainMs)
+    this.calls = new TimedHookRunner(runtime, drainMs)
   }
 
   /** @throws GyreError `BAD_OPTION` if a hook is missing */
-  register(carrier: StateTransferHooks): RegisteredCarrier {
+  register(carrier: StateTransferHooks): RegisteredHooks {
     if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
       throw badOption('carry: expected an object with the functions release and acquire')
     }
     return { carrier, inContext: captureContext(this.runtime) }
   }
 
-  release(of: RegisteredCarrier, own: OwnSlot): Promise<HookResult<Uint8Array | undefined>> {
+  release(of: RegisteredHooks, own: OwnedSlot): Promise<HookResult<Uint8Array | undefined>> {
     const pack = async (): Promise<Uint8Array | undefined> => {
       // The hook keeps its term, so a store rejects its writes if another owner is outbid meanwhile.
-      const state = (await of.inContext(() => of.carrier.release(own.present))) ?? undefined
+      const state = (await of.inContext(() => of.carrier.release(own.currentContext))) ?? undefined
       if (state === undefined) return undefined
-      checkBody('release', state, SLOT_STATE_BYTES_MAX)
+      checkBody('release', state, MAX_SLOT_STATE_BYTES)
       // The bytes are kept until the receipt, while the hook may reuse its buffer for the next slot.
       return Buffer.from(state)
     }
@@ -91,9 +91,9 @@ export class CarrierCalls {
 
   /** Calls a hook for which the slot's runs wait. `isNeeded` returns false once the slot is lost. */
   open(
-    of: RegisteredCarrier,
+    of: RegisteredHooks,
     name: 'acquire' | 'invalidate',
-    own: OwnSlot,
+    own: OwnedSlot,
     state: Uint8Array | undefined,
     isNeeded: () => boolean,
   ): Promise<HookResult<unknown>> {

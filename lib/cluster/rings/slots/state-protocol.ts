@@ -5,10 +5,10 @@ import {
   encodeStateNotice,
 } from '../../../wire/index.js'
 import { sleep, type Runtime } from '../../../runtime/index.js'
-import type { RingParts } from './ring-deps.js'
+import type { RingDeps } from './ring-deps.js'
 
 /** The maximum size of the state of one slot. */
-export const SLOT_STATE_BYTES_MAX: number = 64 * 1_024 * 1_024
+export const MAX_SLOT_STATE_BYTES: number = 64 * 1_024 * 1_024
 /** The timeout of one call of the protocol. */
 export const STATE_CALL_MS = 5_000
 /** The delay before a call that was refused, or that failed, is repeated. */
@@ -33,14 +33,14 @@ export class StateProtocol {
   readonly partTopic: string
   readonly noticeTopic: string
   private readonly runtime: Runtime
-  private readonly messenger: RingParts['messenger']
-  private readonly roster: RingParts['roster']
+  private readonly messenger: RingDeps['messenger']
+  private readonly roster: RingDeps['roster']
   private isClosed = false
 
   constructor(
     runtime: Runtime,
-    messenger: RingParts['messenger'],
-    roster: RingParts['roster'],
+    messenger: RingDeps['messenger'],
+    roster: RingDeps['roster'],
     wireName: string,
   ) {
     this.runtime = runtime

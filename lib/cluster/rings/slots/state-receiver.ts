@@ -1,9 +1,9 @@
 import { CoalescingTimer, waitAtMost } from '../../../runtime/index.js'
 import { NOTICE, type SlotState, type StateNotice } from '../../../wire/index.js'
-import type { RingParts } from './ring-deps.js'
+import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import {
-  SLOT_STATE_BYTES_MAX,
+  MAX_SLOT_STATE_BYTES,
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,
   type StateProtocol,
@@ -12,7 +12,7 @@ import {
 /** The slots that a ring unpacks concurrently. Equally many may be reserved. */
 const MAX_UNPACKING = 32
 /** The total size of the states that wait for their slots. */
-const MAX_INCOMING_BYTES = 4 * SLOT_STATE_BYTES_MAX
+const MAX_INCOMING_BYTES = 4 * MAX_SLOT_STATE_BYTES
 /** The time for which a reservation waits for capacity before the sender has to ask again. */
 const RESERVE_WAIT_MS = 1_000
 
@@ -37,7 +37,7 @@ export interface ReceivedState {
   readonly free: () => void
 }
 
-interface StateReceiverParts extends Pick<RingParts, 'runtime' | 'roster'> {
+interface StateReceiverDeps extends Pick<RingDeps, 'runtime' | 'roster'> {
   readonly protocol: StateProtocol
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
@@ -50,7 +50,7 @@ export class StateReceiver {
   readonly unpacking: Semaphore = new Semaphore(MAX_UNPACKING)
   /** A member that is leaving completes the transfers that it has accepted, and refuses others. */
   isLeaving = false
-  private readonly parts: StateReceiverParts
+  private readonly deps: StateReceiverDeps
   private readonly drainMs: number
   private readonly capacity = new Semaphore(MAX_UNPACKING)
   private readonly incoming = new Map<number, IncomingTransfer>()
@@ -58,11 +58,11 @@ export class StateReceiver {
   private incomingBytes = 0
   private receiptsInFlight = 0
 
-  constructor(parts: StateReceiverParts) {
-    const { drainMs } = parts
-    this.parts = parts
+  constructor(deps: StateReceiverDeps) {
+    const { drainMs } = deps
+    this.deps = deps
     this.drainMs = drainMs
-    this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())
+    this.expiry = new CoalescingTimer(deps.runtime, () => this.expire())
   }
 
   /** The number of transfers that occupy memory or capacity. */
@@ -86,14 +86,14 @@ export class StateReceiver {
       incoming.isGranted = true
       return free
     })
-    await waitAtMost(this.parts.runtime, RESERVE_WAIT_MS, incoming.reservation)
+    await waitAtMost(this.deps.runtime, RESERVE_WAIT_MS, incoming.reservation)
     return incoming.isGranted === true && this.incoming.get(slot) === incoming
   }
 
   /** Handles a part, and returns whether it is kept. */
   keep(from: string, message: Required<SlotState>): boolean {
     const { slot, length, offset, part } = message
-    if (length > SLOT_STATE_BYTES_MAX || offset + part.length > length) return false
+    if (length > MAX_SLOT_STATE_BYTES || offset + part.length > length) return false
     const known = this.incoming.get(slot)
     if (offset === 0) {
       const others = this.incomingBytes - (known?.state?.length ?? 0)
@@ -108,7 +108,7 @@ export class StateReceiver {
     if (known.state?.received !== offset || known.state.length !== length) return false
     known.state.parts.push(part)
     known.state.received += part.length
-    known.heardAt = this.parts.runtime.now()
+    known.heardAt = this.deps.runtime.now()
     return true
   }
 
@@ -154,7 +154,7 @@ export class StateReceiver {
   private async requestAgain(from: string, slots: number[]): Promise<Map<number, ReceivedState>> {
     // If the request fails, the old owner gets no receipt and reports the loss.
     const notice = { kind: NOTICE.resend, slots, transfer: 0 }
-    await this.parts.protocol.ask(from, notice).catch(() => {})
+    await this.deps.protocol.ask(from, notice).catch(() => {})
     return this.take(from, slots)
   }
 
@@ -174,13 +174,13 @@ export class StateReceiver {
 
   private async sendReceipt(to: string, slots: readonly number[]): Promise<void> {
     this.receiptsInFlight++
-    await this.parts.protocol.deliver(to, { kind: NOTICE.receipt, slots, transfer: 0 })
+    await this.deps.protocol.deliver(to, { kind: NOTICE.receipt, slots, transfer: 0 })
     this.receiptsInFlight--
   }
 
   /** Finds or starts the transfer that a message belongs to. Returns undefined if the message is refused. */
   private transferOf(slot: number, from: string, number: number): IncomingTransfer | undefined {
-    const { runtime, isClaimed } = this.parts
+    const { runtime, isClaimed } = this.deps
     const known = this.incoming.get(slot)
     if (known?.from === from && known.number === number) {
       known.heardAt = runtime.now()
@@ -205,7 +205,7 @@ export class StateReceiver {
 
   /** Frees the transfers whose sender is gone or silent, unless the slot has already been flipped to us. */
   private expire(): void {
-    const { runtime, roster, isClaimed } = this.parts
+    const { runtime, roster, isClaimed } = this.deps
     // Between two messages, the sender runs one hook.
     const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {

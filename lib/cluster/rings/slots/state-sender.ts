@@ -1,9 +1,9 @@
 import { CoalescingTimer, sleep } from '../../../runtime/index.js'
 import { NOTICE, encodeSlotState } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import type { RingParts } from './ring-deps.js'
+import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import {
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,
@@ -44,9 +44,9 @@ export class OutgoingTransfer {
   }
 }
 
-interface StateSenderParts extends Pick<RingParts, 'runtime' | 'messenger' | 'roster'> {
+interface StateSenderDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'roster'> {
   readonly protocol: StateProtocol
-  readonly faults: SlotFaults
+  readonly faults: SlotFaultReporter
   readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
 }
 
@@ -54,7 +54,7 @@ interface StateSenderParts extends Pick<RingParts, 'runtime' | 'messenger' | 'ro
 export class StateSender {
   /** From this time on, transfers do not wait for capacity, because `leaveMs` is running out. */
   hurriesAt: number = Infinity
-  private readonly parts: StateSenderParts
+  private readonly deps: StateSenderDeps
   private readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
   private readonly window = new Semaphore(MAX_PARTS_IN_FLIGHT)
   /** The members with which reservations are pending. An entry is removed with its last reservation. */
@@ -64,11 +64,11 @@ export class StateSender {
   private readonly expiry: CoalescingTimer
   private transfers = 0
 
-  constructor(parts: StateSenderParts) {
-    const { settings } = parts
-    this.parts = parts
+  constructor(deps: StateSenderDeps) {
+    const { settings } = deps
+    this.deps = deps
     this.settings = settings
-    this.expiry = new CoalescingTimer(parts.runtime, () => this.expire())
+    this.expiry = new CoalescingTimer(deps.runtime, () => this.expire())
   }
 
   get unconfirmedCount(): number {
@@ -87,7 +87,7 @@ export class StateSender {
     this.reserving.set(transfer.to, queue)
     queue.users++
     transfer.number = ++this.transfers
-    const startedAt = this.parts.runtime.now()
+    const startedAt = this.deps.runtime.now()
     await queue.turns.run(() => this.awaitGrant(transfer, startedAt))
     if (--queue.users === 0) this.reserving.delete(transfer.to)
   }
@@ -98,7 +98,7 @@ export class StateSender {
    */
   async send(transfer: OutgoingTransfer): Promise<boolean> {
     if (transfer.state === undefined && !transfer.expectsReceipt) return true
-    const { runtime } = this.parts
+    const { runtime } = this.deps
     const progress = { bytes: 0, at: runtime.now() }
     const leftMs = (): number => this.timeLeft(progress.at + this.settings.drainMs + STATE_CALL_MS)
     const onKept = (bytes: number): void => {
@@ -119,14 +119,14 @@ export class StateSender {
 
   /** Tells the receiver to free the reservation and the bytes of a transfer. */
   cancel({ to, slot, number }: OutgoingTransfer): void {
-    void this.parts.protocol.deliver(to, { kind: NOTICE.cancel, slots: [slot], transfer: number })
+    void this.deps.protocol.deliver(to, { kind: NOTICE.cancel, slots: [slot], transfer: number })
   }
 
   /** Keeps the state of a slot that has just moved, until the receipt arrives. */
   retain(transfer: OutgoingTransfer): void {
     if (!transfer.expectsReceipt || transfer.state === undefined) return
     // If the lease expired during the handoff, the new owner must win a new lease before it owns the slot.
-    const dueAt = this.parts.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
+    const dueAt = this.deps.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
     this.unconfirmed.set(transfer.slot, { transfer, dueAt })
     this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }
@@ -155,7 +155,7 @@ export class StateSender {
   }
 
   private async awaitGrant(transfer: OutgoingTransfer, startedAt: number): Promise<void> {
-    const { runtime, protocol } = this.parts
+    const { runtime, protocol } = this.deps
     let heardAt = startedAt
     while (transfer.isWanted() && this.timeLeft(Infinity) > 0) {
       const isUrgent = runtime.now() >= this.hurriesAt
@@ -185,7 +185,7 @@ export class StateSender {
     isWanted: () => boolean,
     onKept?: (bytes: number) => void,
   ): Promise<boolean> {
-    const { protocol } = this.parts
+    const { protocol } = this.deps
     const { slot, to, number, state = new Uint8Array(0) } = transfer
     const common = {
       slot,
@@ -218,12 +218,12 @@ export class StateSender {
   }
 
   private timeLeft(endsAt: number): number {
-    const { messenger, runtime } = this.parts
+    const { messenger, runtime } = this.deps
     return Math.min(endsAt, messenger.paths.cutOffAt + CUT_OFF_MS) - runtime.now()
   }
 
   private expire(): void {
-    const { runtime, roster } = this.parts
+    const { runtime, roster } = this.deps
     const expired = [...this.unconfirmed].filter(([, { transfer, dueAt }]) => {
       return runtime.now() >= dueAt || !roster.isLive(transfer.to)
     })
@@ -233,6 +233,6 @@ export class StateSender {
 
   private giveUp(slots: readonly number[]): void {
     for (const slot of slots) this.unconfirmed.delete(slot)
-    this.parts.faults.stateLost(slots, 'the new owner has not confirmed that it received the state')
+    this.deps.faults.stateLost(slots, 'the new owner has not confirmed that it received the state')
   }
 }

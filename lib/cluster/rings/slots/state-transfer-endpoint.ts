@@ -6,14 +6,14 @@ import {
   encodeSlotStateReply,
 } from '../../../wire/index.js'
 import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
-import type { RingParts } from './ring-deps.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
+import type { RingDeps } from './ring-deps.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import { StateProtocol } from './state-protocol.js'
 import { StateReceiver } from './state-receiver.js'
 import { StateSender } from './state-sender.js'
 
-interface StateExchangeParts extends Pick<RingParts, 'runtime' | 'messenger' | 'roster'> {
-  readonly faults: SlotFaults
+interface StateTransferEndpointDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'roster'> {
+  readonly faults: SlotFaultReporter
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
   readonly wireName: string
@@ -21,33 +21,33 @@ interface StateExchangeParts extends Pick<RingParts, 'runtime' | 'messenger' | '
 }
 
 /** Validates the incoming calls of `StateProtocol`, and passes them to the sender or the receiver. */
-export class StateExchange {
+export class StateTransferEndpoint {
   readonly sender: StateSender
   readonly receiver: StateReceiver
-  private readonly parts: StateExchangeParts
+  private readonly deps: StateTransferEndpointDeps
   private readonly protocol: StateProtocol
   private readonly slots: number
   private readonly removeNoticeHandler: () => void
   /** Undefined while states are refused, because the ring has no carrier. */
   private removePartHandler: (() => void) | undefined
 
-  constructor(parts: StateExchangeParts) {
-    const { runtime, messenger, roster, faults, isClaimed, wireName, settings } = parts
+  constructor(deps: StateTransferEndpointDeps) {
+    const { runtime, messenger, roster, faults, isClaimed, wireName, settings } = deps
     const { drainMs } = settings
     const protocol = new StateProtocol(runtime, messenger, roster, wireName)
-    this.parts = parts
+    this.deps = deps
     this.protocol = protocol
     this.slots = settings.ring.slots
     this.sender = new StateSender({ runtime, messenger, roster, faults, protocol, settings })
     this.receiver = new StateReceiver({ runtime, roster, protocol, isClaimed, drainMs })
-    this.removeNoticeHandler = parts.messenger.handlers.addInternal(
+    this.removeNoticeHandler = deps.messenger.handlers.addInternal(
       protocol.noticeTopic,
       async (bytes, from) => encodeSlotStateReply(await this.handleNotice(bytes, from)),
     )
   }
 
   acceptStates(): void {
-    const { handlers } = this.parts.messenger
+    const { handlers } = this.deps.messenger
     this.removePartHandler = handlers.addInternal(this.protocol.partTopic, (bytes, from) => {
       return encodeSlotStateReply(this.handlePart(bytes, from))
     })
@@ -89,7 +89,7 @@ export class StateExchange {
   }
 
   private malformed(): StateReply {
-    this.parts.messenger.counters.messagesMalformed++
+    this.deps.messenger.counters.messagesMalformed++
     return { kept: false }
   }
 }

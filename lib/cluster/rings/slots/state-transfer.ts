@@ -3,12 +3,12 @@ import { type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import {
   type StateTransferHooks,
-  CarrierCalls,
-  type RegisteredCarrier,
+  StateHookRunner,
+  type RegisteredHooks,
 } from './state-hook-runner.js'
-import type { OwnSlot } from './owned-slot.js'
-import type { SlotFaults } from './slot-fault-reporter.js'
-import type { StateExchange } from './state-transfer-endpoint.js'
+import type { OwnedSlot } from './owned-slot.js'
+import type { SlotFaultReporter } from './slot-fault-reporter.js'
+import type { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import type { ReceivedState } from './state-receiver.js'
 import { STATE_RETRY_MS } from './state-protocol.js'
 import type { OutgoingTransfer } from './state-sender.js'
@@ -19,7 +19,7 @@ import type { OutgoingTransfer } from './state-sender.js'
  */
 interface Custody {
   /** The carrier that holds the state, or undefined while the state is packed or not yet unpacked. */
-  holder?: RegisteredCarrier | undefined
+  holder?: RegisteredHooks | undefined
   /** The result of `release`, until the slot moves or the state is restored. */
   packed?: { readonly state: Uint8Array | undefined } | undefined
   /** The transfer of the current handoff. It has delivered the state unless there is a `failure`. */
@@ -34,16 +34,16 @@ interface Custody {
   isSaved?: boolean
 }
 
-interface StateTransferParts {
+interface StateTransferDeps {
   readonly runtime: Runtime
-  readonly faults: SlotFaults
-  readonly exchange: StateExchange
+  readonly faults: SlotFaultReporter
+  readonly exchange: StateTransferEndpoint
   /** Name of the ring. */
   readonly name: string
   readonly drainMs: number
 }
 
-const GIVEN_UP: Partial<Record<Reason, string>> = {
+const LOSS_REASONS: Partial<Record<Reason, string>> = {
   moved:
     'the handoff took place while this member had no state transfer hooks; register them with ring.carry()',
   superseded: 'another member took over without a handoff (superseded)',
@@ -56,10 +56,10 @@ const GIVEN_UP: Partial<Record<Reason, string>> = {
  * that a state reaches exactly one `acquire` of the next owner, or that `STATE_LOST` names its slot.
  */
 export class StateTransfer {
-  private readonly parts: StateTransferParts
+  private readonly deps: StateTransferDeps
 
-  private readonly calls: CarrierCalls
-  private carrier: RegisteredCarrier | undefined
+  private readonly calls: StateHookRunner
+  private carrier: RegisteredHooks | undefined
   private readonly custody = new Map<number, Custody>()
   /** The last unfinished step for each slot. The steps of one slot run in order, and each is bounded. */
   private readonly steps = new Map<number, Promise<unknown>>()
@@ -67,11 +67,11 @@ export class StateTransfer {
   private readonly takenOver = new Set<number>()
   private isSilent = false
 
-  constructor(parts: StateTransferParts) {
-    const { runtime, faults, drainMs } = parts
-    const { unpacking } = parts.exchange.receiver
-    this.parts = parts
-    this.calls = new CarrierCalls(runtime, faults, unpacking, drainMs)
+  constructor(deps: StateTransferDeps) {
+    const { runtime, faults, drainMs } = deps
+    const { unpacking } = deps.exchange.receiver
+    this.deps = deps
+    this.calls = new StateHookRunner(runtime, faults, unpacking, drainMs)
   }
 
   get hasCarrier(): boolean {
@@ -80,10 +80,10 @@ export class StateTransfer {
 
   /** Registers a carrier, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
   carry(carrier: StateTransferHooks): () => void {
-    const { exchange } = this.parts
+    const { exchange } = this.deps
     if (this.carrier !== undefined) {
       throw badOption(
-        `ring "${this.parts.name}" already has state transfer hooks; remove them before calling carry() again`,
+        `ring "${this.deps.name}" already has state transfer hooks; remove them before calling carry() again`,
       )
     }
     const registered = this.calls.register(carrier)
@@ -111,12 +111,12 @@ export class StateTransfer {
    * promise per slot, or undefined if the ring has no carrier.
    */
   acquire(
-    owns: readonly OwnSlot[],
+    owns: readonly OwnedSlot[],
     from: string | undefined,
     reason: Reason,
     after: (slot: number) => Promise<unknown> | undefined,
   ): Promise<void>[] | undefined {
-    const { receiver } = this.parts.exchange
+    const { receiver } = this.deps.exchange
     if (reason === 'kept') {
       const isTracked = this.hasCarrier || owns.some(({ slot }) => this.custody.has(slot))
       return isTracked ? owns.map((own) => this.adopt(own, after(own.slot))) : undefined
@@ -135,7 +135,7 @@ export class StateTransfer {
       return this.inOrder(own.slot, async () => {
         const { status, state, free } = (await arrival) ?? {}
         if (status === 'incomplete') {
-          this.parts.faults.stateLost([own.slot], `it did not arrive completely from "${from}"`)
+          this.deps.faults.stateLost([own.slot], `it did not arrive completely from "${from}"`)
         }
         await earlier
         await this.unpack(own, custody, state)
@@ -150,7 +150,7 @@ export class StateTransfer {
    * belonged to its previous process.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
-    const { receiver } = this.parts.exchange
+    const { receiver } = this.deps.exchange
     const lost = slots.filter((slot) => !isClaimed || receiver.senderOf(slot) === undefined)
     // The sender may have called its handoff off and gone on working, so these bytes cannot be trusted.
     for (const slot of lost) receiver.drop(slot)
@@ -162,14 +162,14 @@ export class StateTransfer {
     if (!this.hasCarrier) return
     const slots = [...this.takenOver]
     this.takenOver.clear()
-    this.parts.faults.stateLost(slots, 'the previous owner stopped without a handoff')
+    this.deps.faults.stateLost(slots, 'the previous owner stopped without a handoff')
   }
 
   /**
    * Makes the current carrier the holder of a slot's state, after `after`. This restores a state that was
    * packed for a handoff, and passes a state from a replaced carrier to its successor.
    */
-  adopt(own: OwnSlot, after: Promise<unknown> | undefined): Promise<void> {
+  adopt(own: OwnedSlot, after: Promise<unknown> | undefined): Promise<void> {
     const custody = this.custody.get(own.slot) ?? {}
     if (this.hasCarrier) this.custody.set(own.slot, custody)
     return this.inOrder(own.slot, async () => {
@@ -177,13 +177,13 @@ export class StateTransfer {
       // The finalize hooks have freed the slot's memory without a preceding `release`.
       if (custody.isSaved) custody.holder = undefined
       custody.isSaved = false
-      if (custody.transfer !== undefined) this.parts.exchange.sender.cancel(custody.transfer)
+      if (custody.transfer !== undefined) this.deps.exchange.sender.cancel(custody.transfer)
       custody.transfer = undefined
       if (!this.hasCarrier || custody.holder === this.carrier) return
       await this.pack(own, custody)
       const { packed, failure } = custody
       if (packed === undefined && failure !== undefined && this.isCurrent(own.slot, custody)) {
-        this.parts.faults.stateLost([own.slot], failure.why, failure.cause)
+        this.deps.faults.stateLost([own.slot], failure.why, failure.cause)
       }
       await this.unpack(own, custody, packed?.state)
       if (custody.isOutdated) await this.callInvalidate(own, custody)
@@ -191,14 +191,14 @@ export class StateTransfer {
   }
 
   /** Packs the state of a parked slot, and sends it to the next owner. `release` reports a failure. */
-  async send(own: OwnSlot, transfer: OutgoingTransfer): Promise<void> {
+  async send(own: OwnedSlot, transfer: OutgoingTransfer): Promise<void> {
     const custody = this.custody.get(own.slot)
     // The carrier was registered during this handoff, which therefore starts again.
-    if (custody === undefined) return this.parts.exchange.sender.cancel(transfer)
+    if (custody === undefined) return this.deps.exchange.sender.cancel(transfer)
     await this.inOrder(own.slot, async () => {
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
-      if (custody.packed !== undefined && !(await this.parts.exchange.sender.send(transfer))) {
+      if (custody.packed !== undefined && !(await this.deps.exchange.sender.send(transfer))) {
         const why = `it could not be sent to "${transfer.to}", which is unreachable or has not called ring.carry()`
         custody.failure = { why, cause: transfer.cause }
       }
@@ -207,7 +207,7 @@ export class StateTransfer {
   }
 
   /** Lets the carrier drop its cached data, because another owner may have changed the data in a store. */
-  async invalidate(own: OwnSlot): Promise<void> {
+  async invalidate(own: OwnedSlot): Promise<void> {
     const custody = this.custody.get(own.slot)
     if (custody === undefined || this.carrier?.carrier.invalidate === undefined) return
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
@@ -222,15 +222,12 @@ export class StateTransfer {
   /** Reports a slot that was acquired again while an overdue finalize hook was still freeing its memory. */
   finalizedLate(slot: number): void {
     if (this.custody.get(slot)?.holder === undefined) return
-    this.parts.faults.stateLost(
-      [slot],
-      'an overdue finalize hook has run while the slot was in use',
-    )
+    this.deps.faults.stateLost([slot], 'an overdue finalize hook has run while the slot was in use')
   }
 
   /** Ends the custody of slots that are gone for good, and reports the states that did not go with them. */
   release(slots: readonly number[], reason: Reason): void {
-    const { exchange, faults } = this.parts
+    const { exchange, faults } = this.deps
     const losses = new Map<string, { slots: number[]; cause: unknown }>()
     for (const slot of slots) {
       const custody = this.custody.get(slot)
@@ -243,7 +240,7 @@ export class StateTransfer {
         exchange.sender.retain(transfer)
         continue
       }
-      const why = failure?.why ?? (GIVEN_UP[reason] as string)
+      const why = failure?.why ?? (LOSS_REASONS[reason] as string)
       const loss = losses.get(why) ?? { slots: [], cause: failure?.cause }
       losses.set(why, loss)
       loss.slots.push(slot)
@@ -258,12 +255,12 @@ export class StateTransfer {
 
   /** Takes a state whose flip message was lost. `takeOver` has dropped all other states. */
   private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
-    const { receiver } = this.parts.exchange
+    const { receiver } = this.deps.exchange
     const sender = receiver.senderOf(slot)
     return sender === undefined ? undefined : receiver.collect(sender, [slot])[0]
   }
 
-  private async pack(own: OwnSlot, custody: Custody): Promise<void> {
+  private async pack(own: OwnedSlot, custody: Custody): Promise<void> {
     const { holder } = custody
     if (holder === undefined || !this.isCurrent(own.slot, custody)) return
     custody.holder = undefined
@@ -272,13 +269,13 @@ export class StateTransfer {
     else custody.failure = { why: `release() ${result.problem}`, cause: result.cause }
   }
 
-  private async unpack(own: OwnSlot, custody: Custody, state?: Uint8Array): Promise<void> {
-    const { runtime, faults } = this.parts
+  private async unpack(own: OwnedSlot, custody: Custody, state?: Uint8Array): Promise<void> {
+    const { runtime, faults } = this.deps
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     custody.failure = custody.blockedBy = custody.packed = undefined
     // The carrier may have been removed for a moment, in order to be replaced.
     if (!this.hasCarrier) {
-      const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.parts.drainMs }
+      const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }
       await waitUntil(runtime, () => this.hasCarrier || !isNeeded(), polling)
     }
     const { carrier } = this
@@ -294,18 +291,18 @@ export class StateTransfer {
     custody.blockedBy = result.blockedBy
     void result.blockedBy?.then(() => this.reset(own, custody))
     if (state === undefined) return
-    this.parts.faults.stateLost([own.slot], `acquire() ${result.problem}`, result.cause)
+    this.deps.faults.stateLost([own.slot], `acquire() ${result.problem}`, result.cause)
   }
 
   /**
    * Makes up for an `acquire` that was skipped. The overdue call that blocked it has just finished, and may
    * have deleted the slot's memory or filled it with an old state.
    */
-  private reset(own: OwnSlot, custody: Custody): Promise<void> {
+  private reset(own: OwnedSlot, custody: Custody): Promise<void> {
     const step = this.inOrder(own.slot, async () => {
       const isOpen = custody.holder !== undefined && this.isCurrent(own.slot, custody)
       if (!isOpen || custody.blockedBy === undefined) return
-      this.parts.faults.stateLost(
+      this.deps.faults.stateLost(
         [own.slot],
         'an overdue hook has finished, so the slot starts empty',
       )
@@ -314,7 +311,7 @@ export class StateTransfer {
     return own.runs.open(step)
   }
 
-  private async callInvalidate(own: OwnSlot, custody: Custody): Promise<void> {
+  private async callInvalidate(own: OwnedSlot, custody: Custody): Promise<void> {
     const { holder } = custody
     custody.isOutdated = holder === undefined
     if (holder === undefined) return

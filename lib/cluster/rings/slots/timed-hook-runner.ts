@@ -18,7 +18,7 @@ export type HookResult<T> =
  * Calls a user's hooks with a time limit, and never concurrently for one slot. A call that exceeds the limit
  * keeps running, so later calls for its slot wait for it, and are skipped if it does not finish in time.
  */
-export class HookCalls {
+export class TimedHookRunner {
   private readonly runtime: Runtime
   private readonly drainMs: number
   private readonly running = new Map<number, Promise<void>>()
