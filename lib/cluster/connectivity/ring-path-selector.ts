@@ -1,21 +1,27 @@
-/** Messages go to a member by detour once it has left this many questions unanswered, and for this long. */
+/**
+ * The number of unanswered requests after which messages to a member switch to the fallback path.
+ */
 const MAX_UNANSWERED_REQUESTS = 2
 const FALLBACK_DURATION_MS = 30_000
-/** A member that was not asked for so long is most often gone. */
+/** A member that was sent no request for this long has probably left, so its record is deleted. */
 const RETENTION_MS = 600_000
-/** A question that is repeated sooner may cross with the answer to the first. */
+/**
+ * A request that is repeated within this time is not counted, because the first response may still
+ * be in flight.
+ */
 const ROUND_TRIP_MS = 100
 
 /**
- * Notices which members our datagrams do not reach. The failure detector learns that too, but only when it
- * next probes them: too late for a right that lasts two seconds.
+ * Decides whether ring messages to a member are sent as UDP datagrams or over a fallback path (TCP
+ * or a relay), by counting unanswered requests. The failure detector also notices blocked
+ * datagrams, but only at its next probe, which is too late for a two-second lease.
  */
 export class RingPathSelector {
-  /** Questions to each member that were not answered, and when the last one was sent. */
+  /** For each member, the number of unanswered requests and the time of the last one. */
   private unanswered = new Map<string, { count: number; at: number }>()
   private fallbackUntil = new Map<string, number>()
 
-  /** Whether a message that is sent now goes by detour. */
+  /** Records an outgoing message, and returns whether it should use the fallback path. */
   isDue(now: number, to: string, isRequest: boolean): boolean {
     if (now < (this.fallbackUntil.get(to) ?? 0)) return true
     if (!isRequest) return false
@@ -28,12 +34,13 @@ export class RingPathSelector {
     }
     if (asked.count <= MAX_UNANSWERED_REQUESTS) return false
     this.fallbackUntil.set(to, now + FALLBACK_DURATION_MS)
-    // After that a single datagram is tried.
+    // When the fallback period expires, only one request is tried over UDP before falling back
+    // again.
     asked.count = MAX_UNANSWERED_REQUESTS - 1
     return true
   }
 
-  /** Forgets members that are gone: there may be many in the life of a process. */
+  /** Deletes outdated records, which would otherwise accumulate as members come and go. */
   private prune(now: number): void {
     const recent = [...this.unanswered].filter(([, { at }]) => now < at + RETENTION_MS)
     this.unanswered = new Map(recent)
@@ -43,7 +50,8 @@ export class RingPathSelector {
   }
 
   recordReceived(now: number, from: string, isResponse: boolean, viaFallback: boolean): void {
-    // Our datagrams are unlikely to get through where its own do not.
+    // If the peer's datagrams do not reach this member, the reverse direction is probably blocked
+    // too.
     if (viaFallback) this.fallbackUntil.set(from, now + FALLBACK_DURATION_MS)
     else if (isResponse) this.unanswered.delete(from)
   }

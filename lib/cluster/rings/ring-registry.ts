@@ -31,19 +31,26 @@ interface RingRegistryDeps extends RingDeps {
   readonly reachability: Pick<Reachability, 'isCutOff'>
 }
 
-/** The rings of one cluster, by name. */
+/**
+ * Opens, tracks and closes the rings of this member, and publishes them in the member's metadata.
+ */
 export class RingRegistry {
   private readonly opened = new Map<string, OpenRing>()
-  /** Errors of rings that have ended here: most members have other options, or a bug has ended ours. */
+  /**
+   * The errors that closed rings on this member, by ring name. The cause is an options mismatch or
+   * a bug.
+   */
   private readonly failures = new Map<string, GyreError>()
   private readonly deps: RingRegistryDeps
-  /** Latest `Roster.version` that our rings have followed. */
+  /** The version of the member list that was last passed to the rings. */
   private seenVersion = -1
-  /** Whether a ring is being opened here, which changes nothing for the others. */
+  /**
+   * Whether a ring is being opened. The resulting metadata change does not affect the other rings.
+   */
   private isOpening = false
-  /** Rings that we take no part in at the moment: see `stepAside`. */
+  /** The rings whose slots this member has temporarily given up. See `yieldSlotsIfIsolated`. */
   private yieldedRings: readonly string[] = []
-  /** Highest `latestTermMs` so far: rings that have ended count too. */
+  /** The highest `latestTermMs` so far, including rings that have been closed. */
   private seenTermMs = 0
   private isLeavingAll = false
   private closed = false
@@ -52,24 +59,27 @@ export class RingRegistry {
     this.deps = { ...deps, book: new ActiveRuns(deps.runtime.random()) }
   }
 
-  /** Members that refuse the slots that we hand off to them. */
+  /** The members that reject handoffs from this member. */
   get refusers(): readonly string[] {
     return [...this.opened.values()].flatMap(({ ring }) => ring.refusers)
   }
 
-  /** Time of the latest term that our rings know, in milliseconds since 1970; 0: none is open. */
+  /**
+   * The timestamp of the highest term that any ring has seen, in milliseconds since the Unix epoch,
+   * or 0.
+   */
   get latestTermMs(): number {
     const latest = [...this.opened.values()].map(({ ring }) => ring.latestTermMs)
     this.seenTermMs = Math.max(this.deps.latestTermMs, this.seenTermMs, ...latest)
     return this.seenTermMs
   }
 
-  /** Memories of the voters of our rings, by ring: kept for the next run of this process. */
+  /** The voter state of each ring, which is persisted across restarts. */
   get voters(): ReadonlyMap<string, VoterMemory> {
     return this.deps.voterMemories.all
   }
 
-  /** Status of each open ring. */
+  /** Returns the status of each open ring. */
   statuses(): RingStatus[] {
     return [...this.opened.values()]
       .filter(({ ring }) => !ring.closed)
@@ -81,15 +91,16 @@ export class RingRegistry {
   }
 
   /**
-   * Returns the ring of this name, and opens it at the first call. Options that are left out contradict
-   * nothing.
+   * Returns the ring with this name, opening it on the first call. In later calls, options may be
+   * omitted but must not differ.
    * @throws GyreError `BAD_OPTION`, `RING_MISMATCH`
    */
   of(name: string, wanted: ClusterRingOptions): ClusterRing {
     checkOptionNames(RING_OPTION_NAMES, wanted, `ring "${name}"`)
     const known = this.opened.get(name)
     const refusal = this.failures.get(name)
-    // Once the others are gone, or have our options, the ring can be opened again.
+    // A mismatch is not permanent, because the other members may have left or changed their
+    // options.
     if (refusal?.code === 'RING_MISMATCH') return this.open(name, { ...known?.options, ...wanted })
     if (refusal !== undefined) throw refusal
     if (known === undefined) return this.open(name, wanted)
@@ -103,7 +114,7 @@ export class RingRegistry {
     return known.ring
   }
 
-  /** Gives the rings the list of members, if it has changed. */
+  /** Passes the member list to all rings if it has changed. */
   refresh(): void {
     const { version } = this.deps.roster
     if (this.closed || version === this.seenVersion) return
@@ -114,8 +125,9 @@ export class RingRegistry {
   }
 
   /**
-   * Leaves our slots to others while no stream opens between us and anybody. If that holds for all members of
-   * a ring, the one with the lowest id goes on alone. Call it after each input.
+   * Gives up this member's slots while it has no working TCP connection to any member. If all
+   * members of a ring are isolated, the one with the lowest id keeps serving. Call this after each
+   * input to the protocol engine.
    */
   yieldSlotsIfIsolated(): void {
     const { id, reachability, roster } = this.deps
@@ -132,7 +144,9 @@ export class RingRegistry {
     this.announce()
   }
 
-  /** Takes a message from another member, see `OwnershipDriver`. Returns whether we have such a ring. */
+  /**
+   * Passes an ownership message to its ring. Returns false if no ring with this wire name is open.
+   */
   receive(from: string, name: string, message: RingMessage, viaFallback: boolean): boolean {
     const opened = this.opened.get(name.slice(0, name.lastIndexOf('#')))
     if (opened?.config.wireName !== name) return false
@@ -140,15 +154,15 @@ export class RingRegistry {
     return true
   }
 
-  /** Leaves all rings: hands off our slots, and closes the rings. */
+  /** Leaves all rings gracefully by handing off their slots. */
   async leaveAll(): Promise<void> {
     this.isLeavingAll = true
     await Promise.all([...this.opened].map(([name, opened]) => this.leave(name, opened)))
   }
 
   /**
-   * Gives up the slots of every ring at once; `silent`: without telling the other members. `why`: the reason
-   * in later errors.
+   * Closes all rings immediately, without handoffs. If `silent` is true, the other members are not
+   * notified. `why` is included in later errors.
    */
   close(silent: boolean, why?: string): void {
     this.closed = true
@@ -161,11 +175,13 @@ export class RingRegistry {
     return (opened.leaving ??= this.leaveOne(name, opened))
   }
 
-  /** Hands off our slots of a ring, for at most `leaveMs`, and closes it. */
+  /**
+   * Hands off this member's slots in one ring, waiting at most `leaveMs`, and then closes the ring.
+   */
   private async leaveOne(name: string, opened: OpenRing): Promise<void> {
     const { runtime, notifier, leaveMs } = this.deps
     const { ring } = opened
-    // `leaving` is set once this has returned.
+    // Yield first, so that the caller has set `opened.leaving` before it is published.
     await sleep(runtime, 0)
     this.announce()
     this.warnIfQuorumLost(name, ring.voters, opened.config.settings.takeAfterMs)
@@ -186,8 +202,8 @@ export class RingRegistry {
   }
 
   /**
-   * Tells operators if the voters that remain are no majority any more. One that has just started grants
-   * nothing for `takeAfterMs`: it may have forgotten what it has promised.
+   * Emits a fault if the ring will lose its quorum when this member leaves. A voter that started
+   * less than `takeAfterMs` ago does not count, because it grants no leases yet.
    */
   private warnIfQuorumLost(name: string, voters: readonly string[], takeAfterMs: number): void {
     const { id, roster, notifier, runtime } = this.deps
@@ -202,7 +218,9 @@ export class RingRegistry {
     notifier.fault(new GyreError('VOTERS_LOST', sentence))
   }
 
-  /** Publishes our rings as `publish` does; reports errors, since a caller of `leave` cannot act on them. */
+  /**
+   * Calls `publish` and emits any error as a fault, because the caller of `leave` cannot act on it.
+   */
   private announce(): void {
     try {
       if (!this.closed) this.publish()
@@ -254,7 +272,7 @@ export class RingRegistry {
     return ring
   }
 
-  /** Rings that we take part in, each with its `hangMs`. */
+  /** The name and `hangMs` of each ring in which this member can own slots. */
   get waits(): (readonly [ring: string, hangMs: number])[] {
     return [...this.opened]
       .filter(([, { isIn }]) => isIn)
@@ -290,9 +308,7 @@ export class RingRegistry {
       ring.refresh(roster.all().map((member) => toParticipant(member, name, holds)))
   }
 
-  /**
-   * Ends our work under the ring's present options, and goes on under those of its next generation.
-   */
+  /** Switches a ring to the options of its next generation. */
   private async replace(name: string, opened: OpenRing, next: RingConfig): Promise<void> {
     const { ring } = opened
     try {
@@ -306,7 +322,7 @@ export class RingRegistry {
     this.refreshOne(name, opened)
   }
 
-  /** Closes a ring for good: the others no longer count on us, and users get the reason as a `fault`. */
+  /** Closes a ring, withdraws it from this member's metadata, and emits the error as a `fault`. */
   private closeWithError(name: string, why: GyreError): void {
     this.failures.set(name, why)
     this.opened.get(name)?.ring.end(true)
@@ -319,32 +335,43 @@ const MAX_NAME_BYTES = 64
 
 function isSame(one: unknown, other: unknown): boolean {
   if (!Array.isArray(one) || !Array.isArray(other)) return one === other
-  // Voters, in any order.
+  // The only array option is `voters`, whose order does not matter.
   return one.length === other.length && one.every((id) => other.includes(id))
 }
 
-/** Ring that is open here, and how this member takes part in it. */
+/** A ring that is open on this member, with the state of this member's participation. */
 interface OpenRing {
   readonly ring: ClusterRing
-  /** Options as the user passed them; with a higher `generation` they may not be in force yet. */
+  /**
+   * The options that the user passed. They may not apply yet if their `generation` is higher than
+   * the ring's.
+   */
   readonly options: ClusterRingOptions
-  /** Options in force, and what follows from them. */
+  /** The configuration that currently applies. */
   config: RingConfig
-  /** Options of a later generation, which come into force once all members of the ring have them. */
+  /**
+   * The configuration of a later generation, which takes effect once all members of the ring have
+   * it.
+   */
   next: RingConfig | undefined
-  /** Whether our work under the options of the last generation has yet to end. */
+  /** Whether this member is still stopping its work under the previous generation's options. */
   isEnding: boolean
-  /** Whether other members may still act under the options of the last generation: we take no slots yet. */
+  /**
+   * Whether other members may still be using the previous generation's options. This member
+   * acquires no slots until they have switched.
+   */
   isWaiting: boolean
-  /** Whether we can own slots; otherwise we only look up owners. */
+  /**
+   * If false, this member lacks the ring's role, and only looks up owners and forwards requests.
+   */
   readonly isIn: boolean
-  /** Time at which we opened it, in seconds since 1970. */
+  /** When this member opened the ring, in seconds since the Unix epoch. */
   readonly since: number
-  /** Resolves when we have left this ring; undefined: we stay. */
+  /** Set when this member starts to leave the ring, and resolves when it has left. */
   leaving?: Promise<void>
 }
 
-/** Our part in a ring, as other members get it. */
+/** Builds the entry for a ring that this member publishes in its metadata. */
 function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
   const { config, next, since } = opened
   return {
@@ -360,7 +387,7 @@ function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
   }
 }
 
-/** Text of `RingPart.voters` for a ring that is open here. */
+/** Returns the initial voter list as text, or an empty string once the voters have been changed. */
 function votersOf({ ring, config }: OpenRing): string {
   return ring.electorate?.epoch === 0 ? config.voters : ''
 }

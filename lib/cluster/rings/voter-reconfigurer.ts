@@ -4,15 +4,21 @@ import { RingGeneration } from './slots/ring-generation.js'
 import { checkVoters } from './options/ring-settings.js'
 import { waitForRing } from './wait-for-ring.js'
 
-/** Upper bound on the ids of voters together: old and new ones must fit into a datagram. */
+/**
+ * Maximum total size of the voter ids. The old and the new list must fit into one datagram
+ * together.
+ */
 const MAX_VOTER_ID_BYTES = 400
 
-/** Replaces the voters of a ring: see `ClusterRing.changeVoters`. */
+/**
+ * Implements `ClusterRing.changeVoters` by validating the new list, queueing the change and waiting
+ * for the voters to agree.
+ */
 export class VoterReconfigurer {
   private readonly ring: { readonly name: string; readonly closed: boolean }
   private readonly currentGeneration: () => RingGeneration
   private readonly runtime: Runtime
-  /** Settles once all earlier changes that were requested here have ended. */
+  /** Resolves once all previously requested changes have finished. */
   private last: Promise<unknown> = Promise.resolve()
 
   constructor(

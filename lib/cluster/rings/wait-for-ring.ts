@@ -3,12 +3,12 @@ import { checkOptionNames } from '../../base/option-validation.js'
 import { type Runtime, waitUntil } from '../../runtime/index.js'
 import { CALL_NAMES, type CallOptions, aborted, checkWait } from '../messages/message.js'
 
-/** Polling interval. */
+/** The interval at which the condition is checked. */
 const POLL_MS = 20
 
 /**
- * Waits until something holds in a ring, for 30 s unless the options say otherwise. `missing` is the
- * reason in the error after the time-out.
+ * Polls until a condition on a ring is true. The default timeout is 30 s. `describeCondition`
+ * completes the timeout message "waiting for …".
  * @throws GyreError `BAD_OPTION`, `DEADLINE`, `ABORTED`, `CLOSED`
  */
 export async function waitForRing(

@@ -1,6 +1,9 @@
 import type { RingMessage } from '../../../ownership/index.js'
 
-/** A `request` always gets a `response`, so a missing response indicates packet loss. A `notification` may get none. */
+/**
+ * A `request` always gets a `response`, so a missing response indicates packet loss. A
+ * `notification` may get no response.
+ */
 type MessageRole = 'request' | 'response' | 'notification'
 
 type RoleTable = {
@@ -28,7 +31,10 @@ const ROLES: RoleTable = {
   vote: 'response',
 }
 
-/** Classifies a ring message, so that `Detours` can count the requests that got no response. */
+/**
+ * Classifies a ring message, so that `RingPathSelector` can count the requests that got no
+ * response.
+ */
 export function roleOf(message: RingMessage): MessageRole {
   const role = ROLES[message.kind] as MessageRole | ((message: RingMessage) => MessageRole)
   return typeof role === 'string' ? role : role(message)

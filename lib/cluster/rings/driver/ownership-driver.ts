@@ -22,63 +22,84 @@ import { PlacementFollower } from './placement-follower.js'
 import { roleOf } from './message-roles.js'
 import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 
-/** Time in which an announcement reaches all members and comes back, in gossip intervals. */
+/** The number of gossip intervals that an announcement needs to reach all members and come back. */
 const FIRST_WAIT_INTERVALS = 5
-/** Upper bound on how long a member that claims slots may be missing from the ring, in gossip intervals. */
+/**
+ * The number of gossip intervals for which a member that claims slots may be missing from the ring.
+ */
 const GRACE_INTERVALS = 20
 
-/** Host of a ring's ownership: a cluster, or a node of the simulator. */
+/**
+ * The environment that an `OwnershipDriver` runs in. It is implemented by the cluster and by the
+ * simulator.
+ */
 export interface OwnershipDriverHost {
-  /** Our member's id. */
+  /** The id of this member. */
   readonly id: string
   /** Incarnation with which this process started. */
   readonly incarnation: number
-  /** Time of the latest term that an earlier run of the member has seen; 0: none. */
+  /** The timestamp of the highest term that this member saw before it restarted, or 0. */
   readonly latestTermMs: number
   readonly protocol: { readonly gossipIntervalMs: number; readonly fanout: number }
-  /** Upper bound on the wait for the first other member before we take slots. */
+  /** How long to wait for a first peer before this member acquires slots alone. */
   readonly aloneWaitMs: number
   readonly runtime: Omit<Runtime, 'epochSeconds'>
-  /** Memory that an earlier run of the member had of the ring's voters; undefined: none. */
+  /** The voter state that this member persisted before it restarted, if any. */
   readonly voterMemory: VoterMemory | undefined
-  /** Keeps the memory across restarts. */
+  /** Records new voter state, which must survive a restart. */
   remember(memory: VoterMemory): void
-  /** Whether the memory is still on its way to the disk; never where none is kept. */
+  /**
+   * Whether some voter state has not been persisted yet. Always false if the member has no snapshot
+   * file.
+   */
   isUnwritten(): boolean
-  /** Calls back once the memory is on disk, or with false if it cannot be. */
+  /**
+   * Calls `then` with true once the voter state is durable, or with false if it cannot be
+   * persisted.
+   */
   whenKept(then: (isKept: boolean) => void): void
-  /** Sends a datagram to a live member; does nothing where none has the id. */
+  /** Sends a datagram to a member. Does nothing if the member is not alive. */
   post(to: string, bytes: Uint8Array): void
-  /** Sends a packet to a live member that datagrams do not reach: over a stream, or another member. */
+  /** Sends a packet over TCP or through a relay, to a live member that datagrams do not reach. */
   detour(to: string, bytes: Uint8Array): void
-  /** Requests leases from the store, in mode `lease`. */
+  /** Requests leases from the lease store, in `lease` mode. */
   askStore(ask: Ask, answer: (grant: Grant) => void): void
   readonly work: SlotWork
-  /** Reports a change of the placement: these slots are to have other owners. */
+  /** Reports the slots that a placement change has assigned to different members. */
   placed(moves: readonly Move[]): void
-  /** Reports a change of the voters, in mode `majority`. */
+  /** Reports that the voter list has changed, in `majority` mode. */
   votersChanged(): void
-  /** Reports that the ring has begun without live members that most others do not hear. */
+  /**
+   * Reports that the ring started without waiting for these members, because most members receive
+   * nothing from them.
+   */
   begunWithout(ids: readonly string[]): void
-  /** Reports a bug in gyre: nothing is ours any more, and no other method is called. */
+  /**
+   * Reports a bug in gyre. The driver has stopped, owns no slots, and calls no other method
+   * afterwards.
+   */
   failed(error: unknown): void
 }
 
 export interface OwnershipDriverOptions {
   readonly name: string
-  /** Name of the ring in datagrams. */
+  /** The name that identifies the ring in datagrams. */
   readonly wireName: string
   readonly settings: RingSettings
 }
 
-/** Creates the driver of a ring: `new OwnershipDriver(…)`, or one that the simulator can observe. */
+/**
+ * Creates the driver of a ring. The simulator supplies a factory that returns an instrumented
+ * driver.
+ */
 export type OwnershipDriverFactory = (
   ...of: ConstructorParameters<typeof OwnershipDriver>
 ) => OwnershipDriver
 
 /**
- * Runs the state machine of lib/ownership on a clock, one timer and datagrams: the placement follows the
- * members, ownership follows the placement. Call `follow` with each new list of members.
+ * Connects the state machine of lib/ownership to a clock, a timer and the network. Call `follow`
+ * with each new member list. The driver then updates the placement, and the state machine moves
+ * slots to match it.
  */
 export class OwnershipDriver implements OwnershipHost {
   readonly ring: Ring
@@ -86,7 +107,7 @@ export class OwnershipDriver implements OwnershipHost {
   readonly follower: PlacementFollower
   readonly ownership: OwnershipProtocol
   private readonly parts: OwnershipDriverHost
-  /** Name of the ring in datagrams. */
+  /** The name that identifies the ring in datagrams. */
   private readonly wireName: string
   private readonly detours = new RingPathSelector()
   private cancelTick: () => void = () => {}
@@ -98,7 +119,8 @@ export class OwnershipDriver implements OwnershipHost {
     const { voterMemory } = parts
     const { name, wireName, settings } = of
     const { voters, mode, takeAfterMs, suspectOwns, batchMs, movesMax, hangMs } = settings
-    // After `hangMs` others may have taken our slots.
+    // If this process is blocked for longer than `hangMs`, other members may have taken over its
+    // slots.
     const stopAfterMs = Math.min(settings.stopAfterMs, mode === 'available' ? hangMs : Infinity)
     const { gossipIntervalMs: intervalMs, fanout } = protocol
     this.parts = parts
@@ -140,41 +162,51 @@ export class OwnershipDriver implements OwnershipHost {
     })
   }
 
-  /** Takes the list of all members: the placement follows it, in slices. */
+  /** Schedules an update of the placement for a new member list. */
   follow(members: readonly Participant[]): void {
     if (!this.closed) this.follower.follow(members)
   }
 
-  /** Takes a message from another member of the ring. `isDetoured`: it has come over a stream. */
+  /**
+   * Handles a message from another member of the ring. `viaFallback` is true if the message arrived
+   * over TCP instead of UDP.
+   */
   receive(from: string, message: RingMessage, viaFallback: boolean = false): void {
     this.detours.recordReceived(this.now, from, roleOf(message) === 'response', viaFallback)
     this.ringMembers.recordMessage(this.now, from)
     this.input((now) => this.ownership.receive(now, from, message))
   }
 
-  /** Notes that the work is ready for the slots of a hand-off to us: see `SlotWork.prepare`. */
+  /**
+   * Reports that this member is ready to receive the slots of a handoff. See `SlotWork.prepare`.
+   */
   prepared(from: string, move: number): void {
     this.input((now) => this.ownership.prepared(now, from, move))
   }
 
-  /** Notes that the work for these slots of a hand-off has ended: see `SlotWork.drain`. */
+  /**
+   * Reports that the work for these slots has finished, so they can be handed off. See
+   * `SlotWork.drain`.
+   */
   drained(move: number, slots: readonly number[]): void {
     this.input((now) => this.ownership.drained(now, move, slots))
   }
 
-  /** Requests a change of the voters; undefined: the user waits for it no longer. */
+  /** Requests a new voter list. Passing undefined withdraws the request. */
   changeVoters(newVoters: readonly string[] | undefined): void {
     this.input((now) => this.ownership.changeVoters(now, newVoters))
   }
 
-  /** Notes a term that a store has seen. */
+  /**
+   * Reports a term that an external store has seen, so that this member can obtain a higher one.
+   */
   observe(term: Term, slot: number | undefined): void {
     this.input((now) => this.ownership.observe(now, term, slot))
   }
 
-  /** Gives up all slots at once; `silent`: without telling the other members. */
+  /** Releases all slots immediately. If `silent` is true, the other members are not notified. */
   close(silent: boolean): void {
-    // If the state machine has a bug, this may throw: the ring then ends without it.
+    // A buggy state machine may throw here, in which case the ring is closed anyway.
     this.input(() => (this.ownership.close(silent), Infinity))
     this.end()
   }
@@ -185,7 +217,7 @@ export class OwnershipDriver implements OwnershipHost {
     this.follower.stop()
   }
 
-  // `OwnershipHost`.
+  // The following methods implement `OwnershipHost`.
 
   send(to: string, message: RingMessage): void {
     if (to === this.parts.id) {
@@ -235,7 +267,7 @@ export class OwnershipDriver implements OwnershipHost {
     return this.parts.runtime.random()
   }
 
-  /** Voters in force; during a change also the next ones. */
+  /** The current voter list and, during a change of voters, the next list. */
   private get voterLists(): (readonly string[])[] {
     const voters = this.ownership.voterConfig?.voters
     return voters === undefined ? [] : [voters.ids, voters.next].filter(({ length }) => length > 0)
@@ -245,7 +277,7 @@ export class OwnershipDriver implements OwnershipHost {
     return this.parts.runtime.now()
   }
 
-  /** Has ownership follow the placement, which has caught up with the members. */
+  /** Notifies the ownership state machine that the placement is up to date with the member list. */
   private onPlacementUpdated(moves: readonly Move[]): void {
     this.ringMembers.prune(this.now, this.parts.id)
     if (moves.length > 0) this.parts.placed(moves)
@@ -253,8 +285,8 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   /**
-   * Runs one input of the state machine, which returns the time of its next tick. An exception is a bug, and
-   * ends the ring.
+   * Passes one input to the state machine, and schedules the next tick for the time that `run`
+   * returns. An exception indicates a bug and closes the ring.
    */
   private input(run: (now: number) => number): void {
     if (this.closed) return

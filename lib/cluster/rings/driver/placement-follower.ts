@@ -6,14 +6,18 @@ interface PlacementFollowerDeps {
   readonly ring: Ring
   readonly ringMembers: RingMembers
   readonly runtime: Pick<Runtime, 'after' | 'soon'>
-  /** Called when the placement has caught up with the members. */
+  /** Called after each update of the placement, with the slots that were reassigned. */
   readonly followed: (moves: readonly Move[]) => void
-  /** Called if the placement cannot be computed: a bug. */
+  /** Called if computing the placement throws, which indicates a bug. */
   readonly failed: (error: unknown) => void
   readonly batchMs: number
 }
 
-/** Updates the placement when members change: once for all changes within `batchMs`, in slices. */
+/**
+ * Recomputes the placement of slots when the member list changes. Changes within `batchMs` are
+ * applied together, and the computation is split into steps so that it does not block the event
+ * loop.
+ */
 export class PlacementFollower {
   private readonly deps: PlacementFollowerDeps
   private batchMs: number
@@ -29,19 +33,22 @@ export class PlacementFollower {
     this.last = deps.ring.assignment()
   }
 
-  /** Whether the placement still has to catch up with the members. */
+  /** Whether an update of the placement is scheduled or in progress. */
   get busy(): boolean {
     return this.next !== undefined || this.change !== undefined
   }
 
-  /** Takes the list of all members. */
+  /** Schedules an update for a new member list, which replaces any list that is still waiting. */
   follow(members: readonly Participant[]): void {
     const waits = this.busy
     this.next = members
     if (!waits) this.scheduleUpdate()
   }
 
-  /** Ends the batching of changes: we are leaving the ring. */
+  /**
+   * Applies this and all later changes without waiting for `batchMs`. Called when this member
+   * leaves the ring.
+   */
   stopBatching(): void {
     this.batchMs = 0
     if (this.next === undefined || this.change !== undefined) return

@@ -12,34 +12,38 @@ import {
 import { type RingSettings, rulesOf, applyRules, votersAsText } from './ring-settings.js'
 import { hash32String } from '../../../base/hash.js'
 
-// Which options are in force in a ring whose members were started with different ones.
+// Decides which options apply when the members of a ring were started with different ones. The
+// options that all members must agree on are called the ring's rules.
 
-/** Ring that a member takes part in, with its rules read. */
+/** A member's published entry for one ring, with its rules decoded. */
 interface ReadPart extends RingPart {
   readonly sent: SentRules
-  /** Key of the rules that the member follows next; undefined: none. */
+  /**
+   * The comparison key of the rules that the member will switch to, or undefined if no switch is
+   * pending.
+   */
   readonly nextKey: string | undefined
 }
 
-/** Part of a live member in a ring. */
+/** A live member together with its published entry for a ring. */
 export interface Announcement extends ReadPart {
   readonly member: Member
 }
 
-/** Part of this member, as the others would see it. */
+/** This member's own entry for a ring, in the form in which other members receive it. */
 type OwnPart = Pick<Announcement, 'member' | 'rules' | 'voters' | 'since' | 'sent'>
 
-/** Rules in force in a ring. */
+/** The result of comparing the ring options of all members. */
 export interface EffectiveRules {
-  /** Member that has the rules in force, if these are not ours. */
+  /** A member whose rules override this member's, or undefined if this member's rules apply. */
   readonly other: { readonly member: Member; readonly rules: string } | undefined
-  /** Our rules, as text. */
+  /** This member's rules, formatted for error messages. */
   readonly ours: string
-  /** Whether a member has the rules in force. */
+  /** Returns whether a member's entry has the rules that apply. */
   holds(part: ReadPart): boolean
 }
 
-/** Rings of members by name. */
+/** Caches each member's decoded ring entries by ring name. */
 const indexed = new WeakMap<readonly RingPart[], ReadonlyMap<string, ReadPart>>()
 
 function partOf({ rings }: Member, name: string): ReadPart | undefined {
@@ -57,7 +61,7 @@ function readPart(part: RingPart): ReadPart {
   return { ...part, sent: readRules(rules, rulesData), nextKey }
 }
 
-/** Parts of the other live members in a ring. */
+/** Returns the entries of all other live members that have opened the ring. */
 export function otherParticipants(roster: Pick<Roster, 'all'>, name: string): Announcement[] {
   return roster
     .all()
@@ -69,9 +73,10 @@ export function otherParticipants(roster: Pick<Roster, 'all'>, name: string): An
 }
 
 /**
- * Finds the rules in force: those of the latest generation; of these, those that most members have, then
- * those of the member that opened the ring first. So one member with a wrong option cannot end the ring on
- * all others. Rules are compared together with the first voters, unless these were changed.
+ * Determines which rules apply. The highest generation wins, then the rules that most members have,
+ * and then the rules of the member that opened the ring first. As a result, one misconfigured
+ * member cannot close the ring on all the others. The initial voter list is part of the comparison
+ * unless the voters have been changed since.
  */
 export function findEffectiveRules(own: OwnPart, parts: readonly Announcement[]): EffectiveRules {
   const areChanged = [own, ...parts].some(({ sent, voters }) => {
@@ -92,7 +97,7 @@ export function findEffectiveRules(own: OwnPart, parts: readonly Announcement[])
   return { other, ours: ours.rules, holds: (part) => withVoters(part).sent.key === key }
 }
 
-/** Finds the member whose rules are in force among the others, whatever ours are. */
+/** Returns the member whose rules win among `others`, ignoring this member's own rules. */
 export function findLeadingMember(others: readonly Announcement[]): Announcement | undefined {
   const count = (key: string): number => others.filter(({ sent }) => sent.key === key).length
   const [first] = others.toSorted((one, other) => {
@@ -120,12 +125,14 @@ function findOverrulingMember(
 
 type Aged = Pick<Announcement, 'member' | 'since'>
 
-/** Sorts members by the time at which they opened the ring. */
+/** Orders members by the time at which they opened the ring, oldest first. */
 function byAge(one: Aged, other: Aged): number {
   return one.since - other.since || (one.member.id < other.member.id ? -1 : 1)
 }
 
-/** Describes a member to the placement. With rules that are not in force it does not take part. */
+/**
+ * Converts a member to an input of the placement. A member whose rules do not apply gets no slots.
+ */
 export function toParticipant(
   member: Member,
   name: string,
@@ -144,7 +151,8 @@ export function mismatchError(
   other: { readonly member: Member; readonly rules: string },
 ): GyreError {
   const there = `(${other.rules}) on "${other.member.id}"`
-  // The text has only what the first release knows.
+  // The text lists only the options of the first release, so different rules can have the same
+  // text.
   const why = rules === other.rules ? ', which differ in an option from another gyre release' : ''
   const advice = 'use the same options on every member, or raise generation to change them'
   return new GyreError(
@@ -153,18 +161,21 @@ export function mismatchError(
   )
 }
 
-/** Options of a ring, and all that follows from them. */
+/** A ring's settings together with the values derived from them. */
 export interface RingConfig {
   readonly settings: RingSettings
-  /** Text of the options that all members of the ring must agree on: see `rulesAsText`. */
+  /** The options that all members must agree on, encoded by `rulesAsText`. */
   readonly rules: string
-  /** Data of the same options: see `rulesAsData`. */
+  /** The options that all members must agree on, encoded by `rulesAsData`. */
   readonly rulesData: string
-  /** Our rules as other members read them. */
+  /** This member's rules as other members decode them. */
   readonly sent: SentRules
-  /** Voters that the ring was opened with, as text; empty: none. */
+  /** The initial voter list as text, or an empty string if the ring has no voters. */
   readonly voters: string
-  /** Name of the ring in datagrams: differs with the rules, so that members with others are ignored. */
+  /**
+   * The name that identifies the ring in datagrams. It includes a hash of the rules, so messages
+   * from members with different rules are ignored.
+   */
   readonly wireName: string
 }
 
@@ -177,8 +188,11 @@ export function configOf(name: string, settings: RingSettings): RingConfig {
 }
 
 /**
- * Config that is in force while some members of the ring have the options of an earlier generation;
- * undefined: ours is. Leases of a store are for slots: their number cannot change, nor who grants them.
+ * Returns the configuration to use while other members still run an earlier generation, or
+ * undefined if `next` applies already.
+ * @throws GyreError `RING_MISMATCH` if this member cannot use the earlier options. Stored leases
+ * refer to slot numbers, so a ring in `lease` mode can change neither its number of slots nor its
+ * mode.
  */
 export function findEarlierConfig(
   name: string,
@@ -196,7 +210,10 @@ export function findEarlierConfig(
   return configOf(name, settings)
 }
 
-/** Whether all others have the options of the next generation, or one of them follows them already. */
+/**
+ * Returns whether to switch to the next generation, because all other members are ready for it or
+ * one has already switched.
+ */
 export function isGenerationDue({ sent }: RingConfig, others: readonly Announcement[]): boolean {
   return (
     others.every(({ nextKey }) => nextKey === sent.key) ||
@@ -204,7 +221,10 @@ export function isGenerationDue({ sent }: RingConfig, others: readonly Announcem
   )
 }
 
-/** Config of a later generation that the others follow: a member that only looks up goes along with it. */
+/**
+ * Returns the configuration of a later generation that the other members use, if any. A member that
+ * cannot own slots adopts it automatically.
+ */
 export function findLaterConfig(
   name: string,
   { settings, sent }: RingConfig,
@@ -216,7 +236,10 @@ export function findLaterConfig(
   return found && configOf(name, found)
 }
 
-/** Settings of this member under the rules of another one; undefined: these cannot hold here. */
+/**
+ * Returns this member's settings under another member's rules, or undefined if this member cannot
+ * use those rules.
+ */
 function adoptRules(
   name: string,
   { sent }: Announcement,

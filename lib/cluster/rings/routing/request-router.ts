@@ -29,7 +29,7 @@ import {
 } from './served-route.js'
 import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-retry-policy.js'
 
-/** Polling interval for the state of an owner that has not answered yet. */
+/** The interval at which a hedged request checks whether its owner has become suspect. */
 const POLL_MS = 20
 /** The outcome of an attempt that was not handled and gives no hint about the owner. */
 const NO_HINT: envelope.ForwardReply = { refused: '' }
@@ -37,24 +37,24 @@ const NO_HINT: envelope.ForwardReply = { refused: '' }
 /** Options of `ClusterRing.forward`. */
 export interface ForwardOptions extends CallOptions {
   /**
-   * Whether it does no harm to handle this request twice. Then the caller waits through the death of an
-   * owner, and gets the answer of the next one in place of `CALL_LOST`.
-   * @default false (or the option of the route, if this member handles it too)
+   * Whether the request can safely be handled twice. If true and the owner dies, the request is
+   * retried on the next owner instead of failing with `CALL_LOST`.
+   * @default the option of the route if this member handles it, otherwise false
    */
   readonly idempotent?: boolean | undefined
 }
 
 const FORWARD_NAMES: NamesOf<ForwardOptions> = { ...CALL_NAMES, idempotent: true }
 
-/** A request from this member, over all of its attempts. */
+/** The state of a request from this member, which is shared by all of its attempts. */
 interface OutboundRequest extends envelope.Forwarded, CallOptions {
   readonly route: string
   /** The time that is left for the current attempt. */
   timeoutMs: number
   readonly idempotent: boolean
   /**
-   * Whether the request may be taken off an unresponsive connection. That is allowed only once, because a
-   * large request can itself make a slow connection look unresponsive.
+   * Whether the request may be abandoned on an unresponsive connection and sent again. That is
+   * allowed only once, because a large request can itself make a slow connection look unresponsive.
    */
   mayResend: boolean
   /** The error of the last attempt, if there was one. */
@@ -66,19 +66,22 @@ interface RequestRouterDeps extends Pick<
   'id' | 'messenger' | 'notifier' | 'roster' | 'runtime'
 > {
   readonly locks: KeyLocks
-  /** The ring's generation now. */
+  /** Returns the ring's current generation, which is replaced when the ring's options change. */
   readonly currentGeneration: () => RingGeneration
   /** Name of the ring. */
   readonly name: string
 }
 
-/** Has requests handled by the owner of their key, whichever member is asked. */
+/**
+ * Routes each request to the owner of its key with retries, and serves the requests that other
+ * members route to this one.
+ */
 export class RequestRouter {
   private readonly deps: RequestRouterDeps
   private readonly name: string
   private readonly topicPrefix: string
   private readonly routes = new Map<string, ServedRoute>()
-  /** Functions that remove the handlers of our routes. */
+  /** Functions that unregister the route handlers. */
   private readonly stops = new Set<() => void>()
   private readonly order: RequestSequencer
   private closed = false
@@ -88,12 +91,16 @@ export class RequestRouter {
     this.deps = deps
     this.name = name
     this.order = new RequestSequencer(deps.runtime)
-    // Not `ring:`, under which an earlier version took requests in another form.
-    // So the ring `jobs:eu` with the route `do` is not the ring `jobs` with the route `eu:do`.
+    // The prefix differs from `ring:`, which an earlier version used for an incompatible format.
+    // Colons are escaped so that ring `jobs:eu` with route `do` does not collide with ring `jobs`
+    // with route `eu:do`.
     this.topicPrefix = `${ENVELOPE_TOPIC}${name.replaceAll(/[%:]/g, encodeURIComponent)}:`
   }
 
-  /** @throws GyreError `BAD_OPTION` */
+  /**
+   * Registers the handler of a route, and returns a function that removes it.
+   * @throws GyreError `BAD_OPTION`
+   */
   handler(name: string, handler: RouteHandler<HedgedRequest>, options: RouteOptions): () => void {
     checkOptionNames(ROUTE_OPTION_SPECS, options, name)
     const route = new ServedRoute(handler, options, this.deps.locks, this.deps.notifier)
@@ -109,8 +116,8 @@ export class RequestRouter {
   }
 
   /**
-   * Repeats a request until an owner of the key has handled it, or the time is over.
-   * @throws GyreError as `ClusterRing.forward`
+   * Retries a request until an owner of the key has handled it or the timeout expires.
+   * @throws GyreError the errors listed at `ClusterRing.forward`
    */
   async forward(
     name: string,
@@ -122,7 +129,7 @@ export class RequestRouter {
     checkOptionNames(FORWARD_NAMES, options, name)
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
     checkOption('idempotent', ROUTE_OPTION_SPECS.idempotent, idempotent ?? false)
-    // Refuses what cannot be a key: in a ring of one slot, `slotOf` does not look at it.
+    // Hashing also validates the key, which `slotOf` skips in a ring with a single slot.
     const hash = hashKey(givenKey)
     checkWait(timeoutMs, signal)
     checkBody(name, given)
@@ -165,7 +172,7 @@ export class RequestRouter {
     }
   }
 
-  /** Ends requests that are being forwarded, with `CLOSED`. */
+  /** Unregisters all routes. Requests that are still being retried fail with `CLOSED`. */
   close(): void {
     this.closed = true
     for (const stop of this.stops) stop()
@@ -193,7 +200,7 @@ export class RequestRouter {
     const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
     return reply.catch((error: GyreError) => {
       const { code, message } = error
-      // If the caller is a handler and rethrows the error, that handler has failed like any other.
+      // Convert to a plain error, so that a calling handler that rethrows it is reported as failed.
       if (error instanceof RelayedError) throw new GyreError(code, message)
       if (!isRetryable(code, request)) throw error
       request.failure = error
@@ -212,7 +219,8 @@ export class RequestRouter {
     const slot = ring.slotOf(key)
     const work = route.workFor({ key, body, from: this.deps.id })
     const handled = await ownSlots.runner.serveLocal(slot, work, request, route.lockFor(slot, key))
-    // The handler may go on using its buffer, which a remote caller would not notice either.
+    // Copy the response, because the handler may reuse its buffer. A remote caller also gets a
+    // copy.
     return { handled: Buffer.from(handled) }
   }
 
@@ -234,15 +242,14 @@ export class RequestRouter {
       const reply = envelope.decodeForwardReply(answer)
       if (reply !== undefined) return reply
       messenger.counters.messagesMalformed++
-      // It may have been handled all the same.
       const sentence = `member "${member}" sent a malformed response on route "${name}"; the request may have been handled`
       throw new GyreError('CALL_LOST', sentence)
     })
   }
 
   /**
-   * Waits for the owner's answer. Once the owner is suspect or dead, sends the request to a replica too, and
-   * the first answer counts.
+   * Waits for the owner's response. If the owner becomes suspect or dead, also sends the request to
+   * a replica, and returns the first successful response.
    */
   private async hedged<T>(first: Promise<T>, to: string, second: () => Promise<T>): Promise<T> {
     const state = { over: false }

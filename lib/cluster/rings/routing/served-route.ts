@@ -7,11 +7,11 @@ import { propertyOf } from '../../messages/remote-error.js'
 import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
 import type { SlotContext } from '../slots/owned-slot.js'
 
-/** Request as the handler of a route gets it, without the slot. */
+/** The fields of a routed request that do not depend on slot ownership. */
 interface RouteCall {
   readonly key: RingKey
   readonly body: Uint8Array
-  /** The id of the member that asks. */
+  /** The id of the member that sent the request. */
   readonly from: string
 }
 
@@ -93,7 +93,7 @@ function isCancellation(thrown: unknown, { signal }: Abortable): boolean {
   return signal.aborted && [thrown, propertyOf(thrown, 'cause')].includes(signal.reason)
 }
 
-/** A request as the handler of its route gets it. */
+/** The request that a route handler receives. */
 export interface RoutedRequest {
   readonly key: RingKey
   readonly body: Uint8Array
@@ -101,20 +101,22 @@ export interface RoutedRequest {
   readonly from: string
   /** The key's slot, which this member owns. */
   readonly own: SlotContext
-  /** Aborted when the caller no longer waits, or the slot is no longer this member's. */
+  /** Aborted when the caller stops waiting or this member loses the slot. */
   readonly signal: AbortSignal
 }
 
-/** A request of a route with the option `hedge`. */
+/** The request that the handler of a route with the `hedge` option receives. */
 export interface HedgedRequest extends Omit<RoutedRequest, 'own'> {
   /**
-   * The key's slot, which this member owns. Undefined: this member is only a replica, and was asked
-   * because the owner is suspect.
+   * The key's slot, or undefined if this member is a replica that received the request because the
+   * owner is suspect.
    */
   readonly own: SlotContext | undefined
 }
 
-/** Handles the requests of a route. The caller of `forward` gets what it returns. */
+/**
+ * Handles the requests of a route. Its return value is the response that `forward` resolves with.
+ */
 export type RouteHandler<Q = RoutedRequest> = (
   request: Q,
 ) => Uint8Array | void | Promise<Uint8Array | void>
@@ -128,8 +130,8 @@ export interface RouteOptions {
    */
   readonly idempotent?: boolean | undefined
   /**
-   * With `idempotent`: once the owner is suspect, a replica is asked too, and the first answer
-   * counts. The replica handles the request without owning the slot.
+   * Whether a request is also sent to a replica once its owner is suspect. The first response wins,
+   * and the replica handles the request without owning the slot. Requires `idempotent`.
    * @default false
    */
   readonly hedge?: boolean | undefined
@@ -159,10 +161,13 @@ export interface RouteOptions {
   readonly reportErrors?: boolean | undefined
 }
 
-/** Options with which only the owner of a key gets its requests. */
+/**
+ * Route options without `hedge`, which guarantee that only the owner of a key receives its
+ * requests.
+ */
 export type OwnersOnly = RouteOptions & { readonly hedge?: false | undefined }
 
-/** The table of a route's options. */
+/** The ranges and defaults of a route's options. */
 export const ROUTE_OPTION_SPECS: OptionSpecs<keyof RouteOptions> = {
   idempotent: { choices: [false, true], default: false },
   hedge: { choices: [false, true], default: false },
@@ -172,7 +177,10 @@ export const ROUTE_OPTION_SPECS: OptionSpecs<keyof RouteOptions> = {
   reportErrors: { choices: [false, true], default: true },
 }
 
-/** A `RoutedRequest` whose body is bytes or a value. `asked`: aborted when the answer is no longer needed. */
+/**
+ * The request object that is passed to a handler. Its body is either bytes or a decoded value, and
+ * its signal is that of `caller`.
+ */
 export class IncomingRoutedRequest<B>
   extends AbortSignalHolder
   implements Omit<RoutedRequest, 'body'>

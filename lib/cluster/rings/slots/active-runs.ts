@@ -3,17 +3,20 @@ import { IntegerMap } from '../../../base/integer-map.js'
 import type { Abortable } from '../../../runtime/index.js'
 import { MAX_RUNS } from '../../../wire/index.js'
 
-/** Ids of the runs that the current call is nested in, on any member, outermost first. */
+/**
+ * Tracks the ids of the `ring.run` calls and request handlers that enclose the current code, on any
+ * member, outermost first.
+ */
 const enclosingRuns = new AsyncLocalStorage<readonly string[]>()
 
-/** Ids of the runs that the current call is nested in, outermost first. */
+/** Returns the ids of the runs that enclose the current code, outermost first. */
 export function enclosingRunIds(): readonly string[] {
   return enclosingRuns.getStore() ?? []
 }
 
-/** Runs `work` as if called from `runs`, which came with another member's request. */
+/** Runs `work` as if it were nested in `runs`, which arrived with another member's request. */
 export function withEnclosingRuns<T>(runs: readonly string[], work: () => T): T {
-  // Without runs on either side there is nothing to note, and no cost.
+  // Avoid the cost of AsyncLocalStorage if there is no context to set or to clear.
   return runs.length === 0 && enclosingRunIds().length === 0
     ? work()
     : enclosingRuns.run(runs, work)
@@ -24,15 +27,20 @@ export function runInside<T>(name: string, work: () => T): T {
   return enclosingRuns.run([...enclosingRunIds(), name].slice(-MAX_RUNS), work)
 }
 
-/** Runs that are under way on this member, by number. */
+/**
+ * Tracks the calls of user code (runs) that are in progress on this member, so that nested runs can
+ * be recognised.
+ */
 export class ActiveRuns {
   /** The caller of each run, or true if the run has no deadline and cannot be cancelled. */
   private readonly active = new IntegerMap<Abortable | true>()
-  /** Prefix of the names of our runs. */
+  /** The prefix of this member's run ids. */
   private readonly prefix: string
   private count = 0
 
-  /** Draws the prefix from `random`, which tells our names from those of other members. */
+  /**
+   * `random` becomes a prefix that distinguishes this member's run ids from those of other members.
+   */
   constructor(random: number) {
     this.prefix = `${(random >>> 0).toString(36)}.`
   }
@@ -46,7 +54,7 @@ export class ActiveRuns {
     this.active.delete(run)
   }
 
-  /** Name of a run for other members. */
+  /** Returns the cluster-wide id of a local run. */
   nameOf(run: number): string {
     return `${this.prefix}${run.toString(36)}`
   }

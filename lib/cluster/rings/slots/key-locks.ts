@@ -11,7 +11,7 @@ const MAX_SHOWN_KEY_LENGTH = 64
 export interface LockRequest {
   readonly locks: KeyLocks
   readonly slot: number
-  /** Undefined for the lock of `runSlot`. */
+  /** The key to lock, or undefined if `runSlot` locks the slot. */
   readonly key: RingKey | undefined
   /** Maximum queue length for a forwarded request. Undefined for `run` and `runSlot`. */
   readonly queueMax?: number
@@ -101,9 +101,9 @@ export class KeyLocks {
       throw this.error('BUSY', request, `is busy: ${why}`)
     }
     const isNested = enclosingRunIds().includes(lock.holder as string)
-    // A run inherits the deadline of the request or run that started it. A request has its own deadline.
-    // Either inherits every enclosing deadline if it waits for the run that it is nested in, because that
-    // may be a deadlock.
+    // A run inherits the deadline of the request or run that started it, whereas a request has its
+    // own deadline. If the lock is held by an enclosing run, the wait may be a deadlock, so every
+    // enclosing deadline applies.
     const enclosing = this.deps.book.callers()
     const inherited = isNested ? enclosing : queueMax === undefined ? enclosing.slice(-1) : []
     const signals = [...(caller ? [caller] : []), ...inherited].map(({ signal }) => signal)
@@ -187,7 +187,7 @@ function stopReport(lock: Lock): void {
   lock.cancelReport = undefined
 }
 
-/** A string and its UTF-8 bytes are the same key. */
+/** Returns the map key of a lock. A string and its UTF-8 bytes share one lock. */
 function idOf({ slot, key }: LockRequest): string {
   if (key === undefined) return `slot ${slot}`
   return typeof key === 'number' ? `number ${key}` : `key ${Buffer.from(key).toString('latin1')}`

@@ -7,31 +7,46 @@ import {
 } from '../../../runtime/index.js'
 import type { SlotRunGate } from './slot-run-gate.js'
 
-/** A slot that this member owns: what `run`, `each` and the handlers of routes are given. */
+/**
+ * Describes a slot that this member owns. It is passed to runs, workers, route handlers and hooks.
+ *
+ * @example
+ * await ring.run('user:42', async ({ token, signal, check }) => {
+ *   const report = await buildReport(signal)
+ *   if (check()) await save(report, token)
+ * })
+ */
 export interface SlotContext {
   readonly slot: number
   /**
-   * The fencing number of this acquisition: 63 bits, higher than that of each owner before that this
-   * member has heard of. In modes `majority` and `lease` it can rise during the work.
+   * The fencing token as a 63-bit integer. It is higher than the term of every previous owner that
+   * this member knows of. In `majority` and `lease` mode, it can increase while the work is
+   * running.
    */
   readonly term: Term
   /**
-   * `term` as decimal digits, for stores and formats without 63-bit numbers. Read and write data under one
-   * token: the guards of `gyre/guards` refuse a lower token than they have seen. What was read under another
-   * token may have changed since: see "Stale data" in docs/guides/ownership.md.
+   * The fencing token as a decimal string, for stores and formats that lack 63-bit integers. The
+   * guards in `gyre/guards` reject a token that is lower than one they have seen. Use the same
+   * token to read and to write, because data that was read under another token may have changed
+   * since.
    */
   readonly token: string
   /**
-   * Aborted when the slot is no longer this member's, its work must finish before it moves, or another member
-   * has owned it, too (`superseded`): then new work gets a higher token.
+   * Aborted when this member loses the slot, or when the work must finish so that the slot can
+   * move. It is also aborted with the reason `superseded` if the slot turns out to have had a
+   * second owner, in which case new work gets a higher token.
    */
   readonly signal: AbortSignal
   /**
-   * Aborted as soon as the slot is to move, or `signal` is aborted for another reason: end what would
-   * otherwise last, such as a stream of events. New work for the slot still begins here until it has moved.
+   * Aborted as soon as a handoff of the slot is planned, or when the slot is lost or superseded.
+   * Use it to close long-lived work, such as an event stream. New work still starts on this member
+   * until the slot has moved.
    */
   readonly moving: AbortSignal
-  /** Whether this work may act for the slot at this moment. Call it right before each effect. */
+  /**
+   * Returns whether this work may act for the slot at this moment. Call it immediately before each
+   * side effect.
+   */
   check(): boolean
 }
 
@@ -48,19 +63,23 @@ interface OwnedSlotDeps {
 }
 
 /**
- * Slot that we own, and the work that runs for it. Work is given the slot under its `present` term; carriers
- * and listeners get the slot itself, for as long as it is ours.
+ * One acquisition of a slot by this member. Listeners and the `acquire` hook receive this object,
+ * which stays valid while the slot is owned. Runs and workers receive `currentContext`, which is
+ * also invalidated when a second owner is detected.
  */
 export class OwnedSlot implements SlotContext {
   readonly slot: number
-  /** Rises while the slot stays ours. */
+  /** The current term, which can increase while this member owns the slot. */
   term: Term
   readonly runs: SlotRunGate
-  /** Whether `release` listeners know that the slot is to go. */
+  /** Whether the `release` event has been emitted for a planned handoff or shutdown. */
   isReleaseAnnounced = false
-  /** Whether the slot is no longer ours. */
+  /** Whether this member has lost or released the slot. */
   isGone = false
-  /** Same slot before a hand-off that was called off: work that runs since then must hear of the end, too. */
+  /**
+   * The previous acquisition of the slot, if a handoff was cancelled. Work that started under it
+   * must also receive aborts and term changes.
+   */
   private readonly before: OwnedSlot | undefined
   private readonly ending = new LazyAbortSignal()
   private readonly leaving = new LazyAbortSignal()
@@ -90,29 +109,32 @@ export class OwnedSlot implements SlotContext {
     return this.leaving.signal
   }
 
-  /** Slot under its present term, for work that begins now. */
+  /** The context for work that starts now. */
   get currentContext(): TermScopedSlotContext {
     return (this.current ??= new TermScopedSlotContext(this, this.leaving))
   }
 
-  // An arrow function, so that `const { check } = own` works.
+  // This is an arrow function so that `const { check } = own` works.
   check = (): boolean => {
     const { ownership, runtime } = this
     return !this.isGone && ownership.check(runtime.now(), this.slot, this.term)
   }
 
-  /** Keeps logs short: slot and token tell an acquisition from all others. */
+  /** Keeps log output short. The slot and the token identify an acquisition uniquely. */
   toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return { slot: this.slot, token: this.token }
   }
 
-  /** Keeps the slot under a higher term, which work that runs gets, too. */
+  /** Increases the term without interrupting running work, which sees the new term. */
   raise(term: Term): void {
     this.term = term
     this.before?.raise(term)
   }
 
-  /** Keeps the slot under a term above another owner's: work that runs keeps the old one, and is to end. */
+  /**
+   * Increases the term above that of a competing owner. Running work keeps the old term and is
+   * aborted.
+   */
   outbid(term: Term): void {
     const { current } = this
     this.current = undefined
@@ -121,7 +143,7 @@ export class OwnedSlot implements SlotContext {
     this.before?.outbid(term)
   }
 
-  /** Ends our ownership: aborts all work for the slot. */
+  /** Marks the slot as lost and aborts all work for it. */
   end(reason: Reason | 'closed'): void {
     this.isGone = true
     this.abort(reason)
@@ -136,22 +158,31 @@ export class OwnedSlot implements SlotContext {
     this.before?.abort(reason)
   }
 
-  /** Announces a hand-off: work that would otherwise last, such as a stream of events, ends. */
+  /**
+   * Aborts only the `moving` signal, so that long-lived work such as an event stream stops before a
+   * handoff.
+   */
   leave(reason: Reason): void {
     this.leaving.abort(reason)
   }
 }
 
-/** Slot that we own, until another owner's term has been outbid: what runs and loops are given. */
+/**
+ * The slot context that runs and workers receive. It becomes invalid when the slot is lost, or when
+ * the term is raised above that of a competing owner.
+ */
 export class TermScopedSlotContext implements SlotContext {
   readonly slot: number
   private readonly own: OwnedSlot
   private readonly leaving: Abortable
   private readonly outbid = new LazyAbortSignal()
-  // Made when they are first read: a ring can have 65,536 slots.
+  // The signals are created lazily, because a ring can have 65,536 slots.
   private combinedSignal: CombinedAbortSignal | undefined
   private combinedMoving: CombinedAbortSignal | undefined
-  /** Term that it had when another owner was outbid; undefined: none was. */
+  /**
+   * The term at the time when this context was invalidated by a competing owner, if that has
+   * happened.
+   */
   private frozenTerm: Term | undefined
 
   constructor(own: OwnedSlot, leaving: Abortable) {
@@ -183,14 +214,16 @@ export class TermScopedSlotContext implements SlotContext {
   }
 
   /**
-   * Returns this slot for work that must end sooner: once the signal of `given` is aborted. Call `stop` when
-   * the work has ended.
+   * Returns a context whose signal is also aborted when `caller` aborts. Call `stop` when the work
+   * has finished.
    */
   until(caller: Abortable): SlotContext & { stop(): void } {
     return new CancellableSlotContext(this, caller)
   }
 
-  /** Keeps the term as it is, and aborts the work: another owner may have changed the slot's data. */
+  /**
+   * Freezes the term and aborts the work, because another owner may have changed the slot's data.
+   */
   end(): void {
     this.frozenTerm = this.own.term
     this.outbid.abort('superseded' satisfies Reason)
@@ -199,7 +232,7 @@ export class TermScopedSlotContext implements SlotContext {
   }
 }
 
-/** Slot of ours, for work that must end before the slot is lost. */
+/** A slot context whose signal is also aborted when the caller cancels or times out. */
 class CancellableSlotContext implements SlotContext {
   private readonly own: TermScopedSlotContext
   private readonly combinedSignal: CombinedAbortSignal
@@ -217,7 +250,7 @@ class CancellableSlotContext implements SlotContext {
     return this.own.slot
   }
 
-  // Read anew each time: it may rise meanwhile.
+  // The term is not cached, because it can increase during the work.
   get term(): Term {
     return this.own.term
   }

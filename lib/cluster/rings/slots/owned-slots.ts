@@ -12,7 +12,7 @@ import type { SlotFinalizers } from './slot-finalizers.js'
 import type { StateTransfer } from './state-transfer.js'
 
 interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 'book'> {
-  /** The ring, whose listeners are told what happens. */
+  /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly ownership: OwnershipProtocol
   readonly states: StateTransfer
@@ -22,7 +22,10 @@ interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 
   readonly drainMs: number
 }
 
-/** Slots of a ring that we own, and the work for them, for which hand-offs wait. */
+/**
+ * Tracks the slots that this member owns in a ring, and starts and stops the user's work as slots
+ * are acquired and released.
+ */
 export class OwnedSlots {
   private readonly deps: OwnedSlotsDeps
   private readonly owned = new Map<number, OwnedSlot>()
@@ -44,40 +47,43 @@ export class OwnedSlots {
     return this.owned.size
   }
 
-  /** Whether we own slots, or are handing some off. */
+  /** Whether this member owns any slot or has a handoff in progress. */
   get isBusy(): boolean {
     return this.owned.size > 0 || this.deps.ownership.hasOutgoingHandoffs
   }
 
-  /** Picks those of the slots that are ours. */
+  /** Returns the records of those given slots that this member owns. */
   of(slots: readonly number[]): OwnedSlot[] {
     return slots.map((slot) => this.owned.get(slot)).filter((own) => own !== undefined)
   }
 
-  /** Numbers of our slots, ascending. */
+  /** The numbers of the owned slots, in ascending order. */
   get slots(): number[] {
     return [...this.owned.keys()].sort((a, b) => a - b)
   }
 
-  /** Whether we may act for a slot now. */
+  /** Returns whether this member may act for a slot at this moment. */
   mayAct(slot: number): boolean {
     return this.owned.get(slot)?.check() === true
   }
 
   each(worker: EachSlot): () => void {
-    // For slots that are still being opened, or handed off, it begins later.
+    // For slots that are still being opened or handed off, the worker is started later by `open` or
+    // `acquire`.
     const open = [...this.owned.values()].filter(({ runs }) => runs.isOpen)
     return this.workers.add(worker, open)
   }
 
-  /** Registers a carrier. It receives the slots that this member owns now, and all later ones. */
+  /** Registers state transfer hooks for the slots that this member owns now or acquires later. */
   carry(carrier: StateTransferHooks): () => void {
     const { states, ownership, runtime } = this.deps
     const remove = states.carry(carrier)
-    // A handoff in progress starts again, because it would move a state that this carrier has not packed.
+    // Restart any handoff in progress, because it would move the slot without calling the new
+    // `release` hook.
     ownership.restartHandoffs(this.slots)
     const endsAt = runtime.now() + this.drainMs
-    // A slot in a handoff gets the carrier when it is kept, which is after its finalize hooks.
+    // A slot in a handoff is skipped. It gets the hooks if the handoff is cancelled, after its
+    // finalize hooks have run.
     for (const own of [...this.owned.values()].filter(
       ({ isReleaseAnnounced: isTold }) => !isTold,
     )) {
@@ -88,7 +94,7 @@ export class OwnedSlots {
     return remove
   }
 
-  /** Adds slots that are ours from now on. */
+  /** Adds newly acquired slots, emits `acquire`, and starts their workers. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
     const { book, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
     const owns = slots.map((slot) => {
@@ -102,7 +108,7 @@ export class OwnedSlots {
     })
     // If the lease expired during a handoff, the state that was sent is about to become outdated.
     if (reason === 'kept') ownership.restartHandoffs(slots)
-    // The slots are closed before the listeners are called, because these may start runs.
+    // Block runs on the slots before emitting the event, because listeners may start runs.
     const finalizing = (slot: number): Promise<unknown> | undefined => finalizers.pendingFor(slot)
     const unpacked = states.acquire(owns, from, reason, finalizing)
     const ready = owns.filter((own, index) => {
@@ -113,36 +119,40 @@ export class OwnedSlots {
     })
     states.reportTakeovers()
     notifier.emitOn(emitter, 'acquire', shareOf(owns, reason, from, undefined))
-    // A listener may have registered a carrier, whose `acquire` comes before the workers.
+    // A listener may have called `carry`, whose `acquire` hook must run before the workers.
     for (const own of ready) if (own.runs.isOpen) this.workers.begin(own)
   }
 
-  /** Keeps slots under a higher term. */
+  /** Increases the term of owned slots without interrupting their work. */
   raise(slots: readonly number[], term: Term): void {
     for (const own of this.of(slots)) own.raise(term)
   }
 
-  /** Keeps slots under a term above that of another owner, `from`, and has all work for them begin anew. */
+  /**
+   * Increases the term of slots above that of the competing owner `from`, and restarts all work for
+   * them.
+   */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void {
     const { emitter, notifier, states } = this.deps
     const owns = this.of(slots)
     for (const own of owns) own.outbid(term)
-    // Before the listeners are told: runs that they begin must wait for the carrier.
+    // Block the slots before emitting the event, so that runs started by listeners wait for the
+    // `invalidate` hook.
     for (const own of owns) void this.open(own, states.invalidate(own))
     const told = { slots: [...slots].sort((a, b) => a - b), token: `${term}`, from }
     notifier.emitOn(emitter, 'invalidate', told satisfies Invalidation)
   }
 
-  /** Whether we hand off a slot to this member. */
+  /** Returns whether the slot is being handed off to the member `id`. */
   isMovingTo(slot: number, id: string): boolean {
     return this.deps.ownership.destination(slot) === id
   }
 
-  /** Removes slots that are no longer ours. */
+  /** Removes slots that this member no longer owns, and emits `release`. */
   release(slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void {
     const { emitter, notifier } = this.deps
     const gone = this.of(slots.map(({ slot }) => slot))
-    // A slot whose lease has ended may come back as it was: see `SlotWork.lost`.
+    // A slot whose lease has expired may be regained with its state intact. See `SlotWork.lost`.
     const mayReturn = reason === 'minority' || reason === 'stalled'
     for (const own of gone) {
       this.owned.delete(own.slot)
@@ -150,7 +160,7 @@ export class OwnedSlots {
       if (mayReturn) this.lapsed.set(own.slot, own)
     }
     if (!mayReturn) this.giveUp(gone, reason, to)
-    // Listeners know already of slots that were to move.
+    // For a planned handoff, `release` was already emitted when the handoff started.
     const unannounced = gone.filter(({ isReleaseAnnounced: isTold }) => !isTold)
     if (unannounced.length === 0) return
     notifier.emitOn(emitter, 'release', shareOf(unannounced, reason, undefined, to))
@@ -164,8 +174,8 @@ export class OwnedSlots {
   }
 
   /**
-   * Gives up all slots, and has waiting runs fail: the ring is closed, or with `hasNext` its next generation
-   * follows, in which they are tried again. `why`: see `Rings.close`.
+   * Releases all slots and fails the waiting runs. `hasNext` is true if the ring continues with new
+   * options, in which case requests are retried. `why` is included in later errors.
    */
   close(why: string | undefined, hasNext: boolean): void {
     for (const own of this.owned.values()) own.end('closed')
@@ -191,10 +201,10 @@ export class OwnedSlots {
     )
   }
 
-  /** Begins runs and loops of a slot once it is ready for them. */
+  /** Blocks a slot's runs until `ready` resolves, and then starts its workers. */
   private async open(own: OwnedSlot, ready: Promise<unknown>): Promise<void> {
     await own.runs.open(ready)
-    // Of a slot that is being handed off, loops would hold that up: they begin if it stays.
+    // Workers would delay a handoff in progress, so they start only if the handoff is cancelled.
     if (!own.isGone && !own.isReleaseAnnounced) this.workers.begin(own)
   }
 }

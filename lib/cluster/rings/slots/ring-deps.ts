@@ -8,22 +8,29 @@ import type { OperatorLog } from '../../members/cluster-event-logger.js'
 import type { ActiveRuns } from './active-runs.js'
 import type { VoterMemories } from '../../joining/snapshot-file.js'
 
-/** The parts of a cluster that its rings are built on. */
+/** The services and settings of a cluster that its rings depend on. */
 export interface RingDeps {
   /** Id of this member. */
   readonly id: string
-  /** Incarnation with which this process started: tells this run from earlier ones. */
+  /**
+   * The incarnation with which this process started, which distinguishes it from earlier processes
+   * with the same id.
+   */
   readonly incarnation: number
   /** The cluster's name. */
   readonly cluster: string
   readonly protocol: ProtocolOptions
   /**
-   * Time of the latest term that an earlier run of this member has seen, in milliseconds since 1970; 0: none.
+   * The timestamp of the highest term that this member saw before it restarted, in milliseconds
+   * since the Unix epoch, or 0.
    */
   readonly latestTermMs: number
-  /** Upper bound on the time in which this member leaves a ring. */
+  /** The time limit for leaving a ring gracefully. */
   readonly leaveMs: number
-  /** Time until which rings take no slots while we are alone; −Infinity: no others are expected. */
+  /**
+   * Returns the time until which a member without peers must wait before acquiring slots, or
+   * -Infinity if it expects no peers.
+   */
   aloneUntil(): number
   readonly node: SwimNode
   readonly runtime: Runtime
@@ -34,6 +41,6 @@ export interface RingDeps {
   readonly operatorLog: OperatorLog
   readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly voterMemories: VoterMemories
-  /** Runs of all our rings. */
+  /** The runs in progress in all rings of this member. */
   readonly book: ActiveRuns
 }

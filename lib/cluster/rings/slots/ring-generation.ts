@@ -30,11 +30,11 @@ import type { RingDeps } from './ring-deps.js'
 
 export interface GenerationOptions
   extends OwnershipDriverOptions, Pick<OwnershipDriverHost, 'failed' | 'votersChanged'> {
-  /** The ring, whose listeners are told what happens. */
+  /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly moveCounter: SlotMoveCounter
 
-  /** Time of the latest term that is known here, in milliseconds since 1970; 0: none is. */
+  /** The timestamp of the highest known term, in milliseconds since the Unix epoch, or 0. */
   readonly latestTermMs: number
 }
 
@@ -42,16 +42,24 @@ export interface GenerationOptions
 const POLL_MS = 10
 /** The time allowed for the messages of a handoff, in addition to the time for listeners and runs. */
 const MESSAGES_MS = 2_000
-/** The time in which the other members learn that this member is leaving, and stop flipping slots to it. */
+/**
+ * The time that other members need to learn that this member is leaving and to stop handing slots
+ * to it.
+ */
 const LAST_FLIP_MS = 1_000
-/** The share of `leaveMs` after which states are sent without waiting for the receiver's capacity. */
+/**
+ * The fraction of `leaveMs` after which state is sent without waiting for the receiver to have
+ * capacity.
+ */
 const HURRY_AFTER = 0.6
 
 /**
- * A ring for as long as its options stay as they are: its slots, who owns them, and the work for those that
- * are ours. `ClusterRing` goes on over all of its generations.
+ * Holds everything in a ring that depends on its options: the placement, the ownership protocol,
+ * and the work for this member's slots. `ClusterRing` replaces its generation when the options
+ * change.
  *
- * Ownership calls the methods of `SlotWork`: they tell listeners, and end runs and loops before slots move.
+ * The ownership protocol calls the `SlotWork` methods of this class, which emit events and stop
+ * runs and workers before slots move.
  */
 export class RingGeneration implements SlotWork {
   readonly settings: RingSettings
@@ -83,7 +91,7 @@ export class RingGeneration implements SlotWork {
     this.moveCounter = options.moveCounter
     this.settings = settings
 
-    // Who owns the slots: the state machine, on our clock and datagrams.
+    // Create the ownership state machine, and connect it to the cluster's clock and network.
     this.leases = createLeaseClient(deps, options)
     const host: OwnershipDriverHost = {
       id,
@@ -120,7 +128,7 @@ export class RingGeneration implements SlotWork {
     this.ringMembers = ringMembers
     this.ownership = ownership
 
-    // The work for those that are ours, and look-ups of all.
+    // Create the components that run the user's work, transfer state and look up owners.
     const { drainMs } = settings
     const faults = new SlotFaultReporter(notifier, name)
     const isClaimed = (slot: number): boolean => ownership.claims.holder(slot) === deps.id
@@ -239,7 +247,7 @@ export class RingGeneration implements SlotWork {
   drain(move: number, slots: readonly number[], to: string): void {
     let drained: number[] = []
     const finish = (slot: number, isReady: boolean): void => {
-      // The handoff may be wanted again by the time it flips, but the slot's state has not been sent.
+      // This slot's state was not sent, so its handoff must start again rather than complete.
       if (!isReady) this.ownership.restartHandoffs([slot])
       drained.push(slot)
       if (drained.length > 1) return
@@ -277,7 +285,8 @@ export class RingGeneration implements SlotWork {
         const isBusy = isAwaited || ownSlots.isBusy
         // An expired lease may still be renewed, after which the slot can be handed off with its state.
         if (!isBusy && !(drainer.hasHooks && this.ownership.hasLapsed)) break
-        // A state that is on its way gets all of the time. Other waits end when no slot has moved for long.
+        // While state transfer or finalize hooks are registered, wait until the deadline.
+        // Otherwise, give up when no slot has moved for `stallMs`.
         if (!(isBusy && drainer.hasHooks) && runtime.now() >= movedAt + stallMs) break
       } else {
         const owns = ownSlots.of(ownSlots.slots)
@@ -285,7 +294,8 @@ export class RingGeneration implements SlotWork {
           await waitAtMost(runtime, endsAt - runtime.now(), drainer.shutDown(owns))
           return 0
         }
-        // A slot in a handoff is shut down once the handoff has been called off and its state is restored.
+        // A slot in a handoff is shut down once the handoff has been cancelled and its state is
+        // restored.
         void drainer.shutDown(owns.filter(({ isReleaseAnnounced: isTold }) => !isTold))
         if (!isAwaited && owns.every((own) => drainer.isShutDown(own))) return 0
       }
@@ -296,8 +306,8 @@ export class RingGeneration implements SlotWork {
   }
 
   /**
-   * Gives up all slots immediately. With `isSilent`, the other members are not told. `why` and `hasNext` are
-   * passed to `OwnSlots.close`.
+   * Releases all slots immediately. If `isSilent` is true, the other members are not notified.
+   * `why` and `hasNext` are passed to `OwnedSlots.close`.
    */
   close(isSilent: boolean, why: string | undefined, hasNext: boolean): void {
     this.isClosed = true
@@ -307,7 +317,10 @@ export class RingGeneration implements SlotWork {
     this.exchange.close(isSilent)
   }
 
-  /** Whether a leaving member must stay for a transfer, a finalize hook, or a flip that may be in flight. */
+  /**
+   * Returns whether a leaving member must wait for a state transfer, a finalize hook, or an
+   * incoming handoff that may be in flight.
+   */
   private isAwaited(leavingMs: number): boolean {
     const { receiver, sender } = this.exchange
     if (receiver.isBusy || sender.unconfirmedCount > 0 || this.finalizers.isBusy) return true
@@ -325,14 +338,14 @@ export class RingGeneration implements SlotWork {
   }
 }
 
-/** Undefined but in mode `lease`. */
+/** Creates the client for the ring's lease store. Returns undefined unless the mode is `lease`. */
 function createLeaseClient(
   deps: RingDeps,
   { name, settings }: GenerationOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined
-  // One request that gets lost must not cost us our slots.
+  // The timeout leaves time for a retry, so that one lost request does not let the leases expire.
   const answerMs = stopAfterMs / 3
   const { cluster, notifier, runtime } = deps
   return new LeaseClient({ store, runtime, notifier, ring: `${cluster}/${name}`, ttlMs, answerMs })

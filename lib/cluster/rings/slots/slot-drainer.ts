@@ -10,14 +10,18 @@ import type { SlotFinalizers } from './slot-finalizers.js'
 import { OutgoingTransfer, type StateSender } from './state-sender.js'
 import type { StateTransfer } from './state-transfer.js'
 
-/** The states that a ring packs and sends concurrently. The other slots keep serving meanwhile. */
+/**
+ * Maximum number of slot states that a ring serialises and sends concurrently. The other slots keep
+ * serving meanwhile.
+ */
 const MAX_SENDING = 8
 /**
- * The times for which successive attempts to park a slot block new runs. The attempts are short so that one
- * long run does not stall the slot's requests. If runs keep overlapping, a last attempt takes `drainMs`.
+ * How long each attempt to drain a slot blocks new runs. The attempts are short so that one long
+ * run does not stall the slot's requests. If runs keep overlapping, a final attempt blocks for
+ * `drainMs`.
  */
 const PARK_ATTEMPTS_MS = [50, 500]
-/** The wait for short runs when an older run has already exceeded `drainMs`. */
+/** How long to wait for short runs when an older run has already exceeded `drainMs`. */
 const SHORT_RUNS_MS = 100
 
 interface SlotDrainerDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
@@ -31,8 +35,9 @@ interface SlotDrainerDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
 }
 
 /**
- * Brings the work for a slot to an end before the slot moves or this member shuts down. The order is:
- * `release` listeners and workers, runs, the carrier's `release`, the transfer, and the finalize hooks.
+ * Stops the work for a slot before the slot moves or this member shuts down. The steps are, in
+ * order: `release` listeners and workers, runs, the `release` hook, the state transfer, and the
+ * finalize hooks.
  */
 export class SlotDrainer {
   private readonly deps: SlotDrainerDeps
@@ -95,7 +100,10 @@ export class SlotDrainer {
     return `did not finish within drainMs (${this.drainMs} ms); continuing without it`
   }
 
-  /** Stops the workers and calls the listeners. New runs still start, or requests would wait for both. */
+  /**
+   * Stops the workers and emits `release`. New runs are still allowed, so that requests are not
+   * delayed by these steps.
+   */
   private announce(
     owns: readonly OwnedSlot[],
     reason: Reason,
@@ -137,7 +145,10 @@ export class SlotDrainer {
     return !own.isGone
   }
 
-  /** Parks a slot once the receiver has capacity, and sends its state. Returns false if it was called off. */
+  /**
+   * Once the receiver has capacity, blocks the slot's runs and sends its state. Returns false if
+   * the handoff was cancelled.
+   */
   private async parkAndSend(
     own: OwnedSlot,
     to: string | undefined,

@@ -67,7 +67,10 @@ export class SlotFinalizers {
     return () => void this.registrations.delete(registration)
   }
 
-  /** The unfinished finalization of a slot. A new acquisition waits, or its state would be freed. */
+  /**
+   * Returns the unfinished finalization of a slot, if any. A new acquisition must wait for it,
+   * because the hooks could otherwise free the new state.
+   */
   pendingFor(slot: number): Promise<unknown> | undefined {
     return this.pending.get(slot)
   }

@@ -2,13 +2,18 @@ import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
 import { type ActiveRuns, runInside } from './active-runs.js'
 
-/** Time for which new runs wait at the first try to park a slot; doubled at each further one. */
+/**
+ * How long the first attempt to drain a slot blocks new runs. The time doubles with each attempt.
+ */
 const PARK_MS = 20
 
 /**
- * Runs of one slot. While the slot is handed off, it is parked: new runs wait. Runs that are nested in one of
- * this member do not wait, also if another member is in between: each might otherwise wait for the other.
- * Once the state of the slot is packed, they wait too: their changes would be lost.
+ * Tracks the runs of one slot, and blocks new runs during a handoff. A slot in this condition is
+ * called parked.
+ *
+ * A run that is nested in another run of this member may still start, even if the call went through
+ * another member, because blocking it could deadlock. Once the slot's state is being serialised,
+ * nested runs are blocked too, because their changes would be lost.
  */
 export class SlotRunGate {
   private readonly runtime: Runtime
@@ -16,7 +21,7 @@ export class SlotRunGate {
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
-  /** Number of preparations that must end before the slot is ready for runs. */
+  /** The number of pending `open` calls, all of which must finish before runs can start. */
   private opening = 0
   private isEnded = false
   private waiting: (() => void)[] = []
@@ -26,7 +31,7 @@ export class SlotRunGate {
     this.book = book
   }
 
-  /** Whether a new run may begin. If not, look again after the next `change`. */
+  /** Whether a new run may start. If not, wait for `change()` and check again. */
   get isOpen(): boolean {
     if (this.opening > 0 || this.packed) return false
     return !this.parked || this.book.isInsideLocalRun
@@ -38,9 +43,10 @@ export class SlotRunGate {
   }
 
   /**
-   * Runs the work at once. `isLeaf`: it begins no other runs, so nothing has to be noted for them; with Node
-   * 20 and 22 such notes make every promise of the process dearer. `ending` is stopped when the work has
-   * ended. Nested exclusive runs stop waiting when `caller` gives up.
+   * Runs the work immediately. If `isLeaf` is true, the work starts no other runs, so
+   * AsyncLocalStorage is skipped, which would slow down every promise in the process on Node.js 20
+   * and 22. `ending` is stopped when the work has finished. Nested exclusive runs stop waiting when
+   * `caller` gives up.
    */
   async run<T>(
     work: () => T | Promise<T>,
@@ -62,7 +68,7 @@ export class SlotRunGate {
     }
   }
 
-  /** Holds up all runs until the slot is ready for them. `ready` must not reject. */
+  /** Blocks all runs until `ready` resolves. The promise must not reject. */
   async open(ready: Promise<unknown>): Promise<void> {
     this.opening++
     await ready
@@ -70,14 +76,14 @@ export class SlotRunGate {
     this.wake()
   }
 
-  /** Whether any are under way. */
+  /** Whether any run is in progress. */
   get hasActiveRuns(): boolean {
     return this.active.size > 0
   }
 
   /**
-   * Resolves once nothing runs, and no new run can begin; or at `endsAt`. New runs begin while long ones
-   * are under way, and wait only for the last short ones.
+   * Blocks new runs and resolves once no run is in progress, or at `endsAt`. While a long run is in
+   * progress, the slot is unblocked again, so that new runs wait only for short ones.
    */
   async park(endsAt: number): Promise<void> {
     const { runtime } = this
@@ -113,7 +119,7 @@ export class SlotRunGate {
     return haveFinished()
   }
 
-  /** Resolves once the runs of a slot that is gone have finished, or after `limitMs`. */
+  /** Resolves once the runs of a lost slot have finished, or after `limitMs`. */
   async finished(limitMs: number): Promise<void> {
     const finish = async (): Promise<void> => {
       while (this.hasActiveRuns) await this.change()
@@ -121,19 +127,19 @@ export class SlotRunGate {
     await waitAtMost(this.runtime, limitMs, finish())
   }
 
-  /** Holds up all new runs: the state of the slot is being packed. */
+  /** Blocks all new runs, including nested ones, because the slot's state is being serialised. */
   pack(): void {
     this.packed = true
   }
 
-  /** Lets new runs begin again. */
+  /** Allows new runs to start again. */
   unpark(): void {
     this.parked = false
     this.packed = false
     this.wake()
   }
 
-  /** Has waiting runs go on and be refused: the slot is no longer ours. */
+  /** Wakes the waiting runs after the slot has been lost, so that they fail. */
   end(): void {
     this.isEnded = true
     this.unpark()

@@ -9,14 +9,17 @@ import type { SlotContext, OwnedSlot } from './owned-slot.js'
 import type { RingDeps } from './ring-deps.js'
 import { SlotWaitQueues } from './slot-wait-queues.js'
 
-/** Limits on `ClusterRing.run`, `runSlot` and `settled`. */
+/** Options of `ClusterRing.run` and `ClusterRing.runSlot`. */
 export interface RunOptions {
-  /** Ends the wait with `ABORTED`; the run's signal is aborted too. */
+  /**
+   * Cancels the call, which then rejects with `ABORTED`. The signal that the work receives is also
+   * aborted.
+   */
   readonly signal?: AbortSignal | undefined
   /**
-   * Milliseconds after which the call fails with `DEADLINE`. A run's signal is then aborted, and the
-   * error is reported as a `fault` too. Range 1…3,600,000.
-   * @default no limit; 30,000 with `settled`
+   * The time after which the call fails with `DEADLINE`, in milliseconds. The work's signal is then
+   * aborted, and the error is also emitted as a `fault`. Range 1…3,600,000.
+   * @default no limit
    */
   readonly timeoutMs?: number | undefined
   /**
@@ -62,9 +65,12 @@ export class SlotRunner {
   private readonly expected = new Map<number, (() => void) | undefined>()
   /** The ring's locks, once an exclusive run has used them. */
   private locks: KeyLocks | undefined
-  /** Limits of the runs that callers wait for. */
+  /** The deadlines of the unfinished runs that have a timeout or an abort signal. */
   private readonly limits = new Set<RunDeadline>()
-  /** Why this member owns nothing, if another process has taken its id. */
+  /**
+   * The reason why the ring was closed, for error messages. It is set if another process has taken
+   * this member's id.
+   */
   private closed: string | undefined
 
   constructor(deps: SlotRunnerDeps) {
@@ -107,7 +113,7 @@ export class SlotRunner {
     for (const slot of slots) this.expected.set(slot, this.expected.get(slot))
   }
 
-  /** Passes the requests that arrived early on to slots that this member has acquired. */
+  /** Lets the requests that arrived before these slots were acquired proceed. */
   acquired(slots: readonly number[]): void {
     for (const slot of slots) this.stopExpecting(slot)
   }
@@ -117,7 +123,7 @@ export class SlotRunner {
     this.locks?.evict((slot) => (this.accepts(slot) ? undefined : this.notOwner(slot)))
   }
 
-  /** Fails the runs that are waiting. See `OwnSlots.close`. */
+  /** Fails the runs that are waiting. See `OwnedSlots.close`. */
   close(why: string | undefined, hasNext: boolean): void {
     this.closed = why
     const error = hasNext
@@ -282,14 +288,14 @@ interface RunDeadlineDeps
 }
 
 /**
- * Limits how long a caller waits for a run, by a time-out or a signal; the run's own signal is aborted when
- * the wait ends.
+ * Limits how long a caller waits for a run, using a timeout or an abort signal. The run's own
+ * signal is aborted when the caller stops waiting.
  */
 class RunDeadline implements Abortable {
-  /** Whether the work has begun. */
+  /** Whether the user's work has started. */
   hasStarted = false
   private readonly control = new LazyAbortSignal()
-  /** Rejects when the wait ends. */
+  /** Rejects when the timeout expires, the caller aborts, or the ring closes. */
   readonly expired: Promise<never>
   private giveUp!: (error: GyreError) => void
   private readonly stopTimer: () => void
@@ -323,7 +329,7 @@ class RunDeadline implements Abortable {
     return lock?.locks.describe(lock) ?? `slot ${slot} of ring "${ring}"`
   }
 
-  /** Waits for the work, within the limit. */
+  /** Waits for the work, and rejects early if the deadline expires. */
   async wait<T>(work: Promise<T>): Promise<T> {
     try {
       return await Promise.race([this.expired, work])
@@ -337,7 +343,7 @@ class RunDeadline implements Abortable {
     this.end(aborted(this.subject, this.deps.signal))
   }
 
-  /** Ends the wait with this error. */
+  /** Rejects the caller's promise with this error, and aborts the run's signal. */
   end(error: GyreError): void {
     // This comes first, because the abort makes queued work fail with a less specific error.
     this.giveUp(error)

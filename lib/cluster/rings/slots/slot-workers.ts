@@ -4,7 +4,10 @@ import type { SlotContext, OwnedSlot, TermScopedSlotContext } from './owned-slot
 import type { RingDeps } from './ring-deps.js'
 import { Backoff } from '../../../base/backoff.js'
 
-/** A worker of `ClusterRing.each`: runs for one slot, and should end soon after `own.signal` aborts. */
+/**
+ * A worker for `ClusterRing.each`. It runs for one slot, and should return soon after `own.signal`
+ * is aborted.
+ */
 export type EachSlot = (own: SlotContext) => unknown
 
 /** Backoff before a worker that threw is restarted. It doubles each time, up to the maximum. */
@@ -53,7 +56,10 @@ export class SlotWorkers {
     return this.overdue
   }
 
-  /** Starts a worker for each slot, ours now or later. Returns a function that stops further starts. */
+  /**
+   * Registers a worker and starts it for the given slots. Returns a function that prevents further
+   * starts.
+   */
   add(worker: EachSlot, ours: Iterable<OwnedSlot>): () => void {
     const inContext = captureContext(this.deps.runtime)
     const registration: Registration = { worker, inContext, ends: new Map(), owns: new WeakSet() }
@@ -152,7 +158,8 @@ export class SlotWorkers {
       } catch (cause) {
         if (own.signal.aborted) return
         const ranLong = this.deps.runtime.now() - began > MAX_BACKOFF_MS
-        // Reported once, not each time that it fails again.
+        // Only the first failure in a series is reported. A worker that ran for a long time starts
+        // a new series.
         if (backoff === undefined || ranLong) {
           this.deps.notifier.fault(this.failed(own.slot, cause))
           backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)

@@ -13,15 +13,16 @@ import { Backoff } from '../../../base/backoff.js'
  */
 export interface StateTransferHooks {
   /**
-   * Packs the state of a slot that is about to move, after the slot's last run. Return at most 64 MiB, or
-   * nothing if the slot has no state. If the handoff is called off, `acquire` receives the state again. If
-   * the hook throws, the slot moves without its state, which is reported as `STATE_LOST`.
+   * Serialises the state of a slot that is about to move, after the slot's last run. Return at most
+   * 64 MiB, or nothing if the slot has no state. If the handoff is cancelled, `acquire` receives
+   * the state again. If the hook throws, the slot moves without its state, which is reported as
+   * `STATE_LOST`.
    */
   release(own: SlotContext): Uint8Array | void | Promise<Uint8Array | void>
   /**
-   * Unpacks the state of a slot that this member has acquired. The slot's runs and workers start afterwards.
-   * `state` is undefined if the slot had no owner or its owner died. If the hook throws, it is retried with
-   * backoff and the same bytes until `drainMs` has passed.
+   * Restores the state of a slot that this member has acquired. The slot's runs and workers start
+   * afterwards. `state` is undefined if the slot had no owner or its owner died. If the hook
+   * throws, it is retried with backoff and the same bytes until `drainMs` has passed.
    */
   acquire(own: SlotContext, state: Uint8Array | undefined): unknown
   /**
@@ -41,7 +42,7 @@ export interface StateTransferHooks {
 /** @deprecated Use `StateTransferHooks`. */
 export type Carrier = StateTransferHooks
 
-/** A carrier, with the async context in which it was registered. */
+/** A set of state transfer hooks, with the async context in which they were registered. */
 export interface RegisteredHooks {
   readonly carrier: StateTransferHooks
   readonly inContext: RunInContext
@@ -51,7 +52,9 @@ export interface RegisteredHooks {
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1_000
 
-/** Calls the hooks of a carrier with a time limit and retries, and reports their failures. */
+/**
+ * Calls the user's state transfer hooks with a time limit and retries, and reports their failures.
+ */
 export class StateHookRunner {
   private readonly runtime: Runtime
   private readonly faults: SlotFaultReporter
@@ -78,11 +81,13 @@ export class StateHookRunner {
 
   release(of: RegisteredHooks, own: OwnedSlot): Promise<HookResult<Uint8Array | undefined>> {
     const pack = async (): Promise<Uint8Array | undefined> => {
-      // The hook keeps its term, so a store rejects its writes if another owner is outbid meanwhile.
+      // The hook gets a term-scoped context, so a store rejects its writes if a competing owner is
+      // detected meanwhile.
       const state = (await of.inContext(() => of.carrier.release(own.currentContext))) ?? undefined
       if (state === undefined) return undefined
       checkBody('release', state, MAX_SLOT_STATE_BYTES)
-      // The bytes are kept until the receipt, while the hook may reuse its buffer for the next slot.
+      // Copy the bytes, because they are retained until the receiver confirms them and the hook may
+      // reuse its buffer.
       return Buffer.from(state)
     }
     const mayRetry = (): boolean => of.carrier.retryRelease === true && !own.isGone

@@ -9,9 +9,12 @@ import {
   type StateProtocol,
 } from './state-protocol.js'
 
-/** The slots that a ring unpacks concurrently. Equally many may be reserved. */
+/**
+ * Maximum number of slots whose state is restored concurrently. The same limit applies to
+ * reservations.
+ */
 const MAX_UNPACKING = 32
-/** The total size of the states that wait for their slots. */
+/** Maximum total size of the received states whose slots have not arrived yet. */
 const MAX_INCOMING_BYTES = 4 * MAX_SLOT_STATE_BYTES
 /** The time for which a reservation waits for capacity before the sender has to ask again. */
 const RESERVE_WAIT_MS = 1_000
@@ -70,7 +73,10 @@ export class StateReceiver {
     return this.incoming.size
   }
 
-  /** Whether a sender counts on this member. Senders of earlier releases are ignored: they never cancel. */
+  /**
+   * Whether a transfer or a receipt is still pending. Transfers from earlier releases are ignored,
+   * because those senders never cancel.
+   */
   get isBusy(): boolean {
     return this.receiptsInFlight > 0 || [...this.incoming.values()].some(({ number }) => number > 0)
   }
@@ -90,7 +96,7 @@ export class StateReceiver {
     return incoming.isGranted === true && this.incoming.get(slot) === incoming
   }
 
-  /** Handles a part, and returns whether it is kept. */
+  /** Stores one chunk of a slot's state. Returns false if the chunk is rejected. */
   keep(from: string, message: Required<SlotState>): boolean {
     const { slot, length, offset, part } = message
     if (length > MAX_SLOT_STATE_BYTES || offset + part.length > length) return false
@@ -203,10 +209,13 @@ export class StateReceiver {
     return { incoming, free: () => void reservation?.then((free) => free()) }
   }
 
-  /** Frees the transfers whose sender is gone or silent, unless the slot has already been flipped to us. */
+  /**
+   * Frees the transfers whose sender is dead or silent, unless the state is complete and the slot
+   * has already been assigned to this member.
+   */
   private expire(): void {
     const { runtime, roster, isClaimed } = this.deps
-    // Between two messages, the sender runs one hook.
+    // The sender may run one hook between two messages, which can take `drainMs`.
     const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {
       if (isComplete(incoming) && isClaimed(slot)) continue

@@ -13,20 +13,23 @@ import {
 } from './state-protocol.js'
 
 const PART_BYTES = 1_024 * 1_024
-/** The parts that a ring has in flight, over all of its states. */
+/** Maximum number of state chunks that a ring has in flight, across all slots. */
 const MAX_PARTS_IN_FLIGHT = 16
-/** The reservations that a ring has in flight to one member. */
+/** Maximum number of reservations that a ring has in flight to one member. */
 const MAX_RESERVATIONS_IN_FLIGHT = 16
-/** The wait for a transfer once no connection to any member works. Soon afterwards, others take the slots. */
+/**
+ * How long a transfer continues after this member has lost all connections. Other members take over
+ * its slots soon afterwards.
+ */
 const CUT_OFF_MS = 1_000
 
 /** An attempt to move the state of a slot to another member. */
 export class OutgoingTransfer {
   readonly slot: number
   readonly to: string
-  /** Returns false once the handoff has been called off. */
+  /** Returns false once the handoff has been cancelled. */
   readonly isWanted: () => boolean
-  /** The time until which the transfer waits for the receiver to register a carrier. */
+  /** The time until which the transfer waits for the receiver to call `ring.carry()`. */
   readonly carrierDueAt: number
   number = 0
   /** Whether the receiver has answered a reservation, which shows that it will send a receipt. */
@@ -109,7 +112,8 @@ export class StateSender {
       const limitMs = Math.min(timeoutMs, leftMs())
       if (await this.sendParts(transfer, limitMs, transfer.isWanted, onKept)) return true
       if (isUnhandled(transfer.cause) && runtime.now() >= transfer.carrierDueAt) break
-      // On a slow link, a part spends most of its time behind the other parts.
+      // On a slow link, a chunk spends most of its time queued behind other chunks, so allow more
+      // time.
       if ((transfer.cause as { code?: string } | undefined)?.code === 'DEADLINE') timeoutMs *= 2
       await sleep(runtime, STATE_RETRY_MS)
     }
@@ -136,7 +140,7 @@ export class StateSender {
     for (const { slot } of this.retainedFor(from, slots)) this.unconfirmed.delete(slot)
   }
 
-  /** Sends the states again that the new owner lacks. */
+  /** Resends the states that the new owner reports as missing. */
   async resend(from: string, slots: readonly number[]): Promise<void> {
     const transfers = this.retainedFor(from, slots)
     await Promise.all(transfers.map((one) => this.sendParts(one, STATE_CALL_MS, () => true)))

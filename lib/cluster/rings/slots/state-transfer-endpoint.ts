@@ -28,7 +28,10 @@ export class StateTransferEndpoint {
   private readonly protocol: StateProtocol
   private readonly slots: number
   private readonly removeNoticeHandler: () => void
-  /** Undefined while states are refused, because the ring has no carrier. */
+  /**
+   * Removes the handler for state chunks. Undefined while the ring has no state transfer hooks and
+   * therefore rejects state.
+   */
   private removePartHandler: (() => void) | undefined
 
   constructor(deps: StateTransferEndpointDeps) {

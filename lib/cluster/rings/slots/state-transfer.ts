@@ -14,11 +14,14 @@ import { STATE_RETRY_MS } from './state-protocol.js'
 import type { OutgoingTransfer } from './state-sender.js'
 
 /**
- * The state of a slot on this member. The record lasts from the acquisition until the slot is gone for good,
- * so it spans a handoff that is called off and a lease that expires and is renewed.
+ * Tracks the state of one slot on this member. The record lasts from the acquisition until the slot
+ * is permanently lost, so it survives a cancelled handoff and a lease that expires and is renewed.
  */
 interface Custody {
-  /** The carrier that holds the state, or undefined while the state is packed or not yet unpacked. */
+  /**
+   * The hooks whose `acquire` received the state, or undefined while the state exists only as
+   * bytes.
+   */
   holder?: RegisteredHooks | undefined
   /** The result of `release`, until the slot moves or the state is restored. */
   packed?: { readonly state: Uint8Array | undefined } | undefined
@@ -26,7 +29,7 @@ interface Custody {
   transfer?: OutgoingTransfer | undefined
   /** The reason why the state could not be packed or delivered. */
   failure?: { readonly why: string; readonly cause: unknown } | undefined
-  /** The overdue call because of which the last `acquire` was skipped. */
+  /** The overdue hook call that caused the last `acquire` to be skipped. */
   blockedBy?: Promise<void> | undefined
   /** Whether `invalidate` is due once the state has been restored. */
   isOutdated?: boolean
@@ -52,8 +55,9 @@ const LOSS_REASONS: Partial<Record<Reason, string>> = {
 }
 
 /**
- * Tracks where the state of each owned slot is, and calls the carrier in the right order. The invariant is
- * that a state reaches exactly one `acquire` of the next owner, or that `STATE_LOST` names its slot.
+ * Tracks where the state of each owned slot is, and calls the state transfer hooks in the right
+ * order. The invariant is that a state either reaches exactly one `acquire` on the next owner, or
+ * is reported as `STATE_LOST`.
  */
 export class StateTransfer {
   private readonly deps: StateTransferDeps
@@ -63,7 +67,10 @@ export class StateTransfer {
   private readonly custody = new Map<number, Custody>()
   /** The last unfinished step for each slot. The steps of one slot run in order, and each is bounded. */
   private readonly steps = new Map<number, Promise<unknown>>()
-  /** Slots that were taken over before a carrier was registered. Their loss is reported when one is. */
+  /**
+   * Slots that were taken over before any hooks were registered. Their lost state is reported when
+   * hooks are registered.
+   */
   private readonly takenOver = new Set<number>()
   private isSilent = false
 
@@ -78,7 +85,10 @@ export class StateTransfer {
     return this.carrier !== undefined
   }
 
-  /** Registers a carrier, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
+  /**
+   * Registers the state transfer hooks, and returns a function that removes them.
+   * @throws GyreError `BAD_OPTION`
+   */
   carry(carrier: StateTransferHooks): () => void {
     const { exchange } = this.deps
     if (this.carrier !== undefined) {
@@ -96,7 +106,7 @@ export class StateTransfer {
     }
   }
 
-  /** Whether a carrier holds the state of a slot, or has held it. */
+  /** Returns whether the state of a slot is being tracked. */
   isHeld(slot: number): boolean {
     return this.custody.has(slot)
   }
@@ -107,8 +117,9 @@ export class StateTransfer {
   }
 
   /**
-   * Opens slots that this member has acquired, each after `after`. `from` is their last owner. Returns one
-   * promise per slot, or undefined if the ring has no carrier.
+   * Restores the state of newly acquired slots, each once its `after` promise has resolved. `from`
+   * is the previous owner. Returns one promise per slot, or undefined if the ring has no state
+   * transfer hooks.
    */
   acquire(
     owns: readonly OwnedSlot[],
@@ -145,19 +156,22 @@ export class StateTransfer {
   }
 
   /**
-   * Notes that slots which had an owner before are about to be acquired without a handoff. `isClaimed` is
-   * true if the previous claim already named this member: then the slot was flipped to this member, or
-   * belonged to its previous process.
+   * Records that previously owned slots are about to be acquired without a handoff. `isClaimed` is
+   * true if the previous claim already named this member, which means that the slot was handed to
+   * this member or belonged to it before a restart.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
     const { receiver } = this.deps.exchange
     const lost = slots.filter((slot) => !isClaimed || receiver.senderOf(slot) === undefined)
-    // The sender may have called its handoff off and gone on working, so these bytes cannot be trusted.
+    // The sender may have cancelled its handoff and continued working, so the received state may be
+    // stale.
     for (const slot of lost) receiver.drop(slot)
     for (const slot of lost) this.takenOver.add(slot)
   }
 
-  /** Reports the slots that `takeOver` has noted, if the ring has a carrier. */
+  /**
+   * Reports the slots recorded by `takeOver` as `STATE_LOST`, if the ring has state transfer hooks.
+   */
   reportTakeovers(): void {
     if (!this.hasCarrier) return
     const slots = [...this.takenOver]
@@ -166,8 +180,9 @@ export class StateTransfer {
   }
 
   /**
-   * Makes the current carrier the holder of a slot's state, after `after`. This restores a state that was
-   * packed for a handoff, and passes a state from a replaced carrier to its successor.
+   * Passes a slot's state to the current hooks once `after` has resolved. This restores a state
+   * that was serialised for a cancelled handoff, and moves a state from replaced hooks to their
+   * replacement.
    */
   adopt(own: OwnedSlot, after: Promise<unknown> | undefined): Promise<void> {
     const custody = this.custody.get(own.slot) ?? {}
@@ -190,10 +205,13 @@ export class StateTransfer {
     })
   }
 
-  /** Packs the state of a parked slot, and sends it to the next owner. `release` reports a failure. */
+  /**
+   * Serialises the state of a drained slot and sends it to the next owner. A failure is reported
+   * later, by `release`.
+   */
   async send(own: OwnedSlot, transfer: OutgoingTransfer): Promise<void> {
     const custody = this.custody.get(own.slot)
-    // The carrier was registered during this handoff, which therefore starts again.
+    // The hooks were registered during this handoff, so the handoff will be restarted.
     if (custody === undefined) return this.deps.exchange.sender.cancel(transfer)
     await this.inOrder(own.slot, async () => {
       await this.pack(own, custody)
@@ -206,7 +224,9 @@ export class StateTransfer {
     })
   }
 
-  /** Lets the carrier drop its cached data, because another owner may have changed the data in a store. */
+  /**
+   * Calls the `invalidate` hook, because another owner may have changed the slot's data in a store.
+   */
   async invalidate(own: OwnedSlot): Promise<void> {
     const custody = this.custody.get(own.slot)
     if (custody === undefined || this.carrier?.carrier.invalidate === undefined) return
@@ -225,7 +245,10 @@ export class StateTransfer {
     this.deps.faults.stateLost([slot], 'an overdue finalize hook has run while the slot was in use')
   }
 
-  /** Ends the custody of slots that are gone for good, and reports the states that did not go with them. */
+  /**
+   * Stops tracking slots that this member has permanently given up, and reports the states that
+   * were not transferred.
+   */
   release(slots: readonly number[], reason: Reason): void {
     const { exchange, faults } = this.deps
     const losses = new Map<string, { slots: number[]; cause: unknown }>()
@@ -253,7 +276,9 @@ export class StateTransfer {
     this.isSilent = true
   }
 
-  /** Takes a state whose flip message was lost. `takeOver` has dropped all other states. */
+  /**
+   * Collects a state whose final handoff message was lost. `takeOver` has dropped all other states.
+   */
   private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
     const { receiver } = this.deps.exchange
     const sender = receiver.senderOf(slot)
@@ -273,7 +298,7 @@ export class StateTransfer {
     const { runtime, faults } = this.deps
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     custody.failure = custody.blockedBy = custody.packed = undefined
-    // The carrier may have been removed for a moment, in order to be replaced.
+    // The hooks may have been removed briefly in order to be replaced.
     if (!this.hasCarrier) {
       const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }
       await waitUntil(runtime, () => this.hasCarrier || !isNeeded(), polling)
