@@ -1,26 +1,29 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-/** Fields of a message with HTTP/2. */
+/** The extra field that a request or response has under HTTP/2. */
 interface Http2Message {
   readonly stream?: { readonly closed: boolean; close(code: number): void }
 }
 
-/** The error code of HTTP/2 for an answer that breaks off: RFC 9113, section 7. */
+/** The HTTP/2 error code for an aborted response (RFC 9113, section 7). */
 const INTERNAL_ERROR = 2
 
 const CLIENT = Symbol('client')
 
-/** The client of one request, whichever version of HTTP it speaks. */
+/** Tracks the client of one HTTP request, and hides the differences between HTTP/1 and HTTP/2. */
 export class Client {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** Whether the response has ended, or the client has gone. */
+  /** Whether the response has finished or the client has disconnected. */
   gone: boolean
-  /** Resolves when that is so. */
+  /** Resolves when the response has finished or the client has disconnected. */
   readonly end: Promise<void>
   private readonly listeners = new Set<() => void>()
 
-  /** Returns the client of a request that may have one already: each costs some microseconds. */
+  /**
+   * Returns the instance for a request. It is cached on the response, because creating one costs
+   * several microseconds.
+   */
   static of(exchange: Pick<Client, 'request' | 'response'>): Client {
     const { [CLIENT]: known } = exchange.response as { readonly [CLIENT]?: Client }
     return known ?? new Client(exchange)
@@ -30,7 +33,8 @@ export class Client {
     ;(response as { [CLIENT]?: Client })[CLIENT] = this
     this.request = request
     this.response = response
-    // It may have gone while its request has waited. No event tells that again.
+    // The client may already have disconnected while the request was waiting, and `close` is not
+    // emitted twice.
     this.gone = (response as Http2Message).stream?.closed ?? response.closed
     this.end = new Promise((resolve) => {
       if (this.gone) resolve()
@@ -42,19 +46,27 @@ export class Client {
     })
   }
 
-  /** Whether earlier requests on the same connection must be answered first. */
+  /**
+   * Whether this is a pipelined request that must wait for earlier responses on the same
+   * connection.
+   */
   get isPipelined(): boolean {
     return !this.gone && this.response.socket === null
   }
 
-  /** Calls a function once the client has gone. Returns one that takes that back. */
+  /**
+   * Calls `listener` when the response finishes or the client disconnects. Returns a function that
+   * removes the listener.
+   */
   onGone(listener: () => void): () => void {
     if (this.gone) listener()
     else this.listeners.add(listener)
     return () => void this.listeners.delete(listener)
   }
 
-  /** Ends an answer that has begun so that the client sees that it is not whole. */
+  /**
+   * Aborts a response that has already started, so that the client can tell that it is incomplete.
+   */
   abortResponse(): void {
     const { stream } = this.response as Http2Message
     if (stream === undefined) this.response.destroy()

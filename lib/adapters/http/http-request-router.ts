@@ -17,13 +17,15 @@ import { type HttpHandler, type ListenerDeps, otherOwner, runIfOwner } from './l
 import { OwnerSearch } from './owner-search.js'
 import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
 
-/** Interval at which answers of a slot that is to move are checked for streams of events. */
+/** The interval at which the responses of a moving slot are checked for being event streams. */
 const EVENTS_POLL_MS = 100
 
-/** Time-out of a client that reads the rest of a stream of events which has ended. */
+/** How long a client may take to read the rest of an event stream that this member has ended. */
 const EVENTS_END_MS = 1_000
 
-/** Slot for which this member is answering a request. A WeakMap would cost a microsecond each. */
+/**
+ * The request property that holds the slot context. A WeakMap would cost a microsecond per request.
+ */
 const OWN = Symbol('own')
 
 interface OwnedRequest extends IncomingMessage {
@@ -31,22 +33,30 @@ interface OwnedRequest extends IncomingMessage {
 }
 
 /**
- * Finds the slot for which this member is answering a request; undefined if `httpOnRing` has not handed it
- * on. For handlers inside a framework, which passes on only the request: with Fastify `request.raw`, with Koa
- * `ctx.req`.
+ * Returns the slot context of a request that `httpOnRing` has passed to the local handler, or
+ * undefined for any other request. Use it in frameworks that pass on only the request object. With
+ * Fastify, pass `request.raw`, and with Koa, pass `ctx.req`.
+ *
+ * @example
+ * app.put('/carts/:id', (request, response) => save(request.body, ownOf(request).token))
  */
 export function ownOf(request: IncomingMessage): SlotContext | undefined {
   return (request as OwnedRequest)[OWN]
 }
 
-/** Answers one request: here, or by the owner of its key. */
+/**
+ * Routes one HTTP request, by either handling it locally or proxying it to the owner of its key.
+ */
 export class HttpRequestRouter {
   private readonly deps: ListenerDeps
   private readonly client: Client
   private readonly handler: HttpHandler
-  /** Milliseconds after which the member that passes the request on wants a 102; undefined: a client asks. */
+  /**
+   * The delay after which the forwarding member expects `102 Processing`. Undefined if the request
+   * came directly from a client.
+   */
   private readonly peerWaitsMs: number | undefined
-  /** Key that the other member has told. */
+  /** The routing key that the forwarding member sent, if any. */
   private readonly forwardedKey: RingKey | undefined
   private readonly body: Body
 
@@ -70,17 +80,19 @@ export class HttpRequestRouter {
     this.forwardedKey = isFromPeer && Number.isInteger(hash) ? keyOfHash(hash) : undefined
   }
 
-  /** Never rejects. */
+  /** Handles or forwards the request. Never rejects. */
   async run(): Promise<void> {
     const { deps: parts, client } = this
-    // Of requests that come without waiting for answers, each waits for its turn. If the client goes before
-    // that, nothing is left to do, and nothing would ever tell us.
+    // A pipelined request waits until its response is given the socket. If the client disconnects
+    // first, no event is emitted and this promise never resolves, which is harmless because nothing
+    // has been started.
     if (client.isPipelined) await new Promise((resolve) => client.response.once('socket', resolve))
-    // So that a server that ends need not wait for connections without requests.
+    // Disable keep-alive, so that a server that is shutting down does not have to wait for idle
+    // connections.
     if (parts.ring.closed) client.response.shouldKeepAlive = false
     let key: RingKey | undefined
     try {
-      // `OPTIONS *` is about the server itself.
+      // `OPTIONS *` addresses the server itself, so it has no routing key.
       key =
         client.request.url === '*' ? undefined : (this.forwardedKey ?? parts.keyOf(client.request))
       if (key !== undefined) parts.ring.slotOf(key)
@@ -102,7 +114,8 @@ export class HttpRequestRouter {
     if (await this.tryLocally(key)) return
     if (this.peerWaitsMs !== undefined) return this.redirect(key)
     const { deps: parts, client } = this
-    // The client may take long to send it, and the key may move meanwhile.
+    // Check ownership again after buffering the body, because the key may move during a slow
+    // upload.
     if (hasBody(client.request)) {
       await this.body.small().catch(() => {})
       if (await this.tryLocally(key)) return
@@ -120,15 +133,16 @@ export class HttpRequestRouter {
     this.fail(503, 'no owner of the key accepted the request in time')
   }
 
-  /** Answers the request here if we own its key. Returns whether we do. */
+  /** Handles the request locally if this member owns its key. Returns whether it did. */
   private tryLocally(key: RingKey): Promise<boolean> {
     return runIfOwner(this.deps, key, (own) => this.handle(own))
   }
 
-  /** Has the handler answer; resolves once the response has ended. */
+  /** Calls the user's handler, and resolves once the response has finished. */
   private async handle(own: SlotContext | undefined): Promise<void> {
     const { request, response, gone } = this.client
-    // It may have asked again meanwhile.
+    // Skip the handler if the client has disconnected, because the client may already have retried
+    // elsewhere.
     if (gone) return
     this.body.restore()
     const cancelProcessing = this.sendProcessing()
@@ -150,17 +164,19 @@ export class HttpRequestRouter {
   }
 
   /**
-   * Ends a stream of events once the slot is to move: else it would never end. Its client connects again, to
-   * the next owner. Returns a function that stops this.
+   * Ends an event stream when its slot is about to move, because the stream would otherwise block
+   * the handoff. The client then reconnects and reaches the new owner. Returns a function that
+   * stops watching the slot.
    */
   private endEventsOf(own: SlotContext): () => void {
     let moving: AbortSignal | undefined
     const begin = (): void => {
       this.endEvents()
-      // It may turn out to be one only later.
+      // Keep checking, because the handler may not have sent the content type yet.
       timer = setInterval(() => this.endEvents(), EVENTS_POLL_MS)
     }
-    // Most answers have ended by then, and a timer costs less than a listener.
+    // Add the abort listener only after a delay. Most responses have finished by then, and a timer
+    // is cheaper than a listener.
     let timer = setTimeout(() => {
       ;({ moving } = own)
       if (moving.aborted) begin()
@@ -176,20 +192,25 @@ export class HttpRequestRouter {
     const { client } = this
     const { request, response } = client
     if (!response.headersSent || response.writableEnded) return
-    // What was given to `writeHead` alone is kept only in the text of the head, and only by Node.
+    // Headers that were passed only to `writeHead` are invisible to `getHeader`, so read them from
+    // Node's private `_header` string.
     const { _header: head } = response as { readonly _header?: string }
     const type =
       response.getHeader('content-type') ?? /^content-type: (.*)/im.exec(String(head))?.[1]
     if (EVENT_STREAM_TYPE.test(String(type ?? request.headers.accept))) {
-      // The handler may still write to it; without a listener, that error would end the process.
+      // The handler may still write to the response, and without a listener the resulting error
+      // would crash the process.
       response.on('error', () => {}).end()
-      // A client that reads nothing would hold up the move.
+      // A client that stops reading must not delay the handoff.
       const timer = setTimeout(() => client.abortResponse(), EVENTS_END_MS).unref()
       client.onGone(() => clearTimeout(timer))
     }
   }
 
-  /** Tells the member that has passed the request on that we have taken it. */
+  /**
+   * Schedules a `102 Processing` response, which tells the forwarding member that the request was
+   * accepted. Returns a function that cancels it.
+   */
   private sendProcessing(): () => void {
     const { response } = this.client
     if (this.peerWaitsMs === undefined) return () => {}
@@ -201,7 +222,10 @@ export class HttpRequestRouter {
     return () => clearTimeout(timer)
   }
 
-  /** Passes the request on. Returns whether it is done with, answered or not. */
+  /**
+   * Forwards the request to another member. Returns true if the request is finished, successfully
+   * or not, and false if it should be retried.
+   */
   private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
     const { deps: parts, body, client } = this
     const { leftMs } = search
@@ -228,7 +252,7 @@ export class HttpRequestRouter {
     return false
   }
 
-  /** Refuses a request of another member: the key has another owner. */
+  /** Rejects a forwarded request with status 421, and names the member that owns the key. */
   private redirect(key: RingKey): void {
     const { request, response } = this.client
     request.resume()

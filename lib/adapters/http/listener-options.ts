@@ -8,14 +8,20 @@ import { GyreError } from '../../base/error.js'
 import { decoded } from './headers.js'
 import type { ThrottledFaultReporter } from './throttled-fault-reporter.js'
 
-/** Answers a request whose key this member owns. Any listener of `node:http` fits, such as an Express app. */
+/**
+ * Handles a request whose key this member owns. Any `node:http` request listener works, such as an
+ * Express app.
+ */
 export type HttpHandler = (
   request: IncomingMessage,
   response: ServerResponse,
   own: SlotContext,
 ) => unknown
 
-/** Takes over a connection whose key this member owns, as a listener of the event `upgrade` does. */
+/**
+ * Takes over an upgraded connection whose key this member owns, like a listener for a server's
+ * `upgrade` event.
+ */
 export type UpgradeHandler = (
   request: IncomingMessage,
   socket: Duplex,
@@ -25,44 +31,53 @@ export type UpgradeHandler = (
 
 export interface HttpOnRingOptions {
   /**
-   * The key of a request: the owner of this key answers it. Undefined: the member that got the
-   * request answers. If it throws, the client gets 400.
+   * Returns the routing key of a request. The owner of that key handles the request. If the
+   * function returns undefined, the member that received the request handles it. If the function
+   * throws, the client receives 400.
    */
   readonly keyOf: (request: IncomingMessage) => RingKey | undefined
-  /** The `host:port` at which a member serves HTTP, for example from its metadata. */
+  /** Returns the `host:port` at which a member serves HTTP, for example from its metadata. */
   readonly addressOf: (member: Member) => string
   /**
-   * How long to look for an owner that takes the request, in milliseconds; then 503. How long it takes to
-   * answer is its own affair, as long as it lives. Range 1…3,600,000.
+   * How long to wait for an owner to accept the request before responding with 503, in
+   * milliseconds. Once the request is accepted, the response may take as long as the owner stays
+   * alive. Range 1…3,600,000.
    * @default 10,000
    */
   readonly timeoutMs?: number | undefined
   /**
-   * Upper bound on the bytes of a body that are kept until an owner has taken the request, so that it can be
-   * sent to another one. Range 0…16,777,216.
+   * The maximum number of body bytes that are buffered so that a request can be retried on another
+   * owner. Range 0…16,777,216.
    * @default 65,536
    */
   readonly keptBytes?: number | undefined
   /**
-   * Whether it does no harm to handle a request twice. If so, it is sent again when its owner dies before the
-   * answer.
+   * Returns whether a request can safely be handled twice. Such a request is retried if its owner
+   * dies before responding.
    * @default GET, HEAD, PUT, DELETE and OPTIONS (RFC 9110, section 9.2.2)
    */
   readonly idempotent?: ((request: IncomingMessage) => boolean) | undefined
-  /** Takes over connections that are upgraded, such as WebSockets: see `RingListener.upgrade`. */
+  /** The handler for upgraded connections, such as WebSockets. See `RingListener.upgrade`. */
   readonly upgrade?: UpgradeHandler | undefined
   /**
-   * Members serve HTTPS: how to connect to them, such as `{ ca, cert, key }`.
-   * @default they serve HTTP
+   * The TLS options for connecting to other members, such as `{ ca, cert, key }`. Set this if the
+   * members serve HTTPS.
+   * @default plain HTTP
    */
   readonly tls?: ConnectionOptions | undefined
 }
 
 /**
- * Makes a `keyOf` that takes the Nth part of the path: with 1, `ann` of `/ann/cart?full=1`. However a client
- * spells the address, the key is the same: without the query and a host in front, and decoded. Undefined for
- * a path without that part, or with one that cannot be decoded.  As middleware under a path, count from
- * there, as frameworks do. @param place from 1 @throws GyreError `BAD_OPTION`
+ * Creates a `keyOf` function that returns one segment of the URL path. The segment is
+ * percent-decoded, and the host and query are ignored, so different spellings of a URL give the
+ * same key. The function returns undefined if the segment is missing or cannot be decoded. In
+ * middleware that is mounted under a path, segments are counted from the mount point.
+ *
+ * @example
+ * pathPart(1)({ url: '/ann/cart?full=1' }) // 'ann'
+ *
+ * @param place the position of the segment, starting at 1
+ * @throws GyreError `BAD_OPTION`
  */
 export function pathPart(
   place: number,
@@ -77,7 +92,7 @@ export function pathPart(
   }
 }
 
-/** The numeric options: their ranges and defaults. */
+/** The ranges and defaults of the numeric options. */
 export const HTTP_OPTION_SPECS: OptionSpecs<'timeoutMs' | 'keptBytes'> = {
   timeoutMs: { range: [1, 3_600_000], whole: false, default: 10_000 },
   keptBytes: { range: [0, 16_777_216], whole: true, default: 65_536 },
@@ -92,20 +107,20 @@ export const HTTP_OPTION_NAMES: NamesOf<HttpOnRingOptions> = {
   tls: true,
 }
 
-/** Does work for a key that this member owns: see `ClusterRing.run`. */
+/** Runs work for a key that this member owns, like `ClusterRing.run`. */
 export type Runner = (key: RingKey, work: (own: SlotContext) => Promise<void>) => Promise<void>
 
-/** Parts that all requests of a listener share. */
+/** The options and services that all requests of one listener share. */
 export interface ListenerDeps extends Required<Omit<HttpOnRingOptions, 'tls' | 'upgrade'>> {
   readonly ring: ClusterRing
   readonly upstream: PeerHttpClient
   readonly upgrade: UpgradeHandler | undefined
   readonly run: Runner
-  /** Reports requests that no owner has taken. */
+  /** Reports requests that no owner accepted. */
   readonly unowned: ThrottledFaultReporter
 }
 
-/** Does the work for a key here if this member owns it. Returns whether it has begun. */
+/** Runs the work if this member owns the key. Returns whether the work was started. */
 export async function runIfOwner(
   { ring, run }: Pick<ListenerDeps, 'ring' | 'run'>,
   key: RingKey,
@@ -124,7 +139,9 @@ export async function runIfOwner(
   return begun
 }
 
-/** Finds the id of the other member that owns a key, as far as this one knows; empty: none. */
+/**
+ * Returns the id of the key's owner, or an empty string if the owner is unknown or is this member.
+ */
 export function otherOwner(ring: ClusterRing, key: RingKey): string {
   const member = ring.owner(key)?.member
   return member === undefined || member.isSelf ? '' : member.id

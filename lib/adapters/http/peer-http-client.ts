@@ -3,7 +3,7 @@ import { clearInterval, setInterval } from 'node:timers'
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
-// By its file: Bun has something else under the name of the package.
+// Import the file explicitly, because Bun replaces the bare `undici` specifier with its own module.
 import { Agent, buildConnector, type Dispatcher } from 'undici/index.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
@@ -12,54 +12,63 @@ import type { Client } from './downstream-client.js'
 import { type Body, EMPTY_HEADER, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
 import { hashKey } from '../../ring/index.js'
 
-/** Request on its way to another member. */
+/** A request that is being forwarded to another member. */
 export interface ForwardedRequest {
   readonly client: Client
   readonly key: RingKey
   readonly body: Body
-  /** The member must have taken the request within this time, in milliseconds. */
+  /** The time within which the member must accept the request, in milliseconds. */
   readonly leftMs: number
-  /** Whether it does no harm to handle it twice. */
+  /** Whether the request can safely be handled twice. */
   readonly idempotent: boolean
 }
 
-/** Response that another member still owes. */
+/** A response that is still expected from another member. */
 export interface PendingResponse {
   abort(why: string): void
-  /** This member has left: ends what might otherwise never end. Clients connect again, to another one. */
+  /**
+   * Called after this member has left the ring. Ends a long-lived response so that its client
+   * reconnects to another member.
+   */
   leave(): void
 }
 
-/** Options of undici, with `servername`, which its types lack. */
+/** undici's dispatch options, plus `servername`, which its type declarations omit. */
 export type ForwardingOptions = Dispatcher.DispatchOptions & {
   readonly headers: string[]
   readonly servername: string
 }
 
-/** Limits of answers: browsers take long headers, too, and an answer may take as long as its owner lives. */
+/**
+ * undici's limits for responses. Large headers are allowed because browsers accept them, and
+ * timeouts are disabled because a response may take as long as its owner is alive.
+ */
 export const ANSWERS = { maxHeaderSize: 1_048_576, bodyTimeout: 0, headersTimeout: 0 } as const
-/** Interval at which it is checked whether the members that owe a response still live. */
+/** The interval for checking that the members with pending responses are still alive. */
 const POLL_MS = 100
-/** Upper bound on how long a member that has left still answers: as long as Kubernetes lets a process end. */
+/**
+ * How long to keep waiting for responses from a member that has left. It equals the default
+ * termination grace period of Kubernetes.
+ */
 const LEAVING_MS = 30_000
 
-/** Member that owes a response. */
+/** A member from which a response is expected. */
 interface Awaited {
   readonly id: string
-  /** Time at which it was first seen to have left. */
+  /** When the member was first seen to have left the cluster. */
   leftAt: number | undefined
 }
 
-/** Passes requests on to other members, over connections that are kept. */
+/** Forwards HTTP requests to other members over keep-alive connections. */
 export class PeerHttpClient {
   private readonly ring: ClusterRing
   private readonly addressOf: (member: Member) => string
   readonly agent: Agent
   private readonly scheme: string
-  /** Responses that are due, each with the member that owes it. */
+  /** The pending responses, each with the member that is expected to send it. */
   private readonly inFlight = new Map<PendingResponse, Awaited>()
   private timer: NodeJS.Timeout | undefined
-  /** Whether a bad address was reported. */
+  /** Whether an invalid address has been reported. Only the first one is. */
   private reported = false
 
   constructor(
@@ -75,8 +84,8 @@ export class PeerHttpClient {
   }
 
   /**
-   * Makes the options of undici for a request to a member; its target goes out byte by byte. Undefined: the
-   * member has no address, or does not tell its token.
+   * Builds the undici options for forwarding a request, leaving the request target unchanged.
+   * Returns undefined if the member's address is invalid or its token cannot be fetched.
    */
   async optionsFor(
     owner: Member,
@@ -87,13 +96,14 @@ export class PeerHttpClient {
     const address = this.validAddressOf(owner)
     const token = await this.ring.peers.tokens.of(owner.id).catch(() => undefined)
     if (address === undefined || token === undefined) return undefined
-    // Express cuts off the path under which a middleware is mounted.
+    // Express strips the mount path of a middleware from `url`, so prefer `originalUrl`.
     const { originalUrl = request.url } = request as { readonly originalUrl?: string }
     const headers = passedHeaders(request, token, body)
     headers.push(HASH_HEADER, `${hashKey(key)}`)
     return {
       origin: `${this.scheme}://${address}`,
-      // Otherwise undici opens a connection for each host that clients name.
+      // Without a fixed server name, undici would open a separate connection for each `Host` header
+      // that clients send.
       servername: address,
       path: originalUrl as string,
       method: request.method as Dispatcher.HttpMethod,
@@ -103,8 +113,8 @@ export class PeerHttpClient {
   }
 
   /**
-   * Passes a request on, and the answer back. Resolves once the client has all of it, or the request was
-   * refused or lost before the client got anything.
+   * Forwards a request and relays the response. Resolves once the whole response has been relayed,
+   * or when the request is rejected or lost before anything was sent to the client.
    */
   async pass(owner: Member, passing: ForwardedRequest): Promise<Passed> {
     const { client, key, body, leftMs, idempotent } = passing
@@ -117,8 +127,9 @@ export class PeerHttpClient {
     if (small?.length === 0 && (isSized || options.method !== 'GET')) {
       options.headers.push(EMPTY_HEADER, isSized ? '0' : 'none')
     }
-    // A long body is sent only after the owner has accepted the request (102). Where a request must not be
-    // handled twice, the 102 tells whether it has begun. Otherwise only a slow answer needs one.
+    // Ask the owner for an immediate `102 Processing` in two cases. A large body is sent only after
+    // that acknowledgement, and for a non-idempotent request it shows whether handling has started.
+    // Otherwise, only a slow response needs one.
     const needsWord = small === undefined || !idempotent
     options.headers.push(WAITS_HEADER, `${needsWord ? 0 : Math.floor(leftMs / 2)}`)
     return new Promise((resolve) => {
@@ -135,13 +146,14 @@ export class PeerHttpClient {
       this.watch(answer, owner.id)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
-      // Not a copy made by `...`: undici reads such an object slowly.
+      // Mutate the options instead of copying them, because undici reads an object created by
+      // spreading more slowly.
       options.body = sent as Buffer
       this.agent.dispatch(options, answer)
     })
   }
 
-  /** Aborts a response once the member that owes it is known to be dead. */
+  /** Monitors a pending response, and aborts it if its member dies. */
   watch(waiting: PendingResponse, id: string): void {
     this.inFlight.set(waiting, { id, leftAt: undefined })
     this.timer ??= setInterval(() => {
@@ -155,12 +167,15 @@ export class PeerHttpClient {
     }, POLL_MS).unref()
   }
 
-  /** Ends the watch over a response. */
+  /** Stops monitoring a response. */
   forget(waiting: PendingResponse): void {
     this.inFlight.delete(waiting)
   }
 
-  /** Whether a member may still answer: also one that has left as planned, for a while. */
+  /**
+   * Returns whether a member may still respond. A member that has left gracefully is given
+   * `LEAVING_MS` to finish.
+   */
   private mayRespond(awaited: Awaited): boolean {
     const { ring } = this
     if (ring.peers.live(awaited.id) !== undefined) return true
@@ -180,7 +195,10 @@ export class PeerHttpClient {
   }
 }
 
-/** The certificate must be that of the member, whatever host the client has asked for. */
+/**
+ * Creates a TLS connector that verifies the certificate against the member's host name instead of
+ * the client's `Host` header.
+ */
 function connectorOf(tls: ConnectionOptions): buildConnector.connector {
   const direct = buildConnector(tls as buildConnector.BuildOptions)
   return (options, done) => {

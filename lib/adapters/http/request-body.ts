@@ -5,9 +5,10 @@ import type { Body } from './headers.js'
 const NO_BYTES = Buffer.alloc(0)
 
 /**
- * The body of a request that may have to be sent more than once, or handled here after all: up to `most`
- * bytes are kept. Its last byte stays in the request, so that the request never ends while we read. So
- * `restore` can put the rest back, and any framework reads it as if nothing had happened.
+ * Buffers up to `maxBytes` of a request body, so that the request can be retried or handled locally
+ * after all. The last byte is left in the request stream, which prevents the stream from ending.
+ * `restore` can therefore put the other bytes back, and any framework can read the request
+ * normally.
  */
 export class BufferedRequestBody implements Body {
   private readonly request: IncomingMessage
@@ -18,22 +19,29 @@ export class BufferedRequestBody implements Body {
   private reading: Promise<Buffer | undefined> | undefined
   private listening = false
   private woken: (() => void) | undefined
-  /** The whole body, once `small` has put it together. */
+  /** The whole body, once `small` has read all of it. */
   private joined: Buffer | undefined
-  /** Whether all bytes are here: it can be sent again. */
+  /** Whether every byte read so far is still buffered, so that the request can be retried. */
   whole = true
   readonly decoded = false
 
-  /** Must be called in the turn in which the request comes: an empty body could end unseen. */
+  /**
+   * Call this in the event loop turn in which the request arrives, or the end of an empty body
+   * could be missed.
+   */
   constructor(request: IncomingMessage, keptBytes: number) {
     this.request = request
     this.maxBytes = keptBytes
-    // From now on it is being read, and a listener of `readable` does not read by itself.
+    // Start reading now, so that adding a `readable` listener later does not trigger a read of its
+    // own.
     if (hasBody(request)) request.read(0)
     else this.joined = NO_BYTES
   }
 
-  /** The whole body, if it has at most `most` bytes. @throws Error if the client has gone */
+  /**
+   * Resolves with the whole body, or with undefined if it exceeds `maxBytes`.
+   * @throws Error if the client has disconnected
+   */
   async small(): Promise<Buffer | undefined> {
     while (this.joined === undefined && this.size <= this.maxBytes) {
       if ((await this.next()) === undefined) this.joined = Buffer.concat(this.chunks)
@@ -42,8 +50,9 @@ export class BufferedRequestBody implements Body {
   }
 
   /**
-   * A body that `small` has found too long, from its begin. After what is kept it waits until `accepted`
-   * resolves: from then on it cannot be sent again. @throws Error if the client has gone
+   * Streams a body that is too large for `small`. After the buffered part, it waits until
+   * `accepted` resolves, because the request cannot be retried beyond that point.
+   * @throws Error if the client has disconnected
    */
   async *stream(accepted: Promise<void>): AsyncGenerator<Buffer> {
     for (const chunk of this.chunks) yield chunk
@@ -52,7 +61,7 @@ export class BufferedRequestBody implements Body {
     for (let chunk = await this.next(); chunk !== undefined; chunk = await this.next()) yield chunk
   }
 
-  /** Puts back what was read. */
+  /** Puts the buffered bytes back into the request stream. */
   restore(): void {
     const { request } = this
     this.stop()
@@ -62,18 +71,22 @@ export class BufferedRequestBody implements Body {
     this.chunks = []
     this.size = 0
     this.last = this.joined = undefined
-    // Some frameworks refuse a request that was read before.
+    // Hide the earlier reads, because some frameworks reject a request whose body has already been
+    // read.
     const get = (): boolean => request.readableFlowing === true || request.readableEnded
     Object.defineProperty(request, 'readableDidRead', { get, configurable: true })
   }
 
-  /** Nothing reads the body any more. */
+  /** Stops buffering and discards the rest of the body. */
   drop(): void {
     this.stop()
     this.request.resume()
   }
 
-  /** Reads on; undefined: that was all. Who asks while another one waits gets the same. */
+  /**
+   * Reads the next chunk, or resolves with undefined at the end of the body. Concurrent callers
+   * share one read.
+   */
   private next(): Promise<Buffer | undefined> {
     return (this.reading ??= this.read().finally(() => (this.reading = undefined)))
   }
@@ -81,11 +94,11 @@ export class BufferedRequestBody implements Body {
   private async read(): Promise<Buffer | undefined> {
     const { request } = this
     for (;;) {
-      // What the owner has begun to take is never put back.
+      // Leave the last byte unread only while the body may still have to be restored.
       const length = request.readableLength - (this.whole ? 1 : 0)
       if (length > 0 && this.last === undefined) {
         const chunk = request.read(length) as Buffer
-        // Otherwise `readable` would not be emitted again.
+        // Without this empty read, the stream would not emit `readable` again.
         request.read(0)
         return this.keep(chunk)
       }
@@ -101,8 +114,8 @@ export class BufferedRequestBody implements Body {
   }
 
   /**
-   * Resolves when more has come, or the request has ended. The listeners stay: a new one would be called at
-   * once, for the byte that is always left.
+   * Resolves when more data has arrived or the request has ended. The listeners stay attached,
+   * because a new `readable` listener would fire immediately for the byte that is left unread.
    */
   private change(): Promise<void> {
     if (!this.listening) {
@@ -132,7 +145,7 @@ export class BufferedRequestBody implements Body {
   }
 }
 
-/** Fields of a request with HTTP/2. */
+/** The extra field that a request has under HTTP/2. */
 interface Http2Request {
   readonly stream?: { readonly endAfterHeaders?: boolean; readonly readableEnded: boolean }
 }
@@ -145,12 +158,12 @@ export function hasBody(request: IncomingMessage & Http2Request): boolean {
   return stream?.endAfterHeaders !== true
 }
 
-/** Whether all of the body has come, read or not. */
+/** Returns whether the whole body has arrived, even if it has not been read yet. */
 function isReceived(request: IncomingMessage & Http2Request): boolean {
   return request.complete || request.stream?.readableEnded === true
 }
 
-/** Request with the fields that body parsers add. */
+/** A request with the fields that body parsers add. */
 interface ParsedRequest extends IncomingMessage {
   readonly rawBody?: unknown
   readonly body?: unknown
@@ -158,7 +171,10 @@ interface ParsedRequest extends IncomingMessage {
 
 const FORM = 'application/x-www-form-urlencoded'
 
-/** Body that a parser has read already: it is written anew, in the form that the headers tell. */
+/**
+ * A request body that a parser has already consumed. It is serialised again according to its
+ * content type.
+ */
 export class ParsedRequestBody implements Body {
   readonly whole = true
   readonly decoded = true
@@ -168,13 +184,19 @@ export class ParsedRequestBody implements Body {
     this.request = request
   }
 
-  /** Type without its charset: the new text is UTF-8, whatever the old one was. */
+  /**
+   * The content type to forward. The charset is removed if the body is serialised again, because
+   * the result is always UTF-8.
+   */
   get type(): string | undefined {
     const type = this.request.headers['content-type']
     return this.raw === undefined ? type?.split(';')[0] : type
   }
 
-  /** @throws GyreError `BAD_OPTION` if it cannot be written anew */
+  /**
+   * Returns the body as bytes.
+   * @throws GyreError `BAD_OPTION` if the body cannot be reconstructed
+   */
   async small(): Promise<Buffer> {
     const { raw, request } = this
     const { body } = request
@@ -194,7 +216,7 @@ export class ParsedRequestBody implements Body {
 
   drop(): void {}
 
-  /** The bytes as they came, where a parser has kept them. */
+  /** The original bytes of the body, if the parser has kept them. */
   private get raw(): Buffer | undefined {
     const { rawBody, body } = this.request
     const bytes = [rawBody, body].find((one) => one instanceof Uint8Array)
@@ -202,7 +224,10 @@ export class ParsedRequestBody implements Body {
   }
 }
 
-/** The fields of a form: values as repeated names, other lists as `name[0]`, objects as `name[field]`. */
+/**
+ * Flattens a parsed form into fields. Arrays of several primitives become repeated names, other
+ * arrays become `name[0]`, and objects become `name[field]`.
+ */
 function fieldsOf(name: string, value: unknown): [string, string][] {
   if (Array.isArray(value)) {
     const isPlain = value.length > 1 && value.every((one) => typeof one !== 'object')

@@ -4,28 +4,36 @@ import type { Dispatcher } from 'undici'
 import { EVENT_STREAM_TYPE, SEEN_HEADER, answeredHeaders, parseOwnerHeader } from './headers.js'
 import type { Client } from './downstream-client.js'
 
-/** Outcome of a request that was passed on. */
+/** The outcome of one attempt to forward a request. */
 export type Passed =
   | { readonly outcome: 'answered' }
-  /** Not handled. `owner`: the id of the member to ask instead; empty: not known. */
+  /**
+   * The member rejected the request without handling it. `owner` is the member to try next, or an
+   * empty string.
+   */
   | { readonly outcome: 'refused'; readonly owner: string }
-  /** `sent`: the request may have been handled, at least in part. */
+  /**
+   * The connection failed. If `sent` is true, the request may have been handled, at least in part.
+   */
   | { readonly outcome: 'failed'; readonly sent: boolean }
-  /** Answered, but not in a form that can be passed on. */
+  /** The member sent a response that cannot be parsed. */
   | { readonly outcome: 'unreadable'; readonly why: string }
-  /** Not to be passed on: its target or a header has characters that HTTP does not allow. */
+  /**
+   * The request cannot be forwarded, because its target or a header contains characters that HTTP
+   * does not allow.
+   */
   | { readonly outcome: 'malformed' }
 
-/** Status by which an owner accepts a request, and says that it is at work. */
+/** The interim status with which an owner acknowledges that it has accepted a request. */
 const PROCESSING = 102
-/** Status of headers for an answer that is still to come: RFC 8297. */
+/** The interim status that carries preload links ahead of the final response (RFC 8297). */
 const EARLY_HINTS = 103
 const NOT_MODIFIED = 304
-/** Characters that Node lets into a status line. */
+/** Matches the reason phrases that Node allows in a status line. */
 const PHRASE = /^[\t\x20-\x7e\x80-\xff]*$/
-/** Codes of undici for answers that it cannot read: of its parser, and for headers that are too long. */
+/** Matches undici's error codes for an unparsable response and for oversized headers. */
 const UNREADABLE = /^(HPE_|UND_ERR_HEADERS_OVERFLOW)/
-/** Upper bound on a body that goes out together with its headers, in one system call. */
+/** Maximum size of a body that is written together with its headers in one system call. */
 const SHORT_BODY_BYTES = 16_384
 
 interface ResponseRelayDeps {
@@ -34,17 +42,20 @@ interface ResponseRelayDeps {
 }
 
 interface RelayOptions {
-  /** Milliseconds within which the owner must have accepted the request; Infinity: no limit. */
+  /**
+   * The time within which the owner must accept the request, in milliseconds, or Infinity for no
+   * limit.
+   */
   readonly leftMs: number
-  /** Whether the owner accepts the request before it begins with it. */
+  /** Whether the owner sends `102 Processing` before it starts to handle the request. */
   readonly needsWord: boolean
-  /** Called with a higher token that the answer names. */
+  /** Called with the fencing token in the response's `gyre-seen` header, if there is one. */
   readonly seen?: ((token: string) => void) | undefined
 }
 
-/** Hands an answer on to the client as it comes. */
+/** Streams the response of a forwarded request back to the original client. */
 export class ResponseRelay implements Dispatcher.DispatchHandler {
-  /** Resolves once the owner has taken the request. */
+  /** Resolves once the owner has accepted the request. */
   readonly accepted: Promise<void>
   private readonly deps: ResponseRelayDeps
   private readonly options: RelayOptions
@@ -52,19 +63,22 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   private stopWaiting = (): void => {}
   private accept!: () => void
   private controller: Dispatcher.DispatchController | undefined
-  /** The owner that a refusal has named. */
+  /** The owner named in a 421 response, if the request was rejected. */
   private refusal: string | undefined
   private aborted: string | undefined
   private status = 0
-  /** Whether it is a stream of events. */
+  /** Whether the response is a stream of server-sent events. */
   private isEndless = false
-  /** Whether the owner has said that it has taken the request. */
+  /** Whether the owner has acknowledged the request or started to respond. */
   private isAccepted = false
-  /** How long the body is, if that is told. */
+  /** The `Content-Length` of the response, or NaN if the header is missing. */
   private length: number | undefined
-  /** A short body, as a whole. */
+  /** A short body that arrived in a single chunk. */
   private whole: Buffer | undefined
-  /** Whether the headers wait for a part of the body, which mostly comes in the same read. */
+  /**
+   * Whether the headers are being held back for the first body chunk, which usually arrives in the
+   * same read.
+   */
   private isHeadHeld = false
 
   constructor(deps: ResponseRelayDeps, options: RelayOptions) {
@@ -84,7 +98,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   abort(why: string): void {
     this.aborted ??= why
     if (this.controller !== undefined) this.controller.abort(new Error(why))
-    // There is no connection yet, and may not be for long.
+    // Finish immediately, because undici is still connecting and that can take a long time.
     else this.end({ outcome: 'failed', sent: false })
   }
 
@@ -114,12 +128,13 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     this.status = status
     if (headers[SEEN_HEADER] !== undefined) this.options.seen?.(String(headers[SEEN_HEADER]))
     const { response, request } = this.deps.client
-    // HTTP/2 has no such message.
+    // HTTP/2 has no reason phrase.
     if (message && PHRASE.test(message) && request.httpVersionMajor === 1) {
       response.statusMessage = message
     }
     const type = headers['content-type']
-    // What is given to `writeHead` alone cannot be read again, and such streams must be known.
+    // Event streams must be recognisable later, so use `setHeader`. Headers passed only to
+    // `writeHead` cannot be read back.
     this.isEndless = EVENT_STREAM_TYPE.test(String(type))
     if (this.isEndless) response.setHeader('content-type', type as string)
     response.writeHead(status, answeredHeaders(headers))
@@ -128,14 +143,14 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     process.nextTick(() => this.isHeadHeld && response.flushHeaders())
   }
 
-  /** Passes on links that a browser can load while it waits. */
+  /** Relays a `103 Early Hints` response, whose links a browser can preload. */
   private hint(link: string | string[] | undefined): void {
     const { response, request } = this.deps.client
     if (link === undefined || request.httpVersion === '1.0') return
     try {
       response.writeEarlyHints({ link })
     } catch {
-      // Node takes fewer forms of links than browsers do, and they are only hints.
+      // Node accepts fewer link formats than browsers do. Dropping a hint is harmless.
     }
   }
 
@@ -143,7 +158,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     const { response } = this.deps.client
     const isAnswer = this.refusal === undefined
     this.isHeadHeld = false
-    // Its end comes at once.
+    // If this chunk is the whole body, hold it back so that `onResponseEnd` can write it together
+    // with the headers.
     if (isAnswer && chunk.length === this.length && chunk.length <= SHORT_BODY_BYTES) {
       this.whole = chunk
     } else if (isAnswer && !response.write(chunk)) {
@@ -157,7 +173,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     this.isHeadHeld = false
     if (this.refusal === undefined) {
       if (Object.keys(trailers).length > 0) response.addTrailers(trailers as OutgoingHttpHeaders)
-      // As text of single bytes, Node joins it with the headers.
+      // Node sends a latin1 string in the same write as the headers.
       if (this.whole === undefined) response.end()
       else response.end(this.whole.toString('latin1'), 'latin1')
     }
@@ -166,7 +182,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
 
   onResponseError(_controller: unknown, error: NodeJS.ErrnoException): void {
     if (this.status === NOT_MODIFIED && error.code === 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH') {
-      // It may tell the length of what it does not have: RFC 9110, section 8.6.
+      // A 304 response may have a `Content-Length` without a body (RFC 9110, section 8.6).
       return this.onResponseEnd(_controller)
     }
     if (this.status > 0) {
@@ -178,7 +194,10 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     } else this.end({ outcome: 'failed', sent: this.mayHaveBegun })
   }
 
-  /** Whether the owner may have begun, or begins later: a process that is only paused does. */
+  /**
+   * Whether the owner may have started to handle the request or may still do so, as a paused
+   * process would.
+   */
   private get mayHaveBegun(): boolean {
     if (this.controller === undefined) return false
     return this.isAccepted || !this.options.needsWord || this.aborted !== undefined

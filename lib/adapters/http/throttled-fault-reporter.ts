@@ -1,12 +1,12 @@
 import { performance } from 'node:perf_hooks'
 import type { ClusterRing } from '../../index.js'
 
-/** Least time between two reports. */
+/** Minimum time between two reports. */
 const REPORT_INTERVAL_MS = 10_000
 
 /**
- * Reports why requests fail, at most once in 10 s: a cluster that has lost half of its members fails every
- * other one.
+ * Emits request failures as `fault` events, at most once every 10 s. Without the limit, a cluster
+ * that has lost half of its members would report every second request.
  */
 export class ThrottledFaultReporter {
   private readonly ring: ClusterRing

@@ -17,13 +17,10 @@ import { type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js
 import { OwnerSearch } from './owner-search.js'
 import type { ForwardingOptions } from './peer-http-client.js'
 
-/**
- * A close frame of a server, with 1012 (service restart): RFC 6455, section 5.5.1, and the registry of
- * codes.
- */
+/** A WebSocket close frame with status 1012, "service restart" (RFC 6455, section 5.5.1). */
 export const SERVICE_RESTART: Buffer = Buffer.from([0x88, 0x02, 0x03, 0xf4])
 
-/** Answer to a client whose request to upgrade has none yet: it is to ask again. */
+/** The response that asks a client to retry an upgrade request that has not been answered yet. */
 const RETRY_RESPONSE =
   'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n'
 const HEAD_END = '\r\n\r\n'
@@ -31,21 +28,26 @@ const HEAD_END = '\r\n\r\n'
 const STATUS_CHARS = 12
 
 /**
- * Follows what the client of an upgraded connection is sent, to end that where it fits: before the answer by
- * a refusal, between two frames by a close frame, within one without a word (RFC 6455, section 5.5).
+ * Tracks the bytes written to the client of an upgraded connection, so that the connection can be
+ * closed cleanly at any time. Before the handshake response, it sends a 503. Between two WebSocket
+ * frames, it sends a close frame. Inside a frame, it just closes the socket (RFC 6455, section
+ * 5.5).
  */
 class UpgradedSocketTracker {
   isEnded = false
   private readonly socket: Duplex
   private readonly isWebSocket: boolean
-  /** Kind of the next bytes: the head of an answer, frames, or others. */
+  /**
+   * Whether the next bytes belong to the HTTP response head, to WebSocket frames, or to another
+   * protocol.
+   */
   private phase: 'answer' | 'frames' | 'other' = 'answer'
-  /** First characters of the answer, up to its status, and last ones, which may begin the end of its head. */
+  /** The start of the response, up to and including its status code. */
   private status = ''
   private tail = ''
-  /** The head of a frame, as far as it was sent. */
+  /** The bytes of the current frame header that have been written so far. */
   private head: number[] = []
-  /** Number of bytes that the present frame still lacks. */
+  /** The number of payload bytes of the current frame that have not been written yet. */
   private missing = 0
 
   constructor({ headers }: IncomingMessage, socket: Duplex) {
@@ -54,7 +56,8 @@ class UpgradedSocketTracker {
     const write = socket.write.bind(socket) as (...args: unknown[]) => boolean
     const follow = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
       if (this.isEnded) {
-        // An error event would end the connection before a slow client has read its last words.
+        // Fail the write through its callback only. An `error` event would destroy the socket
+        // before a slow client has read the close frame.
         const done = rest.at(-1)
         if (typeof done === 'function')
           process.nextTick(
@@ -69,7 +72,9 @@ class UpgradedSocketTracker {
     socket.write = follow as Duplex['write']
   }
 
-  /** Ends the connection so that its client connects again. What others still write to it is dropped. */
+  /**
+   * Closes the connection so that the client reconnects. Later writes to the socket are dropped.
+   */
   end(): void {
     if (this.isEnded || this.socket.writableEnded) return
     this.isEnded = true
@@ -93,7 +98,10 @@ class UpgradedSocketTracker {
     }
   }
 
-  /** Finds the place behind the head of the answer that says whether the connection is upgraded. */
+  /**
+   * Returns the offset just after the head of the final HTTP response, or the chunk's length if the
+   * head is incomplete.
+   */
   private endOfHead(bytes: Uint8Array): number {
     const part = Buffer.from(bytes).toString('latin1')
     const text = this.tail + part
@@ -102,7 +110,7 @@ class UpgradedSocketTracker {
     const at = end + HEAD_END.length - this.tail.length
     this.tail = text.slice(1 - HEAD_END.length)
     if (end < 0) return bytes.length
-    // Hints come before the answer.
+    // Skip interim responses such as 103 Early Hints.
     if (/ 1(?!01)/.test(this.status)) {
       this.status = this.tail = ''
       return this.endOfHead(bytes.subarray(at))
@@ -112,40 +120,49 @@ class UpgradedSocketTracker {
   }
 }
 
-/** Length of a frame's payload; undefined: its head is not whole. Servers never mask: section 5.1. */
+/**
+ * Returns the payload length in a frame header, or undefined if the header is incomplete. Servers
+ * never mask frames (RFC 6455, section 5.1).
+ */
 function payloadOf([, first, ...longer]: readonly number[]): number | undefined {
   if (first === undefined || first < 126) return first
   if (longer.length < (first === 126 ? 2 : 8)) return undefined
   return longer.reduce((sum, byte) => 256 * sum + byte, 0)
 }
 
-/** The side of the client, for each connection that is to be upgraded. */
+/** The tracker of each client socket that has requested an upgrade. */
 const trackers = new WeakMap<Duplex, UpgradedSocketTracker>()
 
-/** Ends an upgraded connection so that its client connects again. */
+/** Closes an upgraded connection so that its client reconnects. */
 export function endUpgraded(socket: Duplex): void {
   trackers.get(socket)?.end()
 }
 
-/** Time-out of a client that has to end its side of a connection which this member has ended. */
+/**
+ * How long a client may take to close its side of a connection after this member has closed its
+ * own.
+ */
 const CLIENT_END_MS = 5_000
 
-/** Whether a client only offers HTTP/2, with a request like any other. */
+/**
+ * Returns whether the request is an ordinary request that merely offers an upgrade to cleartext
+ * HTTP/2.
+ */
 export function offersHttp2({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === 'h2c'
 }
 
-/** Headers by which a client offers another protocol. */
+/** The headers with which a client offers a protocol upgrade. */
 const OFFER: ReadonlySet<string> = new Set(['upgrade', 'connection', 'http2-settings'])
 
-/** Leads a connection that is upgraded, such as a WebSocket, to the owner of its key. */
+/** Routes an upgrade request, such as a WebSocket handshake, to the owner of its key. */
 export class UpgradeRouter {
   private readonly deps: ListenerDeps
   private readonly request: IncomingMessage
   private readonly socket: Duplex
   private readonly head: Buffer
   private readonly isFromPeer: boolean
-  /** Key that the other member has told. */
+  /** The routing key that the forwarding member sent, if any. */
   private readonly forwardedKey: RingKey | undefined
 
   constructor(deps: ListenerDeps, request: IncomingMessage, socket: Duplex, head: Buffer) {
@@ -159,7 +176,7 @@ export class UpgradeRouter {
     this.forwardedKey = this.isFromPeer && Number.isInteger(hash) ? keyOfHash(hash) : undefined
   }
 
-  /** Never rejects. */
+  /** Handles or forwards the upgrade request. Never rejects. */
   async run(): Promise<void> {
     const { request, deps: parts } = this
     if (offersHttp2(request)) return this.decline()
@@ -182,8 +199,8 @@ export class UpgradeRouter {
   }
 
   /**
-   * Some clients offer HTTP/2 with each request, body and all. The request is given back to the server
-   * without the offer, and handled like any other.
+   * Declines an upgrade to HTTP/2, which some clients offer with every request. The request is
+   * passed back to the server without the upgrade headers, and is handled as an ordinary request.
    */
   private decline(): void {
     const { request, socket, head } = this
@@ -214,12 +231,18 @@ export class UpgradeRouter {
     this.answer(503, { 'retry-after': '1' })
   }
 
-  /** Hands the connection to the user if we own its key. */
+  /**
+   * Passes the connection to the user's handler if this member owns its key. Returns whether it
+   * did.
+   */
   private tryLocally(key: RingKey): Promise<boolean> {
     return runIfOwner(this.deps, key, (own) => this.handle(own))
   }
 
-  /** Resolves when the connection has ended, which it does as soon as the slot is to move. */
+  /**
+   * Calls the user's upgrade handler, and resolves when the connection has closed. The connection
+   * is closed as soon as its slot is about to move.
+   */
   private async handle(own: SlotContext | undefined): Promise<void> {
     const { request, socket, head, deps: parts } = this
     if (parts.upgrade === undefined) return this.answer(400)
@@ -232,10 +255,10 @@ export class UpgradeRouter {
     own?.moving.removeEventListener('abort', this.disconnectClient)
   }
 
-  /** The client is to connect again: the owner will be another one. */
+  /** Closes the connection so that the client reconnects and reaches the new owner. */
   private readonly disconnectClient = (): void => endUpgraded(this.socket)
 
-  /** Passes the request on. Returns whether it is done with. */
+  /** Forwards the upgrade request to another member. Returns false if it should be retried. */
   private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
     const options = await this.deps.upstream.optionsFor(owner, this.request, key)
     if (options !== undefined) return this.connect(owner, options, search)
@@ -243,7 +266,10 @@ export class UpgradeRouter {
     return false
   }
 
-  /** Connects the two sides. Returns whether the request is done with. */
+  /**
+   * Sends the request to the owner, and pipes the two sockets together if the owner upgrades.
+   * Returns false if the request should be retried.
+   */
   private connect(owner: Member, passed: ForwardingOptions, search: OwnerSearch): Promise<boolean> {
     const { request, socket } = this
     const { upstream } = this.deps
@@ -308,14 +334,16 @@ export class UpgradeRouter {
     })
   }
 
-  /** Refuses to upgrade. */
+  /** Rejects the upgrade with an empty response, and closes the connection. */
   private answer(status: number, headers: IncomingHttpHeaders = {}): void {
     say(this.socket, status, { ...headers, connection: 'close', 'content-length': '0' })
     endUnread(this.socket)
   }
 }
 
-/** Connects a client whose connection is upgraded with the other side, which has agreed. */
+/**
+ * Completes the client's upgrade handshake, and pipes its socket to and from the upstream socket.
+ */
 export function joinSockets(
   client: { readonly socket: Duplex; readonly head: Buffer; readonly upgrade: string | undefined },
   ownerSocket: Duplex,
@@ -323,9 +351,9 @@ export function joinSockets(
   headers: IncomingHttpHeaders,
 ): void {
   const { socket, head, upgrade } = client
-  // It may have gone meanwhile; no event tells that again.
+  // The client may already have disconnected, and `close` is not emitted twice.
   if (socket.destroyed) return void ownerSocket.destroy()
-  // The answer names the protocol that was chosen of those that the client has offered.
+  // The upstream response names the protocol that it chose from those that the client offered.
   const chosen = headers.upgrade ?? upgrade
   say(socket, status, { ...answeredHeaders(headers), connection: 'upgrade', upgrade: chosen })
   ownerSocket.write(head)
@@ -335,7 +363,7 @@ export function joinSockets(
   socket.once('close', () => void ownerSocket.destroy())
 }
 
-/** Writes the first line and the headers of an answer. */
+/** Writes the status line and headers of an HTTP response to a raw socket. */
 export function say(socket: Duplex, status: number, headers: IncomingHttpHeaders): void {
   const lines = Object.entries(headers).flatMap(([name, value]) => {
     return [value].flat().map((one) => `${name}: ${one}`)
@@ -344,7 +372,10 @@ export function say(socket: Duplex, status: number, headers: IncomingHttpHeaders
   socket.write(`${[first, ...lines].join('\r\n')}\r\n\r\n`)
 }
 
-/** Writes a part of the body of an answer. The rest waits until the client has read it. */
+/**
+ * Writes a chunk of a response body to a raw socket, and pauses the upstream response under
+ * backpressure.
+ */
 export function sayMore(
   socket: Duplex,
   chunk: Buffer,
@@ -356,12 +387,13 @@ export function sayMore(
 }
 
 /**
- * Ends a connection from which nothing is read any more. What the client still sends is thrown away: while it
- * waits to be read, the connection does not close.
+ * Closes a connection that nothing reads from. Incoming data is discarded, because unread data
+ * would keep the connection open.
  */
 export function endUnread(socket: Duplex): void {
   if (socket.destroyed) return
-  // The time runs only once all has been sent: a slow client gets the rest of what was written.
+  // Start the timeout only after all data has been flushed, so that a slow client still receives
+  // everything.
   socket.resume().end(() => {
     const timer = setTimeout(() => socket.destroy(), CLIENT_END_MS).unref()
     socket.once('close', () => clearTimeout(timer))
