@@ -3,7 +3,7 @@ import { cacheOnRing, type CacheOptions } from '../../../lib/adapters/cache.js'
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
-/** Counts what is loaded from a store with one version for all keys. */
+/** Creates a fake store that counts its loads and has one version number for all keys. */
 function store(world: SimulatedWorld) {
   const loads: string[] = []
   const state = { version: 1 }
@@ -45,7 +45,7 @@ t.test('a value is loaded once for the whole cluster', async (t) => {
   })
 })
 
-t.test('each caller gets a value of its own', async (t) => {
+t.test('each caller receives its own copy of a value', async (t) => {
   await withRings(2, {}, async (_world, _clusters, rings) => {
     const load = async (): Promise<{ price: number }> => ({ price: 100 })
     for (const cache of rings.map((ring) => cacheOnRing(ring, { load }))) {
@@ -56,31 +56,34 @@ t.test('each caller gets a value of its own', async (t) => {
   })
 })
 
-t.test('a value that was changed elsewhere does not come back with its slot', async (t) => {
-  await withRings(2, {}, async (world, clusters, rings) => {
-    const { state, load } = store(world)
-    const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
-    const key = Array.from({ length: 100 }, (_, i) => `${i}`).find((one) =>
-      rings[0].owns(one),
-    ) as string
-    t.equal(await caches[1].get(key), `${key} 1`)
-    clusters[0].setTraits({ weight: 0 })
-    await world.until(() => rings[1].owns(key), 10_000)
-    state.version = 2
-    await caches[0].delete(key)
-    clusters[0].setTraits({ weight: 1 })
-    await world.until(() => rings[0].owns(key), 10_000)
-    t.equal(await caches[1].get(key), `${key} 2`)
-    world.kill(0)
-    state.version = 3
-    t.equal(await caches[1].get(key), `${key} 3`, 'and an owner that dies is replaced')
-  })
-})
+t.test(
+  'a value that another owner has changed is not served from the cache when the slot returns',
+  async (t) => {
+    await withRings(2, {}, async (world, clusters, rings) => {
+      const { state, load } = store(world)
+      const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
+      const key = Array.from({ length: 100 }, (_, i) => `${i}`).find((one) =>
+        rings[0].owns(one),
+      ) as string
+      t.equal(await caches[1].get(key), `${key} 1`)
+      clusters[0].setTraits({ weight: 0 })
+      await world.until(() => rings[1].owns(key), 10_000)
+      state.version = 2
+      await caches[0].delete(key)
+      clusters[0].setTraits({ weight: 1 })
+      await world.until(() => rings[0].owns(key), 10_000)
+      t.equal(await caches[1].get(key), `${key} 2`)
+      world.kill(0)
+      state.version = 3
+      t.equal(await caches[1].get(key), `${key} 3`, 'and an owner that dies is replaced')
+    })
+  },
+)
 
-t.test('a value that is deleted while it is loaded is loaded again', async (t) => {
+t.test('a value that is deleted during its load is loaded again', async (t) => {
   await withRings(2, {}, async (world, _clusters, rings) => {
     const { loads, state, load } = store(world)
-    // The store has answered, and the answer is on its way.
+    // The store has read the value, but its response is still in flight.
     const slow = async (key: string): Promise<string> => {
       const value = await load(key)
       await world.sleep(100)
@@ -97,7 +100,7 @@ t.test('a value that is deleted while it is loaded is loaded again', async (t) =
   })
 })
 
-t.test('of more values than `max`, those used last are kept', async (t) => {
+t.test('a cache with more than `max` values keeps the most recently used ones', async (t) => {
   await withRings(1, {}, async (world, _clusters, rings) => {
     const { loads, load } = store(world)
     const cache = cacheOnRing(rings[0], { load, max: 2, copyMs: 0 })
@@ -108,7 +111,7 @@ t.test('of more values than `max`, those used last are kept', async (t) => {
   })
 })
 
-t.test('undefined is a value, codecs are used, and wrong options are refused', async (t) => {
+t.test('the cache stores undefined, uses its codec, and rejects invalid options', async (t) => {
   await withRings(2, {}, async (_world, _clusters, rings) => {
     let loads = 0
     const empty = rings.map((ring) =>
@@ -130,42 +133,52 @@ t.test('undefined is a value, codecs are used, and wrong options are refused', a
   })
 })
 
-t.test('nor does one that came while the slot was to move', async (t) => {
-  await withRings(2, {}, async (world, clusters, rings) => {
-    const { state, load } = store(world)
-    const [a, b] = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
-    const keys = Array.from({ length: 100 }, (_, i) => `k${i}`).filter((key) => rings[0].owns(key))
-    clusters[0].setTraits({ weight: 0 })
-    for (const key of keys) {
-      void b.get(key)
-      await world.sleep(10)
-    }
-    await world.until(() => keys.every((key) => rings[1].owns(key)), 20_000)
-    state.version = 2
-    for (const key of keys) await a.delete(key)
-    clusters[0].setTraits({ weight: 1 })
-    await world.until(() => keys.every((key) => rings[0].owns(key)), 20_000)
-    for (const key of keys) t.equal(await b.get(key), `${key} 2`)
-  })
-})
+t.test(
+  'a value that was loaded during a handoff is not served when the slot returns',
+  async (t) => {
+    await withRings(2, {}, async (world, clusters, rings) => {
+      const { state, load } = store(world)
+      const [a, b] = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
+      const keys = Array.from({ length: 100 }, (_, i) => `k${i}`).filter((key) =>
+        rings[0].owns(key),
+      )
+      clusters[0].setTraits({ weight: 0 })
+      for (const key of keys) {
+        void b.get(key)
+        await world.sleep(10)
+      }
+      await world.until(() => keys.every((key) => rings[1].owns(key)), 20_000)
+      state.version = 2
+      for (const key of keys) await a.delete(key)
+      clusters[0].setTraits({ weight: 1 })
+      await world.until(() => keys.every((key) => rings[0].owns(key)), 20_000)
+      for (const key of keys) t.equal(await b.get(key), `${key} 2`)
+    })
+  },
+)
 
-t.test('after a partition, what the other side has changed is loaded again', async (t) => {
-  await withRings(5, {}, async (world, _clusters, rings) => {
-    const { state, load } = store(world)
-    const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
-    const keys = Array.from({ length: 40 }, (_, i) => `k${i}`).filter((key) => !rings[0].owns(key))
-    for (const key of keys) await caches[1].get(key)
-    const heal = world.partition([[0], [1, 2, 3, 4]])
-    await world.until(() => keys.every((key) => rings[0].owns(key)), 30_000)
-    state.version = 2
-    for (const key of keys) await caches[0].delete(key)
-    t.equal(await caches[1].get(keys[5]), `${keys[5]} 1`)
-    heal()
-    await world.until(() => rings[0].owned.length < 32, 30_000)
-    await world.sleep(5_000)
-    for (const key of keys) t.equal(await caches[1].get(key), `${key} 2`)
-  })
-})
+t.test(
+  'values that the other side of a partition has changed are reloaded after it heals',
+  async (t) => {
+    await withRings(5, {}, async (world, _clusters, rings) => {
+      const { state, load } = store(world)
+      const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
+      const keys = Array.from({ length: 40 }, (_, i) => `k${i}`).filter(
+        (key) => !rings[0].owns(key),
+      )
+      for (const key of keys) await caches[1].get(key)
+      const heal = world.partition([[0], [1, 2, 3, 4]])
+      await world.until(() => keys.every((key) => rings[0].owns(key)), 30_000)
+      state.version = 2
+      for (const key of keys) await caches[0].delete(key)
+      t.equal(await caches[1].get(keys[5]), `${keys[5]} 1`)
+      heal()
+      await world.until(() => rings[0].owned.length < 32, 30_000)
+      await world.sleep(5_000)
+      for (const key of keys) t.equal(await caches[1].get(key), `${key} 2`)
+    })
+  },
+)
 
 t.test('a load that hangs is reported, and does not block its key', async (t) => {
   await withRings(1, {}, async (world, [cluster], [ring]) => {

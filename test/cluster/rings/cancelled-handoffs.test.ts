@@ -2,9 +2,9 @@ import t from 'tap'
 import { simulate } from '../../../sim/index.js'
 import { StatefulMember, forever, withState } from './stateful-members.js'
 
-// State transfer when a handoff is called off, or one of its members stops.
+// Tests state transfer when a handoff is cancelled or one of its members stops.
 
-t.test('a handoff that is called off frees the memory of both members', async (t) => {
+t.test('a cancelled handoff frees the memory of both members', async (t) => {
   await withState(2, {}, async (world, [a, b]) => {
     const [broken] = a.ring.owned
     a.beforeRelease = async (slot) => {

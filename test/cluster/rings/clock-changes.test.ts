@@ -8,14 +8,15 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { counts } from './with-rings.js'
 
-// The table of docs/reference/guarantees.md: what becomes of a ring while clocks are set, or stand still. The simulator's
-// checks hold meanwhile: never two that may act in `majority` and `lease`, and terms that rise.
+// Tests the table in docs/reference/guarantees.md that describes how a ring behaves when clocks are
+// changed or frozen. Throughout, the simulator checks that terms increase and that a slot never has
+// two owners in `majority` or `lease` mode.
 
 const HOUR = 3_600
 const STEPS = [3, HOUR, 30 * HOUR, 48 * HOUR].flatMap((seconds) => [seconds, -seconds])
 const ALL = [0, 1, 2]
 
-/** A store whose own clock is right. */
+/** Creates a lease store whose own clock is correct. */
 function leasesOf(world: SimulatedWorld): LeaseStore {
   const held = new Map<number, { holder: string; token: bigint; ends: number }>()
   return {
@@ -40,7 +41,7 @@ const MODES: Readonly<Record<string, (world: SimulatedWorld) => ClusterRingOptio
 }
 
 for (const [mode, optionsOf] of Object.entries(MODES)) {
-  /** Three members with the ring, when all is settled. */
+  /** Runs a test with three members whose ring has settled. */
   const withRing = (
     test: (
       world: SimulatedWorld,
@@ -65,21 +66,24 @@ for (const [mode, optionsOf] of Object.entries(MODES)) {
 
   for (const concerned of [[0], ALL]) {
     const whose = concerned.length === 1 ? 'one clock is' : 'all clocks are'
-    t.test(`${mode}: ${whose} set, and no slot is taken or without an owner`, async (t) => {
-      await withRing(async (world, rings, weigh) => {
-        const reasons = new Set<string>()
-        for (const ring of rings) ring.on('release', ({ reason }) => void reasons.add(reason))
-        let weight = 1
-        for (const seconds of STEPS) {
-          for (const index of concerned) world.stepClock(index, seconds)
-          await world.sleep(3_000)
-          await weigh((weight = 4 - weight))
-          t.same([...counts(rings)], [1], `${seconds} s`)
-          for (const index of concerned) world.stepClock(index, -seconds)
-        }
-        t.same([...reasons], ['moved'], 'but by planned hand-offs')
-      })
-    })
+    t.test(
+      `${mode}: when ${whose} set, no slot is taken over or left without an owner`,
+      async (t) => {
+        await withRing(async (world, rings, weigh) => {
+          const reasons = new Set<string>()
+          for (const ring of rings) ring.on('release', ({ reason }) => void reasons.add(reason))
+          let weight = 1
+          for (const seconds of STEPS) {
+            for (const index of concerned) world.stepClock(index, seconds)
+            await world.sleep(3_000)
+            await weigh((weight = 4 - weight))
+            t.same([...counts(rings)], [1], `${seconds} s`)
+            for (const index of concerned) world.stepClock(index, -seconds)
+          }
+          t.same([...reasons], ['moved'], 'but by planned hand-offs')
+        })
+      },
+    )
   }
 
   t.test(`${mode}: a suspended machine acts for no slot when it wakes up`, async (t) => {
@@ -94,62 +98,72 @@ for (const [mode, optionsOf] of Object.entries(MODES)) {
     })
   })
 
-  t.test(`${mode}: only the token stops a machine whose clocks all stood still`, async (t) => {
-    await withRing(async (world, [ring, ...others]) => {
-      const own = await ring.runSlot(ring.owned[0], (one) => one)
-      const wakesAt = world.now + 15_000
-      world.freeze(0, 15_000)
-      const next = (): ClusterRing | undefined =>
-        others.find(({ owned }) => owned.includes(own.slot))
-      await world.until(() => next() !== undefined, 14_000)
-      const later = (await next()?.runSlot(own.slot, (one) => one)) as SlotContext
-      t.ok(BigInt(later.token) > BigInt(own.token))
-      await world.sleep(wakesAt - world.now)
-      t.ok(own.check(), 'it cannot notice')
-      await world.until(() => !own.check(), 2_000)
-      await world.until(() => counts([ring, ...others]).size === 1, 30_000)
-    })
-  })
+  t.test(
+    `${mode}: only the fencing token stops a machine whose clocks were all frozen`,
+    async (t) => {
+      await withRing(async (world, [ring, ...others]) => {
+        const own = await ring.runSlot(ring.owned[0], (one) => one)
+        const wakesAt = world.now + 15_000
+        world.freeze(0, 15_000)
+        const next = (): ClusterRing | undefined =>
+          others.find(({ owned }) => owned.includes(own.slot))
+        await world.until(() => next() !== undefined, 14_000)
+        const later = (await next()?.runSlot(own.slot, (one) => one)) as SlotContext
+        t.ok(BigInt(later.token) > BigInt(own.token))
+        await world.sleep(wakesAt - world.now)
+        t.ok(own.check(), 'it cannot notice')
+        await world.until(() => !own.check(), 2_000)
+        await world.until(() => counts([ring, ...others]).size === 1, 30_000)
+      })
+    },
+  )
 }
 
-t.test('a ring that is opened while one clock is days ahead goes by the others', async (t) => {
-  await simulate({ nodes: 3, seed: 7 }, async (world) => {
-    const clusters = await world.joinAll()
-    world.stepClock(0, 48 * HOUR)
-    const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
-    await Promise.all(rings.map((ring) => ring.settled()))
-    clusters[1].setTraits({ weight: 3 })
-    await world.until(() => rings[1].owned.length > 30, 20_000)
-    await Promise.all(rings.map((ring) => ring.settled()))
-    t.same([...counts(rings)], [1])
-    t.same(
-      rings.map(({ owned }) => owned.length > 0),
-      [true, true, true],
-    )
-  })
-})
+t.test(
+  'a ring that is opened while one clock is days ahead follows the other clocks',
+  async (t) => {
+    await simulate({ nodes: 3, seed: 7 }, async (world) => {
+      const clusters = await world.joinAll()
+      world.stepClock(0, 48 * HOUR)
+      const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
+      await Promise.all(rings.map((ring) => ring.settled()))
+      clusters[1].setTraits({ weight: 3 })
+      await world.until(() => rings[1].owned.length > 30, 20_000)
+      await Promise.all(rings.map((ring) => ring.settled()))
+      t.same([...counts(rings)], [1])
+      t.same(
+        rings.map(({ owned }) => owned.length > 0),
+        [true, true, true],
+      )
+    })
+  },
+)
 
-t.test('slots stay with a member whose terms others would refuse, and it says so', async (t) => {
-  await simulate({ nodes: 2, seed: 7 }, async (world) => {
-    // It starts with a clock that is nearly a day ahead, which is set right before others come.
-    world.stepClock(0, 23.9 * HOUR)
-    const first = await world.join(0)
-    const rings = [first.ring('jobs', { slots: 64 })]
-    await world.until(() => rings[0].owned.length === 64, 20_000)
-    world.stepClock(0, -23.9 * HOUR)
-    const second = await world.join(1)
-    rings.push(second.ring('jobs', { slots: 64 }))
-    await world.until(() => first.faults.length > 0, 30_000)
-    t.match(first.faults, [{ code: 'CLOCK_SKEW', member: 'node-1', sentence: /takes no slots/ }])
-    rings[0].handle('who', () => Buffer.from(first.id))
-    t.same(String(await rings[1].forward('who', 'key', Buffer.of())), 'node-0')
-    t.same(
-      rings.map(({ owned }) => owned.length),
-      [64, 0],
-    )
-    // An hour later.
-    world.stepClock(1, HOUR)
-    await world.until(() => rings[1].owned.length > 20, 30_000)
-    t.same([...counts(rings)], [1])
-  })
-})
+t.test(
+  'a member whose terms the others would reject keeps its slots and reports a fault',
+  async (t) => {
+    await simulate({ nodes: 2, seed: 7 }, async (world) => {
+      // The member starts with its clock almost a day ahead, and the clock is corrected before others
+      // join.
+      world.stepClock(0, 23.9 * HOUR)
+      const first = await world.join(0)
+      const rings = [first.ring('jobs', { slots: 64 })]
+      await world.until(() => rings[0].owned.length === 64, 20_000)
+      world.stepClock(0, -23.9 * HOUR)
+      const second = await world.join(1)
+      rings.push(second.ring('jobs', { slots: 64 }))
+      await world.until(() => first.faults.length > 0, 30_000)
+      t.match(first.faults, [{ code: 'CLOCK_SKEW', member: 'node-1', sentence: /takes no slots/ }])
+      rings[0].handle('who', () => Buffer.from(first.id))
+      t.same(String(await rings[1].forward('who', 'key', Buffer.of())), 'node-0')
+      t.same(
+        rings.map(({ owned }) => owned.length),
+        [64, 0],
+      )
+      // Advance the second member's clock by an hour.
+      world.stepClock(1, HOUR)
+      await world.until(() => rings[1].owned.length > 20, 30_000)
+      t.same([...counts(rings)], [1])
+    })
+  },
+)

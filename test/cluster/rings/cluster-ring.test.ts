@@ -4,9 +4,9 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Rings of real clusters, on virtual time.
+// Tests rings of real clusters on virtual time.
 
-/** Looks each virtual millisecond until it is stopped. */
+/** Calls `look` once per virtual millisecond until it is stopped. */
 function setTimesOf(world: SimulatedWorld, look: () => void): { stop(): void } {
   const state = { over: false }
   const turn = async (): Promise<void> => {
@@ -26,7 +26,7 @@ function replicaOf(ring: ClusterRing, slot: number): string | undefined {
   return undefined
 }
 
-t.test('each slot has one owner, whom all name, under one term', async (t) => {
+t.test('all members agree on one owner and one term for each slot', async (t) => {
   await withRings(4, { replicas: 2 }, async (_world, _clusters, rings) => {
     t.same([...counts(rings)], [1])
     for (const key of ['a', 'user:42', 7]) {
@@ -46,7 +46,7 @@ t.test('each slot has one owner, whom all name, under one term', async (t) => {
   })
 })
 
-t.test('a planned leave hands over what runs, with no moment without an owner', async (t) => {
+t.test('a graceful leave hands off running work without leaving a slot unowned', async (t) => {
   await withRings(3, {}, async (world, clusters, rings) => {
     const log: string[] = []
     const [leaver, ...rest] = rings
@@ -97,7 +97,7 @@ t.test('a planned leave hands over what runs, with no moment without an owner', 
   })
 })
 
-t.test('a new member gets its share only once it says that it is ready', async (t) => {
+t.test('a new member receives its slots only after it reports that it is ready', async (t) => {
   await simulate({ nodes: 3, seed: 3 }, async (world) => {
     const a = await world.join(0)
     const b = await world.join(1)
@@ -119,89 +119,98 @@ t.test('a new member gets its share only once it says that it is ready', async (
   })
 })
 
-t.test('a dead member is inherited by replicas, with the reason', async (t) => {
-  await withRings(4, { replicas: 2 }, async (world, clusters, rings) => {
-    const reasons = new Set<string>()
-    const heirs = new Map(rings[3].owned.map((slot) => [slot, replicaOf(rings[3], slot)]))
-    rings.slice(0, 3).forEach((ring, i) => {
-      ring.on('acquire', ({ slots, reason, from }) => {
-        reasons.add(`${reason} ${from}`)
-        for (const slot of slots) t.equal(heirs.get(slot), `node-${i}`)
+t.test(
+  'the replicas take over the slots of a dead member, and the event gives the reason',
+  async (t) => {
+    await withRings(4, { replicas: 2 }, async (world, clusters, rings) => {
+      const reasons = new Set<string>()
+      const heirs = new Map(rings[3].owned.map((slot) => [slot, replicaOf(rings[3], slot)]))
+      rings.slice(0, 3).forEach((ring, i) => {
+        ring.on('acquire', ({ slots, reason, from }) => {
+          reasons.add(`${reason} ${from}`)
+          for (const slot of slots) t.equal(heirs.get(slot), `node-${i}`)
+        })
       })
+      const lost: Share[] = []
+      rings[3].on('release', (share) => void lost.push(share))
+      await clusters[3].close()
+      t.match(lost, [{ reason: 'leave' }])
+      world.kill(3)
+      await world.until(() => counts(rings.slice(0, 3)).size === 1, 10_000)
+      t.ok(reasons.has('failure node-3'))
     })
-    const lost: Share[] = []
-    rings[3].on('release', (share) => void lost.push(share))
-    await clusters[3].close()
-    t.match(lost, [{ reason: 'leave' }])
-    world.kill(3)
-    await world.until(() => counts(rings.slice(0, 3)).size === 1, 10_000)
-    t.ok(reasons.has('failure node-3'))
-  })
-})
+  },
+)
 
-t.test('two sides of a partition both own, and the higher term wins when it heals', async (t) => {
-  await withRings(4, {}, async (world, clusters, rings) => {
-    const conflicts: boolean[] = []
-    const lost: string[] = []
-    for (const ring of rings) {
-      ring.on('conflict', ({ won }) => void conflicts.push(won))
-      ring.on('release', ({ reason, to }) => void lost.push(`${reason} ${to !== undefined}`))
-    }
-    const heal = world.partition([[0], [1, 2, 3]])
-    await world.until(() => rings[0].owned.length === 64, 30_000)
-    t.match(rings[0].owner('a'), { confidence: 'minority', member: { id: 'node-0' } })
-    await world.until(
-      () => counts(rings.slice(1)).has(1) && counts(rings.slice(1)).size === 1,
-      30_000,
-    )
-    heal()
-    await world.until(() => clusters.every((one) => one.members.length === 4), 30_000)
-    await Promise.all(rings.map((ring) => ring.settled()))
-    t.same([...counts(rings)], [1])
-    t.ok(conflicts.includes(false))
-    t.ok(lost.includes('superseded true'))
-  })
-})
-
-t.test('majority: the small side lets go before the large one takes', async (t) => {
-  const voters = ['node-0', 'node-1', 'node-2', 'node-3', 'node-4']
-  await withRings(5, { mode: 'majority', voters }, async (world, _clusters, rings) => {
-    t.same([...counts(rings)], [1])
-    const lost: string[] = []
-    rings[0].on('release', ({ reason }) => void lost.push(reason))
-    const heal = world.partition([
-      [0, 1],
-      [2, 3, 4],
-    ])
-    const looks: number[] = []
-    const acting = (): number => {
-      let most = 0
-      for (let key = 0; key < 64; key++) {
-        most = Math.max(most, rings.filter((ring) => ring.owns(key)).length)
+t.test(
+  'both sides of a partition have owners, and the higher term wins when it heals',
+  async (t) => {
+    await withRings(4, {}, async (world, clusters, rings) => {
+      const conflicts: boolean[] = []
+      const lost: string[] = []
+      for (const ring of rings) {
+        ring.on('conflict', ({ won }) => void conflicts.push(won))
+        ring.on('release', ({ reason, to }) => void lost.push(`${reason} ${to !== undefined}`))
       }
-      return most
-    }
-    const watching = setTimesOf(world, () => void looks.push(acting()))
-    await world.until(
-      () => counts(rings.slice(2)).size === 1 && rings[0].owned.length === 0,
-      30_000,
-    )
-    t.same(lost, ['minority'])
-    // Two that lose three at once take their time to be sure of it.
-    await world.until(() => rings[0].owner('a')?.confidence === 'minority', 20_000)
-    for (const ring of rings) ring.handle('do', () => {})
-    await t.rejects(rings[0].forward('do', 'a', new Uint8Array(0), { timeoutMs: 100 }), {
-      code: 'UNOWNED',
-      message: /this member sees 2 of 5/,
+      const heal = world.partition([[0], [1, 2, 3]])
+      await world.until(() => rings[0].owned.length === 64, 30_000)
+      t.match(rings[0].owner('a'), { confidence: 'minority', member: { id: 'node-0' } })
+      await world.until(
+        () => counts(rings.slice(1)).has(1) && counts(rings.slice(1)).size === 1,
+        30_000,
+      )
+      heal()
+      await world.until(() => clusters.every((one) => one.members.length === 4), 30_000)
+      await Promise.all(rings.map((ring) => ring.settled()))
+      t.same([...counts(rings)], [1])
+      t.ok(conflicts.includes(false))
+      t.ok(lost.includes('superseded true'))
     })
-    heal()
-    await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 60_000 })))
-    watching.stop()
-    t.equal(Math.max(...looks), 1, 'never two')
-  })
-})
+  },
+)
 
-t.test('above 20 voters each slot has five witnesses', async (t) => {
+t.test(
+  'majority: the minority releases its slots before the majority takes them over',
+  async (t) => {
+    const voters = ['node-0', 'node-1', 'node-2', 'node-3', 'node-4']
+    await withRings(5, { mode: 'majority', voters }, async (world, _clusters, rings) => {
+      t.same([...counts(rings)], [1])
+      const lost: string[] = []
+      rings[0].on('release', ({ reason }) => void lost.push(reason))
+      const heal = world.partition([
+        [0, 1],
+        [2, 3, 4],
+      ])
+      const looks: number[] = []
+      const acting = (): number => {
+        let most = 0
+        for (let key = 0; key < 64; key++) {
+          most = Math.max(most, rings.filter((ring) => ring.owns(key)).length)
+        }
+        return most
+      }
+      const watching = setTimesOf(world, () => void looks.push(acting()))
+      await world.until(
+        () => counts(rings.slice(2)).size === 1 && rings[0].owned.length === 0,
+        30_000,
+      )
+      t.same(lost, ['minority'])
+      // Two members need a long time to declare three others faulty at the same time.
+      await world.until(() => rings[0].owner('a')?.confidence === 'minority', 20_000)
+      for (const ring of rings) ring.handle('do', () => {})
+      await t.rejects(rings[0].forward('do', 'a', new Uint8Array(0), { timeoutMs: 100 }), {
+        code: 'UNOWNED',
+        message: /this member sees 2 of 5/,
+      })
+      heal()
+      await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 60_000 })))
+      watching.stop()
+      t.equal(Math.max(...looks), 1, 'never two')
+    })
+  },
+)
+
+t.test('with more than 20 voters, five of them decide each slot', async (t) => {
   const voters = Array.from({ length: 21 }, (_, i) => `node-${i}`)
   await withRings(21, { mode: 'majority', voters }, async (_world, _clusters, rings) => {
     t.same([...counts(rings)], [1])
@@ -209,7 +218,7 @@ t.test('above 20 voters each slot has five witnesses', async (t) => {
 })
 
 t.test(
-  'a process that stood still does not act before another has confirmed its claims',
+  'a process that was paused does not act until another member has confirmed its claims',
   async (t) => {
     await withRings(3, { stopAfterMs: 1_000 }, async (world, _clusters, rings) => {
       const reasons: string[] = []
@@ -217,7 +226,7 @@ t.test(
       const [slot] = rings[1].owned
       const checks: [at: number, may: boolean][] = []
       await rings[1].runSlot(slot, async ({ check }) => {
-        // Whenever it stands still, and whatever it would have done next.
+        // Vary the moment of the pause, so that it interrupts different steps.
         for (const wait of [0, 130, 370, 900]) {
           await world.sleep(3_000 + wait)
           world.stall(1, 1_500)
@@ -242,7 +251,7 @@ t.test(
   },
 )
 
-t.test('lease: a store says who may act, and one that is down lets rights end', async (t) => {
+t.test('lease: the store decides who may act, and leases expire while it is down', async (t) => {
   let down = false
   const held = new Map<number, { holder: string; token: bigint }>()
   const leases = {
@@ -280,7 +289,7 @@ t.test('lease: a store says who may act, and one that is down lets rights end', 
   })
 })
 
-t.test('an owner that is contested says so', async (t) => {
+t.test('the owner of a contested slot has the confidence "contested"', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const heal = world.partition([[0], [1]])
     await world.until(() => rings.every((ring) => ring.owned.length === 64), 30_000)
@@ -311,15 +320,12 @@ t.test('an owner that is contested says so', async (t) => {
   })
 })
 
-t.test(
-  'a message of the ring about a slot that it does not have is counted, and dropped',
-  async (t) => {
-    await withRings(2, {}, async (world, clusters, rings) => {
-      const { ownershipDriver } = (rings[0] as unknown as { generation: RingGeneration }).generation
-      const owned = [...rings[1].owned]
-      ownershipDriver.send('node-1', { kind: 'prepare', move: 1, slots: [64] })
-      await world.until(() => clusters[1].stats.messagesMalformed === 1, 1_000)
-      t.same([...rings[1].owned], owned)
-    })
-  },
-)
+t.test('a ring message about a slot that does not exist is counted and dropped', async (t) => {
+  await withRings(2, {}, async (world, clusters, rings) => {
+    const { ownershipDriver } = (rings[0] as unknown as { generation: RingGeneration }).generation
+    const owned = [...rings[1].owned]
+    ownershipDriver.send('node-1', { kind: 'prepare', move: 1, slots: [64] })
+    await world.until(() => clusters[1].stats.messagesMalformed === 1, 1_000)
+    t.same([...rings[1].owned], owned)
+  })
+})

@@ -157,7 +157,7 @@ t.test('close() finalizes the slots as lost, and does not wait', async (t) => {
   })
 })
 
-t.test('a ring without a carrier finalizes its slots too', async (t) => {
+t.test('a ring without state transfer hooks also finalizes its slots', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {
     const reasons: string[] = []
     for (const ring of rings) ring.finalize((_own, { reason }) => reasons.push(reason))
@@ -168,7 +168,7 @@ t.test('a ring without a carrier finalizes its slots too', async (t) => {
 })
 
 t.test(
-  'a carrier that is registered during a handoff unpacks after the finalize hooks',
+  'state transfer hooks that are registered during a handoff run after the finalize hooks',
   async (t) => {
     await withState(2, {}, async (world, [a, b]) => {
       a.ring.finalize(({ slot }) => world.sleep(600).then(() => a.memory.delete(slot)))

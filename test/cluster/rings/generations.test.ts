@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Cluster, ClusterRing, ClusterRingOptions, GyreError } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 
-// Options of a ring change while it runs, in a rolling deploy.
+// Tests changing the options of a running ring in a rolling deploy.
 
 const OLD: ClusterRingOptions = { slots: 64 }
 const NEW: ClusterRingOptions = { slots: 256, replicas: 2, loadBound: 1.1, generation: 1 }
@@ -10,7 +10,7 @@ const NEW: ClusterRingOptions = { slots: 256, replicas: 2, loadBound: 1.1, gener
 interface Service {
   readonly clusters: Cluster[]
   readonly rings: ClusterRing[]
-  /** Keys that are being handled, by the member that does it. */
+  /** The keys that are being handled, each with the member that handles it. */
   readonly busy: Map<string, string>
   readonly doubles: string[]
   start(index: number, options: ClusterRingOptions): Promise<void>
@@ -38,7 +38,7 @@ function service(world: SimulatedWorld): Service {
   return { clusters, rings, busy, doubles, start }
 }
 
-/** Clients that ask all members all the time, until they are told to end. */
+/** Simulates clients that send requests to all members until they are stopped. */
 class Clients {
   readonly failed: string[] = []
   handled = 0
@@ -53,7 +53,8 @@ class Clients {
         const call = ring.forward('do', `key ${client}`, Buffer.of(1), { timeoutMs: 20_000 })
         await call.then(
           () => this.handled++,
-          // Where a member has just left, a client asks the next one.
+          // Ignore failures on a member that has just left, because a real client would try another
+          // member.
           ({ code }: GyreError) => void (ring.closed || this.failed.push(code)),
         )
         this.longestMs = Math.max(this.longestMs, world.now - since)
@@ -69,7 +70,7 @@ class Clients {
   }
 }
 
-/** Two members, each started with its own options of the ring, once all slots have owners. */
+/** Starts two members with their own ring options, and waits until all slots have owners. */
 async function pair(
   world: SimulatedWorld,
   first: ClusterRingOptions,
@@ -85,7 +86,7 @@ async function pair(
 const voters = ['node-0', 'node-1', 'node-2']
 for (const [options, pauseMs] of [
   [{}, 1_000],
-  // Each voter that starts again may cost a wait of 3 s, and a request can meet two of them.
+  // Each voter restart can cause a delay of 3 s, and one request can be affected by two restarts.
   [{ mode: 'majority', voters }, 7_000],
 ] as const) {
   const mode = 'mode' in options ? options.mode : 'available'
@@ -121,30 +122,33 @@ for (const [options, pauseMs] of [
   })
 }
 
-t.test('work that outlasts the change is done once, and answered', async (t) => {
-  await simulate({ nodes: 2, seed: 4 }, async (world) => {
-    const options = [
-      { ...OLD, drainMs: 500 },
-      { ...NEW, drainMs: 500 },
-    ] as const
-    const { clusters, rings } = await pair(world, ...options)
-    const [, ring] = rings
-    let begun = 0
-    ring.handle('slow', async () => {
-      begun++
-      await world.sleep(3_000)
-      return Buffer.from('done')
+t.test(
+  'a request that is running during the change is handled once and gets its response',
+  async (t) => {
+    await simulate({ nodes: 2, seed: 4 }, async (world) => {
+      const options = [
+        { ...OLD, drainMs: 500 },
+        { ...NEW, drainMs: 500 },
+      ] as const
+      const { clusters, rings } = await pair(world, ...options)
+      const [, ring] = rings
+      let begun = 0
+      ring.handle('slow', async () => {
+        begun++
+        await world.sleep(3_000)
+        return Buffer.from('done')
+      })
+      const key = Array.from({ length: 100 }, (_, i) => `${i}`).find((one) => ring.owns(one))
+      const asked = ring.forward('slow', key ?? '', Buffer.of(), { timeoutMs: 20_000 })
+      await clusters[0].leave()
+      await world.until(() => ring.slots === 256, 20_000)
+      t.equal(String(await asked), 'done')
+      t.equal(begun, 1)
     })
-    const key = Array.from({ length: 100 }, (_, i) => `${i}`).find((one) => ring.owns(one))
-    const asked = ring.forward('slow', key ?? '', Buffer.of(), { timeoutMs: 20_000 })
-    await clusters[0].leave()
-    await world.until(() => ring.slots === 256, 20_000)
-    t.equal(String(await asked), 'done')
-    t.equal(begun, 1)
-  })
-})
+  },
+)
 
-t.test('requests wait while one slot holds up the change', async (t) => {
+t.test('requests wait while one slot delays the change', async (t) => {
   await simulate({ nodes: 2, seed: 4 }, async (world) => {
     const { clusters, rings } = await pair(world, OLD, NEW)
     const [, ring] = rings
@@ -160,7 +164,7 @@ t.test('requests wait while one slot holds up the change', async (t) => {
   })
 })
 
-t.test('who comes with options of an earlier generation is refused', async (t) => {
+t.test('a member that joins with the options of an earlier generation is rejected', async (t) => {
   await simulate({ nodes: 3, seed: 4 }, async (world) => {
     const { clusters, rings } = await pair(world, NEW, NEW)
     const [late] = [await world.join(2)]
@@ -173,7 +177,7 @@ t.test('who comes with options of an earlier generation is refused', async (t) =
   })
 })
 
-t.test('a part of the cluster that was cut off during the change follows', async (t) => {
+t.test('members that were partitioned during the change catch up with it', async (t) => {
   await simulate({ nodes: 4, seed: 5 }, async (world) => {
     const { clusters, rings, start } = service(world)
     for (let i = 0; i < 4; i++) await start(i, OLD)
@@ -187,17 +191,17 @@ t.test('a part of the cluster that was cut off during the change follows', async
     t.equal(rings[1].slots, 64)
     heal()
     await world.until(() => rings[1].slots === 256, 60_000)
-    // The old ones have no options but their own, and are refused.
+    // The members that have only the old options are rejected.
     await world.until(() => rings[2].closed && rings[3].closed, 60_000)
     await Promise.all([rings[0].settled(), rings[1].settled()])
   })
 })
 
-t.test('a ring that is closed while its options change ends', async (t) => {
+t.test('a ring can be closed while its options are changing', async (t) => {
   const majority = { mode: 'majority', voters: ['node-0', 'node-1'] } as const
   for (const [old, next, runMs, afterMs] of [
     [OLD, NEW, 3_000, 100],
-    // Voters wait until what they have promised has ended.
+    // Voters wait until the leases that they granted have expired.
     [
       { ...OLD, ...majority },
       { ...NEW, ...majority, stopAfterMs: 1_000, takeAfterMs: 1_200 },
@@ -221,7 +225,7 @@ t.test('a ring that is closed while its options change ends', async (t) => {
   }
 })
 
-t.test('what the options before cannot do under the new ones is refused', async (t) => {
+t.test('a new generation that is incompatible with the current options is rejected', async (t) => {
   await simulate({ nodes: 2, seed: 6 }, async (world) => {
     const { leases } = world.node(0).store
     const { start, clusters } = service(world)
@@ -234,7 +238,7 @@ t.test('what the options before cannot do under the new ones is refused', async 
   })
 })
 
-t.test('a ring that has begun without a member says so', async (t) => {
+t.test('a ring that starts without waiting for a silent member reports a fault', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.join(0)
     const told: string[] = []

@@ -5,9 +5,9 @@ import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.
 import { countersOf } from '../../../sim/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
-// Slots that another member has owned, too, and that stay under a token above its own.
+// Tests slots that had a second owner and stay with the first under a higher fencing token.
 
-/** The function `change` of a file, without types and comments. */
+/** Extracts the function `change` from a file, without types and comments. */
 function recipeOf(file: string): string {
   const [code] = /^( *)async function change\([^]*?^\1\}$/m.exec(readFileSync(file, 'utf8')) ?? ['']
   const compilerOptions = { target: ts.ScriptTarget.ES2022, removeComments: true }
@@ -25,7 +25,10 @@ type Recipe = (
   write: (key: string, cart: Cart, token: string) => Promise<void>,
 ) => Change
 
-/** Counts the carts that lose a confirmed item, where owners follow a recipe, and one is cut off three times. */
+/**
+ * Counts the carts that lose a confirmed item when the owners follow a recipe and one is
+ * partitioned three times.
+ */
 async function lostCarts(t: Test, recipe: string): Promise<number> {
   const changeOf = new Function('ring, known, read, write', `${recipe}\nreturn change`) as Recipe
   const keys = Array.from({ length: 12 }, (_, i) => `cart ${i}`)
@@ -74,23 +77,20 @@ async function lostCarts(t: Test, recipe: string): Promise<number> {
   return lost
 }
 
-t.test(
-  'the recipe for data in memory and in a store loses nothing that was confirmed',
-  async (t) => {
-    t.equal(await lostCarts(t, RECIPE), 0)
-    const broken = RECIPE.replace('last?.token === token', 'last !== undefined')
-    t.not(broken, RECIPE)
-    t.ok((await lostCarts(t, broken)) > 0, 'without comparing tokens it would')
-  },
-)
+t.test('the documented recipe for caching stored data loses no confirmed write', async (t) => {
+  t.equal(await lostCarts(t, RECIPE), 0)
+  const broken = RECIPE.replace('last?.token === token', 'last !== undefined')
+  t.not(broken, RECIPE)
+  t.ok((await lostCarts(t, broken)) > 0, 'without comparing tokens it would')
+})
 
-t.test('the experiment that proves the recipe has it word for word', async (t) => {
+t.test('the linearizability experiment uses the documented recipe verbatim', async (t) => {
   t.match(RECIPE, /reportStaleToken/)
   t.equal(recipeOf('sim/experiments/linearizability.ts'), RECIPE)
 })
 
 t.test(
-  'by the recipe, an owner that is refused gets a higher token, and reads again',
+  'with the recipe, an owner whose write is rejected gets a higher token and reads again',
   async (t) => {
     await withRings(1, {}, async (world, _clusters, [ring]) => {
       const add = countersOf(world.node(0), ring, { fenced: true })
@@ -103,7 +103,7 @@ t.test(
   },
 )
 
-/** Has a store report a token above that of a slot, or of all slots. Returns the token. */
+/** Reports a token above the current one for one slot or for all slots, and returns that token. */
 function seeHigher(ring: ClusterRing, own: Pick<SlotContext, 'term'>, slot?: number): string {
   const seen = `${own.term + (1_000n << 20n)}`
   ring.reportStaleToken(seen, slot)
@@ -111,7 +111,7 @@ function seeHigher(ring: ClusterRing, own: Pick<SlotContext, 'term'>, slot?: num
 }
 
 t.test(
-  'runs that are under way keep their token, and end; nested and new ones get the new one',
+  'runs in flight keep their token and are aborted, while nested and new runs get the new token',
   async (t) => {
     await withRings(1, {}, async (world, _clusters, [ring]) => {
       const told: Invalidation[] = []
@@ -146,7 +146,7 @@ t.test(
   },
 )
 
-t.test('loops begin anew, once the last one has ended', async (t) => {
+t.test('a worker restarts once its previous call has returned', async (t) => {
   await withRings(1, {}, async (world, _clusters, [ring]) => {
     const [slot] = ring.owned
     const calls: string[] = []
@@ -169,7 +169,7 @@ t.test('loops begin anew, once the last one has ended', async (t) => {
 })
 
 t.test(
-  'what `acquire` listeners and carriers were given lasts as long as the slot is here',
+  'the contexts of `acquire` listeners and hooks stay valid while the slot is owned',
   async (t) => {
     await withRings(1, {}, async (world, _clusters, [ring]) => {
       const [slot] = ring.owned
@@ -198,7 +198,7 @@ t.test(
   },
 )
 
-t.test('a carrier drops what it has before new runs begin', async (t) => {
+t.test('the invalidate hook runs before new runs start', async (t) => {
   await withRings(1, { drainMs: 400, slots: 1_024 }, async (world, [cluster], [ring]) => {
     const faults: string[] = []
     cluster.on('fault', ({ message }) => void faults.push(message))
@@ -229,7 +229,7 @@ t.test('a carrier drops what it has before new runs begin', async (t) => {
   })
 })
 
-t.test('a hand-off that is under way begins again, with fresh state', async (t) => {
+t.test('a handoff in progress restarts with fresh state', async (t) => {
   await withRings(2, {}, async (world, clusters, [ring, next]) => {
     const [slot] = ring.owned
     const calls: string[] = []
@@ -272,7 +272,7 @@ t.test('a hand-off that is under way begins again, with fresh state', async (t) 
   })
 })
 
-t.test('runs from before a hand-off that was called off end, too', async (t) => {
+t.test('runs that started before a cancelled handoff are also aborted', async (t) => {
   await withRings(2, { drainMs: 3_000 }, async (world, [a], [ring]) => {
     const [slot] = ring.owned
     const owns: SlotContext[] = []

@@ -4,18 +4,18 @@ import type { ClusterRing, SlotContext } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
-// Moves and loops in the order of events that is easily forgotten.
+// Tests handoffs and workers under unusual orders of events.
 
 const VOTERS = ['node-0', 'node-1', 'node-2']
 const MAJORITY = { mode: 'majority', voters: VOTERS } as const
 
-t.test('state goes along though the right of its owner has ended on the way', async (t) => {
+t.test('state is transferred even if a lease expires during the handoff', async (t) => {
   await withRings(3, { ...MAJORITY, slots: 8 }, async (world, clusters, rings) => {
     const lost: number[] = []
     const kept = new Map<number, string>()
     const carry = (ring: ClusterRing): void => {
       ring.carry({
-        // Longer than the right of the next owner can last.
+        // The hook takes longer than the next owner's lease lasts.
         release: async ({ slot }) => {
           await world.sleep(4_000)
           return Buffer.from(`${slot}`)
@@ -37,13 +37,13 @@ t.test('state goes along though the right of its owner has ended on the way', as
   })
 })
 
-t.test('a token that a store has seen costs no slot', async (t) => {
+t.test('reporting a stale token does not lose any slot', async (t) => {
   await withRings(3, MAJORITY, async (world, _clusters, [ring]) => {
     const released: unknown[] = []
     ring.on('release', (share) => void released.push(share))
     const [slot] = ring.owned
     const token = await ring.runSlot(slot, (own) => own.token)
-    // As often as writes are refused.
+    // Report the token repeatedly, as a program would for each rejected write.
     for (let i = 0; i < 600; i++) {
       ring.reportStaleToken(`${BigInt(token) + 5n}`)
       await world.sleep(5)
@@ -54,7 +54,7 @@ t.test('a token that a store has seen costs no slot', async (t) => {
   })
 })
 
-t.test('who leaves does not wait for changes of others first', async (t) => {
+t.test('a leaving member does not wait for batchMs', async (t) => {
   const options = { batchMs: 5_000, drainMs: 500 }
   await withRings(3, options, async (world, clusters, rings) => {
     const faults: string[] = []
@@ -67,13 +67,13 @@ t.test('who leaves does not wait for changes of others first', async (t) => {
   })
 })
 
-t.test('a value is loaded anew where both sides of a partition had an owner', async (t) => {
+t.test('a cached value is reloaded if both sides of a partition had an owner', async (t) => {
   await withRings(4, {}, async (world, clusters, rings) => {
     const state = { version: 1 }
     const load = (): Promise<string> => Promise.resolve(`version ${state.version}`)
     const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
     const keys = Array.from({ length: 40 }, (_, i) => `${i}`)
-    // Younger members leave their slots to others.
+    // Let the members age, because recently started members yield their slots to others.
     await world.sleep(70_000)
     for (const key of keys) await caches[0].get(key)
     const heal = world.partition([[0, 1, 2], [3]])
@@ -91,7 +91,7 @@ t.test('a value is loaded anew where both sides of a partition had an owner', as
   })
 })
 
-t.test('a loop begins once for a slot, and after its state has come', async (t) => {
+t.test('a worker starts once per slot, after the state of the slot has arrived', async (t) => {
   await withRings(1, { slots: 4 }, async (world, _clusters, [ring]) => {
     const ready = new Set<number>()
     const begun: string[] = []
@@ -120,7 +120,7 @@ t.test('a loop begins once for a slot, and after its state has come', async (t) 
   t.same(begun.toSorted(), [0, 1])
 })
 
-t.test('a loop that fails for long adds nothing to its signal', async (t) => {
+t.test('a worker that keeps failing does not leak abort listeners', async (t) => {
   await withRings(1, { slots: 1 }, async (world, [cluster], [ring]) => {
     cluster.on('fault', () => {})
     let listening = 0

@@ -6,9 +6,9 @@ import type { Grant } from '../../../lib/ownership/index.js'
 import { systemRuntime, type Runtime } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'
 
-// A store of leases that has troubles.
+// Tests rings whose lease store fails.
 
-/** How much each member has counted for each slot, carried with the slots. */
+/** Keeps a counter for each slot in memory, and transfers the counters with their slots. */
 function sumsOf(ring: ClusterRing): Map<number, number> {
   const sums = new Map<number, number>()
   ring.carry({
@@ -18,7 +18,7 @@ function sumsOf(ring: ClusterRing): Map<number, number> {
   return sums
 }
 
-t.test('what members have in memory outlasts an outage of the store', async (t) => {
+t.test('in-memory state survives an outage of the lease store', async (t) => {
   await simulate({ nodes: 4, seed: 3 }, async (world) => {
     const clusters = await world.joinAll()
     const faults: string[] = []
@@ -64,7 +64,8 @@ t.test('what members have in memory outlasts an outage of the store', async (t) 
     for (const check of checks) t.notOk((await check)())
     const troubles = clusters[0].status().troubles.map(({ code }) => code)
     t.same(troubles, ['SLOTS_UNOWNED', 'STORE_DOWN'], 'and the page says why')
-    // Meanwhile one member comes, and one is to go: their slots move once the store is back.
+    // During the outage, one member joins and another starts to leave. Their slots move once the
+    // store recovers.
     rings.push(open(3))
     sums.push(sumsOf(rings[3]))
     const left = clusters[1].leave()
@@ -81,7 +82,7 @@ t.test('what members have in memory outlasts an outage of the store', async (t) 
     t.same(await count(), each(2), 'no slot begins anew')
     t.same(new Set(faults), new Set(['LEASES_DOWN']))
 
-    // Who leaves while the store stays away loses what it has in memory, and says so.
+    // A member that leaves while the store is down loses its in-memory state and reports the loss.
     isAway = true
     await world.sleep(4_000)
     await clusters[2].leave()
@@ -90,7 +91,7 @@ t.test('what members have in memory outlasts an outage of the store', async (t) 
 })
 
 t.test(
-  'a store that hangs is told once, asked ever more seldom, and told when it is back',
+  'a hanging store is reported once and retried with backoff, and its recovery is logged',
   async (t) => {
     await simulate({ nodes: 1 }, async (world) => {
       const told: string[] = []
@@ -136,7 +137,7 @@ t.test(
       state.hangs = false
       await world.sleep(6_000)
       grants.length = 0
-      // With many slots there are several requests at a time.
+      // With many slots, several requests are in flight concurrently.
       most = 0
       for (const first of [200, 300, 400, 500]) {
         for (let i = 0; i < 12; i++) ask(first + i)

@@ -7,7 +7,7 @@ import { simulate } from '../../../sim/index.js'
 import { partsOf } from '../../base/parts.js'
 import { isWhole } from '../../base/rounds.js'
 
-// More rings than fit into the traits of a member.
+// Tests members that have more rings than fit into their metadata.
 
 const COUNT = isWhole ? 300 : 40
 
@@ -63,7 +63,7 @@ t.test(`a member takes part in ${COUNT} rings, and still has metadata`, async (t
 })
 
 t.test(
-  'a list of rings is taken from its member alone, and asked for until it is there',
+  'the ring list of a member is accepted only from that member, and is requested until it arrives',
   async (t) => {
     const part = {
       name: 'a',
@@ -90,7 +90,7 @@ t.test(
   },
 )
 
-t.test('a ring that cannot be told to the others is not opened', async (t) => {
+t.test('a ring that cannot be published to the other members is not opened', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const one = await world.join(0)
     await t.rejects(
@@ -108,7 +108,7 @@ t.test('a ring that cannot be told to the others is not opened', async (t) => {
   })
 })
 
-t.test('a member that does not answer is asked again for its rings', async (t) => {
+t.test('a request for the ring list of a member is retried if it fails', async (t) => {
   const part = {
     name: 'a',
     rules: 'slots 8',
@@ -125,7 +125,7 @@ t.test('a member that does not answer is asked again for its rings', async (t) =
     if (++calls < 3) throw new Error('no answer')
     return encodeRings([part])
   }
-  /** Pauses are short here, and time-outs never end. */
+  /** A fake timer that fires short delays immediately and never fires timeouts. */
   const soon = (ms: number, call: () => void): (() => void) => {
     if (ms < 1_000) queueMicrotask(call)
     return () => {}
@@ -151,7 +151,7 @@ t.test('a member that does not answer is asked again for its rings', async (t) =
   t.equal(calls, 3, 'nobody is asked after the end')
 })
 
-t.test('all members soon know the owners of many slots', async (t) => {
+t.test('all members quickly learn the owners in a ring with many slots', async (t) => {
   await simulate({ nodes: 4 }, async (world) => {
     const clusters = await world.joinAll()
     const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 16_384 }))

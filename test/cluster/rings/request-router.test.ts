@@ -18,13 +18,13 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { partsOf } from '../../base/parts.js'
 import t from 'tap'
 
-// Requests to whichever member, handled by the owner of their key.
+// Tests that a request sent to any member is handled by the owner of its key.
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
 const bytes = (what: string): Uint8Array => Buffer.from(what)
 
-/** A request whose key is this number. */
+/** Encodes a request with a numeric key. */
 const number = (key: number): Uint8Array => gyre.Forwarded.encode({ number: key }).finish()
 
 type Test = (world: SimulatedWorld, rings: ClusterRing[], clusters: Cluster[]) => Promise<void>
@@ -54,7 +54,7 @@ function keyOf(ring: ClusterRing, owner: string): number {
   for (let key = 0; ; key++) if (ring.owner(key)?.member.id === owner) return key
 }
 
-t.test('any member can be asked: the owner handles it', async (t) => {
+t.test('a request sent to any member is handled by the owner', async (t) => {
   await routed(3, telling, {}, async (_world, rings) => {
     for (const key of ['user:42', 7, Uint8Array.of(1, 2)]) {
       const owner = rings[0].owner(key)?.member.id
@@ -72,7 +72,7 @@ t.test('any member can be asked: the owner handles it', async (t) => {
   })
 })
 
-t.test('a request for a slot that has just gone elsewhere follows it', async (t) => {
+t.test('a request follows a slot that has just moved', async (t) => {
   await routed(2, telling, {}, async (_world, [ring]) => {
     const key = keyOf(ring, 'node-1')
     const { ownerLookup } = (ring as unknown as { generation: RingGeneration }).generation
@@ -128,8 +128,8 @@ t.test('a rolling restart of all members fails no request', async (t) => {
   })
 })
 
-t.test('a death is waited out; what is not idempotent is never asked twice', async (t) => {
-  // What the route says, and the call: the call counts.
+t.test('a request survives the death of its owner only if it is idempotent', async (t) => {
+  // The option of the call overrides the option of the route.
   for (const [ofRoute, ofCall] of [[true], [false], [false, true], [true, false]] as const) {
     const idempotent = ofCall ?? ofRoute
     const handled: string[] = []
@@ -157,25 +157,28 @@ t.test('a death is waited out; what is not idempotent is never asked twice', asy
   }
 })
 
-t.test('a suspect owner is hedged with a replica, which owns nothing', async (t) => {
-  const hedging = { idempotent: true, hedge: true }
-  await routed(4, telling, hedging, async (world, rings, clusters) => {
-    const key = keyOf(rings[0], 'node-2')
-    const calm = text(await rings[0].forward('do', key, bytes('calm')))
-    t.match(calm, /^node-2 number calm node-0 true/)
-    world.stall(2, 3_000)
-    await world.until(() => clusters[0].member('node-2')?.state === 'suspect', 10_000)
-    const before = world.now
-    const answer = text(await rings[0].forward('do', key, bytes('x'), { timeoutMs: 9_000 }))
-    t.match(answer, /^node-[13] number x node-0 undefined/)
-    t.ok(world.now - before < 200)
-  })
-  await routed(1, telling, hedging, async (_world, [ring]) => {
-    t.match(text(await ring.forward('do', 'x', bytes('y'))), /^node-0/)
-  })
-})
+t.test(
+  'a request to a suspect owner is also sent to a replica, which does not own the slot',
+  async (t) => {
+    const hedging = { idempotent: true, hedge: true }
+    await routed(4, telling, hedging, async (world, rings, clusters) => {
+      const key = keyOf(rings[0], 'node-2')
+      const calm = text(await rings[0].forward('do', key, bytes('calm')))
+      t.match(calm, /^node-2 number calm node-0 true/)
+      world.stall(2, 3_000)
+      await world.until(() => clusters[0].member('node-2')?.state === 'suspect', 10_000)
+      const before = world.now
+      const answer = text(await rings[0].forward('do', key, bytes('x'), { timeoutMs: 9_000 }))
+      t.match(answer, /^node-[13] number x node-0 undefined/)
+      t.ok(world.now - before < 200)
+    })
+    await routed(1, telling, hedging, async (_world, [ring]) => {
+      t.match(text(await ring.forward('do', 'x', bytes('y'))), /^node-0/)
+    })
+  },
+)
 
-t.test('a handler that throws is told to the member that asked', async (t) => {
+t.test('an error thrown by a handler is returned to the caller', async (t) => {
   const throwing = (): RouteHandler<HedgedRequest> => () => {
     throw new Error('not today')
   }
@@ -202,7 +205,7 @@ t.test('a handler that throws is told to the member that asked', async (t) => {
   })
 })
 
-t.test('too many at one time are told to come again', async (t) => {
+t.test('requests beyond inFlightMax are retried', async (t) => {
   const slow =
     (_id: string, world: SimulatedWorld): RouteHandler<HedgedRequest> =>
     () =>
@@ -219,81 +222,81 @@ t.test('too many at one time are told to come again', async (t) => {
   })
 })
 
-t.test(
-  'it ends when its time is over, when it is aborted, or where nobody handles it',
-  async (t) => {
-    const never = (): RouteHandler<HedgedRequest> => () => new Promise(() => {})
-    await routed(2, never, {}, async (world, [ring], [a]) => {
-      for (const owner of ['node-0', 'node-1']) {
-        const key = keyOf(ring, owner)
-        const faults: string[] = []
-        a.on('fault', (error) => void faults.push(error.message))
-        await t.rejects(ring.forward('do', key, bytes(''), { timeoutMs: 80 }), { code: 'DEADLINE' })
-        const control = new AbortController()
-        const { signal } = control
-        const waiting = ring.forward('do', key, bytes(''), { signal })
-        await world.sleep(10)
-        control.abort()
-        await t.rejects(waiting, { code: 'ABORTED' })
-        await t.rejects(ring.forward('do', key, bytes(''), { signal }), { code: 'ABORTED' })
-        await t.rejects(ring.forward('nothing', key, bytes(''), { timeoutMs: 40 }), {
-          code: 'NO_HANDLER',
-        })
-      }
-      t.throws(() => ring.handle('do', () => {}), { code: 'BAD_OPTION', message: /already/ })
-      t.throws(() => ring.handle('x', () => {}, { inFlightMax: 0 }), { message: /inFlightMax/ })
-      t.throws(() => ring.handle('x', () => {}, { hedge: true }), { message: /idempotent/ })
-      const stop = ring.handle('x', () => {})
-      stop()
-    })
-    await simulate({ nodes: 2, seed: 3 }, async (world) => {
-      const [a] = await world.joinAll()
-      const nobodys = a.ring('jobs', { role: 'worker' })
-      nobodys.handle('do', () => {})
-      const asked = nobodys.forward('do', 'x', bytes(''), { timeoutMs: 200 })
-      await t.rejects(asked, { code: 'UNOWNED', message: /no owner of slot/ })
-    })
-    await simulate({ nodes: 2, seed: 4 }, async (world) => {
-      const worker = await world.join(0, { roles: ['worker'] })
-      const web = await world.join(1)
-      const [own, other] = [worker, web].map((one) => one.ring('jobs', { role: 'worker' }))
-      other.handle('do', () => {}, { idempotent: true, hedge: true })
-      await own.settled()
-      const early = other.forward('do', 'x', bytes(''), { timeoutMs: 2_000 })
-      await world.sleep(200)
-      own.handle('do', ({ from }) => bytes(from))
-      t.equal(text(await early), 'node-1', 'a route that comes later is waited for')
-      await t.rejects(other.forward('no', 'x', bytes(''), { timeoutMs: 300 }), {
+t.test('a request fails when it times out, is aborted, or has no handler', async (t) => {
+  const never = (): RouteHandler<HedgedRequest> => () => new Promise(() => {})
+  await routed(2, never, {}, async (world, [ring], [a]) => {
+    for (const owner of ['node-0', 'node-1']) {
+      const key = keyOf(ring, owner)
+      const faults: string[] = []
+      a.on('fault', (error) => void faults.push(error.message))
+      await t.rejects(ring.forward('do', key, bytes(''), { timeoutMs: 80 }), { code: 'DEADLINE' })
+      const control = new AbortController()
+      const { signal } = control
+      const waiting = ring.forward('do', key, bytes(''), { signal })
+      await world.sleep(10)
+      control.abort()
+      await t.rejects(waiting, { code: 'ABORTED' })
+      await t.rejects(ring.forward('do', key, bytes(''), { signal }), { code: 'ABORTED' })
+      await t.rejects(ring.forward('nothing', key, bytes(''), { timeoutMs: 40 }), {
         code: 'NO_HANDLER',
       })
+    }
+    t.throws(() => ring.handle('do', () => {}), { code: 'BAD_OPTION', message: /already/ })
+    t.throws(() => ring.handle('x', () => {}, { inFlightMax: 0 }), { message: /inFlightMax/ })
+    t.throws(() => ring.handle('x', () => {}, { hedge: true }), { message: /idempotent/ })
+    const stop = ring.handle('x', () => {})
+    stop()
+  })
+  await simulate({ nodes: 2, seed: 3 }, async (world) => {
+    const [a] = await world.joinAll()
+    const nobodys = a.ring('jobs', { role: 'worker' })
+    nobodys.handle('do', () => {})
+    const asked = nobodys.forward('do', 'x', bytes(''), { timeoutMs: 200 })
+    await t.rejects(asked, { code: 'UNOWNED', message: /no owner of slot/ })
+  })
+  await simulate({ nodes: 2, seed: 4 }, async (world) => {
+    const worker = await world.join(0, { roles: ['worker'] })
+    const web = await world.join(1)
+    const [own, other] = [worker, web].map((one) => one.ring('jobs', { role: 'worker' }))
+    other.handle('do', () => {}, { idempotent: true, hedge: true })
+    await own.settled()
+    const early = other.forward('do', 'x', bytes(''), { timeoutMs: 2_000 })
+    await world.sleep(200)
+    own.handle('do', ({ from }) => bytes(from))
+    t.equal(text(await early), 'node-1', 'a route that comes later is waited for')
+    await t.rejects(other.forward('no', 'x', bytes(''), { timeoutMs: 300 }), {
+      code: 'NO_HANDLER',
+    })
+  })
+})
+
+t.test(
+  'a malformed or misdirected request is rejected with the owner to try instead',
+  async (t) => {
+    await routed(2, telling, {}, async (_world, [ring], [a, b]) => {
+      const wrong = [
+        bytes(''),
+        bytes('{'),
+        bytes('null'),
+        bytes('{"owner":7}'),
+        number(0.5),
+        number(NaN),
+      ]
+      for (const body of wrong) {
+        t.equal(decodeForwarded(body), undefined)
+        const answer = await a.request(b.id, 'route:jobs:do', body)
+        t.same(decodeForwardReply(answer), { refused: '' })
+      }
+      t.equal(b.stats.messagesMalformed, wrong.length, 'and is counted')
+      const key = keyOf(ring, 'node-0')
+      const body = encodeForwarded({ key, body: bytes('x'), hedged: false })
+      const refused = decodeForwardReply(await a.request('node-1', 'route:jobs:do', body))
+      t.same(refused, { refused: 'node-0' })
     })
   },
 )
 
-t.test('what is no request is refused, and names whom to ask instead', async (t) => {
-  await routed(2, telling, {}, async (_world, [ring], [a, b]) => {
-    const wrong = [
-      bytes(''),
-      bytes('{'),
-      bytes('null'),
-      bytes('{"owner":7}'),
-      number(0.5),
-      number(NaN),
-    ]
-    for (const body of wrong) {
-      t.equal(decodeForwarded(body), undefined)
-      const answer = await a.request(b.id, 'route:jobs:do', body)
-      t.same(decodeForwardReply(answer), { refused: '' })
-    }
-    t.equal(b.stats.messagesMalformed, wrong.length, 'and is counted')
-    const key = keyOf(ring, 'node-0')
-    const body = encodeForwarded({ key, body: bytes('x'), hedged: false })
-    const refused = decodeForwardReply(await a.request('node-1', 'route:jobs:do', body))
-    t.same(refused, { refused: 'node-0' })
-  })
-})
-
-t.test('what an owner answers is checked before it is believed', async (t) => {
+t.test('the response of an owner is validated before it is used', async (t) => {
   const lies = [
     bytes('{'),
     bytes('null'),
@@ -323,7 +326,7 @@ t.test('what an owner answers is checked before it is believed', async (t) => {
   }
 })
 
-t.test('a request that is being forwarded ends when its ring is closed', async (t) => {
+t.test('a request that is being forwarded fails when its ring is closed', async (t) => {
   const slow = (_id: string, world: SimulatedWorld): RouteHandler<HedgedRequest> => {
     return () => world.sleep(60_000)
   }
@@ -338,7 +341,7 @@ t.test('a request that is being forwarded ends when its ring is closed', async (
   })
 })
 
-t.test('no bytes are an answer: here, there and as a replica', async (t) => {
+t.test('a local, remote or replica handler may return an empty response', async (t) => {
   const silent = (): RouteHandler<HedgedRequest> => () => {}
   await routed(3, silent, { idempotent: true, hedge: true }, async (world, [ring], [a]) => {
     for (const owner of ['node-0', 'node-1']) {
@@ -351,7 +354,7 @@ t.test('no bytes are an answer: here, there and as a replica', async (t) => {
   })
 })
 
-t.test('a key that is none is refused, on a ring of one slot too', async (t) => {
+t.test('an invalid key is rejected even in a ring with one slot', async (t) => {
   await simulate({ nodes: 1, seed: 2 }, async (world) => {
     const [a] = await world.joinAll()
     const ring = a.ring('one', { slots: 1 })
@@ -361,7 +364,7 @@ t.test('a key that is none is refused, on a ring of one slot too', async (t) => 
   })
 })
 
-t.test('without an owner, a forwarded request is refused with no name', async (t) => {
+t.test('a forwarded request for an unowned slot is rejected without a redirect', async (t) => {
   await simulate({ nodes: 2, seed: 3 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 5_000)
@@ -372,7 +375,7 @@ t.test('without an owner, a forwarded request is refused with no name', async (t
   })
 })
 
-t.test('a replica helps out no more than it may', async (t) => {
+t.test('a replica applies inFlightMax to hedged requests', async (t) => {
   let most = 0
   const slow = (_id: string, world: SimulatedWorld): RouteHandler<HedgedRequest> => {
     let now = 0

@@ -4,7 +4,7 @@ import { simulate } from '../../../sim/index.js'
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 const bytes = (what: string): Uint8Array => Buffer.from(what)
 
-t.test('handlers and callers may use their bytes and values again at once', async (t) => {
+t.test('handlers and callers may reuse their buffers and values immediately', async (t) => {
   const names = ['ann', 'bob', 'cat']
   const [reused, value] = [Buffer.alloc(3), { name: '' }]
   const fill = ({ body }: { body: Uint8Array }): Uint8Array => reused.fill(body)

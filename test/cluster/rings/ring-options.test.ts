@@ -9,9 +9,9 @@ import { simulate } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Rings of real clusters, on virtual time.
+// Tests the options of rings in real clusters on virtual time.
 
-t.test('lookups are there for all, parts only for those with the role', async (t) => {
+t.test('every member can look up owners, but only members with the role own slots', async (t) => {
   await simulate({ nodes: 3, seed: 5 }, async (world) => {
     const worker = await world.join(0, { roles: ['worker'] })
     const web = await world.join(1, { zone: 'a', host: 'h', weight: 2 })
@@ -25,7 +25,7 @@ t.test('lookups are there for all, parts only for those with the role', async (t
   })
 })
 
-t.test('weights change at run time, and slots follow', async (t) => {
+t.test('slots are rebalanced when weights change at run time', async (t) => {
   await withRings(2, {}, async (world, [a, b], rings) => {
     const before = rings[0].owned.length
     a.setTraits({ weight: 3 })
@@ -45,7 +45,7 @@ t.test('weights change at run time, and slots follow', async (t) => {
   })
 })
 
-t.test('a ring with other options is refused, and both are named', async (t) => {
+t.test('a ring with different options is rejected, and the error lists both sets', async (t) => {
   await simulate({ nodes: 3, seed: 2 }, async (world) => {
     const [a, b, c] = await world.joinAll()
     const first = a.ring('jobs', { slots: 64 })
@@ -70,14 +70,14 @@ t.test('a ring with other options is refused, and both are named', async (t) => 
   })
 })
 
-t.test('one member with a wrong option ends the ring on no other', async (t) => {
+t.test('one misconfigured member does not close the ring on the others', async (t) => {
   await simulate({ nodes: 5, seed: 2 }, async (world) => {
     const clusters = await world.joinAll()
     const faults: string[] = []
     clusters.forEach((one, i) => {
       one.on('fault', (error) => void faults.push(`${i} ${(error as GyreError).code}`))
     })
-    // The odd one is the first by id, and alone with its options for a while.
+    // The misconfigured member has the lowest id, and is isolated at first.
     const heal = world.partition([[0], [1, 2, 3, 4]])
     const odd = clusters[0].ring('jobs', { slots: 128 })
     await world.sleep(10_000)
@@ -104,7 +104,7 @@ t.test('one member with a wrong option ends the ring on no other', async (t) => 
   })
 })
 
-t.test('options of a ring are checked, and told in words', async (t) => {
+t.test('invalid ring options are rejected with a descriptive message', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const one = await world.join(0)
     const leases = { acquire: () => Promise.reject(new Error('down')) }
@@ -160,7 +160,7 @@ t.test('options of a ring are checked, and told in words', async (t) => {
   })
 })
 
-t.test('a new member gets its share a few slots at a time', async (t) => {
+t.test('movesMax limits how many slots a new member receives at a time', async (t) => {
   const most = async (movesMax: number): Promise<number> => {
     let under = 0
     await simulate({ nodes: 2, seed: 4 }, async (world) => {
@@ -181,7 +181,7 @@ t.test('a new member gets its share a few slots at a time', async (t) => {
   t.ok((await most(250)) > 100)
 })
 
-t.test('a ring that does not settle says so', async (t) => {
+t.test('settled() times out if the ring does not settle', async (t) => {
   await simulate({ nodes: 2, seed: 4 }, async (world) => {
     const [a] = await world.joinAll()
     const ring = a.ring('jobs', { mode: 'majority', voters: ['node-0', 'node-1', 'gone'] })
@@ -195,7 +195,7 @@ t.test('a ring that does not settle says so', async (t) => {
   })
 })
 
-t.test('a member that closes is told what it lets go, and for what reason', async (t) => {
+t.test('a member that closes emits release for its slots, with the reason', async (t) => {
   await withRings(2, {}, async (_world, [a], [ring]) => {
     const had = ring.owned.length
     const lost: number[] = []
@@ -205,7 +205,7 @@ t.test('a member that closes is told what it lets go, and for what reason', asyn
   })
 })
 
-t.test('a placement of many slots changes in slices', async (t) => {
+t.test('the placement of a large ring is computed in several steps', async (t) => {
   await simulate({ nodes: 2, seed: 9 }, async (world) => {
     const clusters = await world.joinAll()
     const rings = clusters.map((one) => one.ring('large', { slots: 32_768, batchMs: 5 }))
@@ -239,7 +239,7 @@ t.test('a placement of many slots changes in slices', async (t) => {
   })
 })
 
-t.test('rings look at the members when these have changed, and at no other time', async (t) => {
+t.test('rings read the member list only when it has changed', async (t) => {
   await withRings(3, {}, async (world, [a, b, c], [, ring]) => {
     let looks = 0
     const refresh = ring.refresh.bind(ring)
@@ -264,7 +264,7 @@ t.test('rings look at the members when these have changed, and at no other time'
   })
 })
 
-t.test('long lists of voters are compared whole', async (t) => {
+t.test('long voter lists are compared in full', async (t) => {
   const voters = Array.from(
     { length: 9 },
     (_, i) => `${'long-name-of-a-host.example.org-'.repeat(2)}${i}`,
@@ -274,7 +274,7 @@ t.test('long lists of voters are compared whole', async (t) => {
   t.ok(votersAsText(voters).length < 250)
 })
 
-t.test('the same options again open the same ring', async (t) => {
+t.test('opening a ring again with the same options returns the same ring', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.join(0, { seeds: [] })
     const voters = ['node-0', 'node-1']

@@ -4,7 +4,7 @@ import { withRings } from './with-rings.js'
 
 const NOTHING = new Uint8Array(0)
 
-t.test('members of a ring ask one, or all, and answer', async (t) => {
+t.test('a member can send a request to one or all members of its ring', async (t) => {
   await withRings(4, {}, async (world, clusters, rings) => {
     const [first, second, third, last] = rings
     const ids = clusters.map(({ id }) => id)
@@ -33,7 +33,7 @@ t.test('members of a ring ask one, or all, and answer', async (t) => {
   })
 })
 
-t.test('a handler that throws is reported, and its caller told', async (t) => {
+t.test('an error thrown by a handler is reported and returned to the caller', async (t) => {
   await withRings(2, {}, async (_world, clusters, [one, other]) => {
     const faults: string[] = []
     clusters[1].on('fault', ({ code }) => faults.push(code))
@@ -48,10 +48,10 @@ t.test('a handler that throws is reported, and its caller told', async (t) => {
   })
 })
 
-t.test('what is no topic, body or handler is refused', async (t) => {
+t.test('an invalid topic, body or handler is rejected', async (t) => {
   await withRings(1, {}, async (_world, [cluster], [{ peers }]) => {
     const bad = { code: 'BAD_OPTION' }
-    // Slots would lose their state if an adapter answered for it.
+    // The topic "state" is reserved, because a handler for it would break state transfer.
     for (const topic of ['', 'a:b', 'a_b', 'state', 'x'.repeat(65), undefined as never]) {
       t.throws(() => peers.handle(topic, () => {}), { ...bad, message: /topic: expected 1…64/ })
       await t.rejects(peers.request(cluster.id, topic, NOTHING), bad)
@@ -65,7 +65,7 @@ t.test('what is no topic, body or handler is refused', async (t) => {
   })
 })
 
-t.test('names of earlier builds are there', async (t) => {
+t.test('the method names of earlier releases still work', async (t) => {
   await withRings(1, {}, async (_world, _clusters, [{ peers }]) => {
     const earlier = peers as unknown as Readonly<Record<string, unknown>>
     t.same(
@@ -76,7 +76,7 @@ t.test('names of earlier builds are there', async (t) => {
 })
 
 t.test(
-  'the example beside the code is that of the guide, which test/snippets.test.ts runs',
+  'the example in the doc comment matches the one in the guide, which test/snippets.test.ts runs',
   async (t) => {
     const source = readFileSync('lib/cluster/rings/ring-peers.ts', 'utf8')
     const [, example] = /^ \* (function [^]*?^ \* }\n)/m.exec(source) ?? []

@@ -24,12 +24,16 @@ import {
 } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'
 
-// The options that all members of a ring must agree on: what the wire says of them, and who is in the ring.
+// Tests the options that all members of a ring must agree on: their wire encoding, and which
+// members take part when they differ.
 
 const voters = ['a', 'b', 'c']
 const leases = { acquire: () => Promise.reject(new Error('down')) }
 
-/** Options, and what members of the first release send for them: text, and the ring's name in datagrams. Then the data. */
+/**
+ * Each case has the options, the text and wire name hash that the first release sends for them, and
+ * their binary encoding.
+ */
 const FIXED: [ClusterRingOptions, text: string, hash: string, data: string][] = [
   [{}, 'slots 1024', '8528abe5', ''],
   [{ slots: 64, replicas: 2 }, 'slots 64, replicas 2', 'a793ffa5', '10401802'],
@@ -65,18 +69,18 @@ const configWith = (options: ClusterRingOptions): RingConfig => {
   return configOf('jobs', ringSettings('jobs', options))
 }
 
-/** The part of a member of today's release. */
+/** Builds the ring entry that a member of the current release publishes. */
 const today = (options: ClusterRingOptions): RingPart => {
   const { rules, rulesData, voters } = configWith(options)
   return { name: 'jobs', rules, rulesData, voters, since: 1, leaving: false, next: '' }
 }
 
-/** The part of a member of the first release: it sends only text. */
+/** Builds the ring entry of a member of the first release, which sends only text. */
 const first = (rules: string, next = ''): RingPart => {
   return { name: 'jobs', rules, voters: '', since: 1, leaving: false, next }
 }
 
-/** Members with these parts, as another one sees them; what they send goes over the wire. */
+/** Returns members with these ring entries as a peer sees them, after encoding and decoding. */
 function announced(parts: readonly RingPart[]): Announcement[] {
   const all = parts.map((part, i) => {
     const traits = decodeTraits(encodeTraits({ ...NO_TRAITS, rings: [part] }))
@@ -85,20 +89,23 @@ function announced(parts: readonly RingPart[]): Announcement[] {
   return otherParticipants({ all: () => all }, 'jobs')
 }
 
-/** The id of the member whose rules hold against those of the first one; undefined: the first one's hold. */
+/**
+ * Returns the id of the member whose rules override those of the first member, or undefined if
+ * there is none.
+ */
 function overruledBy(...parts: readonly RingPart[]): string | undefined {
   const [own, ...others] = announced(parts)
   return findEffectiveRules(own, others).other?.member.id
 }
 
-t.test('rules are sent as the first release does, and as data', async (t) => {
+t.test('rules are sent both in the text format of the first release and in binary', async (t) => {
   for (const [options, text, hash, data] of FIXED) {
     const { rules, rulesData, wireName } = configWith(options)
     t.same([rules, wireName, rulesData], [text, `jobs#${hash}`, data])
   }
 })
 
-t.test('rules are read back from data, and from text', async (t) => {
+t.test('rules can be decoded from binary and from text', async (t) => {
   for (const [options, text, , data] of FIXED) {
     const settings = ringSettings('jobs', options)
     const rules = rulesOf(settings)
@@ -115,7 +122,7 @@ t.test('rules are read back from data, and from text', async (t) => {
 })
 
 t.test(
-  'a rule that is left out has the value of the wire, not a default of the release',
+  'an omitted rule takes the default of the wire format, not that of the release',
   async (t) => {
     const usual = {
       generation: 0,
@@ -135,7 +142,7 @@ t.test(
   },
 )
 
-t.test('the data of the usual ring takes 2 bytes of the traits', async (t) => {
+t.test('the rules of a default ring take 2 bytes of member metadata', async (t) => {
   const bytesOf = (part: RingPart): number => encodeTraits({ ...NO_TRAITS, rings: [part] }).length
   t.equal(bytesOf(today({})) - bytesOf(first('slots 1024')), 2)
   t.equal(
@@ -145,51 +152,54 @@ t.test('the data of the usual ring takes 2 bytes of the traits', async (t) => {
   )
 })
 
-t.test('a rule of a later release is never equal to ours, though the text is', async (t) => {
-  const later = [
-    // A field that this release does not know; a mode; bytes that cannot be read.
-    '980601',
-    '3007',
-    'ff',
-  ]
-  for (const rulesData of later) {
-    const odd = { ...first('slots 1024'), rulesData }
-    t.equal(readRules('slots 1024', rulesData).rules, undefined)
-    t.equal(overruledBy(today({}), odd, odd), 'b', 'two such members overrule one')
-    t.equal(overruledBy(today({}), today({}), odd), undefined)
-    const [own, other] = announced([today({}), odd])
-    t.equal(findEffectiveRules(own, [other]).holds(other), false, 'and none of them takes part')
-    t.throws(() => findEarlierConfig('jobs', configWith({ generation: 1 }), [other]), {
-      code: 'RING_MISMATCH',
-      message: /has the options \(generation 1, slots 1024\) here/,
-    })
-    t.match(mismatchError('jobs', 'slots 1024', other), {
-      message: /differ in an option from another gyre release;/,
-    })
-  }
-  // It is told how new the options are all the same.
-  t.equal(overruledBy(today({}), { ...first('slots 1024'), rulesData: '0801980601' }), 'b')
-  t.equal(
-    overruledBy(today({ generation: 2 }), { ...first('slots 1024'), rulesData: '0801980601' }),
-    undefined,
-  )
-  for (const text of [
-    '',
-    'slots x',
-    'slots 16, wings 2',
-    'wings 2, slots 16',
-    'slots 16, majority 1',
-  ]) {
-    t.equal(readRules(text, undefined).rules, undefined, text)
-    t.equal(overruledBy(today({ slots: 16 }), first(text), first(text)), 'b', text)
-  }
-  const given = ringSettings('jobs', {})
-  for (const wrong of [{ slots: 5 }, { mode: 'majority' }, { mode: 'lease' }] as const) {
-    t.equal(applyRules('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
-  }
-})
+t.test(
+  'rules with a field from a later release never match, even if their text does',
+  async (t) => {
+    const later = [
+      // The cases are an unknown field, an unknown mode, and malformed bytes.
+      '980601',
+      '3007',
+      'ff',
+    ]
+    for (const rulesData of later) {
+      const odd = { ...first('slots 1024'), rulesData }
+      t.equal(readRules('slots 1024', rulesData).rules, undefined)
+      t.equal(overruledBy(today({}), odd, odd), 'b', 'two such members overrule one')
+      t.equal(overruledBy(today({}), today({}), odd), undefined)
+      const [own, other] = announced([today({}), odd])
+      t.equal(findEffectiveRules(own, [other]).holds(other), false, 'and none of them takes part')
+      t.throws(() => findEarlierConfig('jobs', configWith({ generation: 1 }), [other]), {
+        code: 'RING_MISMATCH',
+        message: /has the options \(generation 1, slots 1024\) here/,
+      })
+      t.match(mismatchError('jobs', 'slots 1024', other), {
+        message: /differ in an option from another gyre release;/,
+      })
+    }
+    // The generation is still readable when other fields are unknown.
+    t.equal(overruledBy(today({}), { ...first('slots 1024'), rulesData: '0801980601' }), 'b')
+    t.equal(
+      overruledBy(today({ generation: 2 }), { ...first('slots 1024'), rulesData: '0801980601' }),
+      undefined,
+    )
+    for (const text of [
+      '',
+      'slots x',
+      'slots 16, wings 2',
+      'wings 2, slots 16',
+      'slots 16, majority 1',
+    ]) {
+      t.equal(readRules(text, undefined).rules, undefined, text)
+      t.equal(overruledBy(today({ slots: 16 }), first(text), first(text)), 'b', text)
+    }
+    const given = ringSettings('jobs', {})
+    for (const wrong of [{ slots: 5 }, { mode: 'majority' }, { mode: 'lease' }] as const) {
+      t.equal(applyRules('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
+    }
+  },
+)
 
-t.test('members of the first release share rings with those of today', async (t) => {
+t.test('members of the first release can share a ring with current members', async (t) => {
   t.equal(overruledBy(today({ slots: 64 }), first('slots 64')), undefined)
   t.equal(overruledBy(today({ slots: 64 }), first('slots 64'), today({ slots: 128 })), undefined)
   t.equal(overruledBy(today({ slots: 128 }), first('slots 64'), today({ slots: 64 })), 'b')
@@ -208,7 +218,7 @@ t.test('members of the first release share rings with those of today', async (t)
   t.equal(isGenerationDue(next, announced([old, first('generation 1, slots 256')])), true)
 })
 
-t.test('rules of a later generation hold, then those of most members', async (t) => {
+t.test('the rules of a later generation win, followed by those of the majority', async (t) => {
   const [old, odd] = [today({ slots: 64 }), today({ slots: 128 })]
   const newer = today({ slots: 64, generation: 2 })
   t.equal(overruledBy(newer, old, old), undefined)
@@ -217,7 +227,7 @@ t.test('rules of a later generation hold, then those of most members', async (t)
   t.equal(overruledBy(odd, old, old), 'b')
 })
 
-t.test('a role is no mode, whatever its name is', async (t) => {
+t.test('a role whose name looks like a mode is not mistaken for one', async (t) => {
   const [one, other] = [voters, ['x']].map((ids) => today({ mode: 'majority', voters: ids }))
   t.equal(overruledBy(one, other, other), 'b', 'the first voters count')
   const bystander = today({ role: 'majority' })

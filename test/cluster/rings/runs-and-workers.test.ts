@@ -2,9 +2,9 @@ import type { SlotContext } from '../../../lib/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Rings of real clusters, on virtual time.
+// Tests runs and workers in real clusters on virtual time.
 
-t.test('loops run where the slot is, one at a time', async (t) => {
+t.test('each slot has one worker at a time, which runs on its owner', async (t) => {
   await withRings(3, {}, async (world, clusters, rings) => {
     const running = new Map<number, number>()
     let most = 0
@@ -27,7 +27,7 @@ t.test('loops run where the slot is, one at a time', async (t) => {
   })
 })
 
-t.test('a loop that throws is told, and its slot stays', async (t) => {
+t.test('a worker that throws is reported, and its slot does not move', async (t) => {
   await withRings(2, {}, async (world, [a], [ring]) => {
     const faults: string[] = []
     a.on('fault', (error) => void faults.push(error.message))
@@ -86,22 +86,25 @@ t.test(
   },
 )
 
-t.test('a listener that fails while slots move is told, and stops nothing', async (t) => {
-  await withRings(2, {}, async (_world, clusters, rings) => {
-    const faults: string[] = []
-    clusters[1].on('fault', (error) => void faults.push(error.message))
-    rings[1].on('prepare', () => Promise.reject(new Error('not ready')))
-    rings[1].on('prepare', () => {
-      throw new Error('nor I')
+t.test(
+  'a listener that fails during a handoff is reported and does not stop the handoff',
+  async (t) => {
+    await withRings(2, {}, async (_world, clusters, rings) => {
+      const faults: string[] = []
+      clusters[1].on('fault', (error) => void faults.push(error.message))
+      rings[1].on('prepare', () => Promise.reject(new Error('not ready')))
+      rings[1].on('prepare', () => {
+        throw new Error('nor I')
+      })
+      await clusters[0].leave()
+      const threw = 'a listener of the event prepare threw'
+      t.same(faults.toSorted(), [`${threw}: nor I`, `${threw}: not ready`])
+      t.equal(rings[1].owned.length, 64)
     })
-    await clusters[0].leave()
-    const threw = 'a listener of the event prepare threw'
-    t.same(faults.toSorted(), [`${threw}: nor I`, `${threw}: not ready`])
-    t.equal(rings[1].owned.length, 64)
-  })
-})
+  },
+)
 
-t.test('a listener for faults may fail, too', async (t) => {
+t.test('a fault listener that throws does no harm', async (t) => {
   await withRings(1, {}, async (world, [a], [ring]) => {
     let told = 0
     a.on('fault', async () => {
@@ -146,7 +149,7 @@ t.test('a run has a deadline, and can be aborted', async (t) => {
   })
 })
 
-t.test('a run that does not end is aborted after drainMs, and the slot goes', async (t) => {
+t.test('a run that never finishes is aborted after drainMs, and its slot moves', async (t) => {
   await withRings(2, { drainMs: 400 }, async (world, clusters, [ring, other]) => {
     const [slot] = ring.owned
     let signal: AbortSignal | undefined
@@ -165,7 +168,7 @@ t.test('a run that does not end is aborted after drainMs, and the slot goes', as
   })
 })
 
-t.test('a slot whose move is off stays, and its loop runs again', async (t) => {
+t.test('a slot whose handoff is cancelled stays, and its worker restarts', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     let starts = 0
     rings[0].each(async (own) => {
@@ -185,7 +188,7 @@ t.test('a slot whose move is off stays, and its loop runs again', async (t) => {
   })
 })
 
-t.test('exclusive runs of a key begin one after the other', async (t) => {
+t.test('exclusive runs for one key run one after the other', async (t) => {
   await withRings(1, {}, async (world, _clusters, [ring]) => {
     let [running, most] = [0, 0]
     const work = async (): Promise<void> => {
@@ -213,7 +216,7 @@ t.test('exclusive runs of a key begin one after the other', async (t) => {
   })
 })
 
-t.test('a run counts until it has ended, though its caller has given up', async (t) => {
+t.test('a handoff waits for a run even if its caller has given up', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, rings) => {
     const slot = rings[0].owned[0]
     let ended = false
@@ -230,7 +233,7 @@ t.test('a run counts until it has ended, though its caller has given up', async 
   })
 })
 
-t.test('the time-out counts while a slot is on its way', async (t) => {
+t.test('the timeout of a run includes the wait for a handoff', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, rings) => {
     const [ring] = rings
     const [slot] = ring.owned
@@ -258,7 +261,7 @@ t.test('the time-out counts while a slot is on its way', async (t) => {
   })
 })
 
-t.test('each slot moves as soon as its own work has ended', async (t) => {
+t.test('each slot moves as soon as its own work has finished', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, [ring, other]) => {
     const [busy, ...free] = ring.owned
     const long = ring.runSlot(busy, () => world.sleep(3_000))
@@ -271,12 +274,12 @@ t.test('each slot moves as soon as its own work has ended', async (t) => {
   })
 })
 
-t.test('slots with long runs hold up no others that carry state', async (t) => {
+t.test('slots with long runs do not delay the state transfer of other slots', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, [ring, other]) => {
     for (const one of [ring, other]) one.carry({ release: () => Buffer.of(1), acquire: () => {} })
     const [busy, free] = [ring.owned.slice(0, 9), ring.owned.slice(9)]
     const load = { over: false }
-    // There is always one under way for each of them.
+    // Each of these slots always has a run in flight.
     const long = [...busy, ...busy].map(async (slot, i) => {
       while (!load.over) await ring.runSlot(slot, () => world.sleep(900 + 20 * i)).catch(() => {})
     })
@@ -291,35 +294,40 @@ t.test('slots with long runs hold up no others that carry state', async (t) => {
   })
 })
 
-t.test('a handler that is called back over another member ends while its slot moves', async (t) => {
-  await withRings(3, { drainMs: 5_000 }, async (world, clusters, rings) => {
-    const [key, other] = [0, 1].map((owner) => {
-      return Array.from({ length: 99 }, (_, i) => i).find((one) => rings[owner].owns(one)) as number
-    })
-    for (const ring of rings) {
-      ring.handle('inner', () => world.sleep(5))
-      ring.handle('back', async () => void (await ring.forward('inner', key, Buffer.of())))
-      ring.handle('outer', async () => {
-        await world.sleep(20)
-        await ring.forward('back', other, Buffer.of())
+t.test(
+  'a handler that is re-entered through another member finishes during a handoff',
+  async (t) => {
+    await withRings(3, { drainMs: 5_000 }, async (world, clusters, rings) => {
+      const [key, other] = [0, 1].map((owner) => {
+        return Array.from({ length: 99 }, (_, i) => i).find((one) =>
+          rings[owner].owns(one),
+        ) as number
       })
-    }
-    let slowest = 0
-    const load = Array.from({ length: 100 }, async (_, i) => {
-      await world.sleep(10 * i)
-      const began = world.now
-      await rings[2].forward('outer', key, Buffer.of())
-      slowest = Math.max(slowest, world.now - began)
+      for (const ring of rings) {
+        ring.handle('inner', () => world.sleep(5))
+        ring.handle('back', async () => void (await ring.forward('inner', key, Buffer.of())))
+        ring.handle('outer', async () => {
+          await world.sleep(20)
+          await ring.forward('back', other, Buffer.of())
+        })
+      }
+      let slowest = 0
+      const load = Array.from({ length: 100 }, async (_, i) => {
+        await world.sleep(10 * i)
+        const began = world.now
+        await rings[2].forward('outer', key, Buffer.of())
+        slowest = Math.max(slowest, world.now - began)
+      })
+      await world.sleep(200)
+      clusters[0].setTraits({ weight: 0 })
+      await Promise.all(load)
+      t.ok(slowest < 200, `${slowest} ms`)
+      t.notOk(rings[0].owns(key))
     })
-    await world.sleep(200)
-    clusters[0].setTraits({ weight: 0 })
-    await Promise.all(load)
-    t.ok(slowest < 200, `${slowest} ms`)
-    t.notOk(rings[0].owns(key))
-  })
-})
+  },
+)
 
-t.test('handlers that forward to each other end while their slots move', async (t) => {
+t.test('handlers that forward to each other finish while their slots move', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, rings) => {
     for (const ring of rings) {
       ring.handle('leaf', () => world.sleep(5))
@@ -344,52 +352,58 @@ t.test('handlers that forward to each other end while their slots move', async (
   })
 })
 
-t.test('a run from before a move that was called off hears of the next one', async (t) => {
-  await withRings(2, { drainMs: 3_000 }, async (world, [a], [ring, other]) => {
-    const [slot] = ring.owned
-    const owns: SlotContext[] = []
-    const begin = (): void => {
-      void ring.runSlot(slot, (own) => {
-        owns.push(own)
-        return world.sleep(60_000)
-      })
-    }
-    begin()
-    await world.sleep(10)
-    for (let move = 0; move < 2; move++) {
+t.test(
+  'a run that started before a cancelled handoff is notified of the next handoff',
+  async (t) => {
+    await withRings(2, { drainMs: 3_000 }, async (world, [a], [ring, other]) => {
+      const [slot] = ring.owned
+      const owns: SlotContext[] = []
+      const begin = (): void => {
+        void ring.runSlot(slot, (own) => {
+          owns.push(own)
+          return world.sleep(60_000)
+        })
+      }
+      begin()
+      await world.sleep(10)
+      for (let move = 0; move < 2; move++) {
+        a.setTraits({ weight: 0 })
+        await world.sleep(1_500)
+        a.setTraits({ weight: 1 })
+        await world.sleep(4_000)
+      }
+      begin()
+      t.same(
+        owns.map((own) => [own.check(), own.signal.aborted, own.token]),
+        [0, 1].map(() => [true, false, owns[1].token]),
+      )
       a.setTraits({ weight: 0 })
-      await world.sleep(1_500)
-      a.setTraits({ weight: 1 })
-      await world.sleep(4_000)
-    }
-    begin()
-    t.same(
-      owns.map((own) => [own.check(), own.signal.aborted, own.token]),
-      [0, 1].map(() => [true, false, owns[1].token]),
-    )
-    a.setTraits({ weight: 0 })
-    await world.until(() => other.owned.includes(slot), 20_000)
-    t.same(
-      owns.map((own) => [own.check(), own.signal.aborted]),
-      [0, 1].map(() => [false, true]),
-    )
-  })
-})
+      await world.until(() => other.owned.includes(slot), 20_000)
+      t.same(
+        owns.map((own) => [own.check(), own.signal.aborted]),
+        [0, 1].map(() => [false, true]),
+      )
+    })
+  },
+)
 
-t.test('limited runs have all that others have, and end with the ring', async (t) => {
-  await withRings(2, {}, async (_world, [a], [ring]) => {
-    const [slot] = ring.owned
-    const { signal } = new AbortController()
-    const seen = await ring.runSlot(
-      slot,
-      (own) => [JSON.parse(JSON.stringify(own)), own.term, own.moving.aborted, own.check()],
-      { signal },
-    )
-    const { token } = await ring.runSlot(slot, (own) => own)
-    t.same(seen, [{ slot, token }, BigInt(token), false, true])
-    const never = ring.runSlot(slot, () => new Promise(() => {}), { timeoutMs: 60_000 })
-    const closing = t.rejects(never, { code: 'CLOSED' })
-    await a.close()
-    await closing
-  })
-})
+t.test(
+  'runs with a timeout get a complete slot context, and fail when the ring closes',
+  async (t) => {
+    await withRings(2, {}, async (_world, [a], [ring]) => {
+      const [slot] = ring.owned
+      const { signal } = new AbortController()
+      const seen = await ring.runSlot(
+        slot,
+        (own) => [JSON.parse(JSON.stringify(own)), own.term, own.moving.aborted, own.check()],
+        { signal },
+      )
+      const { token } = await ring.runSlot(slot, (own) => own)
+      t.same(seen, [{ slot, token }, BigInt(token), false, true])
+      const never = ring.runSlot(slot, () => new Promise(() => {}), { timeoutMs: 60_000 })
+      const closing = t.rejects(never, { code: 'CLOSED' })
+      await a.close()
+      await closing
+    })
+  },
+)

@@ -5,38 +5,41 @@ import type { ClusterRingOptions, SlotContext } from '../../../lib/index.js'
 import { TermClock, termMs } from '../../../lib/ownership/model/term.js'
 import { withRings } from './with-rings.js'
 
-// Terms after a clock was wrong.
+// Tests fencing tokens after a clock was wrong.
 
 const MINUTE_MS = 60_000
 const VOTERS = ['node-0', 'node-1', 'node-2']
 
 for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS }] as const) {
-  t.test(`${options.mode}: a store that has seen higher tokens accepts ours again`, async (t) => {
-    await withRings(3, options satisfies ClusterRingOptions, async (world, _clusters, [ring]) => {
-      const [slot, other] = ring.owned
-      // The members' clocks were ahead by ten minutes, and all have started anew.
-      let highest = await ring.runSlot(slot, ({ term }) => term + (BigInt(10 * MINUTE_MS) << 20n))
-      const write = ({ token }: { readonly token: string }): void => {
-        if (BigInt(token) < highest) throw new StaleTokenError('row', token, `${highest}`)
-        highest = BigInt(token)
-      }
-      const refusal = await ring.runSlot(slot, write).catch((error: unknown) => error)
-      if (!(refusal instanceof StaleTokenError)) throw refusal
-      ring.reportStaleToken(refusal.seen)
-      t.ok(ring.owned.includes(slot), 'it stays ours meanwhile')
-      const isAbove = (): Promise<boolean> => ring.runSlot(slot, ({ term }) => term >= highest)
-      await world.until(isAbove, 1_000)
-      await ring.runSlot(slot, write)
-      await ring.runSlot(other, write)
-      await ring.settled()
-      for (const wrong of ['x', '', `${2n ** 62n}`, 5 as never]) {
-        t.throws(() => ring.reportStaleToken(wrong), { code: 'BAD_OPTION', message: /token/ })
-      }
-    })
-  })
+  t.test(
+    `${options.mode}: after reportStaleToken, a store that has seen higher tokens accepts writes`,
+    async (t) => {
+      await withRings(3, options satisfies ClusterRingOptions, async (world, _clusters, [ring]) => {
+        const [slot, other] = ring.owned
+        // The clocks were ten minutes ahead, and all members have restarted since.
+        let highest = await ring.runSlot(slot, ({ term }) => term + (BigInt(10 * MINUTE_MS) << 20n))
+        const write = ({ token }: { readonly token: string }): void => {
+          if (BigInt(token) < highest) throw new StaleTokenError('row', token, `${highest}`)
+          highest = BigInt(token)
+        }
+        const refusal = await ring.runSlot(slot, write).catch((error: unknown) => error)
+        if (!(refusal instanceof StaleTokenError)) throw refusal
+        ring.reportStaleToken(refusal.seen)
+        t.ok(ring.owned.includes(slot), 'it stays ours meanwhile')
+        const isAbove = (): Promise<boolean> => ring.runSlot(slot, ({ term }) => term >= highest)
+        await world.until(isAbove, 1_000)
+        await ring.runSlot(slot, write)
+        await ring.runSlot(other, write)
+        await ring.settled()
+        for (const wrong of ['x', '', `${2n ** 62n}`, 5 as never]) {
+          t.throws(() => ring.reportStaleToken(wrong), { code: 'BAD_OPTION', message: /token/ })
+        }
+      })
+    },
+  )
 }
 
-t.test('terms stay above those of an earlier run, within a day', async (t) => {
+t.test('terms stay above those of an earlier process that was up to a day ahead', async (t) => {
   const now = 1_800_000_000_000
   const later = now + 10 * MINUTE_MS
   t.equal(termMs(new TermClock('a', () => now, 0, later).mint()), later + 1)
@@ -49,7 +52,7 @@ t.test('terms stay above those of an earlier run, within a day', async (t) => {
   )
 })
 
-t.test('a leave that takes the last majority of voters says so', async (t) => {
+t.test('a leave that breaks the quorum of voters reports a fault', async (t) => {
   const options = { mode: 'majority', voters: VOTERS } as const
   await withRings(3, options, async (_world, clusters) => {
     const faults: string[] = []
@@ -67,7 +70,7 @@ t.test('a leave that takes the last majority of voters says so', async (t) => {
 })
 
 t.test(
-  'state is kept while a lease has ended, and reported once another member has it',
+  'state is kept after a lease expires, and reported as lost once another member takes over',
   async (t) => {
     const options = { mode: 'majority', voters: VOTERS } as const
     await withRings(3, options, async (world, clusters, rings) => {
@@ -87,7 +90,7 @@ t.test(
       const reasons = new Set<string>()
       rings[0].on('acquire', ({ reason }) => void reasons.add(reason))
 
-      // Long enough for the lease to end, too short for others to take the slots.
+      // The partition lasts long enough for the lease to expire, but not for others to take over.
       let heal = world.partition([[0], [1, 2]])
       await world.until(() => rings[0].owned.length === 0, 20_000)
       heal()

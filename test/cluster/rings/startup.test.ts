@@ -4,11 +4,11 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts } from './with-rings.js'
 import { rounds } from '../../base/rounds.js'
 
-// The first start of a cluster, whose members all have the same seeds.
+// Tests the first start of a cluster whose members all have the same seeds.
 
 /**
- * Starts a member at each of these times; it opens the ring at once. Returns the most owners that a slot has
- * had until all is settled.
+ * Starts one member at each of the given times and opens the ring immediately. Returns the highest
+ * number of owners that any slot had before the ring settled.
  */
 async function start(
   world: SimulatedWorld,
@@ -34,7 +34,7 @@ async function start(
   return most
 }
 
-t.test('members that start together never own a slot twice', async (t) => {
+t.test('members that start together never give a slot two owners', async (t) => {
   for (let seed = 1; seed <= rounds(20); seed++) {
     await simulate({ nodes: 5, seed }, async (world) => {
       t.equal(await start(world, [0, 0, 0, 30, 2_000], {}), 1, `seed ${seed}`)
@@ -57,7 +57,7 @@ t.test('a member that stays alone takes all slots after aloneMs', async (t) => {
   })
 })
 
-t.test('a member without others to look for begins at once', async (t) => {
+t.test('a member without seeds acquires its slots immediately', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.node(0).join({ seeds: [world.node(0).endpoint] })
     await cluster.ring('jobs').settled({ timeoutMs: 50 })
@@ -65,21 +65,24 @@ t.test('a member without others to look for begins at once', async (t) => {
   })
 })
 
-t.test('with minMembers the others know us too', async (t) => {
-  await simulate({ nodes: 4, seed: 3 }, async (world) => {
-    const seeds = [0, 1, 2, 3].map((i) => world.node(i).endpoint)
-    const joining = seeds.map((_, i) => world.node(i).join({ seeds, minMembers: 4 }))
-    const first = await Promise.race(joining)
-    const others = first.members.filter(({ isSelf }) => !isSelf)
-    for (const other of others) {
-      // Strangers are refused with another code.
-      await t.rejects(first.request(other, 'greeting', Buffer.of()), { code: 'NO_HANDLER' })
-    }
-    for (const { members } of await Promise.all(joining)) t.equal(members.length, 4)
-  })
-})
+t.test(
+  'with minMembers, the other members already know a member when its join resolves',
+  async (t) => {
+    await simulate({ nodes: 4, seed: 3 }, async (world) => {
+      const seeds = [0, 1, 2, 3].map((i) => world.node(i).endpoint)
+      const joining = seeds.map((_, i) => world.node(i).join({ seeds, minMembers: 4 }))
+      const first = await Promise.race(joining)
+      const others = first.members.filter(({ isSelf }) => !isSelf)
+      for (const other of others) {
+        // A request from an unknown member would be rejected with a different code.
+        await t.rejects(first.request(other, 'greeting', Buffer.of()), { code: 'NO_HANDLER' })
+      }
+      for (const { members } of await Promise.all(joining)) t.equal(members.length, 4)
+    })
+  },
+)
 
-t.test('also a seed that was alone', async (t) => {
+t.test('with minMembers, a seed that started alone is also known to the others', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const seed = await world.join(0)
     await world.join(1, { minMembers: 2 })

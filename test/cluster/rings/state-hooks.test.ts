@@ -3,7 +3,10 @@ import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
-/** Counts calls by key, in the memory of each key's owner. `slowly`: how long it packs and unpacks. */
+/**
+ * Counts calls per key in the memory of each key's owner. `slowly` sets how long the state transfer
+ * hooks take.
+ */
 function counting(
   ring: ClusterRing,
   slowly: () => Promise<void> | void = () => {},
@@ -35,67 +38,61 @@ function faultsOf(clusters: readonly Cluster[]): string[] {
   return faults
 }
 
-t.test(
-  'what is in memory for a slot goes with it, and nothing that was counted is lost',
-  async (t) => {
-    await withRings(3, {}, async (world, clusters, rings) => {
-      const faults = faultsOf(clusters)
-      for (const ring of rings) counting(ring)
-      const highest = new Map<number, number>()
-      const load = Array.from({ length: 1_500 }, async (_, i) => {
-        await world.sleep(2 * i)
-        const count = Number(String(await rings[2].forward('count', i % 30, Buffer.of())))
-        highest.set(i % 30, Math.max(count, highest.get(i % 30) ?? 0))
-      })
-      await world.sleep(500)
-      clusters[1].setTraits({ weight: 0.2 })
-      await world.sleep(800)
-      await clusters[0].leave()
-      clusters[1].setTraits({ weight: 3 })
-      await Promise.all(load)
-      t.same(
-        [...highest.values()],
-        Array.from({ length: 30 }, () => 50),
-      )
-      t.same(faults, [])
+t.test('in-memory state moves with its slot, and no update is lost', async (t) => {
+  await withRings(3, {}, async (world, clusters, rings) => {
+    const faults = faultsOf(clusters)
+    for (const ring of rings) counting(ring)
+    const highest = new Map<number, number>()
+    const load = Array.from({ length: 1_500 }, async (_, i) => {
+      await world.sleep(2 * i)
+      const count = Number(String(await rings[2].forward('count', i % 30, Buffer.of())))
+      highest.set(i % 30, Math.max(count, highest.get(i % 30) ?? 0))
     })
-  },
-)
+    await world.sleep(500)
+    clusters[1].setTraits({ weight: 0.2 })
+    await world.sleep(800)
+    await clusters[0].leave()
+    clusters[1].setTraits({ weight: 3 })
+    await Promise.all(load)
+    t.same(
+      [...highest.values()],
+      Array.from({ length: 30 }, () => 50),
+    )
+    t.same(faults, [])
+  })
+})
 
-t.test(
-  'where the next owner leaves, its slots go elsewhere at once, with their state',
-  async (t) => {
-    await withRings(4, {}, async (world, clusters, rings) => {
-      const faults = faultsOf(clusters)
-      for (const ring of rings) counting(ring, () => world.sleep(600))
-      await world.sleep(700)
-      const wrong: string[] = []
-      const ask = async (key: number): Promise<void> => {
-        for (let wanted = 1; wanted <= 100; wanted++) {
-          const from = Date.now()
-          const count = String(await rings[wanted % 2].forward('count', key, Buffer.of()))
-          if (count !== `${wanted}`) wrong.push(`${key}: ${count}, not ${wanted}`)
-          if (Date.now() - from > 3_000) wrong.push(`${key}: took ${Date.now() - from} ms`)
-          await world.sleep(20)
-        }
+t.test('if the next owner leaves, its slots and their state move on immediately', async (t) => {
+  await withRings(4, {}, async (world, clusters, rings) => {
+    const faults = faultsOf(clusters)
+    for (const ring of rings) counting(ring, () => world.sleep(600))
+    await world.sleep(700)
+    const wrong: string[] = []
+    const ask = async (key: number): Promise<void> => {
+      for (let wanted = 1; wanted <= 100; wanted++) {
+        const from = Date.now()
+        const count = String(await rings[wanted % 2].forward('count', key, Buffer.of()))
+        if (count !== `${wanted}`) wrong.push(`${key}: ${count}, not ${wanted}`)
+        if (Date.now() - from > 3_000) wrong.push(`${key}: took ${Date.now() - from} ms`)
+        await world.sleep(20)
       }
-      const asked = Promise.all(Array.from({ length: 30 }, (_, key) => ask(key)))
-      clusters[2].setTraits({ weight: 0 })
-      await world.until(() => rings[2].owned.length === 0, 5_000)
-      let packed = 0
-      for (const ring of rings) ring.on('release', () => void packed++)
-      clusters[2].setTraits({ weight: 5 })
-      await world.until(() => packed > 0, 5_000)
-      clusters[3].setTraits({ weight: 20 })
-      await clusters[2].leave()
-      await asked
-      t.same(wrong, [])
-      t.same(faults, [])
-    })
-  },
-)
+    }
+    const asked = Promise.all(Array.from({ length: 30 }, (_, key) => ask(key)))
+    clusters[2].setTraits({ weight: 0 })
+    await world.until(() => rings[2].owned.length === 0, 5_000)
+    let packed = 0
+    for (const ring of rings) ring.on('release', () => void packed++)
+    clusters[2].setTraits({ weight: 5 })
+    await world.until(() => packed > 0, 5_000)
+    clusters[3].setTraits({ weight: 20 })
+    await clusters[2].leave()
+    await asked
+    t.same(wrong, [])
+    t.same(faults, [])
+  })
+})
 
-t.test('a state of many parts arrives whole, and before the first run', async (t) => {
+t.test('a state of many chunks arrives complete before the first run', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const large = Buffer.alloc(3_000_000, 'abcdefg')
     const got = new Map<number, Uint8Array | undefined>()
@@ -120,7 +117,7 @@ t.test('a state of many parts arrives whole, and before the first run', async (t
   })
 })
 
-t.test('an owner that dies takes its state along', async (t) => {
+t.test('the state of an owner that dies is lost', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const counts = rings.map((ring) => counting(ring))
     const slot = rings[0].owned[0]
@@ -132,7 +129,7 @@ t.test('an owner that dies takes its state along', async (t) => {
   })
 })
 
-t.test('a move that is called off gives the state back', async (t) => {
+t.test('a cancelled handoff restores the state', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const counts = rings.map((ring) => counting(ring, () => world.sleep(50)))
     await world.sleep(100)
@@ -150,7 +147,7 @@ t.test('a move that is called off gives the state back', async (t) => {
   })
 })
 
-t.test('a run that never ends costs its slot time, not its state', async (t) => {
+t.test('a run that never finishes delays the handoff but does not lose the state', async (t) => {
   await withRings(2, { drainMs: 300 }, async (world, clusters, rings) => {
     const faults = faultsOf(clusters)
     const counts = rings.map((ring) => counting(ring))
@@ -162,7 +159,7 @@ t.test('a run that never ends costs its slot time, not its state', async (t) => 
         ended.add(`with ${JSON.stringify(counts[0].get(slot))}`)
       })
       await world.sleep(500)
-      // Begun out of a run of this member, but after the state has gone.
+      // This run is nested in another run of this member, but starts after the state has been sent.
       await rings[0]
         .runSlot(slot, () => void ended.add('late'))
         .catch(({ code }) => ended.add(code))
@@ -178,7 +175,7 @@ t.test('a run that never ends costs its slot time, not its state', async (t) => 
   })
 })
 
-t.test('runs of a listener that is told of new slots wait for their states', async (t) => {
+t.test('runs started by an acquire listener wait for the state of their slot', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const counts = rings.map((ring) => counting(ring, () => world.sleep(20)))
     await world.sleep(100)
@@ -196,7 +193,7 @@ t.test('runs of a listener that is told of new slots wait for their states', asy
   })
 })
 
-t.test('the calls of a carrier for one slot come one after the other', async (t) => {
+t.test('the state transfer hooks for one slot never overlap', async (t) => {
   await withRings(2, { drainMs: 15_000 }, async (world, clusters, rings) => {
     const [{ owned }] = rings
     const calls: string[] = []
@@ -213,7 +210,7 @@ t.test('the calls of a carrier for one slot come one after the other', async (t)
       acquire: carry('acquire', 9_000),
     })
     await world.sleep(1_000)
-    // The slots go by force, and come back while the carrier still acquires them.
+    // The slots are taken over, and return while their `acquire` calls are still running.
     world.stall(0, 5_000)
     await world.until(() => rings[1].owned.length === 64, 8_000)
     await world.until(() => rings[0].owned.includes(owned[0]), 8_000)
@@ -221,7 +218,7 @@ t.test('the calls of a carrier for one slot come one after the other', async (t)
     await world.sleep(20_000)
     clusters[0].setTraits({ weight: 0 })
     await world.until(() => calls.length === 5, 8_000)
-    // The move is called off, and the carrier has the slot again.
+    // The handoff is cancelled, so the state is restored.
     clusters[0].setTraits({ weight: 1 })
     await world.sleep(20_000)
     const names = ['acquire', 'acquire', 'release', 'acquire']
@@ -232,38 +229,42 @@ t.test('the calls of a carrier for one slot come one after the other', async (t)
   })
 })
 
-t.test('a slot whose claim comes before it still arrives with its state', async (t) => {
-  for (let seed = 1; seed <= 12; seed++) {
-    // Slow and uneven: what a third member tells overtakes the hand-over.
-    const network = { latency: { kind: 'lognormal', medianMs: 20, sigma: 0.8 } } as const
-    await simulate({ nodes: 3, seed, network }, async (world) => {
-      const clusters = await world.joinAll()
-      const faults = faultsOf(clusters)
-      const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
-      const states = rings.map((ring) => {
-        const own = new Map<number, string | undefined>()
-        ring.carry({
-          release: ({ slot }) => Buffer.from(own.get(slot) ?? ''),
-          acquire: ({ slot }, state) => void own.set(slot, state && Buffer.from(state).toString()),
+t.test(
+  'a slot keeps its state when gossip about the new owner overtakes the handoff',
+  async (t) => {
+    for (let seed = 1; seed <= 12; seed++) {
+      // With high and variable latency, gossip from a third member can overtake the handoff message.
+      const network = { latency: { kind: 'lognormal', medianMs: 20, sigma: 0.8 } } as const
+      await simulate({ nodes: 3, seed, network }, async (world) => {
+        const clusters = await world.joinAll()
+        const faults = faultsOf(clusters)
+        const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
+        const states = rings.map((ring) => {
+          const own = new Map<number, string | undefined>()
+          ring.carry({
+            release: ({ slot }) => Buffer.from(own.get(slot) ?? ''),
+            acquire: ({ slot }, state) =>
+              void own.set(slot, state && Buffer.from(state).toString()),
+          })
+          return own
         })
-        return own
+        await Promise.all(rings.map((ring) => ring.settled()))
+        rings.forEach((ring, i) => ring.owned.forEach((slot) => states[i].set(slot, `of ${slot}`)))
+        clusters[1].setTraits({ weight: 3 })
+        await world.sleep(2_000)
+        await clusters[0].leave()
+        await rings[2].settled()
+        const kept = rings.flatMap((ring, i) =>
+          ring.owned.map((slot) => states[i].get(slot) === `of ${slot}`),
+        )
+        t.same([kept.length, new Set(kept)], [64, new Set([true])], `seed ${seed}`)
+        t.same(faults, [])
       })
-      await Promise.all(rings.map((ring) => ring.settled()))
-      rings.forEach((ring, i) => ring.owned.forEach((slot) => states[i].set(slot, `of ${slot}`)))
-      clusters[1].setTraits({ weight: 3 })
-      await world.sleep(2_000)
-      await clusters[0].leave()
-      await rings[2].settled()
-      const kept = rings.flatMap((ring, i) =>
-        ring.owned.map((slot) => states[i].get(slot) === `of ${slot}`),
-      )
-      t.same([kept.length, new Set(kept)], [64, new Set([true])], `seed ${seed}`)
-      t.same(faults, [])
-    })
-  }
-})
+    }
+  },
+)
 
-t.test('runs within others wait, too, while the state of their slot is on its way', async (t) => {
+t.test('nested runs also wait while the state of their slot is being transferred', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
     const [giver] = rings
     for (const ring of rings) counting(ring, () => world.sleep(50))
@@ -280,7 +281,7 @@ t.test('runs within others wait, too, while the state of their slot is on its wa
       }
       while (!run.hasBegun) {
         const slot = giver.owned[i % giver.owned.length]
-        // The slot may have gone before the run could begin.
+        // The slot may move before the run can start.
         await giver.runSlot(slot, work).catch((error: unknown) => {
           if (run.hasBegun) throw error
         })

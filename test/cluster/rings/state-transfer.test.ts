@@ -4,7 +4,7 @@ import { simulate } from '../../../sim/index.js'
 import { StatefulMember, forever, withState } from './stateful-members.js'
 import { withRings } from './with-rings.js'
 
-// State transfer with carriers that are slow, throw, hang, or are registered late.
+// Tests state transfer with hooks that are slow, throw, hang, or are registered late.
 
 t.test('slots move only as fast as the receiver unpacks them', async (t) => {
   await withState(2, { slots: 512 }, async (world, [a, b]) => {
@@ -90,22 +90,27 @@ t.test('release is retried only with retryRelease', async (t) => {
   })
 })
 
-t.test('a state that is not bytes, and a carrier without hooks, are rejected', async (t) => {
-  await withRings(2, { slots: 4 }, async (_world, clusters, rings) => {
-    const [a, b] = rings.map((ring, index) => new StatefulMember(clusters[index], ring))
-    t.throws(() => a.ring.carry(undefined as unknown as StateTransferHooks), { code: 'BAD_OPTION' })
-    t.throws(() => a.ring.carry({ release() {} } as unknown as StateTransferHooks), {
-      code: 'BAD_OPTION',
+t.test(
+  'a state that is not bytes and an object without the required hooks are rejected',
+  async (t) => {
+    await withRings(2, { slots: 4 }, async (_world, clusters, rings) => {
+      const [a, b] = rings.map((ring, index) => new StatefulMember(clusters[index], ring))
+      t.throws(() => a.ring.carry(undefined as unknown as StateTransferHooks), {
+        code: 'BAD_OPTION',
+      })
+      t.throws(() => a.ring.carry({ release() {} } as unknown as StateTransferHooks), {
+        code: 'BAD_OPTION',
+      })
+      a.carry({ release: () => 'text' as unknown as Uint8Array })
+      b.carry()
+      t.throws(() => b.carry(), { code: 'BAD_OPTION', message: /already has state transfer hooks/ })
+      const { owned } = a.ring
+      await a.cluster.leave()
+      t.same(a.lost, owned)
+      t.match(a.messages[0], /expected a Uint8Array/)
     })
-    a.carry({ release: () => 'text' as unknown as Uint8Array })
-    b.carry()
-    t.throws(() => b.carry(), { code: 'BAD_OPTION', message: /already has state transfer hooks/ })
-    const { owned } = a.ring
-    await a.cluster.leave()
-    t.same(a.lost, owned)
-    t.match(a.messages[0], /expected a Uint8Array/)
-  })
-})
+  },
+)
 
 t.test('a release hook may reuse its buffer', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {
@@ -139,7 +144,7 @@ t.test('no hook is called for a slot while an earlier call is still running', as
 })
 
 t.test(
-  'a handoff waits for a carrier that is registered late, and reports a missing one',
+  'a handoff waits for hooks that are registered late, and reports missing hooks',
   async (t) => {
     await withState(3, { drainMs: 2_000 }, async (world, [a, b, c]) => {
       b.removeCarrier()
@@ -160,30 +165,27 @@ t.test(
   },
 )
 
-t.test(
-  'a replaced carrier passes its states on, and its remover has no further effect',
-  async (t) => {
-    await withState(2, {}, async (world, [a, b]) => {
-      const [slot] = a.ring.owned
-      const run = a.ring.runSlot(slot, async () => {
-        await world.sleep(100)
-        a.memory.set(slot, 'changed')
-      })
-      const removeFirst = a.removeCarrier
-      const next = new Map<number, string>()
-      removeFirst()
-      a.carry({}, next)
-      removeFirst()
-      await run
-      t.equal(await a.ring.runSlot(slot, () => next.get(slot)), 'changed')
-      t.same([a.memory.size, next.size], [0, a.ring.owned.length])
-      await a.cluster.leave()
-      t.same([a.messages, b.intact.length], [[], 63])
+t.test('replaced hooks pass their state on, and their remover has no further effect', async (t) => {
+  await withState(2, {}, async (world, [a, b]) => {
+    const [slot] = a.ring.owned
+    const run = a.ring.runSlot(slot, async () => {
+      await world.sleep(100)
+      a.memory.set(slot, 'changed')
     })
-  },
-)
+    const removeFirst = a.removeCarrier
+    const next = new Map<number, string>()
+    removeFirst()
+    a.carry({}, next)
+    removeFirst()
+    await run
+    t.equal(await a.ring.runSlot(slot, () => next.get(slot)), 'changed')
+    t.same([a.memory.size, next.size], [0, a.ring.owned.length])
+    await a.cluster.leave()
+    t.same([a.messages, b.intact.length], [[], 63])
+  })
+})
 
-t.test('a state that waits for acquire survives the replacement of the carrier', async (t) => {
+t.test('a state that waits for acquire survives the replacement of the hooks', async (t) => {
   await withState(2, { slots: 8 }, async (world, [a, b]) => {
     b.ring.on('acquire', () => b.removeCarrier())
     const [first, ...others] = a.ring.owned
@@ -199,7 +201,7 @@ t.test('a state that waits for acquire survives the replacement of the carrier',
   })
 })
 
-t.test('slots that move after their carrier was removed are reported', async (t) => {
+t.test('slots that move after their hooks were removed are reported', async (t) => {
   await withState(3, {}, async (world, [a, b, c]) => {
     const { owned } = a.ring
     a.removeCarrier()

@@ -8,7 +8,7 @@ import type {
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
-/** A member whose slots each hold a text, with a carrier whose hooks a test can intercept. */
+/** A member whose slots each hold a string, with state transfer hooks that a test can intercept. */
 export class StatefulMember {
   readonly cluster: Cluster
   readonly ring: ClusterRing

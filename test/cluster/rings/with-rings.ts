@@ -3,7 +3,7 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 
 type Test = (world: SimulatedWorld, clusters: Cluster[], rings: ClusterRing[]) => Promise<void>
 
-/** So many members, each with the ring, when all is settled. */
+/** Runs a test with `nodes` members that have all opened the ring, once the ring has settled. */
 export async function withRings(
   nodes: number,
   options: ClusterRingOptions | ((index: number) => ClusterRingOptions),
@@ -22,7 +22,7 @@ export async function withRings(
   })
 }
 
-/** How many members own each slot. */
+/** Returns the distinct numbers of owners that the slots have. */
 export function counts(rings: readonly ClusterRing[]): Set<number> {
   const owners = new Map<number, number>()
   for (const ring of rings) {
