@@ -29,7 +29,7 @@ function datagrams(keys = [one], name = 'test', seconds = 1_000_000): DatagramCi
 
 const text = Buffer.from('suspect c')
 
-t.test('a key is 32 bytes, or their base64', async (t) => {
+t.test('a key is 32 bytes or their base64 encoding', async (t) => {
   t.equal(Buffer.from(newKey(), 'base64').length, 32)
   t.not(newKey(), newKey())
   t.same(parseKey(one.bytes), one)
@@ -45,7 +45,7 @@ t.test('a key is 32 bytes, or their base64', async (t) => {
   }
 })
 
-t.test('a keyring takes keys in, uses one, and forgets others', async (t) => {
+t.test('a keyring installs, activates and removes keys', async (t) => {
   const keyring = new Keyring([one])
   keyring.install(two)
   keyring.install(two)
@@ -62,24 +62,27 @@ t.test('a keyring takes keys in, uses one, and forgets others', async (t) => {
   t.throws(() => keyring.install(one), { code: 'BAD_OPTION', message: /at most 8/ })
 })
 
-t.test('each counter is taken once, late ones up to a window', async () => {
-  const counters = fc.array(fc.nat(3 * WINDOW_SIZE), { maxLength: 300 })
-  fc.assert(
-    fc.property(counters, (arriving) => {
-      const window = new ReplayWindow()
-      const seen = new Set<number>()
-      for (const counter of arriving) {
-        const newest = Math.max(-1, ...seen)
-        const fresh = !seen.has(counter) && counter > newest - WINDOW_SIZE
-        if (window.accept(counter) !== fresh) return false
-        if (fresh) seen.add(counter)
-      }
-      return true
-    }),
-  )
-})
+t.test(
+  'the replay window accepts each counter once, including late counters within the window',
+  async () => {
+    const counters = fc.array(fc.nat(3 * WINDOW_SIZE), { maxLength: 300 })
+    fc.assert(
+      fc.property(counters, (arriving) => {
+        const window = new ReplayWindow()
+        const seen = new Set<number>()
+        for (const counter of arriving) {
+          const newest = Math.max(-1, ...seen)
+          const fresh = !seen.has(counter) && counter > newest - WINDOW_SIZE
+          if (window.accept(counter) !== fresh) return false
+          if (fresh) seen.add(counter)
+        }
+        return true
+      }),
+    )
+  },
+)
 
-t.test('a datagram is opened once, by members with the key and the name', async (t) => {
+t.test('a datagram is decrypted once, and only with the right key and cluster name', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
   const sealed = from.encrypt(text)
   t.equal(sealed.length, text.length + ENCRYPTION_OVERHEAD_BYTES)
@@ -94,7 +97,7 @@ t.test('a datagram is opened once, by members with the key and the name', async 
   t.equal(to.decrypt(new Uint8Array(0)), 'unsealed')
 })
 
-t.test('a member with keys talks with each peer as that can read', async (t) => {
+t.test('in mixed mode, each peer receives the format that it can read', async (t) => {
   let seconds = 1_000_000
   const world = { random, epochSeconds: () => seconds }
   const mixed = (key = one, checksums = true): MixedModeDatagramCipher => {
@@ -129,7 +132,7 @@ t.test('a member with keys talks with each peer as that can read', async (t) => 
   t.same([...peers], [['last', true]], 'it remembers so many, and begins anew')
 })
 
-t.test('no bit of it can be changed', async (t) => {
+t.test('a datagram with any bit flipped is rejected', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
   const sealed = from.encrypt(text)
   for (let bit = 0; bit < sealed.length * 8; bit++) {
@@ -141,7 +144,7 @@ t.test('no bit of it can be changed', async (t) => {
   t.same(to.decrypt(sealed), text, 'what was forged has used up nothing')
 })
 
-t.test('keys change under running members', async (t) => {
+t.test('keys can be rotated while members exchange datagrams', async (t) => {
   const [old, both] = [new Keyring([one]), new Keyring([one])]
   const [from, to] = [old, both].map(
     (keyring) => new DatagramCipher(keyring, { random, epochSeconds: () => 9 }, 'test'),
@@ -158,7 +161,7 @@ t.test('keys change under running members', async (t) => {
   t.equal(to.decrypt(late), 'key', 'a key that was removed opens nothing')
 })
 
-t.test('what was recorded half a day ago says nothing any more', async (t) => {
+t.test('a datagram that is more than 12 hours old is rejected', async (t) => {
   const at = (seconds: number): DatagramCipher => datagrams([one], 'test', seconds)
   for (const apart of [-43_200, 0, 43_200]) {
     t.same(at(1_000_000).decrypt(at(1_000_000 + apart).encrypt(text)), text)
@@ -168,15 +171,16 @@ t.test('what was recorded half a day ago says nothing any more', async (t) => {
   }
 })
 
-t.test('marks are HalfSipHash-2-4, as its authors publish it', async (t) => {
+t.test('HalfSipHash-2-4 matches the published test vectors', async (t) => {
   const key = [0x03020100, 0x07060504] as const
-  // vectors.h of the reference implementation: for no bytes, and for 0…15.
+  // These vectors are from vectors.h in the reference implementation, for the empty input and the
+  // bytes 0 to 15.
   const words = Int32Array.of(0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c)
   t.equal(halfSipHash(key, new Int32Array(0)) >>> 0, 0x5b9f35a9)
   t.equal(halfSipHash(key, words) >>> 0, 0x84acb5d9)
 })
 
-t.test('junk is dropped before anything is decrypted', async (t) => {
+t.test('junk is dropped without being decrypted', async (t) => {
   const [from, to] = [datagrams(), datagrams()]
   const sealed = from.encrypt(text)
   t.same(to.decrypt(sealed), text)
@@ -192,7 +196,7 @@ t.test('junk is dropped before anything is decrypted', async (t) => {
   t.equal(to.decrypt(changed), 'replay', 'its counter is used up')
 })
 
-t.test('a machine that is put back to an earlier state uses no nonce twice', async (t) => {
+t.test('a machine that is restored from a snapshot does not reuse a nonce', async (t) => {
   const clocks = [1_000, 1_000]
   const [first, again] = clocks.map((_, i) => {
     let drawn = 0
@@ -217,7 +221,7 @@ t.test('a machine that is put back to an earlier state uses no nonce twice', asy
   }
 })
 
-t.test('senders are forgotten, the longest known first', async (t) => {
+t.test('the oldest sender is evicted when the sender cache is full', async (t) => {
   const to = datagrams()
   const senders = (to as unknown as { senders: Map<string, unknown> }).senders
   const first = datagrams()
@@ -230,7 +234,7 @@ t.test('senders are forgotten, the longest known first', async (t) => {
   t.same(to.decrypt(sealed), text, 'as if it had never been there')
 })
 
-/** Two ends of a stream in memory, and what has gone over it. */
+/** Creates both ends of an in-memory connection, and records the frames that pass through it. */
 function pipe() {
   const frames: Uint8Array[][] = [[], []]
   const log: Uint8Array[] = []
@@ -271,7 +275,7 @@ function streams(ours = [one], theirs = [one], clear?: PlaintextFallback) {
 
 const say = (sentence: string): Buffer => Buffer.from(sentence)
 
-t.test('a stream carries sealed messages both ways, in order', async (t) => {
+t.test('a connection carries encrypted messages in order in both directions', async (t) => {
   const { opener, answerer, log, closed } = streams([one, two], [two, one])
   opener.send(say('offer'))
   opener.send(say('more'))
@@ -290,7 +294,7 @@ t.test('a stream carries sealed messages both ways, in order', async (t) => {
   t.equal(closed(), 1)
 })
 
-t.test('without a key in common the answerer says so in clear', async (t) => {
+t.test('the responder sends a plaintext refusal if there is no common key', async (t) => {
   const other = streams([one], [two])
   other.opener.send(say('offer'))
   t.equal(await other.answerer.receive(9), undefined)
@@ -310,7 +314,7 @@ t.test('without a key in common the answerer says so in clear', async (t) => {
   }
 })
 
-t.test('a stream to a member without keys begins again in clear', async (t) => {
+t.test('a connection to a member without keys is retried in plaintext', async (t) => {
   const met: boolean[] = []
   const second = pipe()
   const way = {
@@ -351,25 +355,28 @@ t.test('a stream to a member without keys begins again in clear', async (t) => {
   t.same(await plain.ends[0].receive(9), say('answer'))
 })
 
-t.test('an opener believes nothing in clear, and nothing of another stream', async (t) => {
-  const clear = streams()
-  clear.opener.send(say('offer'))
-  clear.frames[1].push(say('\x12\x00'))
-  t.equal(await clear.opener.receive(9), undefined)
-  t.same(clear.refusals, ['unsealed'])
-  const [first, second] = [streams(), streams()]
-  for (const { opener, answerer } of [first, second]) {
-    opener.send(say('offer'))
-    await answerer.receive(9)
-    answerer.send(say('answer'))
-  }
-  second.frames[1][0] = first.frames[1][0]
-  t.equal(await second.opener.receive(9), undefined)
-  t.same(second.refusals, ['key'])
-  t.equal(second.log.length, 2, 'an opener refuses without a word')
-})
+t.test(
+  'the initiator rejects plaintext responses and responses from other connections',
+  async (t) => {
+    const clear = streams()
+    clear.opener.send(say('offer'))
+    clear.frames[1].push(say('\x12\x00'))
+    t.equal(await clear.opener.receive(9), undefined)
+    t.same(clear.refusals, ['unsealed'])
+    const [first, second] = [streams(), streams()]
+    for (const { opener, answerer } of [first, second]) {
+      opener.send(say('offer'))
+      await answerer.receive(9)
+      answerer.send(say('answer'))
+    }
+    second.frames[1][0] = first.frames[1][0]
+    t.equal(await second.opener.receive(9), undefined)
+    t.same(second.refusals, ['key'])
+    t.equal(second.log.length, 2, 'an opener refuses without a word')
+  },
+)
 
-t.test('a stream that is played again gets no further than its first message', async (t) => {
+t.test('a replayed connection gets no further than its first message', async (t) => {
   const { opener, answerer, log } = streams()
   opener.send(say('offer'))
   await answerer.receive(9)
@@ -384,7 +391,7 @@ t.test('a stream that is played again gets no further than its first message', a
   t.same(again.refusals, ['key'])
 })
 
-t.test('a hello that is cut short, or comes twice, is refused', async (t) => {
+t.test('a truncated or repeated first frame is rejected', async (t) => {
   const short = streams()
   short.frames[0].push(Uint8Array.of(0, 1, 2))
   t.equal(await short.answerer.receive(9), undefined)

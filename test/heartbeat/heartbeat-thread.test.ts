@@ -24,37 +24,40 @@ import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
 import { withChecksum, withoutChecksum } from '../../lib/transport/index.js'
 import { Rig } from '../core/rig.js'
 
-// The thread that answers for a process that stands still, part by part. test/net/deputy.test.ts has it at
-// work.
+// Unit tests for the components of the heartbeat thread. The tests in test/net run the real thread.
 
 const carried = (name: number): ThreadDatagram => [Uint8Array.of(name), '10.0.0.1', 7]
 
-t.test('what the main thread has let wait for too long is taken over', async (t) => {
-  let taken = 0
-  const watchdog = new MainThreadWatchdog(() => taken, { graceMs: 25, hangMs: 1_000 })
-  const names = (nowMs: number): number[] => watchdog.takeOverdue(nowMs).map(([bytes]) => bytes[0])
-  watchdog.add(0, carried(1))
-  watchdog.add(10, carried(2))
-  t.same(names(20), [])
-  taken = 1
-  t.same([names(30), watchdog.hasPending], [[], true], 'the first one was dealt with')
-  t.same([names(35), watchdog.hasPending], [[2], false])
-  taken = 2
-  watchdog.add(50, carried(3))
-  t.same(names(5_000), [], 'it hangs for good')
-  taken = 3
-  watchdog.add(6_000, carried(4))
-  t.same(names(6_025), [4], 'a new stall')
-  taken = 4
-  for (let i = 0; i < 8_191; i++) watchdog.add(6_100, carried(5))
-  t.notOk(watchdog.isFull)
-  watchdog.add(6_100, carried(5))
-  t.ok(watchdog.isFull, 'no more is handed on')
-  t.equal(names(6_125).length, 8_192, 'all of them may be pings')
-  t.same([watchdog.isDead(6_200), watchdog.isDead(7_200)], [false, true])
-})
+t.test(
+  'the watchdog returns the datagrams that the main thread has not processed in time',
+  async (t) => {
+    let taken = 0
+    const watchdog = new MainThreadWatchdog(() => taken, { graceMs: 25, hangMs: 1_000 })
+    const names = (nowMs: number): number[] =>
+      watchdog.takeOverdue(nowMs).map(([bytes]) => bytes[0])
+    watchdog.add(0, carried(1))
+    watchdog.add(10, carried(2))
+    t.same(names(20), [])
+    taken = 1
+    t.same([names(30), watchdog.hasPending], [[], true], 'the first one was dealt with')
+    t.same([names(35), watchdog.hasPending], [[2], false])
+    taken = 2
+    watchdog.add(50, carried(3))
+    t.same(names(5_000), [], 'it hangs for good')
+    taken = 3
+    watchdog.add(6_000, carried(4))
+    t.same(names(6_025), [4], 'a new stall')
+    taken = 4
+    for (let i = 0; i < 8_191; i++) watchdog.add(6_100, carried(5))
+    t.notOk(watchdog.isFull)
+    watchdog.add(6_100, carried(5))
+    t.ok(watchdog.isFull, 'no more is handed on')
+    t.equal(names(6_125).length, 8_192, 'all of them may be pings')
+    t.same([watchdog.isDead(6_200), watchdog.isDead(7_200)], [false, true])
+  },
+)
 
-t.test('pings for the member are answered, and nothing else', async (t) => {
+t.test('the responder acknowledges pings for its member and ignores everything else', async (t) => {
   const label = labelOf('gyre')
   const key = newKey()
   const sealed = new DatagramCipher(
@@ -93,7 +96,7 @@ t.test('pings for the member are answered, and nothing else', async (t) => {
   }
 })
 
-t.test('pings of members without keys are answered as they came', async (t) => {
+t.test('in mixed mode, a plaintext ping receives a plaintext ack', async (t) => {
   const key = parseKey(newKey())
   const label = labelOf('gyre')
   const member = { id: 'a', label, cluster: 'gyre', keys: [key.bytes], isMixed: true }
@@ -110,7 +113,7 @@ t.test('pings of members without keys are answered as they came', async (t) => {
   t.equal(answerer.respondTo(packet), undefined)
 })
 
-t.test('the member is defended, and its stall told', async (t) => {
+t.test('the thread refutes suspicions and announces a long stall', async (t) => {
   const news = new SelfUpdateSelector()
   const stage = (afterMs: number, from: number): BlockedStage => {
     const records = [from, from + 1].map((incarnation) => {
@@ -133,7 +136,7 @@ t.test('the member is defended, and its stall told', async (t) => {
   t.equal(told(9_000), undefined)
 })
 
-t.test('an accusation in a ping is seen', async (t) => {
+t.test('the responder detects a suspicion that is piggybacked on a ping', async (t) => {
   const label = labelOf('gyre')
   const answerer = new PingResponder(
     { id: 'a', label, cluster: 'gyre', keys: [] },
@@ -164,33 +167,36 @@ t.test('an accusation in a ping is seen', async (t) => {
   t.equal(seen('c', wordOf(8, SUSPECT)), -1)
 })
 
-t.test('once it goes on, its own record outranks what others were told meanwhile', async (t) => {
-  const { node } = new Rig().start('b')
-  const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
-  const stallRecords = new StallRecords({
-    deputy: { setStages: (stages, told) => void said.push({ stages, told }) },
-    driver: { node, loop: { input: (act) => act(0) } },
-    cluster: 'gyre',
-    identity: undefined,
-    // So many rings that only all of them can be named.
-    traits: { hanging: (names) => (names.length === 1 ? undefined : Buffer.from(names.join())) },
-    waits: () => [
-      ['quick', 100],
-      ['patient', 5_000],
-    ],
-  })
-  stallRecords.look()
-  stallRecords.look()
-  t.equal(said.length, 1, 'nothing has changed')
-  const [{ stages, told }] = said
-  t.same(
-    stages.map(({ afterMs }) => afterMs),
-    [0, 5_000],
-  )
-  const latest = stages[1].records.at(-1)!.incarnation
-  told(latest)
-  t.equal(incarnationOf(node.table.word(node.self)), latest + 1)
-  node.leave(0)
-  stallRecords.look()
-  t.same(said[1].stages, [], 'one that leaves is not called alive')
-})
+t.test(
+  "after a stall, the member's own record overrides the updates that the thread announced",
+  async (t) => {
+    const { node } = new Rig().start('b')
+    const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
+    const stallRecords = new StallRecords({
+      deputy: { setStages: (stages, told) => void said.push({ stages, told }) },
+      driver: { node, loop: { input: (act) => act(0) } },
+      cluster: 'gyre',
+      identity: undefined,
+      // This simulates metadata that is too large unless it refers to all rings at once.
+      traits: { hanging: (names) => (names.length === 1 ? undefined : Buffer.from(names.join())) },
+      waits: () => [
+        ['quick', 100],
+        ['patient', 5_000],
+      ],
+    })
+    stallRecords.look()
+    stallRecords.look()
+    t.equal(said.length, 1, 'nothing has changed')
+    const [{ stages, told }] = said
+    t.same(
+      stages.map(({ afterMs }) => afterMs),
+      [0, 5_000],
+    )
+    const latest = stages[1].records.at(-1)!.incarnation
+    told(latest)
+    t.equal(incarnationOf(node.table.word(node.self)), latest + 1)
+    node.leave(0)
+    stallRecords.look()
+    t.same(said[1].stages, [], 'one that leaves is not called alive')
+  },
+)

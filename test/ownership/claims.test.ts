@@ -4,7 +4,8 @@ import { simulate } from '../../sim/index.js'
 import { isWhole } from '../base/rounds.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './helpers.js'
 
-// What an owner does when a member comes back that has owned the same slots meanwhile.
+// These tests cover what an owner does when a returning member has owned the same slots during a
+// partition.
 
 function owner(others: readonly string[]) {
   const outbid: Term[] = []
@@ -42,7 +43,7 @@ function owner(others: readonly string[]) {
   return { machine, view, outbid, lost, claims }
 }
 
-t.test('it answers a higher claim with one that is higher still, once', async (t) => {
+t.test('an owner outbids a higher claim once', async (t) => {
   const { machine, outbid, lost, claims } = owner(['b'])
   t.equal(machine.heldSlots.size, 16)
   const term = claims(20_000)
@@ -52,13 +53,13 @@ t.test('it answers a higher claim with one that is higher still, once', async (t
   t.same([outbid.length, lost], [1, [3]], 'then the higher term holds, or it would never end')
 })
 
-t.test('not if it was in the minority meanwhile', async (t) => {
+t.test('an owner that was in the minority does not defend its slots', async (t) => {
   const { outbid, lost, claims } = owner(['b', 'c', 'd'])
   claims(20_000)
   t.same([outbid.length, lost], [0, [3]])
 })
 
-t.test('and again some time after it was', async (t) => {
+t.test('an owner defends its slots again some time after it was in the minority', async (t) => {
   const { machine, view, outbid, lost, claims } = owner(['b', 'c', 'd'])
   for (const _ of view.change([enrolled('a'), enrolled('b'), enrolled('c')]));
   machine.membersChanged(20_000)
@@ -67,7 +68,7 @@ t.test('and again some time after it was', async (t) => {
   t.same([outbid.length, lost], [1, []])
 })
 
-t.test('a member that comes back takes nothing from those who stayed', async (t) => {
+t.test('a member that returns from isolation takes no slots from the majority', async (t) => {
   await simulate({ nodes: 6, seed: 3 }, async (world) => {
     const clusters = await world.joinAll()
     const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
@@ -104,7 +105,8 @@ t.test('a member that comes back takes nothing from those who stayed', async (t)
       after,
       'each slot has its loop',
     )
-    // A slot that comes to its next owner from both sides names the second one.
+    // If a slot reaches its next owner from both sides of the partition, the event names the second
+    // sender.
     const fromOthers = [...changed.values()].filter((from) => from !== 'node-0')
     t.ok(fromOthers.length <= 2, `${fromOthers}`)
     t.ok(
@@ -115,9 +117,10 @@ t.test('a member that comes back takes nothing from those who stayed', async (t)
 })
 
 t.test(
-  'one that was cut off for seconds takes next to nothing from those who stayed',
+  'a member that was isolated for a few seconds takes almost no slots from the majority',
   async (t) => {
-    // From before it declares the first of the others faulty, until it knows that it is in the minority.
+    // The durations range from before the isolated member declares its first peer faulty until it
+    // knows that it is in the minority.
     let [lost, runs] = [0, 0]
     for (const seed of isWhole ? [1, 2, 3, 4, 5] : [2]) {
       for (let cutMs = 3_600; cutMs <= 6_000; cutMs += isWhole ? 300 : 800) {
@@ -141,13 +144,14 @@ t.test(
         })
       }
     }
-    // Only where the cable is back right after its first verdict: less than one of 64 slots a cut.
+    // Slots are lost only if the link returns just after the first peer is declared faulty, which
+    // averages less than one of 64 slots per outage.
     t.ok(lost < runs, `${lost} slots in ${runs} runs`)
   },
 )
 
 t.test(
-  'a member that starts again without seeds takes nothing from one that went on',
+  'a member that restarts without seeds takes no slots from a member that kept running',
   async (t) => {
     await simulate({ nodes: 2, seed: 1 }, async (world) => {
       const join = async (index: number, seeds: readonly string[] = []) => {
@@ -174,7 +178,7 @@ t.test(
 )
 
 t.test(
-  'of two members that had the ring alone for long, the older one keeps its slots',
+  'when two members that each ran the ring alone meet, the older member keeps its slots',
   async (t) => {
     for (const [since, isKept] of [
       [100, true],
@@ -191,15 +195,18 @@ t.test(
   },
 )
 
-t.test('a member that has just started defends its slots against a later one', async (t) => {
-  const { machine, view, outbid, lost, claims } = owner([])
-  for (const _ of view.change([enrolled('a', { since: 1 }), enrolled('b', { since: 2 })]));
-  machine.membersChanged(2_000)
-  claims(2_100)
-  t.same([outbid.length, lost], [1, []])
-})
+t.test(
+  'a member that has just started defends its slots against a member that started later',
+  async (t) => {
+    const { machine, view, outbid, lost, claims } = owner([])
+    for (const _ of view.change([enrolled('a', { since: 1 }), enrolled('b', { since: 2 })]));
+    machine.membersChanged(2_000)
+    claims(2_100)
+    t.same([outbid.length, lost], [1, []])
+  },
+)
 
-t.test('a ring begins without a live member that most others do not hear', async (t) => {
+t.test('a ring bootstraps without a live member that is silent to the majority', async (t) => {
   const ids = ['a', 'b', 'c', 'd', 'e']
   const begin = (
     silentTo: readonly string[],

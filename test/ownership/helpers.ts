@@ -11,7 +11,7 @@ export const nothing = (): void => {}
 
 export type Host = OwnershipHost & SlotWork
 
-/** A host that does nothing, and has no work for slots. */
+/** An implementation of `OwnershipHost` and `SlotWork` whose methods do nothing. */
 export const deaf: Host = {
   send: nothing,
   prepare: nothing,

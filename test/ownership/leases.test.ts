@@ -7,7 +7,7 @@ import { LeaseVoter } from '../../lib/ownership/leases/lease-voter.js'
 import type { Ask, Grant, RingMessage } from '../../lib/ownership/model/messages.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
-t.test('a hand-off goes only once voters know its term', async (t) => {
+t.test('a handoff proceeds only after the voters have granted its term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
   const clock = new TermClock('a', () => 1_000, 0)
   const options = ONE_VOTER
@@ -23,7 +23,7 @@ t.test('a hand-off goes only once voters know its term', async (t) => {
   t.equal(leases.grantOf(1_001, 1, 7n), 'asked', 'not for ever')
 })
 
-t.test('an owner that new voters refuse asks for a higher term at once', async (t) => {
+t.test('an owner that new voters deny immediately requests a higher term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
   const clock = new TermClock('a', () => 1_000, 0)
   const options = { ...ONE_VOTER, voters: ['v', 'w', 'x'] }
@@ -36,7 +36,10 @@ t.test('an owner that new voters refuse asks for a higher term at once', async (
     held,
   })
   leases.inherit([1], 5n, 'b/1', 1_000)
-  /** Each voter answers: `true` grants all, a term refuses all up to it, and undefined is silence. */
+  /**
+   * Lets each voter respond. `true` grants every slot, a term denies all requests up to that term,
+   * and undefined sends no response.
+   */
   const poll = (now: number, answers: Record<string, true | bigint>): bigint => {
     let asked = 0n
     for (const { voter, ask } of leases.dueRequests(now)) {
@@ -61,7 +64,10 @@ t.test('an owner that new voters refuse asks for a higher term at once', async (
   t.equal(leases.until(1), 1_200, 'the slot was ours all the time')
 })
 
-/** The voter `v`, alone or with others, 2 s after its start: it grants leases by then. */
+/**
+ * Creates the voter `v` with the given voter list. Requests are made 2 s after its start, when it
+ * is allowed to grant leases.
+ */
 function voting(voters: readonly string[]) {
   const sent: (readonly [how: string, message: RingMessage])[] = []
   const disk = { hasPendingWrite: false }
@@ -83,7 +89,7 @@ function voting(voters: readonly string[]) {
   }
   const voterConfig = new VoterConfig(parts)
   const voter = new LeaseVoter({ ...parts, voterConfig }, 0)
-  /** Asks as `a` for a slot; returns how the answer went out, and what it was. */
+  /** Requests a slot as member `a`. Returns the response and whether it waited for the disk. */
   const ask = (more: Partial<Ask> = {}, now = 2_000): (typeof sent)[number] | undefined => {
     const wants = [{ term: 5n, slots: [1] }]
     const own = { kind: 'ask', round: 1, asker: 'a/1', giver: '', wants } as const
@@ -93,23 +99,26 @@ function voting(voters: readonly string[]) {
   return { ask, disk, voterConfig }
 }
 
-t.test('a voter writes before it grants a new term, and renews at once', async (t) => {
-  const { ask, disk } = voting(['v'])
-  const grant = { kind: 'grant', slots: [1] }
-  t.match(ask(), ['once written', grant])
-  t.match(ask(), ['once written', grant], 'the disk has not answered yet')
-  disk.hasPendingWrite = false
-  t.match(ask(), ['at once', grant])
-  t.match(ask({ wants: [{ term: 2n ** 50n, slots: [2] }] }), ['once written', { slots: [2] }])
-  t.match(ask(), ['at once', grant], 'whatever is being written for others')
-})
+t.test(
+  'a voter persists a new term before granting it, and renews a lease immediately',
+  async (t) => {
+    const { ask, disk } = voting(['v'])
+    const grant = { kind: 'grant', slots: [1] }
+    t.match(ask(), ['once written', grant])
+    t.match(ask(), ['once written', grant], 'the disk has not answered yet')
+    disk.hasPendingWrite = false
+    t.match(ask(), ['at once', grant])
+    t.match(ask({ wants: [{ term: 2n ** 50n, slots: [2] }] }), ['once written', { slots: [2] }])
+    t.match(ask(), ['at once', grant], 'whatever is being written for others')
+  },
+)
 
-t.test('a voter grants nothing to members that know other voters', async (t) => {
+t.test('a voter grants nothing to a member with a different voter configuration', async (t) => {
   const { ask } = voting(['v'])
   t.match(ask({ voters: 7 }), ['once written', { kind: 'voters', ids: ['v'], asks: true }])
 })
 
-t.test('a voter that was none for a while does not renew what it had granted', async (t) => {
+t.test('a member that becomes a voter again does not renew its earlier grants', async (t) => {
   const { ask, voterConfig } = voting(['v', 'w', 'x'])
   t.match(ask(), [/./, { slots: [1] }])
   const news = { kind: 'voters', asks: false, seen: 5n, isKept: true } as const
@@ -121,7 +130,7 @@ t.test('a voter that was none for a while does not renew what it had granted', a
   t.match(ask({ wants }, 4_000), [/./, { slots: [1] }], 'later, under a higher term')
 })
 
-t.test('an owner that stood still says that this is why it has lost its slots', async (t) => {
+t.test('an owner that has stalled releases its slots with the reason "stalled"', async (t) => {
   const reasons: string[] = []
   const asked: RingMessage[] = []
   const host: Host = {

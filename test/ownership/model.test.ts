@@ -13,7 +13,7 @@ import t from 'tap'
 import { OutgoingHandoffs } from '../../lib/ownership/handoff/outgoing-handoffs.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
-t.test('of two claims the higher term holds, in any order', async (t) => {
+t.test('the claim with the higher term wins regardless of arrival order', async (t) => {
   const [one, other] = [new ClaimTable(128), new ClaimTable(128)]
   const heard: [number, string | undefined, bigint][] = [
     [1, 'a', 5n],
@@ -35,13 +35,13 @@ t.test('of two claims the higher term holds, in any order', async (t) => {
   ])
 })
 
-t.test('holders that own nothing any more are forgotten before there are too many', async (t) => {
+t.test('holders without slots are removed before the holder table overflows', async (t) => {
   const claims = new ClaimTable(64)
   for (let i = 0; i < 70_000; i++) claims.merge(i % 64, `member-${i}`, BigInt(i + 1))
   for (let slot = 0; slot < 64; slot++) t.match(claims.holder(slot), /^member-69\d\d\d$/)
 })
 
-t.test('news are sent as often as told, and new ones first', async (t) => {
+t.test('each claim is gossiped the requested number of times, least sent first', async (t) => {
   const claims = new ClaimTable(1_024)
   const news = new ClaimGossipQueue(claims)
   const sent = new Map<number, number>()
@@ -73,7 +73,7 @@ t.test('news are sent as often as told, and new ones first', async (t) => {
   )
 })
 
-t.test('many claims go in several datagrams', async (t) => {
+t.test('a large number of claims is split across several datagrams', async (t) => {
   const claims = new ClaimTable(4_096)
   for (let slot = 0; slot < 4_096; slot++)
     claims.merge(slot, `m${slot % 60}`, BigInt(slot % 60) + 1n)
@@ -92,7 +92,7 @@ t.test('many claims go in several datagrams', async (t) => {
   }
 })
 
-t.test('a voter keeps its promises', async (t) => {
+t.test('a voter denies a slot to other members until its grant expires', async (t) => {
   const ballot = new LeaseGrantTable({ slots: 8, takeAfterMs: 100, opensAt: 50 })
   const ask = (now: number, asker: string, term: bigint, giver = ''): unknown => {
     return ballot.answer(now, { asker, giver, wants: [{ term, slots: [1] }] })
@@ -110,7 +110,7 @@ t.test('a voter keeps its promises', async (t) => {
   t.same(ask(250, 'c/1', 4n), yes, 'and after the time another may have it')
 })
 
-t.test('a right is counted from when it was asked for', async (t) => {
+t.test('a lease is measured from the time at which it was requested', async (t) => {
   const quorum = new LeaseQuorum(() => [['a', 'b', 'c']], 100)
   quorum.want(1, 7n)
   const asked = quorum.buildRequests(1_000)
@@ -131,7 +131,7 @@ t.test('a right is counted from when it was asked for', async (t) => {
   t.same(quorum.granted(3_300, 'a', many[0].round, [0]), [], 'too old to count')
 })
 
-t.test('a machine ignores what it has no use for, and ends', async (t) => {
+t.test('the protocol ignores irrelevant messages and can be closed', async (t) => {
   const sent: string[] = []
   const host: Host = { ...deaf, send: (to, { kind }) => void sent.push(`${kind} ${to}`) }
   const ringMembers = rollOf([enrolled('a')])
@@ -188,7 +188,7 @@ t.test('a machine ignores what it has no use for, and ends', async (t) => {
   t.equal(machine.heldSlots.size, 0)
 })
 
-t.test('a gift whose time is over must be asked for', async (t) => {
+t.test('a slot that is handed off after its lease expired requires a new lease', async (t) => {
   const log: string[] = []
   const host: Host = {
     ...deaf,
@@ -219,7 +219,7 @@ t.test('a gift whose time is over must be asked for', async (t) => {
   t.equal(machine.heldSlots.size, 1)
 })
 
-t.test('support that comes once the owner is back is not used', async (t) => {
+t.test('a lease that is granted after the owner has returned is not used', async (t) => {
   const asked: RingMessage[] = []
   const host: Host = { ...deaf, send: (_to, message) => void asked.push(message) }
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })])
@@ -237,41 +237,44 @@ t.test('support that comes once the owner is back is not used', async (t) => {
   t.notOk(machine.heldSlots.has(1))
 })
 
-t.test('a move to a member that has been missing for long enough ends', async (t) => {
-  const prepared: string[] = []
-  const host: Host = {
-    ...deaf,
-    send: (to, { kind }) => void (kind === 'prepare' && prepared.push(to)),
-  }
-  const ringMembers = rollOf([enrolled('a')])
-  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const own = { id: 'a', incarnation: 1, slots: 16, options }
-  const machine = new OwnershipProtocol({ host, work: host, view: ringMembers, ...own, now: 0 })
-  const change = (now: number, members: Participant[]): number => {
-    for (const _ of ringMembers.change(members));
-    return machine.membersChanged(now)
-  }
-  change(0, [enrolled('a')])
-  change(10, [enrolled('a'), enrolled('b')])
-  machine.tick(20)
-  t.equal(prepared.length, 0, 'the members may change again')
-  machine.tick(40)
-  t.ok(prepared.length > 0, 'it is to have some')
-  let now = 50
-  let due = change(now, [enrolled('a'), enrolled('b', { part: 'out' })])
-  t.ok(machine.hasOutgoingHandoffs, 'it may yet come back')
-  while (due <= 200) {
-    now = due
-    due = machine.tick(now)
-  }
-  t.notOk(machine.hasOutgoingHandoffs, 'nothing changed but the time')
-  const before = prepared.length
-  change(300, [enrolled('a'), enrolled('b')])
-  machine.tick(330)
-  t.ok(prepared.length > before, 'and once it is back it is offered again')
-})
+t.test(
+  'a handoff is cancelled after its receiver has been missing for the grace period',
+  async (t) => {
+    const prepared: string[] = []
+    const host: Host = {
+      ...deaf,
+      send: (to, { kind }) => void (kind === 'prepare' && prepared.push(to)),
+    }
+    const ringMembers = rollOf([enrolled('a')])
+    const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+    const own = { id: 'a', incarnation: 1, slots: 16, options }
+    const machine = new OwnershipProtocol({ host, work: host, view: ringMembers, ...own, now: 0 })
+    const change = (now: number, members: Participant[]): number => {
+      for (const _ of ringMembers.change(members));
+      return machine.membersChanged(now)
+    }
+    change(0, [enrolled('a')])
+    change(10, [enrolled('a'), enrolled('b')])
+    machine.tick(20)
+    t.equal(prepared.length, 0, 'the members may change again')
+    machine.tick(40)
+    t.ok(prepared.length > 0, 'it is to have some')
+    let now = 50
+    let due = change(now, [enrolled('a'), enrolled('b', { part: 'out' })])
+    t.ok(machine.hasOutgoingHandoffs, 'it may yet come back')
+    while (due <= 200) {
+      now = due
+      due = machine.tick(now)
+    }
+    t.notOk(machine.hasOutgoingHandoffs, 'nothing changed but the time')
+    const before = prepared.length
+    change(300, [enrolled('a'), enrolled('b')])
+    machine.tick(330)
+    t.ok(prepared.length > before, 'and once it is back it is offered again')
+  },
+)
 
-t.test('what cannot be is refused, and told', async (t) => {
+t.test('invalid messages are rejected and reported', async (t) => {
   let refused = 0
   const sent: RingMessage[] = []
   const host: Host = {
@@ -308,7 +311,7 @@ t.test('what cannot be is refused, and told', async (t) => {
   t.equal(refused, wrong.length)
 })
 
-t.test('claims of two members under one term stay apart', async (t) => {
+t.test('claims of two members under the same term are kept separate', async (t) => {
   const claims = new ClaimTable(64)
   claims.merge(1, 'a', 5n)
   claims.merge(2, 'b', 5n)
@@ -318,7 +321,7 @@ t.test('claims of two members under one term stay apart', async (t) => {
   )
 })
 
-t.test('a restarted member does not repeat the numbers of its moves', async (t) => {
+t.test('a restarted member does not reuse its handoff ids', async (t) => {
   const ids = [1, 2 ** 30].map((random) => {
     const outgoing = new OutgoingHandoffs(random)
     outgoing.plan(3, 'b')
@@ -327,7 +330,7 @@ t.test('a restarted member does not repeat the numbers of its moves', async (t) 
   t.not(ids[0], ids[1])
 })
 
-t.test('a gift is taken, though its claim has come before it', async (t) => {
+t.test('a handoff is accepted even if its claim arrives first', async (t) => {
   const acquired: number[] = []
   const host: Host = {
     ...deaf,
@@ -343,7 +346,7 @@ t.test('a gift is taken, though its claim has come before it', async (t) => {
   t.same(acquired, [3])
 })
 
-t.test('a gift to another member changes nothing', async (t) => {
+t.test('a handoff that was meant for another member is ignored', async (t) => {
   const acquired: number[] = []
   const host: Host = {
     ...deaf,

@@ -5,9 +5,10 @@ import { TakeoverPolicy } from '../../lib/ownership/takeover/takeover-policy.js'
 import { Ring } from '../../lib/ring/index.js'
 import { enrolled, rollOf } from './helpers.js'
 
-// Who takes part in a ring, who is gone, and who takes over.
+// These tests cover which members participate in a ring, when a member is gone, and who takes over
+// its slots.
 
-t.test('a roll says who takes part, and who is gone', async (t) => {
+t.test('the view reports which members participate and which are gone', async (t) => {
   const ringMembers = rollOf([
     enrolled('a'),
     enrolled('b', { state: 'suspect' }),
@@ -54,7 +55,7 @@ t.test('a roll says who takes part, and who is gone', async (t) => {
   t.equal(large.isGone(5, 'stranger-1'), false)
 })
 
-t.test('slots that a member left behind are taken because it left', async (t) => {
+t.test('the slots of a member that has left are taken over with the reason "leave"', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'left' })])
   const successor = new TakeoverPolicy('a', new ClaimTable(4), ringMembers)
   t.equal(successor.reasonOf('b'), 'leave')
@@ -62,7 +63,7 @@ t.test('slots that a member left behind are taken because it left', async (t) =>
   t.equal(successor.reasonOf('a'), 'join')
 })
 
-t.test('a member is older than another one if both are known', async (t) => {
+t.test('a member is older than another only if both start times are known', async (t) => {
   const ringMembers = rollOf([
     enrolled('a', { since: 5 }),
     enrolled('b', { since: 7 }),
@@ -74,7 +75,7 @@ t.test('a member is older than another one if both are known', async (t) => {
   t.same(pairs, ['ab'])
 })
 
-t.test('of several lists of voters, the one with the fewest in sight is told', async (t) => {
+t.test('the summary describes the voter list with the smallest share of live voters', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b')])
   ringMembers.setVoters([
     ['a', 'b'],
@@ -83,20 +84,23 @@ t.test('of several lists of voters, the one with the fewest in sight is told', a
   t.equal(ringMembers.liveSummary, '1 of 3 voters')
 })
 
-t.test('a slot whose heir does not take it goes to its next owner after a while', async (t) => {
-  const others = ['a', 'b', 'd', 'e'].map((id) => enrolled(id))
-  const view = rollOf([...others, enrolled('c')])
-  const before = Array.from({ length: 16 }, (_, slot) => view.target(slot))
-  for (const _ of view.change([...others, enrolled('c', { state: 'faulty' })]));
-  t.ok(view.isGone(1_000, 'c'))
-  const slots = before.flatMap((owner, slot) => (owner === 'c' ? [slot] : []))
-  const heirs = (now: number): unknown[] => slots.map((slot) => view.successor(now, slot, 'c'))
-  const targets = slots.map((slot) => view.target(slot))
-  t.strictNotSame(heirs(1_050), targets, 'not each heir is the next owner')
-  t.same(heirs(1_100), targets)
-})
+t.test(
+  'a slot that its successor does not take goes to its target owner after the grace period',
+  async (t) => {
+    const others = ['a', 'b', 'd', 'e'].map((id) => enrolled(id))
+    const view = rollOf([...others, enrolled('c')])
+    const before = Array.from({ length: 16 }, (_, slot) => view.target(slot))
+    for (const _ of view.change([...others, enrolled('c', { state: 'faulty' })]));
+    t.ok(view.isGone(1_000, 'c'))
+    const slots = before.flatMap((owner, slot) => (owner === 'c' ? [slot] : []))
+    const heirs = (now: number): unknown[] => slots.map((slot) => view.successor(now, slot, 'c'))
+    const targets = slots.map((slot) => view.target(slot))
+    t.strictNotSame(heirs(1_050), targets, 'not each heir is the next owner')
+    t.same(heirs(1_100), targets)
+  },
+)
 
-t.test('the departure of an owner is not retained for ever', async (t) => {
+t.test('the record of a departed owner eventually expires', async (t) => {
   const ringMembers = rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })])
   ringMembers.isGone(0, 'b')
   ringMembers.prune(2_999, 'a')
@@ -106,7 +110,7 @@ t.test('the departure of an owner is not retained for ever', async (t) => {
 })
 
 t.test(
-  'without messages, the baseline drops a dead member late and only when healthy',
+  'without messages, the baseline drops a faulty member only after a delay and while healthy',
   async (t) => {
     const alive = ['a', 'b', 'c'].map((id) => enrolled(id))
     const dead = enrolled('e', { state: 'faulty' })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { termMs } from '../../lib/ownership/index.js'
 import { TermClock } from '../../lib/ownership/model/term.js'
 
-t.test('terms rise whatever the clock does, and tell members apart', async (t) => {
+t.test('terms increase regardless of the wall clock, and differ between members', async (t) => {
   let wallMs = 1_800_000_000_000
   const [a, b] = ['a', 'b'].map((id) => new TermClock(id, () => wallMs, 0))
   const first = a.mint()
@@ -19,14 +19,17 @@ t.test('terms rise whatever the clock does, and tell members apart', async (t) =
 const HOUR_MS = 3_600_000
 const START_MS = 1_800_000_000_000
 
-/** A clock of terms, a wall clock that can be set, and the time since both began. */
+/**
+ * Creates a `TermClock` with a wall clock that the test can set and a monotonic clock that the test
+ * can advance.
+ */
 function termClock(id: string, { latestMs = 0, wrongMs = 0 } = {}) {
   let [now, setMs] = [0, wrongMs]
   const wallMs = (): number => START_MS + now + setMs
   const clock = new TermClock(id, wallMs, now, latestMs)
   return {
     clock,
-    /** How far the next term is from the right time. */
+    /** Returns how far the next term is ahead of the true time. */
     aheadMs: () => termMs(clock.next()) - START_MS - now,
     set: (ms: number) => void (setMs = ms),
     pass(ms: number): void {
@@ -36,7 +39,7 @@ function termClock(id: string, { latestMs = 0, wrongMs = 0 } = {}) {
   }
 }
 
-t.test('a clock that is set while a member runs changes no term', async (t) => {
+t.test('changing the wall clock of a running member does not affect its terms', async (t) => {
   for (const hours of [30, -48, 48, 1, -1]) {
     const [a, b] = [termClock('a'), termClock('b')]
     a.set(hours * HOUR_MS)
@@ -50,7 +53,7 @@ t.test('a clock that is set while a member runs changes no term', async (t) => {
   }
 })
 
-t.test('a clock that was ahead at the start goes by the others', async (t) => {
+t.test('a clock that was ahead at startup is corrected by other members', async (t) => {
   const [first, newcomer] = [termClock('a', { wrongMs: 30 * HOUR_MS }), termClock('b')]
   t.ok(newcomer.clock.isTooHigh(first.clock.next()))
   first.clock.observePeerTime(newcomer.clock.timeMs)
@@ -61,26 +64,32 @@ t.test('a clock that was ahead at the start goes by the others', async (t) => {
   t.equal(first.aheadMs(), 0, 'messages take time')
 })
 
-t.test('members whose clocks were all set accept terms of before and after', async (t) => {
-  for (const hours of [48, -48]) {
-    const [old, restarted] = [termClock('a'), termClock('b', { wrongMs: hours * HOUR_MS })]
-    old.set(hours * HOUR_MS)
-    t.notOk(old.clock.isTooHigh(restarted.clock.next()))
-    restarted.clock.observePeerTime(old.clock.timeMs)
-    t.equal(
-      restarted.clock.isTooHigh(old.clock.next()),
-      hours < 0,
-      'a restarted one knows no better',
-    )
-  }
-})
+t.test(
+  'after all wall clocks are changed, members accept terms from before and after the change',
+  async (t) => {
+    for (const hours of [48, -48]) {
+      const [old, restarted] = [termClock('a'), termClock('b', { wrongMs: hours * HOUR_MS })]
+      old.set(hours * HOUR_MS)
+      t.notOk(old.clock.isTooHigh(restarted.clock.next()))
+      restarted.clock.observePeerTime(old.clock.timeMs)
+      t.equal(
+        restarted.clock.isTooHigh(old.clock.next()),
+        hours < 0,
+        'a restarted one knows no better',
+      )
+    }
+  },
+)
 
-t.test('terms of an earlier run count once others accept them', async (t) => {
-  const past = termClock('a', { latestMs: START_MS, wrongMs: -100 * HOUR_MS })
-  t.equal(past.aheadMs(), -78 * HOUR_MS + 1)
-  past.set(0)
-  t.equal(past.aheadMs(), 1)
-  past.pass(10)
-  t.equal(termMs(past.clock.mint()), START_MS + 1)
-  t.equal(termMs(past.clock.mint()), START_MS + 2)
-})
+t.test(
+  'a term from before a restart is used only once other members would accept it',
+  async (t) => {
+    const past = termClock('a', { latestMs: START_MS, wrongMs: -100 * HOUR_MS })
+    t.equal(past.aheadMs(), -78 * HOUR_MS + 1)
+    past.set(0)
+    t.equal(past.aheadMs(), 1)
+    past.pass(10)
+    t.equal(termMs(past.clock.mint()), START_MS + 1)
+    t.equal(termMs(past.clock.mint()), START_MS + 2)
+  },
+)

@@ -6,7 +6,8 @@ import { TermClock } from '../../lib/ownership/model/term.js'
 import { rounds } from '../base/rounds.js'
 import { deaf } from './helpers.js'
 
-// Members that agree on new voters, over a network that delivers at once or not at all.
+// These tests change the voters over a network that delivers each message either immediately or
+// never.
 
 const TAKE_MS = 300
 const STEP_MS = 10
@@ -24,7 +25,7 @@ class Meeting {
     for (const id of ids) this.start(id)
   }
 
-  /** Starts a member, or starts it again with what it remembers. */
+  /** Starts a member, or restarts it with its persisted state. */
   start(id: string): void {
     const send = (to: string, message: RingMessage): void => {
       this.letters.push({ from: id, to, message })
@@ -51,28 +52,31 @@ class Meeting {
     }
   }
 
-  /** The voters that each member knows. */
+  /** The distinct voter configurations that the members currently have. */
   get known(): Set<string> {
     return new Set([...this.members.values()].map(({ voters: { ids } }) => String(ids)))
   }
 }
 
-t.test('old and new voters decide together for a while, and then the new ones alone', async (t) => {
-  const all = new Meeting(['a', 'b', 'c', 'd'], ['a', 'b', 'c'])
-  const wish = ['a', 'b', 'd']
-  const a = all.members.get('a')!
-  a.want(wish)
-  all.pass(TAKE_MS / 2)
-  t.same(a.votersOf(3), [['a', 'b', 'c'], wish])
-  // One that starts again takes up its part.
-  all.start('b')
-  all.pass(2 * TAKE_MS)
-  t.same(a.votersOf(3), [wish])
-  t.same(all.known, new Set(['a,b,d']))
-  t.notOk(a.wants(wish))
-})
+t.test(
+  'the old and new voters decide jointly during a change, and then the new voters decide alone',
+  async (t) => {
+    const all = new Meeting(['a', 'b', 'c', 'd'], ['a', 'b', 'c'])
+    const wish = ['a', 'b', 'd']
+    const a = all.members.get('a')!
+    a.want(wish)
+    all.pass(TAKE_MS / 2)
+    t.same(a.votersOf(3), [['a', 'b', 'c'], wish])
+    // A member that restarts during the change resumes its role.
+    all.start('b')
+    all.pass(2 * TAKE_MS)
+    t.same(a.votersOf(3), [wish])
+    t.same(all.known, new Set(['a,b,d']))
+    t.notOk(a.wants(wish))
+  },
+)
 
-t.test('of two wishes at one time one comes about, and then the other', async (t) => {
+t.test('two concurrent voter changes are applied one after the other', async (t) => {
   const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
   const wishes = new Map([
     ['a', ['a', 'b', 'd']],
@@ -84,21 +88,18 @@ t.test('of two wishes at one time one comes about, and then the other', async (t
   t.same(all.members.get('a')!.voters, all.members.get('b')!.voters)
 })
 
-t.test(
-  'a wish that has come about, and is overtaken by another one, is not repeated',
-  async (t) => {
-    const all = new Meeting(['a'], ['a'])
-    const a = all.members.get('a')!
-    const wish = ['a', 'b']
-    a.want(wish)
-    const news = { kind: 'voters', asks: false, seen: 0n, isKept: true } as const
-    a.receive(0, 'b', { ...news, epoch: 3, ids: ['b', 'a'], next: ['c'] })
-    t.notOk(a.wants(wish))
-  },
-)
+t.test('a completed voter change is not repeated after another change replaces it', async (t) => {
+  const all = new Meeting(['a'], ['a'])
+  const a = all.members.get('a')!
+  const wish = ['a', 'b']
+  a.want(wish)
+  const news = { kind: 'voters', asks: false, seen: 0n, isKept: true } as const
+  a.receive(0, 'b', { ...news, epoch: 3, ids: ['b', 'a'], next: ['c'] })
+  t.notOk(a.wants(wish))
+})
 
 t.test(
-  'what a majority has voted for comes first, also if another member completes the change',
+  'a proposal that a majority has accepted wins, even if another member completes the change',
   async (t) => {
     const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
     const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
@@ -118,7 +119,7 @@ t.test(
   },
 )
 
-t.test('next voters that are gone hold up nothing', async (t) => {
+t.test('a voter change is rolled back if the new voters are unreachable', async (t) => {
   const all = new Meeting(['a', 'b', 'c'], ['a', 'b', 'c'])
   const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
   const accepted = { ballot: 5n, next: ['d'] }
@@ -132,41 +133,47 @@ t.test('next voters that are gone hold up nothing', async (t) => {
   t.same(all.members.get('a')!.voters, { epoch: 4, ids: wish, next: [] })
 })
 
-t.test('without a majority of the old or of the new voters nothing changes', async (t) => {
-  const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
-  const a = all.members.get('a')!
-  all.away.add('b').add('c')
-  a.want(['a', 'd', 'e'])
-  all.pass(3 * TAKE_MS)
-  t.same(a.voters, { epoch: 0, ids: ['a', 'b', 'c'], next: [] })
-  // Longer than one ballot, for which the new ones have said that they are there.
-  all.away.add('d').add('e')
-  all.pass(TAKE_MS)
-  all.away.delete('b')
-  all.away.delete('c')
-  all.pass(3 * TAKE_MS)
-  t.equal(a.voters.epoch, 0, 'the new ones must be there')
-  all.away.clear()
-  all.pass(3 * TAKE_MS)
-  t.same(all.known, new Set(['a,d,e']))
-})
+t.test(
+  'the voters do not change without a majority of both the old and the new voters',
+  async (t) => {
+    const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
+    const a = all.members.get('a')!
+    all.away.add('b').add('c')
+    a.want(['a', 'd', 'e'])
+    all.pass(3 * TAKE_MS)
+    t.same(a.voters, { epoch: 0, ids: ['a', 'b', 'c'], next: [] })
+    // Keep the new voters away for longer than the ballot in which they have already responded.
+    all.away.add('d').add('e')
+    all.pass(TAKE_MS)
+    all.away.delete('b')
+    all.away.delete('c')
+    all.pass(3 * TAKE_MS)
+    t.equal(a.voters.epoch, 0, 'the new ones must be there')
+    all.away.clear()
+    all.pass(3 * TAKE_MS)
+    t.same(all.known, new Set(['a,d,e']))
+  },
+)
 
-t.test('with many voters nearly all must know, since each slot has few of them', async (t) => {
-  const ids = Array.from({ length: 25 }, (_, i) => `m${i}`)
-  const all = new Meeting([...ids, 'new'], ids)
-  const first = all.members.get('m0')!
-  for (let i = 20; i < 25; i++) all.away.add(`m${i}`)
-  first.want([...ids.slice(1), 'new'])
-  all.pass(4 * TAKE_MS)
-  t.equal(first.voters.epoch, 1, 'five that do not know could support another owner')
-  t.equal(first.votersOf(0)[0].length, 5)
-  all.away.clear()
-  all.pass(12 * TAKE_MS)
-  t.equal(first.voters.epoch % 2, 0)
-  t.ok(first.voters.ids.includes('new'))
-})
+t.test(
+  'with many voters, nearly all must acknowledge a change because each slot has only a few',
+  async (t) => {
+    const ids = Array.from({ length: 25 }, (_, i) => `m${i}`)
+    const all = new Meeting([...ids, 'new'], ids)
+    const first = all.members.get('m0')!
+    for (let i = 20; i < 25; i++) all.away.add(`m${i}`)
+    first.want([...ids.slice(1), 'new'])
+    all.pass(4 * TAKE_MS)
+    t.equal(first.voters.epoch, 1, 'five that do not know could support another owner')
+    t.equal(first.votersOf(0)[0].length, 5)
+    all.away.clear()
+    all.pass(12 * TAKE_MS)
+    t.equal(first.voters.epoch % 2, 0)
+    t.ok(first.voters.ids.includes('new'))
+  },
+)
 
-t.test('promises that are renewed do not wait until a higher ceiling is written', async (t) => {
+t.test('lease renewals do not wait for a higher ceiling to be persisted', async (t) => {
   let hasPendingWrite = false
   const host = {
     ...deaf,
@@ -187,7 +194,7 @@ t.test('promises that are renewed do not wait until a higher ceiling is written'
   t.ok(voter.prepare(2n ** 62n))
 })
 
-t.test('a vote is written before it goes out, and counts after a restart', async (t) => {
+t.test('a vote is persisted before it is sent, and still counts after a restart', async (t) => {
   const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
   const accepted = { ballot: 5n, next: ['a'] }
   const memory = { voters, ceiling: 0n, promised: 7n, accepted }
@@ -207,12 +214,12 @@ t.test('a vote is written before it goes out, and counts after a restart', async
 })
 
 /**
- * Members that want different voters at one time, over a network that loses, delays and doubles, while their
- * machines lose power. A disk takes a while: a message that depends on it waits, and a loss of power takes
- * the rest back.
+ * Simulates members that concurrently request different voters while their machines lose power,
+ * over a network that drops, delays and duplicates messages. Disk writes take time, so messages
+ * that depend on a write are delayed, and a power failure discards unfinished writes.
  */
 class Storm {
-  /** What came after each epoch, as the first member to know it has said. */
+  /** The voters that followed each epoch, as reported by the first member to learn them. */
   readonly decided = new Map<number, string>()
   violation: string | undefined
   private now = 0
@@ -251,7 +258,7 @@ class Storm {
     if (now !== before) this.violation ??= `epoch ${epoch}: ${before}; but for ${id}: ${now}`
   }
 
-  /** Starts a member, again after a loss of power. */
+  /** Starts a member, or restarts it after a power failure. */
   private start(id: string): void {
     const life = (this.lives.get(id) ?? 0) + 1
     this.lives.set(id, life)
@@ -290,7 +297,7 @@ class Storm {
   }
 }
 
-t.test('members agree on the voters of each epoch, whatever machines lose power', async (t) => {
+t.test('members agree on the voters of every epoch despite power failures', async (t) => {
   const found: string[] = []
   let changes = 0
   for (let seed = 1; seed <= rounds(1_000, 100); seed++) {

@@ -1,13 +1,16 @@
-// Run by allocation.test.ts in a process of its own, without coverage, which would allocate:
-// `node --expose-gc allocation-probe.js` prints the bytes of heap that a look-up takes, in the mean of
-// 250,000.
+// Prints the mean number of heap bytes that a lookup allocates, over 250,000 lookups.
+// allocation.test.ts runs this script with `node --expose-gc` in a separate process, because
+// coverage instrumentation would allocate.
 import { joinCluster } from 'gyre'
 import { Ring } from 'gyre/ring'
 
-/** The first round that is flat, or the least of ten: what the compiler takes for itself comes and goes. */
+/**
+ * Returns the first measurement without allocation, or the lowest of ten, because the JIT compiler
+ * allocates intermittently.
+ */
 function bytesPerCall(lookUp, keys) {
   let least = Infinity
-  // On a busy machine it takes the compiler a while.
+  // On a busy machine, the JIT compiler may need several rounds to finish.
   for (let round = 0; round < 10 && least >= 1; round++) {
     globalThis.gc()
     const before = process.memoryUsage().heapUsed

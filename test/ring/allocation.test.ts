@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import t from 'tap'
 import '../base/children.js'
 
-t.test('look-ups do not allocate: the heap stays flat over 10⁶ of each kind', async (t) => {
+t.test('lookups do not allocate for any kind of key', async (t) => {
   const env = { PATH: process.env.PATH, _TAPJS_PROCESSINFO_COVERAGE_: '0' }
   const args = ['--expose-gc', 'test/ring/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })

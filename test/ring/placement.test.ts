@@ -1,7 +1,7 @@
 import t from 'tap'
 import { diff, Ring, type RingMember, type RingOptions } from '../../lib/ring/index.js'
 
-// What every placement must keep to, whichever it is.
+// These tests cover the properties that every placement algorithm must have.
 
 const many = (n: number, from = 0): RingMember[] =>
   Array.from({ length: n }, (_, i) => ({ id: `m${from + i}` }))

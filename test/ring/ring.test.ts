@@ -22,7 +22,10 @@ function ringOf(members: { id: string; weight?: number }[], options = {}): Ring 
   return ring
 }
 
-/** The placement as RING's contract has it, without any of the ring's cleverness. */
+/**
+ * A straightforward reference implementation of the placement, without any of the ring's
+ * optimisations.
+ */
 function naiveOwners(
   members: readonly { id: string; weight?: number }[],
   { slots, seed = '', loadBound = 1.25 }: { slots: number; seed?: string; loadBound?: number },
@@ -49,7 +52,7 @@ function naiveOwners(
   return owners
 }
 
-t.test('keys hash as the contract says', async (t) => {
+t.test('key hashes match the test vectors', async (t) => {
   const vectors: [RingKey, number][] = [
     ['', 0],
     ['test', 0xba6bd213],
@@ -70,18 +73,19 @@ t.test('keys hash as the contract says', async (t) => {
   )
 })
 
-t.test('what is no key is refused', async (t) => {
+t.test('invalid keys are rejected', async (t) => {
   const wrong = [1.5, NaN, Infinity, 2 ** 60, '\ud800', null, undefined, {}, true, 7n]
   for (const key of wrong) {
     t.throws(() => hashKey(key as RingKey), { code: 'BAD_KEY' }, String(key))
   }
 })
 
-t.test('the logarithm of the score is that of Math.log, to nearly all its digits', async (t) => {
+t.test('the portable logarithm agrees with Math.log to nearly full precision', async (t) => {
   for (const h of [0, 1, 2, 3, 1_000, 2 ** 16, 2 ** 30, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1]) {
     const expected = -Math.log((h + 0.5) / 2 ** 32)
     const relative = Math.abs(negativeLog(h | 0) - expected) / expected
-    // Near u = 1 the subtraction costs digits; monotony below is what matters there.
+    // The subtraction loses precision near u = 1, where only the monotonicity checked below
+    // matters.
     t.ok(relative < 1e-9 || h > 2 ** 32 - 10, `${h}: ${relative}`)
   }
   let last = Infinity
@@ -90,7 +94,8 @@ t.test('the logarithm of the score is that of Math.log, to nearly all its digits
     if (value >= last) t.fail(`not falling at ${h}`)
     last = value
   }
-  // Neighbours, too, also where the exponent changes: so the higher of two draws always costs less.
+  // Also compare adjacent draws, including where the exponent changes, so that a higher draw always
+  // costs less.
   for (let power = 0; power <= 32; power++) {
     for (let h = Math.max(1, 2 ** power - 20); h < Math.min(2 ** 32, 2 ** power + 20); h++) {
       if (negativeLog(h | 0) >= negativeLog((h - 1) | 0)) t.fail(`not falling at ${h}`)
@@ -98,71 +103,80 @@ t.test('the logarithm of the score is that of Math.log, to nearly all its digits
   }
 })
 
-t.test('the placement is fixed: it must never change between releases', async (t) => {
-  const ring = ringOf(many(5), { slots: 16, seed: 'jobs' })
-  const owners = Array.from({ length: 16 }, (_, slot) => ring.ownerOfSlot(slot))
-  t.equal(owners.join(' '), 'm1 m2 m3 m0 m3 m4 m3 m0 m0 m4 m1 m0 m2 m3 m1 m2')
-})
+t.test(
+  'the placement matches a fixed result that must never change between releases',
+  async (t) => {
+    const ring = ringOf(many(5), { slots: 16, seed: 'jobs' })
+    const owners = Array.from({ length: 16 }, (_, slot) => ring.ownerOfSlot(slot))
+    t.equal(owners.join(' '), 'm1 m2 m3 m0 m3 m4 m3 m0 m0 m4 m1 m0 m2 m3 m1 m2')
+  },
+)
 
-t.test('the owners are those of the naive model, through any joins and leaves', async () => {
-  const step = fc.record({
-    id: fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'),
-    weight: fc.constantFrom(0, 1, 1, 2, 0.5),
-  })
-  const shape = fc.record({
-    slots: fc.constantFrom(1, 16, 64),
-    loadBound: fc.constantFrom(1, 1.1, 1.25, 2, Infinity),
-    replicas: fc.constantFrom(1, 2),
-    seed: fc.constantFrom('', 'jobs'),
-  })
-  fc.assert(
-    fc.property(shape, fc.array(step, { minLength: 1, maxLength: 30 }), (options, steps) => {
-      const ring = new Ring(options)
-      const members = new Map<string, number>()
-      for (const { id, weight } of steps) {
-        if (weight === 0) members.delete(id)
-        else members.set(id, weight)
-        const list = [...members].map(([id, weight]) => ({ id, weight }))
-        ring.update(list)
-        const expected = naiveOwners(list, options)
-        const { owners } = ring.assignment()
-        if (JSON.stringify(owners) !== JSON.stringify(expected)) return false
-      }
-      return true
-    }),
-    { numRuns: 200 },
-  )
-})
+t.test(
+  'the owners match the reference implementation after any sequence of joins and leaves',
+  async () => {
+    const step = fc.record({
+      id: fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'),
+      weight: fc.constantFrom(0, 1, 1, 2, 0.5),
+    })
+    const shape = fc.record({
+      slots: fc.constantFrom(1, 16, 64),
+      loadBound: fc.constantFrom(1, 1.1, 1.25, 2, Infinity),
+      replicas: fc.constantFrom(1, 2),
+      seed: fc.constantFrom('', 'jobs'),
+    })
+    fc.assert(
+      fc.property(shape, fc.array(step, { minLength: 1, maxLength: 30 }), (options, steps) => {
+        const ring = new Ring(options)
+        const members = new Map<string, number>()
+        for (const { id, weight } of steps) {
+          if (weight === 0) members.delete(id)
+          else members.set(id, weight)
+          const list = [...members].map(([id, weight]) => ({ id, weight }))
+          ring.update(list)
+          const expected = naiveOwners(list, options)
+          const { owners } = ring.assignment()
+          if (JSON.stringify(owners) !== JSON.stringify(expected)) return false
+        }
+        return true
+      }),
+      { numRuns: 200 },
+    )
+  },
+)
 
-t.test('replicas after any changes are those of a new ring with the same members', async () => {
-  const step = fc.record({
-    id: fc.integer({ min: 0, max: 20 }).map((i) => `m${i}`),
-    weight: fc.constantFrom(0, 1, 1, 3, 0.25),
-    zone: fc.constantFrom(undefined, 'a', 'b'),
-    host: fc.constantFrom(undefined, 'x', 'y', 'z'),
-  })
-  const replicas = fc.constantFrom(2, 3, 4)
-  fc.assert(
-    fc.property(replicas, fc.array(step, { minLength: 2, maxLength: 40 }), (count, steps) => {
-      const options = { slots: 32, replicas: count }
-      const ring = new Ring(options)
-      const members = new Map<string, RingMember>()
-      for (const member of steps) {
-        members.set(member.id, member)
-        ring.update(members.values())
-      }
-      const fresh = new Ring(options)
-      fresh.update(members.values())
-      for (let slot = 0; slot < 32; slot++) {
-        if (`${ring.ownersOfSlot(slot)}` !== `${fresh.ownersOfSlot(slot)}`) return false
-      }
-      return true
-    }),
-    { numRuns: 200 },
-  )
-})
+t.test(
+  'after any changes, the replicas match those of a new ring with the same members',
+  async () => {
+    const step = fc.record({
+      id: fc.integer({ min: 0, max: 20 }).map((i) => `m${i}`),
+      weight: fc.constantFrom(0, 1, 1, 3, 0.25),
+      zone: fc.constantFrom(undefined, 'a', 'b'),
+      host: fc.constantFrom(undefined, 'x', 'y', 'z'),
+    })
+    const replicas = fc.constantFrom(2, 3, 4)
+    fc.assert(
+      fc.property(replicas, fc.array(step, { minLength: 2, maxLength: 40 }), (count, steps) => {
+        const options = { slots: 32, replicas: count }
+        const ring = new Ring(options)
+        const members = new Map<string, RingMember>()
+        for (const member of steps) {
+          members.set(member.id, member)
+          ring.update(members.values())
+        }
+        const fresh = new Ring(options)
+        fresh.update(members.values())
+        for (let slot = 0; slot < 32; slot++) {
+          if (`${ring.ownersOfSlot(slot)}` !== `${fresh.ownersOfSlot(slot)}`) return false
+        }
+        return true
+      }),
+      { numRuns: 200 },
+    )
+  },
+)
 
-t.test('of two costs the lower one wins, whatever their bounds say', async (t) => {
+t.test('the lower cost always wins, even when the comparison uses bounds', async (t) => {
   const draws = fc.oneof(
     fc.integer({ min: 0, max: 2 ** 32 - 1 }),
     fc.integer({ min: 2 ** 32 - 50, max: 2 ** 32 - 1 }),
@@ -198,7 +212,7 @@ t.test('any order of the same joins and leaves gives identical owners', async (t
   }
 })
 
-t.test('no member owns more than the load bound allows, and weights are shares', async (t) => {
+t.test('no member exceeds the load bound, and loads are proportional to weights', async (t) => {
   for (const loadBound of [1, 1.05, 1.25]) {
     const loads = [...ringOf(many(10), { slots: 1_024, loadBound }).loads().values()]
     t.ok(Math.max(...loads) <= Math.ceil(loadBound * 102.4), `${loadBound}: ${loads}`)
@@ -214,8 +228,9 @@ t.test('no member owns more than the load bound allows, and weights are shares',
   t.ok(Math.abs(share - 0.6) < 0.03, `three fifths, got ${share}`)
 })
 
-t.test('balance without the bound is that of rendezvous hashing', async (t) => {
-  // 1,000 slots a member in the mean: max/mean 1.05 for 10, 1.08 for 100 (8,192 and 65,536 slots).
+t.test('without the load bound, the balance matches that of rendezvous hashing', async (t) => {
+  // With about 1,000 slots per member, the ratio of maximum to mean load is 1.05 for 10 members
+  // (8,192 slots) and 1.08 for 100 members (65,536 slots).
   for (const [n, slots, most] of [
     [8, 8_192, 1.12],
     [64, 65_536, 1.15],
@@ -226,23 +241,26 @@ t.test('balance without the bound is that of rendezvous hashing', async (t) => {
   }
 })
 
-t.test('one join takes slots only for the joiner, save what the bound forces', async (t) => {
-  const free = ringOf(many(20), { slots: 4_096, loadBound: Infinity })
-  const before = free.assignment()
-  free.update(many(21))
-  const moves = diff(before, free.assignment())
-  t.ok(moves.every((move) => move.to === 'm20'))
-  t.ok(Math.abs(moves.length - 4_096 / 21) < 60, `a share, got ${moves.length}`)
-  free.update(many(20))
-  t.equal(diff(before, free.assignment()).length, 0, 'and its leave puts all back')
-  const bound = ringOf(many(20), { slots: 4_096 })
-  const held = bound.assignment()
-  bound.update(many(21))
-  const forced = diff(held, bound.assignment()).filter((move) => move.to !== 'm20')
-  t.ok(forced.length <= 0.05 * (4_096 / 21), `${forced.length} moves between the others`)
-})
+t.test(
+  'a join moves slots only to the new member, except where the load bound forces other moves',
+  async (t) => {
+    const free = ringOf(many(20), { slots: 4_096, loadBound: Infinity })
+    const before = free.assignment()
+    free.update(many(21))
+    const moves = diff(before, free.assignment())
+    t.ok(moves.every((move) => move.to === 'm20'))
+    t.ok(Math.abs(moves.length - 4_096 / 21) < 60, `a share, got ${moves.length}`)
+    free.update(many(20))
+    t.equal(diff(before, free.assignment()).length, 0, 'and its leave puts all back')
+    const bound = ringOf(many(20), { slots: 4_096 })
+    const held = bound.assignment()
+    bound.update(many(21))
+    const forced = diff(held, bound.assignment()).filter((move) => move.to !== 'm20')
+    t.ok(forced.length <= 0.05 * (4_096 / 21), `${forced.length} moves between the others`)
+  },
+)
 
-t.test('replicas are distinct, the owner first, and inherit when it dies', async (t) => {
+t.test('replicas are distinct, follow the owner, and take over when the owner fails', async (t) => {
   const ring = ringOf(many(6), { slots: 64, replicas: 3 })
   const heirs = Array.from({ length: 64 }, (_, slot) => ring.ownersOfSlot(slot))
   for (const [slot, owners] of heirs.entries()) {
@@ -259,7 +277,7 @@ t.test('replicas are distinct, the owner first, and inherit when it dies', async
   t.equal(ringOf(named('only'), { replicas: 3 }).owners('k').length, 1)
 })
 
-t.test('a key is found by the upper bits of its hash', async (t) => {
+t.test('the slot of a key is given by the upper bits of its hash', async (t) => {
   const ring = ringOf(many(3), { slots: 16 })
   for (const key of ['a', 'user:42', 7, Uint8Array.of(1, 2)]) {
     t.equal(ring.slotOf(key), hashKey(key) >>> 28)
@@ -269,7 +287,7 @@ t.test('a key is found by the upper bits of its hash', async (t) => {
   t.equal(one.slotOf('anything'), 0)
 })
 
-t.test('an empty ring owns nothing', async (t) => {
+t.test('an empty ring has no owners', async (t) => {
   const ring = new Ring()
   t.same([ring.size, ring.owner('a'), ring.owners('a'), ring.slots], [0, undefined, [], 1_024])
   ring.update(many(2))
@@ -278,7 +296,7 @@ t.test('an empty ring owns nothing', async (t) => {
   t.same([...ring.loads()], [])
 })
 
-t.test('a refused update leaves the ring as it was', async (t) => {
+t.test('a rejected update leaves the ring unchanged', async (t) => {
   const ring = ringOf(many(3))
   const before = ring.assignment()
   const wrong: [{ id: string; weight?: number }[], RegExp][] = [
@@ -299,7 +317,7 @@ t.test('a refused update leaves the ring as it was', async (t) => {
   t.equal(diff(before, ring.assignment()).length, 0)
 })
 
-t.test('options out of range are refused, with what was expected', async (t) => {
+t.test('options that are out of range are rejected with the expected range', async (t) => {
   const wrong: [object, RegExp][] = [
     [{ slots: 1_000 }, /power of two in 1…65536, got 1000/],
     [{ slots: 131_072 }, /slots/],
@@ -327,7 +345,7 @@ function shuffled(items: readonly number[], seed: number): number[] {
   return items.toSorted((a, b) => hashKey(`${seed}:${a}`) - hashKey(`${seed}:${b}`))
 }
 
-t.test('ties go by id, and to the lower slot', async (t) => {
+t.test('ties are broken by member id and then by slot number', async (t) => {
   const [a, b] = [contender('a', 1), contender('b', 1)]
   t.ok(beats(a, 1, b, 1))
   t.notOk(beats(b, 1, a, 1))
@@ -341,7 +359,7 @@ t.test('ties go by id, and to the lower slot', async (t) => {
   t.equal(slices, 6, 'a slice for each slot here, and one for who had too many')
 })
 
-t.test('look-ups hold while the members change in slices', async (t) => {
+t.test('lookups return the previous owners during an incremental update', async (t) => {
   const ring = new Ring({ slots: 32_768 })
   ring.update(['a', 'b', 'c'].map((id) => ({ id })))
   const before = ring.owners('k', 3)
@@ -356,7 +374,7 @@ t.test('look-ups hold while the members change in slices', async (t) => {
   t.same(ring.owners('k', 3).toSorted(), ['b', 'd', 'e'])
 })
 
-t.test('a key can be made for a hash', async (t) => {
+t.test('keyOfHash returns a key with the given hash', async (t) => {
   for (const hash of [0, 1, -1, 7, 0x7fffffff, -0x80000000, 123_456_789]) {
     t.equal(hashKey(keyOfHash(hash)), hash)
   }

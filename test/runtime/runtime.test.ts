@@ -14,34 +14,41 @@ import {
 } from '../../lib/runtime/index.js'
 import t from 'tap'
 
-t.test('the system runtime is what it says', async (t) => {
+t.test('the system runtime provides integer time, epoch seconds and random numbers', async (t) => {
   const before = systemRuntime.now()
   t.ok(Number.isInteger(before))
   t.ok(systemRuntime.epochSeconds() > 0)
   t.not(systemRuntime.random(), systemRuntime.random())
 })
 
-t.test('a job is done once, however often it was asked for, and never once stopped', async (t) => {
-  const due: (() => void)[] = []
-  const runtime = {
-    ...systemRuntime,
-    after: (_ms: number, job: () => void) => (due.push(job), () => {}),
-  }
-  let done = 0
-  const once = new CoalescingTimer(runtime, () => void done++)
-  once.schedule(1)
-  once.schedule(1)
-  t.equal(due.length, 1)
-  due.shift()?.()
-  t.equal(done, 1)
-  once.schedule(1)
-  once.stop()
-  due.shift()?.()
-  once.schedule(1)
-  t.same([done, due.length], [1, 0], 'what was asked for is forgotten, and so is what comes later')
-})
+t.test(
+  'a coalescing timer runs its job once for many requests, and never after it is stopped',
+  async (t) => {
+    const due: (() => void)[] = []
+    const runtime = {
+      ...systemRuntime,
+      after: (_ms: number, job: () => void) => (due.push(job), () => {}),
+    }
+    let done = 0
+    const once = new CoalescingTimer(runtime, () => void done++)
+    once.schedule(1)
+    once.schedule(1)
+    t.equal(due.length, 1)
+    due.shift()?.()
+    t.equal(done, 1)
+    once.schedule(1)
+    once.stop()
+    due.shift()?.()
+    once.schedule(1)
+    t.same(
+      [done, due.length],
+      [1, 0],
+      'what was asked for is forgotten, and so is what comes later',
+    )
+  },
+)
 
-t.test('listeners are told again after one that could not be', async (t) => {
+t.test('queued notifications are still delivered after one of them throws', async (t) => {
   const notifier = new EventNotifier(new EventEmitter(), {
     info: () => {},
     warn: () => {},
@@ -57,7 +64,7 @@ t.test('listeners are told again after one that could not be', async (t) => {
   t.same(told, ['next'])
 })
 
-t.test('one timer tells what has not ended in time', async (t) => {
+t.test('a deadline timer reports every operation that misses its deadline', async (t) => {
   let now = 0
   let timers: { readonly at: number; readonly fire: () => void }[] = []
   const runtime = {
@@ -74,7 +81,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
   const end = (number: number): void => {
     late.push(`${number} at ${now}`)
     underWay.delete(number)
-    // Ends another one with it.
+    // The callback for one operation also finishes another operation.
     if (number === 2) underWay.delete(3)
   }
   const deadlines = new DeadlineTimer(runtime, underWay, end)
@@ -99,7 +106,7 @@ t.test('one timer tells what has not ended in time', async (t) => {
   t.same(timers, [])
 })
 
-t.test('a signal that is first asked for after its end is aborted', async (t) => {
+t.test('a lazy signal that is first read after the abort is already aborted', async (t) => {
   const [early, other] = [new LazyAbortSignal(), new LazyAbortSignal()]
   early.abort('the first reason')
   early.abort('another one')
@@ -119,7 +126,7 @@ t.test('a signal that is first asked for after its end is aborted', async (t) =>
 })
 
 t.test(
-  'the clock goes on while the machine is suspended, and not when somebody sets it',
+  'the clock advances while the machine is suspended, but not when the wall clock is set',
   async (t) => {
     let [monotonic, wall, uptime] = [100, 5_000, 90_000]
     const clocks = { monotonic: () => monotonic, wall: () => wall, uptime: () => uptime }

@@ -1,9 +1,9 @@
 import { partsOf } from '../base/parts.js'
 import type { Script } from './transcript.js'
 
-// Who is alive: probes, suspicions, joins, leaves, repairs.
+// Scripts for the membership protocol: probes, suspicions, joins, leaves and repairs.
 
-/** Has c lose all that it would send, for a while. */
+/** Drops everything that member c sends for a while. */
 const MUTED: Script = {
   nodes: 4,
   about: 'c',

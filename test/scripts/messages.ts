@@ -1,6 +1,6 @@
 import type { Script } from './transcript.js'
 
-// What members say to each other beside the protocol.
+// Scripts for application messages between members.
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 

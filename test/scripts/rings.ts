@@ -1,11 +1,11 @@
 import type { ClusterRing, ClusterRingOptions } from '../../lib/index.js'
 import type { Script, Stage } from './transcript.js'
 
-// Who owns what: moves, conflicts, voters, stores, requests.
+// Scripts for slot ownership: handoffs, conflicts, voters, lease stores and routed requests.
 
 const SLOTS = { slots: 8 } as const
 
-/** Opens a ring on all members, and writes down what becomes of its slots. */
+/** Opens a ring on all members, and records the changes of its slots in the transcript. */
 async function ringsOf(
   { clusters, say }: Stage,
   options: ClusterRingOptions = {},

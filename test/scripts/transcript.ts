@@ -7,18 +7,22 @@ import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
 import { partsOf } from '../base/parts.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 
-// Writes down what happens in a small cluster, one line each, in the order in which it happens:
+// Records the events in a small simulated cluster as a transcript, with one line per event:
 //
-//     +150 ms  a → b  ping [c suspect]     a datagram, with the updates that it carries
-//     +151 ms  b ⇒ c  ping                 a message on a stream
-//     +152 ms  a: c is refused             what a member notes, or holds another one to be
+//     +150 ms  a → b  ping [c suspect]     a datagram, with its piggybacked updates
+//     +151 ms  b ⇒ c  ping                 a message on a connection
+//     +152 ms  a: c is refused             an observation or a state change at one member
 //
-// Incarnations are counted from the start: `c alive +1` is the first that c has raised.
+// Incarnations are relative to each member's start, so `c alive +1` means that c has raised its
+// incarnation once.
 
 const IDS = [...'abcdefghijklmnopqrst']
 const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
 
-/** Notes of a journal that say more than the lines of datagrams and changes. */
+/**
+ * The journal entries that add information to the datagram and state change lines, each with its
+ * transcript text.
+ */
 const TOLD = new Map<string, string>([
   ['streams refused', 'has a host that refuses streams'],
   ['stream unanswered', 'has a host that does not answer'],
@@ -28,34 +32,40 @@ const TOLD = new Map<string, string>([
 ])
 
 export interface Script {
-  /** Members that have joined before the script begins. */
+  /** Number of members that have joined before the script starts. */
   readonly nodes: number
-  /** Further processes, for the script to start. */
+  /** Number of additional processes that the script can start. */
   readonly more?: number
   readonly seed?: number
   readonly options?: ClusterOptions
-  /** The members that it is about; lines without any of them are left out. Default: all. */
+  /**
+   * The members of interest. Lines that mention none of them are omitted. The default is all
+   * members.
+   */
   readonly about?: string
-  /** Only lines with this in them are shown; '': none but those of the script. */
+  /**
+   * If set, only lines that contain this string are shown. An empty string shows only the script's
+   * own lines.
+   */
   readonly only?: string
-  /** Whether pings and acks without any news are shown. */
+  /** Whether to show pings and acks that carry no updates. */
   readonly probes?: boolean
-  /** What is played. Nothing is written before `begin` is called. */
+  /** Runs the scenario. Nothing is recorded until it calls `begin`. */
   play(stage: Stage): Promise<void>
 }
 
-/** What a script plays with. */
+/** The simulated cluster and the transcript controls that a script can use. */
 export interface Stage {
   readonly world: SimulatedWorld
   readonly clusters: Cluster[]
-  /** From now on lines are written, and time is counted. */
+  /** Starts recording, and resets the transcript's clock to zero. */
   begin(): void
-  /** Writes a line of one's own. */
+  /** Adds a line of commentary to the transcript. */
   say(line: string): void
   join(index: number, options?: ClusterOptions): Promise<Cluster>
 }
 
-/** Plays a script, and returns its lines. */
+/** Runs a script and returns the lines of its transcript. */
 export async function play(script: Script): Promise<string[]> {
   const { nodes, more = 0, seed = 1, options = {} } = script
   const network = { latency: { kind: 'constant', ms: 1 } } as const
@@ -83,7 +93,7 @@ class Writer {
   private readonly lines: string[]
   private from = Infinity
   private lastSpread = ''
-  /** News that a member has told already. */
+  /** The updates that each member has already sent, so that repeats can be omitted. */
   private readonly told = new Set<string>()
   private readonly first = new Map<string, number>()
 
@@ -117,7 +127,7 @@ class Writer {
     this.write(line, true)
   }
 
-  /** Writes down what the engine of a member notes about others. */
+  /** Records the observations that a member's protocol engine makes about other members. */
   attend(cluster: Cluster): void {
     const { journal, node } = partsOf(cluster).driver
     const note = journal.note.bind(journal)
@@ -144,7 +154,10 @@ class Writer {
     else this.write(`${this.way(source, '→', target)}  ${what}${news}`)
   }
 
-  /** What goes to several members is one line, and what a member repeats is left out. */
+  /**
+   * Records a message. Copies sent to several members are merged into one line, and repeats are
+   * omitted.
+   */
   private spread(source: number, target: number, what: string): void {
     const key = `${this.world.now} ${source} ${what}`
     const last = this.lines.length - 1
@@ -164,7 +177,7 @@ class Writer {
     return `${IDS[source]} ${arrow} ${IDS[target]}`
   }
 
-  /** By how much an incarnation is above that in which its member started. */
+  /** Formats an incarnation relative to the one with which the member started. */
   private raised(id: string, word: number): string {
     const incarnation = incarnationOf(word)
     const first = this.first.get(id) ?? incarnation

@@ -5,9 +5,10 @@ import { MESSAGES } from './messages.js'
 import { RINGS } from './rings.js'
 import { play } from './transcript.js'
 
-// What is said and noted, step by step, written so that it can be read aloud: see transcript.ts.
+// Compares the transcript of each script with its stored copy. transcript.ts describes the format.
 //
-// `UPDATE=1 npx tap test/scripts/transcripts.test.ts` writes what happens now; read the diff aloud.
+// `UPDATE=1 npx tap test/scripts/transcripts.test.ts` regenerates the transcripts. Review the diff
+// afterwards.
 
 const DIR = 'test/scripts'
 const SCRIPTS = { ...MEMBERSHIP, ...RINGS, ...MESSAGES }
@@ -21,7 +22,7 @@ for (const [name, script] of Object.entries(SCRIPTS)) {
   })
 }
 
-t.test('no transcript is left over', async (t) => {
+t.test('every stored transcript belongs to a script', async (t) => {
   const files = readdirSync(DIR).filter((file) => file.endsWith('.txt'))
   const known = Object.keys(SCRIPTS).map((name) => fileOf(name).slice(DIR.length + 1))
   t.same(files.toSorted(), known.toSorted())

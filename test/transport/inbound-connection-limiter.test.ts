@@ -6,7 +6,7 @@ import { TcpStream } from '../../lib/transport/tcp-stream.js'
 
 const PLACES = 100
 
-t.test('a new stream replaces the least needed one', async (t) => {
+t.test('at the limit, a new connection evicts the least valuable connection', async (t) => {
   const doorway = new InboundConnectionLimiter(PLACES)
   const gone: number[] = []
   const streams = Array.from({ length: PLACES + 4 }, (_, i) => {
@@ -36,7 +36,7 @@ t.test('a new stream replaces the least needed one', async (t) => {
   for (const { socket } of streams) socket.emit('close')
 })
 
-t.test('a stream that was ended in order is told from one that was reset', async (t) => {
+t.test('a cleanly closed connection is distinguished from one that was reset', async (t) => {
   const server = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')

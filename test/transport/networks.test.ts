@@ -3,7 +3,7 @@ import { joinCluster } from '../../lib/index.js'
 import { Networks } from '../../lib/transport/index.js'
 import { simulate } from '../../sim/index.js'
 
-t.test('networks are told by their first bits', async (t) => {
+t.test('an address matches a network by its prefix', async (t) => {
   const networks = new Networks(['10.1.0.0/16', 'fd00::/8', '192.0.2.7'])
   for (const address of ['10.1.255.1', 'fd12::1', '192.0.2.7']) t.ok(networks.has(address), address)
   for (const address of ['10.2.0.1', 'fe80::1', '192.0.2.8']) t.notOk(networks.has(address))
@@ -21,7 +21,7 @@ t.test('networks are told by their first bits', async (t) => {
   t.throws(() => new Networks('fe80' as never), { code: 'BAD_OPTION', message: /got fe80/ })
 })
 
-t.test('networks are an option of members whose transport can tell addresses', async (t) => {
+t.test('the networks option requires a transport that can filter by address', async (t) => {
   const networks = ['127.0.0.0/8']
   const one = await joinCluster({ networks })
   t.equal(one.members.length, 1)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { ParsedEndpointCache } from '../../lib/transport/parsed-endpoint-cache.js'
 
-t.test('endpoints taken apart are kept, but not without bound', async (t) => {
+t.test('parsed endpoints are cached up to a limit', async (t) => {
   const targets = new ParsedEndpointCache(2)
   const [a, b, c] = ['10.0.0.1:1', '10.0.0.2:2', '[::1]:3'].map(parseEndpoint)
   const first = targets.parse(a)
