@@ -2,7 +2,7 @@ import type { Check } from './check.js'
 
 export const counterCheck: Check = {
   name: 'S26',
-  says: 'a member counts each datagram that it sends, with its bytes',
+  says: 'the traffic counters of a member include every datagram and byte that it sends',
   frequency: 'packet',
   start({ world, report }) {
     const datagrams = new Float64Array(world.nodes)
@@ -20,8 +20,8 @@ export const counterCheck: Check = {
         if (counters.datagramsSent >= datagrams[source] && counters.bytesSent >= bytes[source])
           return
         const counted = `${counters.datagramsSent} datagrams with ${counters.bytesSent} bytes`
-        const actual = `${datagrams[source]} with ${bytes[source]}`
-        report('S26', source, target, `counted ${counted}, and sent ${actual}`)
+        const actual = `${datagrams[source]} datagrams with ${bytes[source]} bytes`
+        report('S26', source, target, `the counters show ${counted}, but the node sent ${actual}`)
       },
     }
   },

@@ -138,7 +138,7 @@ export class DisturbanceTracker implements RunningCheck {
 
 export const falseDeathCheck: Check = {
   name: 'S25',
-  says: 'a member that runs is not declared faulty by one that has been in touch with it all the time',
+  says: 'a running member is never declared faulty by a member that could reach it the whole time',
   frequency: 'second',
   maxNodes: 64,
   start({ world, report }) {
@@ -178,7 +178,12 @@ export const falseDeathCheck: Check = {
         const word = world.engine(observer).table.word(subject as core.MemberIndex)
         if (!world.truth.runsIn(subject, core.incarnationOf(word))) return
         if (!tracker.isUndisturbed(observer, subject) || couldNotRefute(observer, subject)) return
-        report('S25', observer, subject, 'declared faulty, though nothing was ever between them')
+        report(
+          'S25',
+          observer,
+          subject,
+          'the member was declared faulty although it was healthy and reachable',
+        )
       },
     }
   },

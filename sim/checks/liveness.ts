@@ -99,11 +99,11 @@ export function settleBoundMs(world: World): number {
 }
 
 const SETTLE_FAILURES: Readonly<Record<SettleCondition, readonly [check: string, says: string]>> = {
-  alive: ['L4', 'not all that are up hold each other alive'],
-  equal: ['L3', 'views differ'],
-  quiet: ['L8', 'rumours are still under way'],
-  well: ['L9', 'local health has not come back'],
-  owned: ['L10', 'not every slot has one owner that all know'],
+  alive: ['L4', 'some running members still do not consider each other alive'],
+  equal: ['L3', 'the membership views still differ'],
+  quiet: ['L8', 'rumours are still being gossiped'],
+  well: ['L9', 'a local health score is still above 0'],
+  owned: ['L10', 'the members still do not agree on one owner per slot'],
 }
 
 function requireSettled(
@@ -125,55 +125,76 @@ export function isLoaded(sent: Pick<RunSummary, 'restBytes' | 'quietBytes'>): bo
 export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L1',
-    says: 'a crash is seen by all within the bounds of the protocol',
+    says: 'every member detects a crash within the time that the protocol options allow',
     evaluate({ plan, world, crashMs }, { report }) {
       if (!hasOnlyFaults(plan, 'crash') || !isLossAtMost(plan, 0.01)) return
       const bound = detectionBoundMs(world)
       for (const ms of crashMs) {
-        if (ms < 0 || ms > bound) report('L1', -1, -1, `seen after ${ms} of ${bound} ms`)
+        if (ms < 0 || ms > bound)
+          report(
+            'L1',
+            -1,
+            -1,
+            `detecting a crash took ${ms} ms (-1 means never); the limit is ${bound} ms`,
+          )
       }
     },
   },
   {
     name: 'L2',
-    says: 'without faults, with loss up to 1 %, no member is falsely declared dead',
+    says: 'no running member is declared faulty in a fault-free network with at most 1 % packet loss',
     evaluate({ plan, falseDeaths }, { report }) {
       const calm =
         hasOnlyFaults(plan, 'crash', 'leave', 'join', 'meta', 'step') && isLossAtMost(plan, 0.01)
       if (calm && plan.start === 'together' && falseDeaths > 0) {
-        report('L2', -1, -1, `${falseDeaths} false deaths`)
+        report('L2', -1, -1, `running members were declared faulty ${falseDeaths} times`)
       }
     },
   },
-  { name: 'L3', says: 'views become equal, and true', evaluate: requireSettled('equal') },
-  { name: 'L4', says: 'after any heal all are mutually alive', evaluate: requireSettled('alive') },
+  {
+    name: 'L3',
+    says: 'all membership views converge after the faults end',
+    evaluate: requireSettled('equal'),
+  },
+  {
+    name: 'L4',
+    says: 'all running members consider each other alive after the faults end',
+    evaluate: requireSettled('alive'),
+  },
   {
     name: 'L5',
-    says: 'all that join become members',
+    says: 'every process that joins becomes a member',
     evaluate({ plan, world, restedMs }, { report }) {
       if (!plan.faults.some(({ kind }) => kind === 'join') || restedMs.alive >= 0) return
       const count = world.running().length
-      report('L5', -1, -1, `${count} are up, and not all of them see ${count}`)
+      report(
+        'L5',
+        -1,
+        -1,
+        `${count} processes are running, but some of them do not see ${count} members`,
+      )
     },
   },
   {
     name: 'L6',
-    says: 'a leave raises no suspicion, and all see it',
+    says: 'every member sees a graceful leave, and the leave causes no suspicion',
     evaluate({ plan, world, falseSuspects }, { report }) {
       if (!hasOnlyFaults(plan, 'leave') || !isLossAtMost(plan, 0) || plan.faults.length === 0)
         return
-      if (falseSuspects > 0) report('L6', -1, -1, `${falseSuspects} suspicions`)
+      if (falseSuspects > 0)
+        report('L6', -1, -1, `running members were suspected ${falseSuspects} times`)
       for (const fault of plan.faults) {
         for (const observer of world.running()) {
           const missed = nodesOf(fault).find((node) => world.standing(observer, node) !== core.LEFT)
-          if (missed !== undefined) report('L6', observer, missed, 'its leave was not seen')
+          if (missed !== undefined)
+            report('L6', observer, missed, 'the node did not learn that the member had left')
         }
       }
     },
   },
   {
     name: 'L7',
-    says: 'a falsely suspected member refutes before a suspicion of it runs out',
+    says: 'a falsely suspected member refutes the suspicion before it expires',
     evaluate({ plan, falseSuspects, falseDeaths }, { report }) {
       if (!hasOnlyFaults(plan, 'loss', 'crash') || plan.start !== 'together') return
       const lossy = plan.faults.some(
@@ -182,47 +203,61 @@ export const LIVENESS: readonly LivenessCheck[] = [
       if (lossy || !isLossAtMost(plan, 0.1)) return
       // At most one in a thousand false suspicions may end with the member being declared faulty.
       if (falseDeaths > Math.max(0, Math.floor(falseSuspects / 1_000))) {
-        report('L7', -1, -1, `${falseDeaths} of ${falseSuspects} false suspicions ended in death`)
+        report(
+          'L7',
+          -1,
+          -1,
+          `${falseDeaths} of ${falseSuspects} false suspicions ended with the member being declared faulty`,
+        )
       }
     },
   },
-  { name: 'L8', says: 'after the last change queues are empty', evaluate: requireSettled('quiet') },
-  { name: 'L9', says: 'local health returns to 0', evaluate: requireSettled('well') },
+  {
+    name: 'L8',
+    says: 'all gossip queues drain after the last membership change',
+    evaluate: requireSettled('quiet'),
+  },
+  {
+    name: 'L9',
+    says: 'every local health score returns to 0 after the faults end',
+    evaluate: requireSettled('well'),
+  },
   {
     name: 'L10',
-    says: 'every slot has one live owner that knows it, and requests for it arrive',
+    says: 'every slot ends up with exactly one live owner, which all members know',
     evaluate: requireSettled('owned'),
   },
   {
     name: 'L11',
-    says: 'after a stall no burst, and no lost timer',
+    says: 'a process that resumes after a stall sends no burst of datagrams and loses no timer',
     evaluate({ asleep, burst, world }, { report }) {
-      for (const index of asleep) report('L11', index, -1, 'sends no more probes')
+      for (const index of asleep) report('L11', index, -1, 'the node has stopped sending probes')
       const most = 50 * (world.protocol.fanout + world.protocol.relays + 2) + 2 * world.nodes
-      if (burst > most) report('L11', -1, -1, `${burst} datagrams in 100 ms after a stall`)
+      if (burst > most)
+        report('L11', -1, -1, `a node sent ${burst} datagrams within 100 ms after a stall`)
     },
   },
   {
     name: 'L13',
-    says: 'with healthy third parties, a one-way cut makes no member faulty',
+    says: 'a one-way link failure does not get a member declared faulty while healthy relays exist',
     evaluate({ plan, falseDeaths }, { report }) {
       const narrow = plan.faults.every((fault) => {
         return fault.kind === 'cut' && fault.from?.length === 1 && fault.to?.length === 1
       })
       if (narrow && plan.faults.length === 1 && plan.nodes > 4 && falseDeaths > 0) {
-        report('L13', -1, -1, `${falseDeaths} false deaths`)
+        report('L13', -1, -1, `running members were declared faulty ${falseDeaths} times`)
       }
     },
   },
   {
     name: 'L14',
-    says: 'after overload the load falls back to that of probing',
+    says: 'traffic returns to its idle level after an overload',
     evaluate({ plan, restBytes, quietBytes, restedMs }, { report }) {
       // In the other ring modes, owners renew their leases continuously, so traffic stays above
       // that of probing.
       if (plan.ring !== undefined && plan.ring.mode !== 'available') return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {
-        const figures = `${Math.round(restBytes)} bytes a node a second, not ${Math.round(quietBytes)}`
+        const figures = `each node still sends ${Math.round(restBytes)} bytes per second, but probing needs only ${Math.round(quietBytes)}`
         report('L14', -1, -1, figures)
       }
     },

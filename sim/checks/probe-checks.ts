@@ -13,7 +13,7 @@ const MAX_TRACKED_REQUESTS = 4_096
 
 export const relayCheck: Check = {
   name: 'S8',
-  says: 'relays are distinct, and neither prober nor target; acks and nacks answer a request',
+  says: 'an indirect probe uses distinct relays other than the prober and the target, and every ack or nack matches a request',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
     /** The target of each indirect probe request, keyed by requester, relay and sequence number. */
@@ -24,8 +24,15 @@ export const relayCheck: Check = {
       const target = textAt(bytes, targetOffset, targetLength)
       const key = `${source} ${relay} ${sequence}`
       const itself = target === world.id(source) || target === world.id(relay)
-      if (itself) report('S8', source, relay, `asked to probe ${target}`)
-      if (requests.has(key)) report('S8', source, relay, 'asked twice for one probe')
+      if (itself)
+        report(
+          'S8',
+          source,
+          relay,
+          `requested an indirect probe of "${target}", which is the requester or the relay itself`,
+        )
+      if (requests.has(key))
+        report('S8', source, relay, 'sent the same indirect probe request to one relay twice')
       requests.set(key, target)
       if (requests.size > MAX_TRACKED_REQUESTS)
         requests.delete(requests.keys().next().value as string)
@@ -37,7 +44,7 @@ export const relayCheck: Check = {
         const { kind, sequence } = wire.packet
         if (kind === core.PACKET.pingReq) recordRequest(source, target, bytes)
         if (kind === core.PACKET.nack && !requests.has(`${target} ${source} ${sequence}`)) {
-          report('S8', source, target, 'sent a nack without a request for it')
+          report('S8', source, target, 'sent a nack that matches no indirect probe request')
         }
       },
       arriving({ target }) {
@@ -52,7 +59,8 @@ export const relayCheck: Check = {
         const from = node.table.find(bytes, fromOffset, fromLength)
         const direct = sequence === probe.directSequence && from === probe.target
         const relayed = sequence === probe.relaySequence && probe.isRelay(from)
-        if (!direct && !relayed) report('S8', target, from, 'an ack ended the wrong probe')
+        if (!direct && !relayed)
+          report('S8', target, from, 'an ack completed a probe to which it did not belong')
       },
     }
   },
@@ -60,7 +68,7 @@ export const relayCheck: Check = {
 
 export const probeFairnessCheck: Check = {
   name: 'S9',
-  says: 'between two pings from or to a member lie at most 2m − 1 probes, not counting ended streams',
+  says: 'with m members, at most 2m − 1 regular probes pass between two pings exchanged with the same member',
   frequency: 'packet',
   maxNodes: 64,
   start({ world, report, decoder: wire }) {
@@ -114,7 +122,12 @@ export const probeFairnessCheck: Check = {
         for (const other of world.running()) {
           const waits = regularProbes(source) - last.get(source, other)
           if (waits === most + 1 && isProbeCandidate(world, source, other)) {
-            report('S9', source, other, `not probed for ${waits} periods`)
+            report(
+              'S9',
+              source,
+              other,
+              `the member has not been probed for ${waits} protocol periods`,
+            )
           }
         }
       },
@@ -135,7 +148,7 @@ function isProbeCandidate(world: CheckedWorld, source: number, other: number): b
 
 export const health: Check = {
   name: 'S10',
-  says: 'local health stays in its range, and only a tick makes it worse',
+  says: 'the local health score stays within its range, and only a tick can worsen it',
   frequency: 'packet',
   start({ world, report }): RunningCheck {
     let before = 0
@@ -144,13 +157,19 @@ export const health: Check = {
       arrived({ target }) {
         const { health: after } = world.engine(target)
         if (after > before || after < before - 1) {
-          report('S10', target, -1, `health ${before} became ${after} on a datagram`)
+          report(
+            'S10',
+            target,
+            -1,
+            `a single datagram changed the local health score from ${before} to ${after}`,
+          )
         }
       },
       ticked(index) {
         const { health: now } = world.engine(index)
         const { healthMax } = world.protocolOf(index)
-        if (now < 0 || now > healthMax) report('S10', index, -1, `health is ${now}`)
+        if (now < 0 || now > healthMax)
+          report('S10', index, -1, `the local health score is ${now}, which is out of range`)
       },
     }
   },
@@ -158,7 +177,7 @@ export const health: Check = {
 
 export const buddySystemCheck: Check = {
   name: 'S12',
-  says: 'every ping to a suspect carries the accusation',
+  says: 'every ping to a suspected member tells that member about the suspicion',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
     return {
@@ -169,7 +188,7 @@ export const buddySystemCheck: Check = {
         if (!suspected || !wire.read(datagram) || wire.packet.kind !== core.PACKET.ping) return
         const update = wire.updateOf(world.id(target), bytes)
         if (update === undefined || core.stateOf(update.word) !== core.SUSPECT) {
-          report('S12', source, target, 'pinged a suspect without telling it')
+          report('S12', source, target, 'pinged a suspected member without including the suspicion')
         }
       },
     }

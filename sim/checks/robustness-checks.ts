@@ -6,7 +6,7 @@ import type { Check } from './check.js'
 
 export const sendLimitsCheck: Check = {
   name: 'S11',
-  says: 'no datagram is longer than the mtu, no rumour is sent beyond its budget',
+  says: 'no datagram exceeds the MTU, and no rumour is sent more often than its retransmit budget allows',
   frequency: 'second',
   start({ world, report }) {
     // The retransmit budget depends on how many members an engine knows. Corrupted packets can
@@ -22,7 +22,7 @@ export const sendLimitsCheck: Check = {
       },
       sent({ source, target, length }) {
         if (length <= world.protocolOf(source).mtuBytes) return
-        report('S11', source, target, `${length} bytes in a datagram`)
+        report('S11', source, target, `sent a datagram of ${length} bytes, which exceeds the MTU`)
       },
       second() {
         if (world.nodes > 256) return
@@ -33,7 +33,13 @@ export const sendLimitsCheck: Check = {
           const budget = 2 * core.rumourBudget(formula, peakMemberCounts[index])
           for (let member = 0; member < world.nodes && rumours.size > 0; member++) {
             const sends = rumours.sendsOf(member as core.MemberIndex)
-            if (sends >= budget) report('S11', index, member, `a rumour was sent ${sends} times`)
+            if (sends >= budget)
+              report(
+                'S11',
+                index,
+                member,
+                `a rumour was sent ${sends} times, which exhausts its retransmit budget, but it is still queued`,
+              )
           }
         }
       },
@@ -43,7 +49,7 @@ export const sendLimitsCheck: Check = {
 
 export const malformedDatagramCheck: Check = {
   name: 'S17',
-  says: 'a datagram that cannot be decoded changes nothing',
+  says: 'a malformed datagram does not change the membership view',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
     let before = 0
@@ -52,7 +58,7 @@ export const malformedDatagramCheck: Check = {
       arrived(datagram) {
         const node = world.engine(datagram.target)
         if (node.viewLow === before || wire.read(datagram)) return
-        report('S17', datagram.target, -1, 'a malformed datagram changed the view')
+        report('S17', datagram.target, -1, 'a malformed datagram changed the membership view')
       },
     }
   },
@@ -60,7 +66,7 @@ export const malformedDatagramCheck: Check = {
 
 export const amplificationCheck: Check = {
   name: 'S18',
-  says: 'an unknown sender gets back at most three times the bytes that it sent',
+  says: 'the response to an unknown sender is at most three times as large as its request',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
     let unknownSender = -1
@@ -80,7 +86,12 @@ export const amplificationCheck: Check = {
       },
       arrived({ source, target, length }) {
         if (unknownSender >= 0 && responseBytes > 3 * length) {
-          report('S18', target, source, `${responseBytes} bytes for ${length} from a stranger`)
+          report(
+            'S18',
+            target,
+            source,
+            `sent ${responseBytes} bytes in response to ${length} bytes from an unknown sender`,
+          )
         }
         unknownSender = -1
       },
@@ -98,7 +109,7 @@ const NODES_PER_SECOND = 1_000
 
 export const boundedQueuesCheck: Check = {
   name: 'S19',
-  says: 'queues, suspicions and timers have bounds',
+  says: 'the numbers of queued rumours, suspicions and timers stay bounded',
   frequency: 'second',
   start: ({ world, report }) => ({
     second() {
@@ -108,11 +119,28 @@ export const boundedQueuesCheck: Check = {
         if (!world.up(index)) continue
         const { inside, table } = world.engine(index)
         const { rumours, suspicions } = inside
-        if (rumours.size > table.size) report('S19', index, -1, `${rumours.size} rumours`)
-        if (suspicions.size > table.size) report('S19', index, -1, `${suspicions.size} suspicions`)
+        if (rumours.size > table.size)
+          report(
+            'S19',
+            index,
+            -1,
+            `${rumours.size} rumours are queued, which is more than one per member`,
+          )
+        if (suspicions.size > table.size)
+          report(
+            'S19',
+            index,
+            -1,
+            `${suspicions.size} suspicions are open, which is more than one per member`,
+          )
       }
       if (world.waiting > MAX_ENTRIES_PER_NODE * world.nodes) {
-        report('S19', -1, -1, `${world.waiting} entries wait in the scheduler`)
+        report(
+          'S19',
+          -1,
+          -1,
+          `${world.waiting} events are pending in the scheduler, which suggests a timer leak`,
+        )
       }
     },
   }),
@@ -120,14 +148,15 @@ export const boundedQueuesCheck: Check = {
 
 export const stoppedProcessCheck: Check = {
   name: 'S20',
-  says: 'a process that has ended, or stands still, sends nothing',
+  says: 'a process that has exited or is paused sends nothing',
   frequency: 'packet',
   start: ({ world, report }) => ({
     sent({ source, target }) {
       const { up, stalledUntil } = world.truth
-      if (up[source] === 0) report('S20', source, target, 'sent though it is down')
+      if (up[source] === 0)
+        report('S20', source, target, 'the process sent a datagram after it had exited')
       if (stalledUntil[source] > world.time) {
-        report('S20', source, target, 'sent though it stands still')
+        report('S20', source, target, 'the process sent a datagram while it was paused')
       }
     },
   }),
@@ -146,7 +175,7 @@ const NULL_OUTBOX: core.Outbox = {
 
 export const mergeOrderCheck: Check = {
   name: 'S16',
-  says: 'the same claims in any order, and any of them twice, give the same view',
+  says: 'merging the same member records in any order, or more than once, produces the same view',
   frequency: 'end',
   maxNodes: 64,
   start({ world, report }) {
@@ -181,7 +210,12 @@ export const mergeOrderCheck: Check = {
         const backwards = viewOf(records.toReversed())
         const twice = viewOf([...records, ...records.slice(0, records.length >> 1)])
         if (forwards !== backwards || forwards !== twice) {
-          report('S16', -1, -1, 'the order of claims decides what is believed')
+          report(
+            'S16',
+            -1,
+            -1,
+            'merging the same member records in a different order produced a different view',
+          )
         }
       },
     }

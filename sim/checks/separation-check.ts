@@ -13,7 +13,7 @@ export function separationCheck(world: World, report: CheckContext['report']): O
       // invented.
       if (subject >= world.capacity || world.clusterOf(observer) === world.clusterOf(subject))
         return
-      const what = `${world.id(observer)} knows ${world.id(subject)} of ${world.clusterOf(subject)}`
+      const what = `"${world.id(observer)}" has learned of "${world.id(subject)}", which belongs to another cluster (${world.clusterOf(subject)})`
       report('S27', -1, -1, what)
     },
   }

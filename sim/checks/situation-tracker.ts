@@ -14,21 +14,22 @@ const PACKET_FATES = ['lost', 'duplicated', 'reordered', 'corrupted'] as const
  * not tested that case.
  */
 export const SITUATIONS: Readonly<Record<string, string>> = {
-  'relay saved': 'the direct ack was lost, but a relay or a stream saved the probe',
-  'refuted in time': 'a suspect became alive again',
-  'revived too late': 'a faulty member became alive again',
-  'fully confirmed': 'all confirmations shortened a suspicion',
-  'health stretched': 'local health above 0 stretched a probe',
-  'two accusers': 'two members accused the same one at the same time',
-  'suspicion across a heal': 'a suspicion was open when the faults ended',
-  'restart unseen': 'a process restarted before anybody saw its death',
-  'leave races suspicion': 'a suspect was seen to leave',
-  'stale after forgetting': 'an update came about a member that had just been forgotten',
-  'queue overflow': 'a stalled process lost datagrams, since its buffer was full',
-  'sync repaired': 'a sync, not gossip, told of a death',
+  'relay saved': 'a direct ping failed, but the probe succeeded through a relay or over TCP',
+  'refuted in time': 'a suspected member refuted the suspicion before it expired',
+  'revived too late': 'a member that had been declared faulty became alive again',
+  'fully confirmed': 'a suspicion received enough confirmations to reach its minimum timeout',
+  'health stretched': 'a local health score above 0 extended a probe timeout',
+  'two accusers': 'two members suspected the same member at the same time',
+  'suspicion across a heal': 'a suspicion was still open when the faults ended',
+  'restart unseen': 'a process restarted before any member had declared it faulty',
+  'leave races suspicion': 'a member left gracefully while it was suspected',
+  'stale after forgetting':
+    'a node received an update about a member that it had already forgotten',
+  'queue overflow': 'a stalled process dropped datagrams because its receive buffer was full',
+  'sync repaired': 'a node learned of a failure through a full sync instead of gossip',
   ...Object.fromEntries(
     PACKET_KINDS.flatMap((kind) =>
-      PACKET_FATES.map((how) => [`${kind} ${how}`, `a ${kind} was ${how}`]),
+      PACKET_FATES.map((how) => [`${kind} ${how}`, `a packet of type ${kind} was ${how}`]),
     ),
   ),
 }

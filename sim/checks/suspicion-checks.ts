@@ -7,7 +7,7 @@ import { textAt, type DatagramDecoder } from './datagram-decoder.js'
 
 export const refutationCheck: Check = {
   name: 'S5',
-  says: 'a member that hears itself accused raises its incarnation at once, and for no other news',
+  says: 'a member raises its incarnation immediately when it is accused, and never without a reason',
   frequency: 'packet',
   start({ world, report, decoder: wire }) {
     let accusedIn = -1
@@ -19,7 +19,7 @@ export const refutationCheck: Check = {
     return {
       changed(observer, subject, _from, to) {
         if (observer === subject && (to === core.SUSPECT || to === core.FAULTY)) {
-          report('S5', observer, subject, `holds itself ${core.STATE_NAMES[to]}`)
+          report('S5', observer, subject, `the member considers itself ${core.STATE_NAMES[to]}`)
         }
       },
       arriving(datagram) {
@@ -43,11 +43,21 @@ export const refutationCheck: Check = {
         const after = own(target)
         const incarnation = core.incarnationOf(after)
         if (accusedIn >= 0 && incarnation <= accusedIn && core.stateOf(after) !== core.LEFT) {
-          report('S5', target, target, `accused in ${accusedIn}, stays in ${incarnation}`)
+          report(
+            'S5',
+            target,
+            target,
+            `the member was accused in incarnation ${accusedIn}, but stayed in incarnation ${incarnation} instead of refuting`,
+          )
         }
         const raised = incarnation > core.incarnationOf(before)
         if (raised && (!wire.ok || wire.packet.updateCount === 0)) {
-          report('S5', target, target, `raised itself to ${incarnation} without being named`)
+          report(
+            'S5',
+            target,
+            target,
+            `the member raised its incarnation to ${incarnation} although the datagram contained no update about it`,
+          )
         }
       },
     }
@@ -78,7 +88,7 @@ function isAccepted(
 
 export const suspicionTimeoutCheck: Check = {
   name: 'S6',
-  says: 'a running member is declared faulty only after the least time of a suspicion',
+  says: 'a running member is declared faulty only after the minimum suspicion timeout',
   frequency: 'change',
   start({ world, report }) {
     const verdicts = new Int32Array(world.nodes)
@@ -170,10 +180,21 @@ export const suspicionTimeoutCheck: Check = {
             : Infinity,
         )
         const isRejected = rejects > 0 || world.now - heldMs <= rejectedMs
-        if (from !== core.SUSPECT) report('S6', observer, subject, 'faulty without suspicion')
+        if (from !== core.SUSPECT)
+          report(
+            'S6',
+            observer,
+            subject,
+            'the member was declared faulty without being suspected first',
+          )
         else if (isRejected) return
         else if (heldMs < least && isRunning(observer, subject)) {
-          report('S6', observer, subject, `declared faulty after ${heldMs} of ${least} ms`)
+          report(
+            'S6',
+            observer,
+            subject,
+            `the member was declared faulty after ${heldMs} ms of suspicion, but the minimum is ${least} ms`,
+          )
         }
       },
     }
@@ -221,7 +242,7 @@ const MAX_LATENESS_MS = 2_000
 
 export const suspicionDeadlineCheck: Check = {
   name: 'S7',
-  says: 'the deadline of a suspicion never moves later, and ends it; each accuser counts once',
+  says: 'a suspicion ends at its deadline, the deadline never moves later, and each accuser counts once',
   frequency: 'second',
   start({ world, report }) {
     /**
@@ -239,16 +260,32 @@ export const suspicionDeadlineCheck: Check = {
     const joiningAt = new Float64Array(world.nodes)
     const checkSuspicion = (observer: number, subject: core.MemberIndex): void => {
       const suspicion = world.engine(observer).inside.suspicions.of(subject)
-      if (suspicion === undefined) return report('S7', observer, subject, 'suspect, but no timer')
+      if (suspicion === undefined)
+        return report(
+          'S7',
+          observer,
+          subject,
+          'the member is suspected, but no suspicion timer is running',
+        )
       const { startedAt, deadline } = suspicion
       const end = ends.get(observer, subject)
       if (started.get(observer, subject) === startedAt && deadline > end) {
-        report('S7', observer, subject, `its end moved from ${end} to ${deadline} ms`)
+        report(
+          'S7',
+          observer,
+          subject,
+          `the suspicion deadline was postponed from ${end} to ${deadline} ms`,
+        )
       }
       const dueAt = Math.max(deadline + behindMs[observer], joiningAt[observer])
       const isLate = world.clockOf(observer) - dueAt > MAX_LATENESS_MS
       if (isLate && world.truth.stalledUntil[observer] < world.time - 1_000 * MAX_LATENESS_MS) {
-        report('S7', observer, subject, `its end was due at ${deadline} ms`)
+        report(
+          'S7',
+          observer,
+          subject,
+          `the suspicion should have expired at ${deadline} ms, but it is still open`,
+        )
       }
       started.set(observer, subject, startedAt)
       ends.set(observer, subject, deadline)
@@ -259,7 +296,12 @@ export const suspicionDeadlineCheck: Check = {
       const most = Math.max(confirmations + 1, MIN_UNANSWERED_MEMBERS)
       if (!areDistinct(accusers, known) || known > most) {
         const named = accusers.subarray(0, known).join(', ')
-        report('S7', observer, subject, `confirmed by ${named}`)
+        report(
+          'S7',
+          observer,
+          subject,
+          `the suspicion has duplicate accusers or too many accusers: ${named}`,
+        )
       }
     }
     /** The nodes that may have an open suspicion. */
@@ -283,7 +325,12 @@ export const suspicionDeadlineCheck: Check = {
         } else {
           started.set(observer, subject, -1)
           if (to !== core.ABSENT && suspicions.of(subject) !== undefined) {
-            report('S7', observer, subject, 'a suspicion goes on after its end')
+            report(
+              'S7',
+              observer,
+              subject,
+              'the suspicion timer is still running although the member is no longer suspected',
+            )
           }
         }
       },

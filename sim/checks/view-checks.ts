@@ -28,7 +28,7 @@ function createStatusHistory(world: CheckedWorld): NodePairTable {
 
 export const incarnationBoundCheck: Check = {
   name: 'S1',
-  says: 'no view holds a higher incarnation than the member ever had',
+  says: 'no view contains a higher incarnation than the member has ever had',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
@@ -36,7 +36,12 @@ export const incarnationBoundCheck: Check = {
       const incarnation = core.incarnationOf(wordIn(world, observer, subject))
       const greatest = world.truth.incarnation[subject]
       if (incarnation > greatest) {
-        report('S1', observer, subject, `holds incarnation ${incarnation}, it only had ${greatest}`)
+        report(
+          'S1',
+          observer,
+          subject,
+          `the view contains incarnation ${incarnation}, but the member never exceeded incarnation ${greatest}`,
+        )
       }
     },
   }),
@@ -44,7 +49,7 @@ export const incarnationBoundCheck: Check = {
 
 export const monotonicStatusCheck: Check = {
   name: 'S2',
-  says: 'an observer never goes back to older news of a member, unless it forgot the member',
+  says: 'a node never reverts to an older status of a member, unless it has forgotten that member',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -55,7 +60,12 @@ export const monotonicStatusCheck: Check = {
         const word = to === core.ABSENT ? UNKNOWN : wordIn(world, observer, subject)
         words.set(observer, subject, word)
         if (word !== UNKNOWN && word < held)
-          report('S2', observer, subject, `${held} became ${word}`)
+          report(
+            'S2',
+            observer,
+            subject,
+            `the member's packed incarnation and state went backwards from ${held} to ${word}`,
+          )
       },
     }
   },
@@ -63,7 +73,7 @@ export const monotonicStatusCheck: Check = {
 
 export const stateOrderCheck: Check = {
   name: 'S3',
-  says: 'in one incarnation a state only rises: alive, suspect, faulty, left',
+  says: 'within one incarnation, the state of a member only advances from alive to suspect, faulty and left',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -78,8 +88,13 @@ export const stateOrderCheck: Check = {
         // Skip changes with `from === to`, because they only update the member's address.
         if (same && from !== to && core.stateOf(word) <= core.stateOf(held)) {
           const [before, after] = [core.stateOf(held), core.stateOf(word)]
-          const names = `${core.STATE_NAMES[before]} became ${core.STATE_NAMES[after]}`
-          report('S3', observer, subject, `${names} in one incarnation`)
+          const names = `from ${core.STATE_NAMES[before]} to ${core.STATE_NAMES[after]}`
+          report(
+            'S3',
+            observer,
+            subject,
+            `the member's state changed ${names} within one incarnation`,
+          )
         }
       },
     }
@@ -88,14 +103,19 @@ export const stateOrderCheck: Check = {
 
 export const announcedIncarnationCheck: Check = {
   name: 'S4',
-  says: 'a view holds a member alive only in an incarnation in which it said so',
+  says: 'a member is considered alive only in an incarnation that it has announced itself',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
       if (to !== core.ALIVE || subject >= world.nodes) return
       const incarnation = core.incarnationOf(wordIn(world, observer, subject))
       if (!world.truth.hasSpoken(subject, incarnation)) {
-        report('S4', observer, subject, `alive in ${incarnation}, which it never said`)
+        report(
+          'S4',
+          observer,
+          subject,
+          `the member is considered alive in incarnation ${incarnation}, which it never announced`,
+        )
       }
     },
   }),
@@ -103,7 +123,7 @@ export const announcedIncarnationCheck: Check = {
 
 export const resurrectionCheck: Check = {
   name: 'S13',
-  says: 'a forgotten member comes back only if it runs, or by a newer or long-delayed record',
+  says: 'a forgotten member reappears only if it is running, or through a newer or long-delayed record',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -149,7 +169,12 @@ export const resurrectionCheck: Check = {
         const buried = forgotten.get(observer, subject)
         const runs = subject < world.nodes && world.truth.up[subject] === 1
         if (word <= buried && !runs && !wasDelayed(observer, subject, word))
-          report('S13', observer, subject, `${word} is back after ${buried}`)
+          report(
+            'S13',
+            observer,
+            subject,
+            `a forgotten member reappeared from a stale record (its packed incarnation and state is ${word}, and the tombstone had ${buried})`,
+          )
         forgotten.set(observer, subject, UNKNOWN)
       },
     }
@@ -158,7 +183,7 @@ export const resurrectionCheck: Check = {
 
 export const leaveIsFinalCheck: Check = {
   name: 'S14',
-  says: 'a member known to have left gets no other state in the same incarnation',
+  says: 'a member that has left keeps that state for the rest of its incarnation',
   frequency: 'change',
   start({ world, report }) {
     /** For each observer and member, the incarnation in which the observer saw the member leave. */
@@ -170,7 +195,12 @@ export const leaveIsFinalCheck: Check = {
         if (to === core.LEFT) leftIn.set(observer, subject, incarnation)
         // A member that rejoins with a higher incarnation may have any state.
         else if (from === core.LEFT && incarnation <= leftIn.get(observer, subject)) {
-          report('S14', observer, subject, `had left, now ${core.STATE_NAMES[to]}`)
+          report(
+            'S14',
+            observer,
+            subject,
+            `the member had left, but is now ${core.STATE_NAMES[to]} in the same incarnation`,
+          )
         }
       },
     }
@@ -188,7 +218,7 @@ const NEXT_STATES: readonly (readonly core.Standing[])[] = [
 
 export const eventSequenceCheck: Check = {
   name: 'S15',
-  says: 'each event about a member begins with the state in which the last one ended',
+  says: 'each event about a member starts from the state in which the previous event ended',
   frequency: 'change',
   start({ world, report }) {
     const standings = new NodePairTable(
@@ -210,14 +240,24 @@ export const eventSequenceCheck: Check = {
         const superseded = subject === observer && to === core.ABSENT
         if (superseded || (was === from && NEXT_STATES[from].includes(to))) return
         const [a, b, c] = [was, from, to].map((state) => core.STATE_NAMES[state])
-        report('S15', observer, subject, `was ${a}, then ${b} became ${c}`)
+        report(
+          'S15',
+          observer,
+          subject,
+          `the member was ${a}, but the next event reported a change from ${b} to ${c}`,
+        )
       },
       end() {
         for (const observer of world.running()) {
           if (world.nodes > 256) return
           for (let subject = 0; subject < world.nodes; subject++) {
             if (standings.get(observer, subject) === world.standing(observer, subject)) continue
-            report('S15', observer, subject, 'the events do not add up to the members')
+            report(
+              'S15',
+              observer,
+              subject,
+              'the last event about the member does not match the member table',
+            )
           }
         }
       },
@@ -227,13 +267,18 @@ export const eventSequenceCheck: Check = {
 
 export const clusterNameCheck: Check = {
   name: 'S22',
-  says: 'clusters with different names never mix',
+  says: 'clusters with different names never exchange members',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
       if (to === core.ABSENT || subject >= world.nodes) return
       if (world.clusterOf(observer) !== world.clusterOf(subject)) {
-        report('S22', observer, subject, `knows a member of ${world.clusterOf(subject)}`)
+        report(
+          'S22',
+          observer,
+          subject,
+          `the node has learned of a member of another cluster, "${world.clusterOf(subject)}"`,
+        )
       }
     },
   }),

@@ -94,7 +94,8 @@ export class OwnershipModel implements Model<State> {
       now,
     } = state
     const news = letters.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
-    if (news >= 0) return yield ['news arrives', (next) => this.deliver(next, news, true)]
+    if (news >= 0)
+      return yield ['an ownership update arrives', (next) => this.deliver(next, news, true)]
     const first = letters.filter((one, i) => {
       return letters.findIndex(({ from, to }) => from === one.from && to === one.to) === i
     })
@@ -104,11 +105,11 @@ export class OwnershipModel implements Model<State> {
       if (left.lost > 0)
         yield [`${name} is lost`, (next) => this.lose(next, letters.indexOf(letter))]
       if (left.late > 0 && letter.dueAt <= now) {
-        yield [`${name} is late`, (next) => this.delay(next, letters.indexOf(letter))]
+        yield [`${name} is delayed`, (next) => this.delay(next, letters.indexOf(letter))]
       }
       if (left.doubled > 0) {
         yield [
-          `${name} arrives, and will again`,
+          `${name} arrives and is duplicated`,
           (next) => this.duplicate(next, letters.indexOf(letter)),
         ]
       }
@@ -122,11 +123,11 @@ export class OwnershipModel implements Model<State> {
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
     if (lost && gone !== lost)
-      yield [`the others hold ${lost} to be gone`, (next) => this.markGone(next, lost)]
+      yield [`the other members declare ${lost} faulty`, (next) => this.markGone(next, lost)]
     for (const id of IDS) {
-      if (dueAt[id] < 0) yield [`${id} starts again`, (next) => this.boot(next, id)]
+      if (dueAt[id] < 0) yield [`${id} restarts`, (next) => this.boot(next, id)]
       else if (left.disasters > 0) {
-        yield [`${id} is cut off`, (next) => this.cut(next, id)]
+        yield [`${id} is partitioned`, (next) => this.cut(next, id)]
         yield [`${id} crashes`, (next) => this.crash(next, id)]
       }
     }
@@ -145,11 +146,12 @@ export class OwnershipModel implements Model<State> {
       const held = heldSlots.get(0)
       return state.dueAt[id] >= 0 && held && state.members[id].check(state.now, 0, held.term)
     })
-    if (acting.length > 1) return `R8: ${acting.join(' and ')} both act for the slot`
+    if (acting.length > 1) return `R8: ${acting.join(' and ')} both act as the owner of the slot`
     const [owner] = acting
     const term = owner && state.members[owner].heldSlots.get(0)?.term
     if (term === undefined) return undefined
-    if (term < state.lastTerm) return `R7: ${owner} acts under ${term} after ${state.lastTerm}`
+    if (term < state.lastTerm)
+      return `R7: ${owner} owns the slot with term ${term}, which is lower than the earlier term ${state.lastTerm}`
     state.lastTerm = term
     return undefined
   }

@@ -133,7 +133,9 @@ class LinearizationSearch<S, I, O> {
         continue
       }
       if (this.tried.size >= this.maxStates)
-        throw new Error('too many orders to try: use more keys')
+        throw new Error(
+          'cannot check linearizability because too many operations on one key overlap; spread the operations over more keys',
+        )
       this.tried.add(key)
       this.steps.push({ index, before: state })
       if (this.steps.length > this.best.length) this.best = this.steps.map((step) => step.index)

@@ -36,7 +36,7 @@ export interface FaultSpec {
 
 const NOOP = (): void => {}
 export const rate: Argument = {
-  says: 'part of the datagrams',
+  says: 'the fraction of packets that are affected',
   least: 0,
   most: 1,
   usual: 0.1,

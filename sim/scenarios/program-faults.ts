@@ -42,7 +42,7 @@ export interface FaultablePrograms extends Faultable {
 
 function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes']): FaultSpec {
   return {
-    says: `${says}; only in \`simulate\``,
+    says: `${says} (only in \`simulate\`)`,
     takes,
     about: 'nodes',
     lasts: true,
@@ -57,14 +57,18 @@ function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes'])
 /** The definitions of the faults that affect the application code of a process. */
 export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
   misbehave: onPrograms('misbehave', 'the callbacks that the program passes to gyre misbehave', {
-    how: { ...ms('in which way', 0), unit: MISBEHAVIOURS },
-    callbacks: { ...ms('which callbacks', 0), unit: CALLBACKS },
+    how: { ...ms('how the callbacks misbehave', 0), unit: MISBEHAVIOURS },
+    callbacks: { ...ms('the callbacks that are affected', 0), unit: CALLBACKS },
     ms: ms('the delay of a slow call or a late registration', 200),
-    rate: { ...rate, says: 'part of the calls', usual: 1 },
+    rate: { ...rate, says: 'the fraction of calls that are affected', usual: 1 },
   }),
-  weight: onPrograms('weight', 'the member has another weight; weight 0 drains it', {
-    weight: count('the temporary weight', 0, 100, 0),
-  }),
+  weight: onPrograms(
+    'weight',
+    'the weight of the member changes temporarily, and a weight of 0 drains all its slots',
+    {
+      weight: count('the temporary weight', 0, 100, 0),
+    },
+  ),
 }
 
 /**
@@ -73,6 +77,7 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
  */
 export function checkEngineFault(kind: string): void {
   if (!Object.hasOwn(PROGRAM_FAULTS, kind)) return
-  const reason = 'a scenario runs no user code. Use it in the faults of simulate()'
-  throw new SimError('USAGE', `The fault '${kind}' cannot be applied, because ${reason}`)
+  const reason =
+    'a scenario runs no application code; pass it in the faults option of simulate() instead'
+  throw new SimError('USAGE', `cannot inject the fault "${kind}" because ${reason}`)
 }

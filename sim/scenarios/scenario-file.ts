@@ -185,7 +185,8 @@ function latencyOf(value: YamlValue): Latency {
   if (fields.has('exponential')) {
     return { kind: 'exponential', minMs: ms('min'), meanMs: ms('exponential') }
   }
-  if (!fields.has('lognormal')) return value.fail('uniform, exponential or lognormal')
+  if (!fields.has('lognormal'))
+    return value.fail('a mapping with the key uniform, exponential or lognormal')
   const sigma = fields.get('sigma')?.number(0, 5) ?? 1
   return { kind: 'lognormal', medianMs: ms('lognormal'), sigma }
 }
@@ -194,7 +195,7 @@ function swarmOf(value: YamlValue | undefined, durationMs: number): Swarm | unde
   if (value === undefined) return undefined
   const fields = value.fields('faults', 'kinds', 'from', 'until', 'for')
   const kinds = fields.get('kinds')?.list()
-  if (kinds?.length === 0) value.refuse('kinds: expected at least one kind of faults')
+  if (kinds?.length === 0) value.refuse('kinds: expected at least one kind of fault')
   return {
     faults: fields.get('faults')?.whole(1, 1_000) ?? 6,
     kinds: kinds?.map((kind) => kind.oneOf(KINDS)) ?? USUAL_KINDS,

@@ -154,6 +154,9 @@ function checkNodes(name: string, nodes: number, faults: readonly Fault[]): void
     const other = Number(given?.of ?? 0)
     const beyond = [...on, ...from, ...to, ...groups.flat(), other].find((node) => node >= nodes)
     if (beyond === undefined) continue
-    throw new SimError('USAGE', `${name}: ${kind}: expected nodes below ${nodes}, got ${beyond}`)
+    throw new SimError(
+      'USAGE',
+      `${name}: ${kind}: expected node indexes below ${nodes}, got ${beyond}`,
+    )
   }
 }

@@ -21,18 +21,22 @@ interface TimelineLimits {
 export function readEntry(value: YamlValue, limits: TimelineLimits): Entry {
   const fields = value.fields('at', 'every', 'until', 'each', 'for', ...KINDS)
   const kinds = KINDS.filter((kind) => fields.has(kind))
-  if (kinds.length !== 1) return value.fail(`one fault of ${KINDS.join(', ')}`)
+  if (kinds.length !== 1) return value.fail(`exactly one of the faults ${KINDS.join(', ')}`)
   const [kind] = kinds
   const until = fields.get('until')
   const settled = until?.scalar() === 'settled'
   const everyMs = fields.get('every')?.ms()
-  if (everyMs === 0) return value.fail('a time between two faults')
+  if (everyMs === 0) return value.fail('an interval greater than 0 for "every"')
   const lasting = fields.get('for') ?? (settled ? until : undefined)
   if (lasting !== undefined && !FAULTS[kind].lasts) {
-    lasting.refuse(`${kind} happens at once: it takes neither 'for' nor 'until: settled'`)
+    lasting.refuse(
+      `${kind} is an instantaneous fault, so it cannot have a duration; remove "for" or "until: settled"`,
+    )
   }
   if (until !== undefined && !settled && everyMs === undefined) {
-    until.refuse(`${kind}: expected 'every' beside 'until'; 'for' says how long one fault lasts`)
+    until.refuse(
+      `${kind}: "until" is only valid together with "every"; use "for" to set the duration of a single fault`,
+    )
   }
   const each = fields.get('each')
   const eachOf = each && nodeList(each, limits)
@@ -40,10 +44,12 @@ export function readEntry(value: YamlValue, limits: TimelineLimits): Entry {
   const lastMs = typeof atMs === 'number' ? atMs : atMs[1]
   const turns = eachOf === undefined ? 0 : eachOf.length - 1
   if (lastMs + turns * (everyMs ?? 0) >= limits.durationMs) {
-    value.refuse(`${kind}: expected a time before the faults end, at ${limits.durationMs} ms`)
+    value.refuse(
+      `${kind}: the fault must start before the fault phase ends at ${limits.durationMs} ms; use an earlier "at", or increase the scenario's "for"`,
+    )
   }
   if (eachOf !== undefined && FAULTS[kind].about !== 'nodes') {
-    value.refuse(`${kind} is not about single nodes: it takes no 'each'`)
+    value.refuse(`${kind} does not apply to individual nodes, so it cannot be used with "each"`)
   }
   return {
     ...readTargetsAndArguments(fields.get(kind) as YamlValue, kind, limits, eachOf !== undefined),
@@ -66,7 +72,8 @@ function groupsOf(
   const groups = value.list().map((group) => nodeList(group, limits))
   const all = groups.flat()
   const twice = all.find((node, i) => all.indexOf(node) < i)
-  if (twice !== undefined) value.refuse(`${kind}: node ${twice} is on two sides`)
+  if (twice !== undefined)
+    value.refuse(`${kind}: node ${twice} is listed more than once; put each node in only one group`)
   return { groups }
 }
 
@@ -83,7 +90,10 @@ function readTargetsAndArguments(
   const { about, takes } = FAULTS[kind]
   if (about === 'groups' || (isEach && value.isEmpty)) return {}
   if (!value.isMapping && about === 'nodes') {
-    if (isEach) value.refuse(`${kind}: 'each' says which nodes`)
+    if (isEach)
+      value.refuse(
+        `${kind}: "each" already selects the nodes; remove either "each" or the nodes of the fault`,
+      )
     return { nodes: nodesOf(value, limits) }
   }
   const targetKeys = about === 'links' ? ['from', 'to'] : isEach ? [] : ['nodes']
@@ -112,26 +122,28 @@ export function nodesOf(value: YamlValue, { nodes }: Pick<TimelineLimits, 'nodes
   if (text === 'all') return 'all'
   const [, count] = /^random (\d+)$/.exec(text) ?? []
   if (count !== undefined && Number(count) > 0) return { random: Number(count) }
-  return value.fail('nodes, as 3, [1, 4], 0..7, all or random 2')
+  return value.fail('a set of nodes, such as 3, [1, 4], 0..7, all or random 2')
 }
 
 /** Parses an explicit list of nodes, written as `3`, `[1, 4]` or `0..7`. */
 export function nodeList(value: YamlValue, { nodes }: Pick<TimelineLimits, 'nodes'>): number[] {
-  const numbers = numbersOf(value) ?? value.fail('nodes, as 3, [1, 4] or 0..7')
+  const numbers = numbersOf(value) ?? value.fail('a list of nodes, such as 3, [1, 4] or 0..7')
   return inRange(value, numbers, nodes)
 }
 
 function inRange(value: YamlValue, numbers: number[], nodes: number): number[] {
   const beyond = numbers.find((node) => node >= nodes)
-  return beyond === undefined ? numbers : value.fail(`nodes below ${nodes}`)
+  return beyond === undefined ? numbers : value.fail(`node indexes below ${nodes}`)
 }
 
 function numbersOf(value: YamlValue): number[] | undefined {
-  if (value.isList) return value.list().flatMap((item) => numbersOf(item) ?? item.fail('a node'))
+  if (value.isList)
+    return value.list().flatMap((item) => numbersOf(item) ?? item.fail('a node index'))
   const text = String(value.scalar())
   const [, first, last = first] = /^(\d+)(?:\.\.(\d+))?$/.exec(text) ?? []
   if (first === undefined) return undefined
   const length = Number(last) - Number(first) + 1
-  if (length < 1 || length > 100_000) return value.fail('a range that rises')
+  if (length < 1 || length > 100_000)
+    return value.fail('an ascending range of at most 100000 nodes')
   return Array.from({ length }, (_, i) => Number(first) + i)
 }

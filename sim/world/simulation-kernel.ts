@@ -323,7 +323,9 @@ export abstract class SimulationKernel {
       this.eventsThisInstant >
       MAX_EVENTS_PER_INSTANT + MAX_EVENTS_PER_INSTANT_AND_NODE * this.nodes
     )
-      throw new Error('time stands still')
+      throw new Error(
+        'virtual time is not advancing because too many events were scheduled for the same instant; look for a loop of timers or messages with zero delay',
+      )
     this.time = time
     if (kind === DATAGRAM) this.deliver(value)
     else if (kind === TICK || kind === THAW) this.wake(value, kind === THAW)

@@ -60,7 +60,10 @@ t.test('health beyond its bounds is reported at the next tick', (t) => {
     engine.health = health
     check?.ticked?.(0)
   }
-  t.same(reports, ['health is 9', 'health is -1'])
+  t.same(reports, [
+    'the local health score is 9, which is out of range',
+    'the local health score is -1, which is out of range',
+  ])
   t.end()
 })
 
@@ -102,7 +105,7 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
   for (let sequence = 1; sequence < 4_200; sequence++) ask(sequence)
   t.same(reports, [])
   ask(4_199)
-  t.match(reports, [/S8 1 2 asked twice/])
+  t.match(reports, [/S8 1 2 sent the same indirect probe request to one relay twice/])
   reports.length = 0
   const crowded = { rumours: { size: 99 }, suspicions: { size: 99 } }
   const full = Object.create(world, {
@@ -115,12 +118,15 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
   reports.length = 0
   const burst = { plan: EMPTY_PLAN, world, burst: 1e6, asleep: [] } as unknown as RunSummary
   LIVENESS.find(({ name }) => name === 'L11')?.evaluate(burst, scene)
-  t.match(reports, [/L11.*1000000 datagrams in 100 ms after a stall/])
+  t.match(reports, [/L11.*1000000 datagrams within 100 ms after a stall/])
   reports.length = 0
   const leave: Plan['faults'] = [{ kind: 'leave', atMs: 0, nodes: [3] }]
   const unseen = { plan: { ...EMPTY_PLAN, faults: leave }, world, falseSuspects: 1 }
   LIVENESS.find(({ name }) => name === 'L6')?.evaluate(unseen as unknown as RunSummary, scene)
-  t.match(reports, [/L6 -1 -1 1 suspicions/, /L6 0 3 its leave was not seen/])
+  t.match(reports, [
+    /L6 -1 -1 running members were suspected 1 times/,
+    /L6 0 3 the node did not learn that the member had left/,
+  ])
   const stalled = new World({ nodes: 2 })
   stalled.stall(0, 1_000)
   const calls: string[] = []

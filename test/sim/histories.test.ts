@@ -58,7 +58,9 @@ t.test('an operation without an answer may have happened late, or never', async 
 t.test('a search that would never end says so', async (t) => {
   const all = Array.from({ length: 40 }, (_, i) => operation(i, 'x', { write: i }, 'ok', 0, 100))
   const odd = operation(99, 'x', 'read', 'nobody wrote it', 0, 100)
-  t.throws(() => unexplained([...all, odd], REGISTER, 5_000), { message: /too many orders/ })
+  t.throws(() => unexplained([...all, odd], REGISTER, 5_000), {
+    message: /too many operations on one key overlap/,
+  })
 })
 
 t.test('a history keeps what clients saw', async (t) => {

@@ -252,7 +252,7 @@ t.test('a loop of messages without latency is an error, not a hang', async (t) =
   const world = new World({ nodes: 2 })
   const again = (): void => void world.after(0, again)
   again()
-  t.throws(() => world.run(1), { message: /time stands still/ })
+  t.throws(() => world.run(1), { message: /virtual time is not advancing/ })
 })
 
 t.test('a process that ends while it stands still is not woken', async (t) => {

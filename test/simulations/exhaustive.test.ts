@@ -67,7 +67,7 @@ t.test('a term below an earlier one is wrong too', async (t) => {
   const model = new OwnershipModel(CALM)
   t.equal(model.broken(model.start), undefined)
   const later = { ...model.copy(model.start), lastTerm: 2n ** 62n }
-  t.match(model.broken(later), /^R7: a acts under/)
+  t.match(model.broken(later), /^R7: a owns the slot with term/)
 })
 
 for (const [plant, bounds] of Object.entries({

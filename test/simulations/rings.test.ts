@@ -112,9 +112,15 @@ const partsOf = (owner: ReturnType<SimulatedRing['node']>): any => {
 
 t.test('rest is told from unrest', async (t) => {
   const spoil: [(owners: SimulatedRing) => void, RegExp][] = [
-    [(o) => partsOf(o.node(0)).outgoing.want(first(o, 0), 'node-1'), /on their way/],
+    [
+      (o) => partsOf(o.node(0)).outgoing.want(first(o, 0), 'node-1'),
+      /handoffs are still in progress/,
+    ],
     [(o) => partsOf(o.node(0)).held.delete(first(o, 0)), /has 0 owners/],
-    [(o) => o.node(1)?.ownership.claims.merge(first(o, 0), 'node-2', 2n ** 62n), /knows not/],
+    [
+      (o) => o.node(1)?.ownership.claims.merge(first(o, 0), 'node-2', 2n ** 62n),
+      /does not know the owner/,
+    ],
     [
       (o) => {
         const [slot] = [first(o, 0)]
@@ -122,14 +128,14 @@ t.test('rest is told from unrest', async (t) => {
         partsOf(o.node(1)).held.set(slot, held.get(slot))
         held.delete(slot)
       },
-      /is node-1's, and for node-0/,
+      /is owned by "node-1", but the placement assigns it to "node-0"/,
     ],
   ]
   for (const [how, expected] of spoil) {
     const owners = settled(3)
     t.equal(whyNotConverged(owners), undefined)
     how(owners)
-    if (String(expected).includes('way')) partsOf(owners.node(0)).sender.start(1e9)
+    if (String(expected).includes('handoffs')) partsOf(owners.node(0)).sender.start(1e9)
     t.match(whyNotConverged(owners), expected)
   }
 })

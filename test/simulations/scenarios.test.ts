@@ -122,42 +122,57 @@ sometimes: [refuted in time]
     ['- 1', /x.yaml:1:1: the file: expected a mapping, got \[1\]/],
     ['nodes: 3\n  - bad: [', /x.yaml:\d+:\d+: /],
     ['timeline: 3', /timeline: expected a list/],
-    ['timeline:\n  - { at: 1s }', /x.yaml:2:5: timeline\[0\]: expected one fault of crash/],
-    ['timeline:\n  - { at: 1s, crash: 1, leave: 2 }', /expected one fault/],
-    ['timeline:\n  - { every: 0s, crash: 1 }', /expected a time between two faults/],
-    ['timeline:\n  - { at: 1s, crash: nobody }', /crash: expected nodes, as 3/],
+    [
+      'timeline:\n  - { at: 1s }',
+      /x.yaml:2:5: timeline\[0\]: expected exactly one of the faults crash/,
+    ],
+    ['timeline:\n  - { at: 1s, crash: 1, leave: 2 }', /expected exactly one of the faults/],
+    ['timeline:\n  - { every: 0s, crash: 1 }', /expected an interval greater than 0/],
+    ['timeline:\n  - { at: 1s, crash: nobody }', /crash: expected a set of nodes, such as 3/],
     ['timeline:\n  - { at: 1s, crash: 5..2 }', /expected an ascending range/],
     ['timeline:\n  - { at: 1s, crash: [a] }', /expected a node/],
     ['timeline:\n  - { at: 1s, partition: [[a]] }', /expected a node/],
-    ['timeline:\n  - { at: 1s, partition: [all] }', /expected nodes/],
+    ['timeline:\n  - { at: 1s, partition: [all] }', /expected a list of nodes/],
     ['timeline:\n  - { at: 1s, loss: { rate: 3 } }', /rate: expected a fraction/],
     ['timeline:\n  - { at: 1s, loss: { rates: 3 } }', /unknown key "rates"/],
     ['timeline:\n  - { at: 1s, isolate: { nodes: 1, way: up } }', /expected one of both, in, out/],
     ['profile: moon', /expected one of local, lan/],
     ['name: true', /name: expected a string/],
     ['name: [1, 2]', /expected a single value/],
-    ['network: { latency: { min: 1ms } }', /expected uniform, exponential or lognormal/],
+    [
+      'network: { latency: { min: 1ms } }',
+      /expected a mapping with the key uniform, exponential or lognormal/,
+    ],
     ['network: { asymmetry: 0 }', /expected a number from 0.01 to 100/],
     ['sometimes: [never]', /sometimes\[0\]: expected one of/],
     [`name: [${'"long", '.repeat(30)}]`, /…/],
     ['nodes: 9..2', /nodes: expected an ascending range within 2\.\.100000/],
-    ['timeline:\n  - { at: 1s, for: 9s, restart: 1 }', /x.yaml:2:20: restart happens at once/],
-    ['timeline:\n  - { at: 1s, until: settled, kill: 1 }', /kill happens at once/],
-    ['timeline: [{ at: 5s, until: 10s, crash: 1 }]', /x.yaml:1:29: crash: expected 'every' beside/],
+    [
+      'timeline:\n  - { at: 1s, for: 9s, restart: 1 }',
+      /x.yaml:2:20: restart is an instantaneous fault/,
+    ],
+    ['timeline:\n  - { at: 1s, until: settled, kill: 1 }', /kill is an instantaneous fault/],
+    [
+      'timeline: [{ at: 5s, until: 10s, crash: 1 }]',
+      /x.yaml:1:29: crash: "until" is only valid together with "every"/,
+    ],
     ['swarm: { kinds: [] }', /kinds: expected at least one/],
-    ['for: 30s\ntimeline:\n  - { at: 70s, kill: 1 }', /x.yaml:3:5: kill: .* end, at 30000 ms/],
+    ['for: 30s\ntimeline:\n  - { at: 70s, kill: 1 }', /x.yaml:3:5: kill: .* ends at 30000 ms/],
     [
       'timeline:\n  - { at: 1s, partition: [[0..3], [2..7]] }',
-      /:2:26: partition: node 2 is on two/,
+      /:2:26: partition: node 2 is listed more than once/,
     ],
-    ['nodes: 4\ntimeline: [{ crash: 9 }]', /x.yaml:2:21: crash: expected nodes below 4, got 9/],
+    [
+      'nodes: 4\ntimeline: [{ crash: 9 }]',
+      /x.yaml:2:21: crash: expected node indexes below 4, got 9/,
+    ],
     [
       'nodes: 4\ntimeline: [{ takeover: { nodes: 1, of: 9 } }]',
       /x.yaml:2:40: of: expected a number from 0 to 3, got 9/,
     ],
-    ['timeline: [{ each: 0..3, crash: 1 }]', /'each' says which nodes/],
-    ['timeline: [{ each: 0..3, loss: }]', /it takes no 'each'/],
-    ['timeline: [{ each: all, kill: }]', /each: expected nodes, as 3/],
+    ['timeline: [{ each: 0..3, crash: 1 }]', /"each" already selects the nodes/],
+    ['timeline: [{ each: 0..3, loss: }]', /cannot be used with "each"/],
+    ['timeline: [{ each: all, kill: }]', /each: expected a list of nodes, such as 3/],
     ['timeline: [{ for: 3s..1s, loss: {} }]', /expected an ascending range of durations/],
     ['timeline: [{ for: 3s..x, loss: {} }]', /expected an ascending range of durations/],
     ['timeline: [{ slow: { nodes: 1, ms: 9h } }]', /ms: expected a duration from 0 to 3600000 ms/],
@@ -200,12 +215,14 @@ budget: { detectionMs: { p99: 1s }, bytes: { mean: 300 } }`,
   const beyond = scenario({ name: 'far', nodes: 3 })
     .at(1, 'crash', { nodes: [3] })
     .build()
-  t.throws(() => planOf(beyond, 1), { message: /far: crash: expected nodes below 3, got 3/ })
+  t.throws(() => planOf(beyond, 1), { message: /far: crash: expected node indexes below 3, got 3/ })
   const other = scenario({ name: 'far', nodes: 3 }).at(1, 'takeover', {
     nodes: [1],
     with: { of: 3 },
   })
-  t.throws(() => planOf(other.build(), 1), { message: /takeover: expected nodes below 3, got 3/ })
+  t.throws(() => planOf(other.build(), 1), {
+    message: /takeover: expected node indexes below 3, got 3/,
+  })
   const often = scenario({ name: 'often' }).every(10_000, 'meta', { nodes: { random: 2 } }, 35_000)
   t.equal(planOf(often.build(), 1).faults.length, 3)
 })

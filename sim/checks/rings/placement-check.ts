@@ -51,7 +51,12 @@ export class PlacementCheck {
       const known = targets.get(node.ringMembers.hash)
       if (known === undefined) targets.set(node.ringMembers.hash, { node, owners })
       else if (known.owners !== owners) {
-        this.report('R6', node.index, known.node.index, 'equal rolls, and other owners')
+        this.report(
+          'R6',
+          node.index,
+          known.node.index,
+          'the two nodes see the same participants, but computed different placements',
+        )
       }
     }
   }
@@ -66,15 +71,31 @@ export class PlacementCheck {
     for (const id of participants) {
       const subject = world.engine(node.index).table.findId(id)
       if (!world.up(subject) || !isConsideredGone(world, node.index, subject)) continue
-      this.report('R3', node.index, subject, `${id} is eligible, and held to be gone`)
+      this.report(
+        'R3',
+        node.index,
+        subject,
+        `"${id}" is still in the placement although it is considered faulty or departed`,
+      )
     }
     const loads = [...node.ring.loads().values()]
     const total = loads.reduce((sum, load) => sum + load, 0)
     if (participants.length > 0 && total !== node.ring.slots) {
-      this.report('R2', node.index, -1, `${total} of ${node.ring.slots} slots have an owner`)
+      this.report(
+        'R2',
+        node.index,
+        -1,
+        `the placement assigns only ${total} of ${node.ring.slots} slots`,
+      )
     }
     const most = maxLoad(node.ring.slots, participants.length)
-    if (Math.max(0, ...loads) > most) this.report('R5', node.index, -1, `loads ${loads}`)
+    if (Math.max(0, ...loads) > most)
+      this.report(
+        'R5',
+        node.index,
+        -1,
+        `a member exceeds the load bound of ${most} slots; the loads are ${loads}`,
+      )
   }
 
   /** Verifies that a member knows whether it sees a quorum of the voters (R17). */
@@ -94,7 +115,12 @@ export class PlacementCheck {
     // The node may be about to process a membership change, so only a second mismatch in a row is
     // reported.
     if (!wasWrong) return void this.miscounts.add(index)
-    this.report('R17', index, -1, `minority: ${ringMembers.minority}, and should be ${isMinority}`)
+    this.report(
+      'R17',
+      index,
+      -1,
+      `the member's minority flag is ${ringMembers.minority}, but it should be ${isMinority}`,
+    )
   }
 
   /**
@@ -111,7 +137,13 @@ export class PlacementCheck {
       expected = ring.assignment().owners.join()
       this.fresh.set(key, expected)
     }
-    if (owners !== expected) this.report('R1', node.index, -1, 'a fresh ring has other owners')
+    if (owners !== expected)
+      this.report(
+        'R1',
+        node.index,
+        -1,
+        'the placement differs from that of a new ring with the same participants',
+      )
   }
 
   /**
@@ -143,7 +175,7 @@ export class PlacementCheck {
         full(assignment.owners, from, participants.length) ||
         full(before.assignment.owners, to, before.participants.length)
       const mover = [...joined, ...left].join()
-      const what = `${mover} came or went, and slot ${slot} moved from ${from} to ${to}`
+      const what = `slot ${slot} moved needlessly from "${from}" to "${to}" when "${mover}" joined or left`
       if (!forced) this.report('R4', node.index, -1, what)
     }
   }

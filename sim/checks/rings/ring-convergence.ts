@@ -13,7 +13,8 @@ export function whyNotConverged(owners: SimulatedRing): string | undefined {
   const nodes = up.map((index) => owners.node(index)).filter((node) => node !== undefined)
   // If every running member is leaving the ring, there is no member to hand the slots to.
   if (nodes.every((node) => node.ringMembers.participants.length === 0)) return undefined
-  if (nodes.some((node) => node.ownership.hasOutgoingHandoffs)) return 'slots are on their way'
+  if (nodes.some((node) => node.ownership.hasOutgoingHandoffs))
+    return 'handoffs are still in progress'
   for (let slot = 0; slot < plan.slots; slot++) {
     const acting = nodes.filter((node) => node.acts(slot))
     if (canOwn(world, owners.all(), slot) && acting.length !== 1) {
@@ -22,8 +23,10 @@ export function whyNotConverged(owners: SimulatedRing): string | undefined {
     const [owner] = acting
     for (const node of owner === undefined ? [] : nodes) {
       const target = node.ring.ownerOfSlot(slot)
-      if (owner.id !== target) return `slot ${slot} is ${owner.id}'s, and for ${target}`
-      if (node.ownership.claims.holder(slot) !== owner.id) return `${node.id} knows not of ${slot}`
+      if (owner.id !== target)
+        return `slot ${slot} is owned by "${owner.id}", but the placement assigns it to "${target}"`
+      if (node.ownership.claims.holder(slot) !== owner.id)
+        return `"${node.id}" does not know the owner of slot ${slot}`
     }
   }
   return undefined

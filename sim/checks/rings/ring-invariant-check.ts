@@ -116,7 +116,12 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     const subject = world.engine(node.index).table.findId(from)
     const isAlive = subject >= 0 && !isConsideredGone(world, node.index, subject)
     if (isAlive && !node.isStale) {
-      this.report('R10', node.index, subject, `took ${slots.length} slots from ${from}, who lives`)
+      this.report(
+        'R10',
+        node.index,
+        subject,
+        `took over ${slots.length} slots from "${from}", although that member is still considered alive`,
+      )
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
     before.update([...new Set([...node.ringMembers.participants, from])].map((id) => ({ id })))
@@ -126,7 +131,12 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     for (const slot of slots) {
       const [owner, replica] = before.ownersOfSlot(slot)
       if (owner !== from || replica === node.id) continue
-      this.report('R9', node.index, subject, `slot ${slot} of ${from} is for ${replica}`)
+      this.report(
+        'R9',
+        node.index,
+        subject,
+        `took over slot ${slot} from "${from}", but the slot should have gone to its first replica, "${replica}"`,
+      )
     }
   }
 }

@@ -229,8 +229,8 @@ export class SlotOwnershipCheck {
     // A slot with no owner or with two owners is reported by check R18 instead.
     if (reach === undefined || owner === undefined || another !== undefined) return
     if (waitedMs < MIN_LOOKUP_MS || reach.stableMs < scene.ownedMs + waitedMs) return
-    const what = `a request has not found the owner of slot ${slot} in ${Math.round(waitedMs)} ms`
-    this.report('R19', index, owner, `${what}, though all members reach each other`)
+    const what = `a request did not find the owner of slot ${slot} within ${Math.round(waitedMs)} ms`
+    this.report('R19', index, owner, `${what}, although all members can reach each other`)
   }
 
   /** Records that a member's process has exited, so that it no longer owns any slot. */
@@ -258,7 +258,12 @@ export class SlotOwnershipCheck {
       for (const one of owners) {
         const other = owners.find((index) => index > one && touch.wasNeverDisturbed(one, index))
         if (other === undefined) continue
-        this.report('R15', one, other, `both have owned slot ${slot} for ${MAX_OVERLAP_MS} ms`)
+        this.report(
+          'R15',
+          one,
+          other,
+          `both members have owned slot ${slot} for more than ${MAX_OVERLAP_MS} ms`,
+        )
       }
     }
   }
@@ -314,10 +319,15 @@ export class SlotOwnershipCheck {
         const other = acting.get(slot)
         acting.set(slot, actor)
         if (other !== undefined) {
-          this.report('R8', actor.index, other.index, `both may act for slot ${slot}`)
+          this.report(
+            'R8',
+            actor.index,
+            other.index,
+            `both members may act as the owner of slot ${slot} at the same time`,
+          )
         }
         if (term < this.lastTerm[slot]) {
-          const what = `acts for slot ${slot} under ${term} after ${this.lastTerm[slot]}`
+          const what = `the member owns slot ${slot} with term ${term}, which is lower than the earlier term ${this.lastTerm[slot]}`
           this.report('R7', actor.index, -1, what)
         }
       }
@@ -339,7 +349,7 @@ export class SlotOwnershipCheck {
   private checkTakeover(actor: CheckedMember, slots: readonly number[], from: string): void {
     const subject = this.scene.world.engine(actor.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(actor.index, subject) !== true) return
-    const what = `took ${slots.length} slots from ${from}, though nothing was ever between them`
+    const what = `took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
     this.report('R14', actor.index, subject, what)
   }
 
@@ -360,7 +370,7 @@ export class SlotOwnershipCheck {
     const before = [...this.scene.actors()].find(({ index }) => index === other)
     if (Number.isNaN(this.dualSince[slot])) this.dualSince[slot] = this.now
     if (before === undefined || this.wasRecentlyFrozen(actor) || !this.mayAct(before, slot)) return
-    const what = `slot ${slot} is ${actor.id}'s now, and ${world.id(other)} may still act for it`
+    const what = `"${actor.id}" acquired slot ${slot} while "${world.id(other)}" could still act as its owner`
     if (sure) this.report('R8', actor.index, other, what)
     else if (calm) this.report('R12', actor.index, other, what)
   }
@@ -390,8 +400,8 @@ export class SlotOwnershipCheck {
       const isWanted = actors.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
       if (!isWanted || !canOwn(scene.world, actors, slot)) continue
       const [one = -1, other = -1] = owners
-      const what = `slot ${slot} has ${owners.length} owners, though all members reach each other`
-      this.report('R18', one, other, `${what} for ${reach.stableMs} ms`)
+      const what = `slot ${slot} has ${owners.length} owners, although all members can reach each other`
+      this.report('R18', one, other, `${what} and have been stable for ${reach.stableMs} ms`)
     }
   }
 
@@ -405,7 +415,12 @@ export class SlotOwnershipCheck {
       if (at === Infinity) continue
       this.supersededAt[slot] = Infinity
       if (this.conflictReportedAt[slot] >= at) continue
-      this.report('R16', -1, -1, `the owner of slot ${slot} gave way, and no conflict was told`)
+      this.report(
+        'R16',
+        -1,
+        -1,
+        `the owner of slot ${slot} lost it to a higher claim, but no conflict was reported`,
+      )
     }
   }
 
@@ -417,7 +432,12 @@ export class SlotOwnershipCheck {
     for (const slot of heldSlots.keys()) {
       const holder = claims.holder(slot)
       if (holder === id) continue
-      this.report('R13', index, -1, `keeps slot ${slot}, which it knows to be ${holder}'s`)
+      this.report(
+        'R13',
+        index,
+        -1,
+        `the member keeps slot ${slot} although it knows that "${holder}" has a higher claim`,
+      )
     }
   }
 
@@ -435,7 +455,12 @@ export class SlotOwnershipCheck {
     const { sure, calm } = this.scene
     const isHigh = term > this.lastTerm[slot] || (isSame && term === this.lastTerm[slot])
     if ((sure || calm) && !isHigh && !this.wasRecentlyFrozen(actor)) {
-      this.report('R7', actor.index, -1, `slot ${slot}: term ${term} after ${this.lastTerm[slot]}`)
+      this.report(
+        'R7',
+        actor.index,
+        -1,
+        `slot ${slot} was acquired with term ${term}, which is not higher than the earlier term ${this.lastTerm[slot]}`,
+      )
     }
     if (term > this.lastTerm[slot]) this.lastTerm[slot] = term
   }
@@ -448,7 +473,12 @@ export class SlotOwnershipCheck {
     this.unownedSince[slot] = this.now
     this.inFlight[slot] = isHandoff ? 1 : 0
     if (this.scene.calm && !isHandoff) {
-      this.report('R12', index, -1, `slot ${slot} was released, and has no owner`)
+      this.report(
+        'R12',
+        index,
+        -1,
+        `slot ${slot} was released without a handoff, so it has no owner`,
+      )
     }
   }
 
@@ -483,7 +513,12 @@ export class SlotOwnershipCheck {
   private checkHandoffsArrive(): void {
     for (let slot = 0; slot < this.holders.length; slot++) {
       if (this.inFlight[slot] === 1 && this.now - this.unownedSince[slot] > MAX_IN_FLIGHT_MS) {
-        this.report('R12', -1, -1, `slot ${slot} was handed over, and has not arrived`)
+        this.report(
+          'R12',
+          -1,
+          -1,
+          `slot ${slot} was handed off, but its next owner did not acquire it within ${MAX_IN_FLIGHT_MS} ms`,
+        )
       }
     }
   }

@@ -1,6 +1,6 @@
-says: one of three members is cut off after four members have been killed and replaced
+says: one of three members is isolated, after four other members have been killed and replaced
 source: gyre
-expected: no member starts in a minority (L15), and the ring heals as a new one does
+expected: no member considers itself in a minority at the start (L15), and the ring recovers as it would in a new cluster
 nodes: 3
 for: 30s
 prelude: { replacements: 4 }

@@ -1,6 +1,6 @@
-says: all that a network does to datagrams at once; streams obey it too
+says: the network drops, duplicates, reorders, corrupts, replays and delays packets at the same time
 source: gyre
-expected: no member is declared dead
+expected: no member is declared faulty
 nodes: 16
 for: 90s
 network:

@@ -1,9 +1,9 @@
-says: one or two faults of links or addresses last for a minute, from before the ring opens or later
+says: one or two link or address faults last for about a minute, starting before or after the ring opens
 source: gyre
-expected: wherever every two members reach each other, each slot has one owner (R18)
+expected: every slot has exactly one owner whenever all members can reach each other (R18)
 nodes: 4..8
 for: 80s
-ring: { slots: 32, participants: 0..3 } # of the others each may be the only link between two halves
+ring: { slots: 32, participants: 0..3 } # Any other node may be the only link between two halves.
 swarm:
   faults: 2
   kinds: [partition, bridge, isolate, cut, noudp, notcp, reject, address]

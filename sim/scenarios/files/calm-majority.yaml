@@ -1,6 +1,6 @@
-says: ten quiet minutes of a ring in mode majority
+says: a ring in mode majority runs for ten minutes without any fault
 source: gyre
-expected: no right lapses, no slot moves
+expected: no lease expires and no slot moves
 nodes: 5
 for: 10m
 ring: { mode: majority, slots: 64 }

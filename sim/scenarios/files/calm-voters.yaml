@@ -1,6 +1,6 @@
-says: all voters of a ring are replaced twice, in a healthy cluster
+says: all voters of a ring are replaced twice in a healthy cluster
 source: gyre
-expected: no slot is without an owner for a moment
+expected: every slot has an owner at all times
 nodes: 7
 for: 40s
 ring: { mode: majority, slots: 64, voters: 0..2 }

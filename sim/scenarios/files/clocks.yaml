@@ -1,4 +1,4 @@
-says: clocks drift by 200 ppm, one by a tenth, and wall clocks are set
+says: six clocks drift by 200 ppm, one runs 10 % slow, and some wall clocks jump by an hour
 source: gyre
 expected: no member is suspected
 nodes: 12

@@ -1,6 +1,6 @@
-says: one of 32 crashes, no other member is accused
+says: one of 32 members crashes
 source: SWIM, DSN 2002
-expected: all know within 12 s, no false death
+expected: every member detects the crash within 12 s, and no other member is declared faulty
 nodes: 32
 timeline:
   - { at: 2s, crash: random 1 }

@@ -1,4 +1,4 @@
-says: one member, then half of them, then a third is cut off for 2 s, as when a switch fails over
+says: three partitions of 2 s each, as in a switch failover, isolate one member, then halves, then thirds of the cluster
 source: gyre
 expected: no member is declared faulty
 nodes: 32

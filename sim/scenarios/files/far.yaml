@@ -1,6 +1,6 @@
-says: two sites of 8 members, 80 ms there and back from each other
+says: two sites of 8 members each have a round-trip time of 80 ms between them, and one member crashes
 source: gyre
-expected: nobody is suspected for the distance, and a crash is known as soon as nearby
+expected: the latency causes no false suspicion, and the crash is detected as quickly as within one site
 nodes: 16
 for: 60s
 network: { sites: 2, siteLatency: 40ms, latency: { lognormal: 1ms, sigma: 0.5 } }

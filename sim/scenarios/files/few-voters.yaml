@@ -1,6 +1,6 @@
-says: an even number of voters among 4…9 nodes, split in every way, while members come and go
+says: a ring with four voters on 4 to 9 nodes suffers random partitions while members join and leave
 source: gyre
-expected: half of the voters are no majority; never two members that may act for one slot (R8)
+expected: half of the voters do not form a quorum, and at most one member at a time may act as the owner of a slot (R8)
 nodes: 4..9
 for: 40s
 ring: { mode: majority, slots: 32, voters: random 4, drain: 1s }

@@ -1,6 +1,6 @@
-says: one of 16 is cut off for 3 s, and back for 3 s, again and again for five minutes
+says: one of 16 members is repeatedly isolated for 3 s and reconnected for 3 s, for five minutes
 source: gyre
-expected: at most two verdicts for each of the 30 pairs, then its suspicions last longer
+expected: each of the 30 affected pairs has at most two false failure verdicts, because suspicion timeouts then grow
 nodes: 16
 for: 320s
 timeline:

@@ -1,6 +1,6 @@
-says: a host of 24 is gone, and nobody can say so
+says: one of 24 hosts crashes silently, without resetting its connections
 source: gyre
-expected: half of the times all know within 3.5 s, nearly always within 5.5 s
+expected: every member detects the crash within 3.5 s in half of the runs, and within 5.5 s in 99 % of them
 nodes: 24
 for: 20s
 timeline:

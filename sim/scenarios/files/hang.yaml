@@ -1,6 +1,6 @@
-says: the process of one of 32 hangs, while its host still takes its streams
+says: one of 32 processes hangs while its host still accepts connections
 source: gyre
-expected: known within 4.4 s in half of the runs, and nobody else is accused
+expected: the hang is detected within 4.4 s in half of the runs, and no other member is declared faulty
 nodes: 32
 for: 20s
 timeline:

@@ -1,6 +1,6 @@
-says: one of 8 members is cut off for 30 s, and comes back
+says: one of 8 members is isolated for 30 s and then reconnected
 source: gyre
-expected: it and the others declare each other faulty (14 verdicts), and no two others do (S25)
+expected: the isolated member and the rest declare each other faulty (14 verdicts), but the rest keep each other alive (S25)
 nodes: 8
 for: 60s
 timeline:

@@ -1,6 +1,6 @@
-says: halves, then thirds of 12 members with a ring are cut off from each other, and come back
+says: a ring of 12 members is partitioned into halves and later into thirds, and heals each time
 source: gyre
-expected: who was never cut off from somebody neither accuses it nor takes its slots (S25, R14)
+expected: members on the same side never declare each other faulty or take each other's slots (S25, R14)
 nodes: 12
 for: 130s
 ring: { slots: 256 }

@@ -1,6 +1,6 @@
-says: members of a ring stand still for a second, one after the other, and are suspected
+says: the members of a ring pause for about a second in turn, and are suspected
 source: gyre
-expected: none is called dead, and no slot moves
+expected: no member is declared faulty and no slot moves
 nodes: 8
 for: 40s
 ring: { slots: 128 }

@@ -1,6 +1,6 @@
 says: one of two processes is killed
 source: gyre
-expected: the other one knows it within 0.8 s, later than three would, since no third can confirm it
+expected: the survivor detects the kill within 0.8 s, which is slower than in larger clusters because no third member can confirm it
 nodes: 2
 for: 20s
 timeline:

@@ -1,6 +1,6 @@
-says: the process of one of 32 is killed, and its host tells
+says: one of 32 processes is killed, and its host closes its connections
 source: gyre
-expected: all know within 0.4 s, and nobody else is suspected
+expected: every member detects the kill within 0.4 s, and no other member is suspected
 nodes: 32
 for: 20s
 timeline:

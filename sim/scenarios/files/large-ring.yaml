@@ -1,6 +1,6 @@
-says: a ring of 4,096 slots, whose claims take many datagrams, while members crash, come back and leave
+says: members crash, rejoin and leave a ring of 4,096 slots, whose ownership claims span many datagrams
 source: gyre
-expected: who comes back learns of every claim; each slot has one owner (L10)
+expected: a member that rejoins learns every claim, and every slot has exactly one owner (L10)
 nodes: 5
 for: 40s
 ring: { slots: 4096 }

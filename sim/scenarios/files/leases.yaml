@@ -1,6 +1,6 @@
-says: a ring in mode lease, its rights kept in one store, under partitions and stalls
+says: a ring in mode lease, with a single lease store, suffers partitions and stalls
 source: gyre
-expected: never two members that may act for one slot (R8)
+expected: at most one member at a time may act as the owner of a slot (R8)
 nodes: 2..8
 for: 40s
 ring: { mode: lease, slots: 32 }

@@ -1,6 +1,6 @@
-says: one of 32 leaves, all see it, and no member is suspected
+says: one of 32 members leaves gracefully
 source: gyre
-expected: no suspicion at all
+expected: every member sees the leave, and no member is suspected
 nodes: 32
 timeline:
   - { at: 2s, leave: random 1 }

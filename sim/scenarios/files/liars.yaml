@@ -1,6 +1,6 @@
-says: bits flip and no checksum finds it, datagrams are cut short
+says: datagrams are truncated or corrupted, and no checksum detects it
 source: gyre
-expected: nothing throws, nothing grows, strangers get no more than they sent
+expected: no exception is thrown, all queues stay bounded, and responses to unknown senders stay small (S18)
 nodes: 10
 timeline:
   - { at: 2s, for: 50s, corrupt: { rate: 20%, checksum: none } }

@@ -1,6 +1,6 @@
-says: a ring in mode majority under partitions of any shape, one-way loss, stalls, crashes and drift
+says: a ring in mode majority suffers all kinds of partitions, one-way packet loss, stalls, crashes and clock drift
 source: gyre
-expected: never two members that may act for one slot (R8)
+expected: at most one member at a time may act as the owner of a slot (R8)
 nodes: 2..9
 for: 40s
 ring: { mode: majority, slots: 32, drain: 500ms }

@@ -1,6 +1,6 @@
-says: of 63 processes 60 are killed at once, as by a bad release
+says: 60 of 63 processes are killed at the same time, as after a bad release
 source: gyre
-expected: the three that are left know within 8 s, and do not suspect each other for long
+expected: the three survivors detect the failures within 8 s, and do not declare each other faulty
 nodes: 63
 for: 60s
 timeline:

@@ -1,6 +1,6 @@
-says: an owner whose clock is 60 s ahead leaves the ring while it is cut off with a minority of the voters
+says: an owner whose clock is 60 s ahead leaves the ring while it is partitioned with a minority of the voters
 source: gyre
-expected: later owners have higher terms (R7), though the one that leaves mints terms of the next minute
+expected: later owners still have higher terms (R7), although the departing owner creates terms from a minute in the future
 nodes: 9
 for: 60s
 ring: { mode: majority, slots: 32 }

@@ -1,6 +1,6 @@
-says: links of 4 KB a second with small queues while many leave and crash, then free again
+says: bandwidth is limited to 4 KB per second with small queues for a minute, while several members crash or leave
 source: gyre
-expected: the load falls back by itself
+expected: traffic returns to normal without intervention
 nodes: 24
 for: 90s
 timeline:

@@ -1,6 +1,6 @@
-says: three members behind a NAT each
+says: three members are each behind their own NAT
 source: RFC 3489
-expected: pings keep the mappings open; no member is declared dead
+expected: pings keep the NAT mappings open, and no member is declared faulty
 nodes: 12
 for: 90s
 timeline:

@@ -1,6 +1,6 @@
-says: two clusters with different names on one network, and an address that changes hands
+says: two clusters with different names share a network, and an address moves from one cluster to the other
 source: alertmanager issue 1835
-expected: they never mix
+expected: the clusters never exchange members
 nodes: 12
 clusters: 2
 start: empty

@@ -1,6 +1,6 @@
-says: the voters of a ring in mode majority are replaced again and again, under partitions, stalls, crashes and restarts
+says: the voters of a ring in mode majority are replaced repeatedly during partitions, stalls, crashes and restarts
 source: gyre
-expected: never two members that may act for one slot (R8); once all is well, one for each slot (L10)
+expected: at most one member at a time may act as the owner of a slot (R8), and every slot has an owner after the faults (L10)
 nodes: 3..8
 for: 60s
 ring: { mode: majority, slots: 16, drain: 100ms }

@@ -1,6 +1,6 @@
-says: all voters of a ring are replaced; then the machines of the earlier ones lose power, and are cut off once back
+says: all voters of a ring are replaced, and the former voters then lose power and restart in a partition
 source: gyre
-expected: they remember that others vote now, and own nothing (R8)
+expected: the former voters remember that they were replaced, and own no slots (R8)
 nodes: 6
 for: 45s
 ring: { mode: majority, slots: 16, voters: 0..2 }

@@ -1,6 +1,6 @@
-says: half against half until both sides have settled, then healed
+says: the cluster is split in half until both sides have settled, and then the partition heals
 source: Alquraan et al., OSDI 2018
-expected: one view again within the reconnect interval and 2 s
+expected: the views converge within the reconnect interval plus 2 s
 nodes: 16
 for: 200s
 timeline:

@@ -1,6 +1,6 @@
-says: members leave the ring one after another, and others join it, under load
+says: members gracefully leave a ring one after another, and some of them rejoin
 source: gyre; planned moves are about 1,000 times as frequent as failures (Shard Manager, SOSP 2021)
-expected: no slot ever without an owner or with two, save while it is on its way; no suspicion
+expected: every slot has exactly one owner except during its handoff, and no member is suspected
 nodes: 12
 for: 60s
 ring: { mode: available, slots: 256 }

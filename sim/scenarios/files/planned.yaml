@@ -1,6 +1,6 @@
-says: members of a ring leave and come back at any time, and nothing fails
+says: members gracefully leave and rejoin a ring at random times, without any failure
 source: gyre
-expected: no slot without an owner, none with two
+expected: every slot has exactly one owner except during its handoff
 nodes: 3..7
 for: 60s
 ring: { slots: 128 }

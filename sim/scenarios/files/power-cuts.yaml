@@ -1,6 +1,6 @@
-says: machines lose power, one or several at once, while the voters of a ring in mode majority are replaced
+says: one or several hosts lose power while the voters of a ring in mode majority are being replaced
 source: gyre
-expected: voters remember all that they have answered for; never two members that may act for one slot (R8)
+expected: voters remember every promise that they have made, and at most one member at a time may act as the owner of a slot (R8)
 nodes: 3..7
 for: 60s
 ring: { mode: majority, slots: 16, drain: 100ms }

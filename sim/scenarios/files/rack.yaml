@@ -1,6 +1,6 @@
-says: a third of 63 hosts loses its power at once, as with a rack
+says: a third of 63 hosts lose power at the same time, as in a rack failure
 source: gyre
-expected: all others know within 20 s, and declare nobody else faulty
+expected: every survivor detects the failures within 20 s, and no survivor is declared faulty
 nodes: 63
 for: 60s
 timeline:

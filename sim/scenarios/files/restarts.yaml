@@ -1,6 +1,6 @@
-says: processes restart with their state kept, stale or lost, some before their death was seen
+says: processes restart with current, stale or lost state, some of them before their failure is detected
 source: memberlist issues 311 and 345
-expected: each is a member again, in a later incarnation
+expected: every restarted process rejoins with a higher incarnation
 nodes: 12
 timeline:
   - { at: 3s, crash: [1, 2, 3] }

@@ -1,6 +1,6 @@
-says: a ring in mode available under a swarm of faults
+says: a ring in mode available suffers random faults
 source: gyre
-expected: each slot has one owner again once the faults are over (L10); conflicts are told
+expected: every slot has exactly one owner after the faults end (L10), and all conflicts are reported
 nodes: 12
 for: 50s
 ring: { mode: available, slots: 128 }

@@ -1,6 +1,6 @@
-says: twelve members restart one after another, 3 s apart, each 200 ms to 2 s after its end
+says: twelve members are killed in turn, 3 s apart, and each restarts 200 ms to 2 s later
 source: gyre
-expected: all are members again, and no other one is declared faulty
+expected: every member rejoins, and no running member is declared faulty
 nodes: 12
 for: 60s
 ring: { slots: 64 }

@@ -1,6 +1,6 @@
-says: 12 processes on 4 hosts; a host dies with all its processes, a process alone, and others restart
+says: 12 processes run on 4 hosts; one host crashes, one process is killed, and the crashed processes restart
 source: gyre
-expected: each death is known, and only those that died are declared faulty
+expected: every failure is detected, and only failed members are declared faulty
 nodes: 12
 hosts: 4
 for: 60s

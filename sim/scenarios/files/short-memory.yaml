@@ -1,6 +1,6 @@
-says: the dead are forgotten after 15 s, while processes come back, some on another port
+says: tombstones expire after 15 s while processes restart, some of them on a different port
 source: gyre
-expected: nobody that is gone comes back (S13), and nobody that came back is forgotten (S15)
+expected: no dead member reappears (S13), and no restarted member is forgotten (S15)
 nodes: 3..10
 for: 90s
 options: { tombstoneMs: 15000 }

@@ -1,6 +1,6 @@
-says: four voters are split in halves, and each side is told to have other voters
+says: four voters are partitioned into halves, and each side is asked to change the voters
 source: gyre
-expected: half of the voters change nothing; never two members that may act for one slot (R8)
+expected: neither half can change the voters, and at most one member at a time may act as the owner of a slot (R8)
 nodes: 8
 for: 45s
 ring: { mode: majority, slots: 16, voters: 0..3 }

@@ -1,6 +1,6 @@
-says: three of 16 stand still now and then; what comes in waits, and overflows
+says: three of 16 members pause from time to time, so that their incoming datagrams are queued
 source: Lifeguard, arXiv 1707.00788
-expected: no burst and no lost timer afterwards
+expected: a member that resumes sends no burst of datagrams and loses no timer
 nodes: 16
 for: 90s
 timeline:

@@ -1,6 +1,6 @@
-says: no gossip at all, rumours barely ride on pings; sync must repair
+says: gossip rounds are disabled and 20 % of packets are lost, so full syncs must repair the views
 source: gyre
-expected: all know of each death, views become equal
+expected: every member detects every crash, and the views converge
 nodes: 24
 for: 90s
 options: { fanout: 0, forward: false }

@@ -1,6 +1,6 @@
-says: members of a ring of 16 leave and come back, one after another, and nothing fails
+says: four members of a ring of 16 gracefully leave and rejoin in turn, without any failure
 source: gyre
-expected: no slot ever without an owner, and no more moves than were due
+expected: every slot always has an owner, and no slot moves unnecessarily
 nodes: 16
 for: 50s
 ring: { slots: 256 }

@@ -1,6 +1,6 @@
-says: of 32 members with a ring one is killed, and one dies with its host, under 1 % loss
+says: in a ring of 32 members with 1 % packet loss, one process is killed and one host crashes
 source: gyre
-expected: what detection, traffic and moves cost does not grow; the budget is what was measured, and a fifth
+expected: detection time, traffic and slot moves stay within 20 % of their measured baseline
 nodes: 32
 for: 50s
 network: { loss: 1% }

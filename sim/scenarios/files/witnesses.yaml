@@ -1,6 +1,6 @@
-says: 25 voters, so that each slot has five of its own; a third of them is cut off, then others
+says: a ring with 25 voters, of which five vote on each slot, suffers partitions, stalls and restarts
 source: gyre
-expected: never two members that may act for one slot (R8)
+expected: at most one member at a time may act as the owner of a slot (R8)
 nodes: 25
 for: 50s
 ring: { mode: majority, slots: 32 }
