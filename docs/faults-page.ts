@@ -1,10 +1,10 @@
-// Makes docs/reference/simulator-faults.md from the tables that the simulator reads scenarios with: `npm run docs`.
+// Generates docs/reference/simulator-faults.md from the simulator's fault and figure definitions. Run `npm run docs`.
 import { writeFileSync } from 'node:fs'
 import { FAULTS } from '../sim/index.js'
 import { FIGURES } from '../sim/plans/figures.js'
 import type { Argument, FaultSpec } from '../sim/scenarios/fault-spec.js'
 
-/** How many faults have an argument of this name and meaning. */
+/** The number of faults that use each combination of argument name and description. */
 const USES = new Map<string, number>()
 for (const { takes } of Object.values(FAULTS)) {
   for (const [name, { says }] of Object.entries(takes)) {
@@ -15,7 +15,7 @@ const isShared = ([name, { says }]: [string, Argument]): boolean => {
   return (USES.get(`${name}: ${says}`) ?? 0) > 1
 }
 
-/** An argument as a scenario has it, with what it may be: `ms` (`50ms`) or `way`: `both`, `in`, `out`. */
+/** Formats an argument with its default value or its allowed keywords. */
 function shown(argument: [string, Argument]): string {
   const [name, { says, unit, usual }] = argument
   const meaning = isShared(argument) ? '' : `: ${says}`
@@ -27,7 +27,7 @@ function code(text: string): string {
   return `\`${text}\``
 }
 
-/** The faults of one kind, as a table. */
+/** Renders the faults that match the predicate as a Markdown table. */
 function table(isOfKind: (spec: FaultSpec) => boolean): string {
   const rows = Object.entries(FAULTS)
     .filter(([, spec]) => isOfKind(spec))
@@ -37,7 +37,7 @@ function table(isOfKind: (spec: FaultSpec) => boolean): string {
   return ['| fault | what happens | arguments |', '| --- | --- | --- |', ...rows].join('\n')
 }
 
-/** The whole page. */
+/** Returns the Markdown source of the page. */
 export function faultsPage(): string {
   const figures = Object.entries(FIGURES).map(([name, { says }]) => `| ${code(name)} | ${says} |`)
   const shared = Object.values(FAULTS).flatMap(({ takes }) =>
@@ -46,30 +46,41 @@ export function faultsPage(): string {
   const meanings = new Set(shared.map(([name, { says }]) => `${code(name)}: ${says}`))
   return `# Faults and figures of scenarios
 
-For the [simulator](../guides/simulator.md). Made from its code by \`npm run docs\`.
+This page lists the faults that the [simulator](../guides/simulator.md) can inject and the figures that it measures.
+\`npm run docs\` generates the page from the simulator's source code.
 
 ## Faults
 
-A fault is an entry of a timeline: \`{ at: 5s, for: 10s, loss: { from: 0..3, rate: 20% } }\`. Defaults are in brackets;
-of words it is the first.
-${[...meanings].join('; ')}.
+Each fault is one entry in a scenario's timeline, for example \`{ at: 5s, for: 10s, loss: { from: 0..3, rate: 20% } }\`.
+The tables show the default of each argument in parentheses. If an argument takes a keyword, the first keyword is the
+default. Several faults share the following arguments:
 
-At once, at the nodes:
+${[...meanings].map((meaning) => `- ${meaning}`).join('\n')}
+
+### Instantaneous faults
+
+These faults apply to the selected nodes and have no duration.
 
 ${table(({ lasts }) => !lasts)}
 
-For a time (\`for\`), at the nodes, or a list of sides:
+### Faults with a duration
+
+These faults last for the time given in \`for\`. They apply to the selected nodes, except for \`partition\`, which takes
+a list of groups.
 
 ${table(({ lasts, about }) => lasts && about !== 'links')}
 
-For a time, between the nodes \`from\` and \`to\`, or all:
+### Link faults
+
+These faults last for the time given in \`for\`. They apply to packets from the nodes in \`from\` to the nodes in \`to\`.
+Both lists default to all nodes.
 
 ${table(({ about }) => about === 'links')}
 
 ## Figures
 
-\`expect:\` has the greatest value of a figure in each run, \`budget:\` the greatest \`mean\`, \`p50\` and \`p99\` over the runs
-of a sweep.
+In a scenario, \`expect\` sets an upper limit for a figure in every run. \`budget\` sets upper limits for the \`mean\`,
+\`p50\` and \`p99\` of a figure across all runs of a sweep.
 
 | figure | what it measures |
 | --- | --- |

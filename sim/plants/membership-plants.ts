@@ -57,13 +57,13 @@ const MANY_SUSPECTS: Partial<Plan> = {
 export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   {
     name: 'no-refute',
-    says: 'a member that hears itself accused does not refute',
+    says: 'a member does not refute accusations against itself',
     finds: ['S5'],
     plant: () => replace(OwnRecord, 'merge', () => () => {}),
   },
   {
     name: 'stale-alive',
-    says: 'an alive claim of an older incarnation is accepted',
+    says: 'an alive update with an outdated incarnation is accepted',
     finds: ['S2', 'S3', 'S7', 'S17'],
     plant: () => {
       return interceptMerge((membership, member, word, held) => {
@@ -75,7 +75,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'compare-inverted',
-    says: 'the lower of two words wins',
+    says: 'the older of two updates about a member wins',
     finds: ['S2', 'S3', 'S7'],
     plant: () => {
       return interceptMerge((membership, member, word, held) => {
@@ -86,7 +86,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'last-writer-wins',
-    says: 'of two claims in one incarnation the one heard last wins, so that their order matters',
+    says: 'within one incarnation, the update received last wins, so the result depends on message order',
     finds: ['S2', 'S3', 'S7', 'S16'],
     plant: () => {
       return interceptMerge((membership, member, word, held) => {
@@ -98,7 +98,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'verdict-without-suspicion',
-    says: 'a failed probe declares its target dead',
+    says: 'a failed probe declares its target faulty without a suspicion',
     finds: ['S6', 'S3'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
@@ -110,7 +110,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'impatient',
-    says: 'suspicions last half as long',
+    says: 'suspicion timeouts are halved',
     finds: ['S6'],
     plant: () => {
       return replace(Membership, 'suspicionSpan', (span) => {
@@ -123,7 +123,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'accuser-confirms-itself',
-    says: 'the first accuser counts as a confirmation too',
+    says: 'the first accuser can confirm its own suspicion',
     finds: ['S7'],
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
@@ -137,7 +137,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'suspicion-starts-over',
-    says: 'each confirmation sets the clock of a suspicion back',
+    says: 'each confirmation postpones the deadline of a suspicion',
     finds: ['S7'],
     plant: () => {
       return replace(SuspicionTracker, 'shorten', (shorten) => {
@@ -154,7 +154,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'suspicion-unsorted',
-    says: 'suspicions are not sorted by their ends',
+    says: 'suspicions are not ordered by their deadlines',
     finds: ['S7'],
     where: MANY_SUSPECTS,
     plant: () => {
@@ -167,13 +167,13 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'suspicion-outlives',
-    says: 'a suspicion goes on after it was refuted',
+    says: 'a suspicion timer keeps running after the suspicion has been refuted',
     finds: ['S7', 'S6', 'S17'],
     plant: () => replace(SuspicionTracker, 'stop', () => () => {}),
   },
   {
     name: 'forgets-early',
-    says: 'tombstones are forgotten after a second',
+    says: 'tombstones expire after one second',
     finds: ['S13', 'S4'],
     plant: () => {
       return replace(SwimNode, 'tick', (tick) => {
@@ -190,7 +190,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'leave-looks-like-death',
-    says: 'a leaver is passed on as faulty',
+    says: 'a member that leaves is announced as faulty',
     finds: ['S14', 'S5', 'L6'],
     plant: () => {
       return replace(OwnRecord, 'leave', () => {
@@ -202,7 +202,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'left-revived',
-    says: 'a member that has left is taken for alive again when it still answers',
+    says: 'an update from the same incarnation revives a member that has left',
     finds: ['S14', 'S2', 'S3'],
     // Two members leave while other members suspect them in the same incarnation.
     where: {
@@ -223,7 +223,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'raises-others',
-    says: 'an accuser raises the incarnation of the one that it accuses',
+    says: 'an accuser raises the incarnation of the accused member',
     finds: ['S1', 'S4'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
@@ -236,7 +236,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'speaks-for-others',
-    says: 'a node that hears from a suspect declares it alive in a new incarnation',
+    says: 'a node that receives a packet from a suspect declares it alive in a new incarnation',
     finds: ['S4', 'S1'],
     plant: () => {
       return replace(PacketHandler, 'handleBody', (answer) => {
@@ -251,7 +251,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'believes-its-accusers',
-    says: 'a member that hears itself suspected holds itself suspect',
+    says: 'a member that learns that it is suspected marks itself as suspect',
     finds: ['S5'],
     plant: () => {
       return replace(OwnRecord, 'merge', (merge) => {
@@ -266,7 +266,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'believes-verdicts',
-    says: 'a member that others have declared faulty is faulty, without being asked',
+    says: 'a node accepts a faulty verdict from another node without probing the member itself',
     finds: ['S25'],
     where: {
       nodes: 8,
@@ -284,7 +284,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'raises-itself',
-    says: 'a node raises its incarnation whenever it is answered',
+    says: 'a node raises its incarnation whenever it receives an ack',
     finds: ['S5'],
     plant: () => {
       return replace(PacketHandler, 'handleBody', (answer) => {

@@ -16,7 +16,7 @@ import { replace, type Plant } from './plant.js'
 export const PROBE_PLANTS: readonly Plant[] = [
   {
     name: 'relay-is-target',
-    says: 'the target itself may be asked to relay',
+    says: 'the target of an indirect probe can be selected as its relay',
     finds: ['S8'],
     plant: () => {
       return replace(LiveMembers, 'sample', (sample) => {
@@ -28,7 +28,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'ack-ends-any-probe',
-    says: 'any ack ends the pending probe',
+    says: 'any ack completes the pending probe',
     finds: ['S8'],
     plant: () => {
       return replace(FailureDetector, 'ack', () => {
@@ -42,7 +42,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'nack-to-the-target',
-    says: 'a nack goes to the one that did not answer',
+    says: 'a relay sends its nack to the unresponsive target instead of the requester',
     finds: ['S8'],
     plant: () => {
       return replace(ProbeRelay, 'tick', (tick) => {
@@ -70,13 +70,13 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'silent-accusation',
-    says: 'a suspect is pinged without being told',
+    says: 'pings to a suspected member do not mention the suspicion',
     finds: ['S12'],
     plant: () => replace(GossipScheduler, 'appendUpdate', () => () => {}),
   },
   {
     name: 'health-without-end',
-    says: 'local health has no upper bound',
+    says: 'the local health score has no upper bound',
     finds: ['S10'],
     plant: () => {
       return replace(FailureDetector, 'adjustHealth', () => {
@@ -88,7 +88,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'health-never-mends',
-    says: 'local health never gets better',
+    says: 'the local health score never recovers',
     finds: ['L9'],
     plant: () => {
       return replace(FailureDetector, 'adjustHealth', (charge) => {
@@ -100,7 +100,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'rumours-for-ever',
-    says: 'a rumour is never dropped',
+    says: 'a rumour is never removed from the gossip queue',
     finds: ['L8', 'L14', 'S11'],
     plant: () => {
       return replace(RumourQueue, 'recordSend', (sent) => {
@@ -113,7 +113,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'too-long',
-    says: 'packets are filled beyond the mtu',
+    says: 'packets are filled beyond the MTU',
     finds: ['S11', 'S17'],
     plant: () => {
       return replace(PacketSender, 'begin', () => {
@@ -128,7 +128,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'talks-to-strangers',
-    says: 'strangers are answered many times over',
+    says: 'a ping from an unknown sender is acknowledged five times',
     finds: ['S18'],
     // A flipped bit in the sender's id makes a datagram appear to come from an unknown member.
     where: { faults: [{ kind: 'corrupt', atMs: 1_000, with: { rate: 0.3, checksum: 'none' } }] },
@@ -143,7 +143,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'never-reconnects',
-    says: 'faulty members are never tried again, so that partitions do not heal',
+    says: 'faulty members are never contacted again, so partitions do not heal',
     finds: ['L4'],
     where: {
       seeds: false,
@@ -172,7 +172,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'lost-timer',
-    says: 'after a stall the probe timer is gone',
+    says: 'the probe timer is lost after a stall',
     finds: ['L11', 'S9'],
     plant: () => {
       return replace(FailureDetector, 'recordLag', (late) => {
@@ -185,7 +185,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'deaf-to-clusters',
-    says: 'packets of other clusters are taken in',
+    says: 'packets from other clusters are accepted',
     finds: ['S22'],
     where: {
       clusters: 2,
@@ -211,7 +211,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'chance',
-    says: 'the engine draws from a generator that no seed decides',
+    says: 'the engine uses random numbers that do not depend on the seed',
     finds: ['S21'],
     plant: () => {
       let state = performance.now() | 1

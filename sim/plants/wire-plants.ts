@@ -6,7 +6,7 @@ import { replace, type Plant } from './plant.js'
 export const WIRE_PLANTS: readonly Plant[] = [
   {
     name: 'believes-garbage',
-    says: 'a datagram that cannot be read is acted upon',
+    says: 'a malformed datagram changes the membership view',
     finds: ['S17'],
     where: { faults: [{ kind: 'truncate', atMs: 1_000, with: { rate: 0.3 } }] },
     plant: () => {
@@ -22,7 +22,7 @@ export const WIRE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'counts-too-little',
-    says: 'a node does not count the bytes of its answers',
+    says: 'a node does not count the bytes of the acks that it sends',
     finds: ['S26'],
     plant: () => {
       return replace(PacketSender, 'ack', (ack) => {

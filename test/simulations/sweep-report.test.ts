@@ -44,11 +44,11 @@ sometimes: [two accusers]`
   )
   t.match(
     page,
-    /bytes mean: [\d.,]+ a second and node, limit 1 [^]*A required situation never occurred: two accusers/,
+    /bytes mean: [\d.,]+ per node per second, limit 1 [^]*A required situation never occurred: two accusers/,
   )
   t.match(
     page,
-    /crashes known to all within[^]*class="gate above"[^]*per-run limit 1 ms: exceeded[^]*p50 limit 9 s: met/,
+    /crashes detected by all members within[^]*class="gate above"[^]*per-run limit 1 ms: exceeded[^]*p50 limit 9 s: met/,
   )
   t.notMatch(page, '<b>mine')
   t.match(
@@ -117,7 +117,7 @@ t.test('a page has fifty of many failed runs, and figures that are spread', asyn
   const judged = { unmet: [], spent: [], wanted: 63 }
   const page = sweepPage(report, judged)
   t.match(page, /S8<\/b> in 60 runs: [^]*seed 0, at 3.4 s, node 1 about node 2: so[^]*and 10 more/)
-  t.match(page, /median 250 a second and node, maximum 300 a second and node \(seed 300\)/)
+  t.match(page, /median 250 per node per second, maximum 300 per node per second \(seed 300\)/)
   const rests = { ...report, runs: [...failed, swept(9, { figures: { restMs: 2_000 } })] }
   t.match(sweepPage(rests, judged), /restMs[^]*not reached in 60 of 61 runs, always 2 s/)
   t.match(page, /always 3 times[^]*Situations covered[^]*refuted in time/)

@@ -317,7 +317,7 @@ t.test('figures have units', async (t) => {
   t.equal(formatFigure('healMs', 340), '340 ms')
   t.equal(formatFigure('healMs', 0), '0 s')
   t.equal(formatFigure('healMs', -1), 'never')
-  t.equal(formatFigure('bytes', 1_188), '1,188 a second and node')
+  t.equal(formatFigure('bytes', 1_188), '1,188 per node per second')
   t.equal(formatFigure('falselyDead', 1), '1 member')
   t.equal(formatFigure('moves', 2), '2 times')
   t.equal(formatFigure('of another build', 2), '2')

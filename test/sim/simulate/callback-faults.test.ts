@@ -107,5 +107,5 @@ t.test('a scenario rejects the faults that need a program', async (t) => {
   const built = scenario({ name: 'engines', nodes: 2 })
     .at(1, 'misbehave', { nodes: [0] })
     .build()
-  t.throws(() => run(planOf(built, 1), 1), { code: 'USAGE', message: /runs no user code/ })
+  t.throws(() => run(planOf(built, 1), 1), { code: 'USAGE', message: /runs no application code/ })
 })

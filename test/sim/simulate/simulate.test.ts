@@ -277,7 +277,8 @@ t.test('the safety checks look on', async (t) => {
     t.teardown(unplant)
     await t.rejects(simulate({ nodes: 4, seed: 3 }, cutOff), {
       code: 'UNSAFE',
-      message: /^S5 \(.* hears itself accused .*\) at \d+ ms, node-\d about node-\d: .*; seed 3$/,
+      message:
+        /^S5 \(.* immediately when it is accused, .*\) at \d+ ms, node-\d about node-\d: .*; seed 3$/,
     })
     t.ok(await simulate({ nodes: 4, seed: 3, checks: false }, cutOff), 'unless they are off')
   })
