@@ -30,7 +30,7 @@ const SPLIT: Partial<Plan> = {
 export const DRIVER_PLANTS: readonly Plant[] = [
   {
     name: 'any-end-is-an-answer',
-    says: 'a ping over a stream counts as answered even if it failed',
+    says: 'a TCP ping is treated as acknowledged even if it failed',
     finds: ['L1', 'L3', 'L4'],
     where: { faults: [{ kind: 'crash', atMs: 5_000, nodes: [3] }] },
     plant: () => {
@@ -51,7 +51,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'counts-the-dead',
-    says: 'members that were killed long ago count as the missing side of a partition',
+    says: 'members that were killed long ago are treated as the missing side of a partition',
     finds: ['L15'],
     where: {
       nodes: 2,
@@ -63,14 +63,14 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'repair-never-ends',
-    says: 'a sync that could not be opened counts as under way for ever',
+    says: 'a sync whose connection failed is treated as in progress forever',
     finds: ['L4'],
     where: SPLIT,
     plant: () => replace(SyncInitiator, 'failed', () => () => {}),
   },
   {
     name: 'never-lets-in',
-    says: 'a member that is asked for a sync closes the stream',
+    says: 'a member closes the connection instead of responding to a sync request',
     finds: ['L4', 'L5'],
     where: { start: 'empty', faults: [{ kind: 'join', atMs: 1_000, nodes: [1, 2, 3] }] },
     plant: () => {
@@ -83,7 +83,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'votes-for-itself',
-    says: 'a member takes itself for the only voter',
+    says: 'a member considers itself the only voter',
     finds: ['R8'],
     where: MAJORITY,
     plant: () => {
@@ -96,7 +96,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'ready-before-it-is-ready',
-    says: 'slots are handed over without waiting for the work that still runs for them',
+    says: 'slots are handed off without waiting for their in-flight work to finish',
     finds: ['R12'],
     where: CALM,
     plant: () => {
@@ -117,7 +117,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'datagrams-alone',
-    says: 'a message of a ring that no datagram brings through is given up',
+    says: 'ring messages never fall back to TCP when UDP is blocked',
     finds: ['R18'],
     where: { ...AVAILABLE, faults: [{ kind: 'cut', atMs: 0, from: [3], to: [0] }] },
     plant: () => {
@@ -131,7 +131,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'ring-timer-lost',
-    says: 'ownership is not ticked',
+    says: 'the timer that drives slot ownership is never started',
     finds: ['L10'],
     where: AVAILABLE,
     plant: () => replace(OwnershipDriver, 'arm', () => () => {}),

@@ -32,7 +32,7 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'remembers-the-last',
-    says: 'the placement depends on how often it has changed',
+    says: 'the placement depends on the number of earlier membership changes',
     finds: ['R1'],
     where: CALM,
     plant: () => {
@@ -45,7 +45,7 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'everything-moves',
-    says: 'with each change all slots change hands',
+    says: 'every membership change reassigns all slots',
     finds: ['R4'],
     where: CALM,
     plant: () => {
@@ -60,21 +60,21 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'one-hash-for-all',
-    says: 'the hash of a roll does not depend on its members',
+    says: 'the hash of the participant list does not depend on the participants',
     finds: ['R6'],
     where: AVAILABLE,
     plant: () => afterChange((ringMembers) => void (ringMembers.hash = 'same')),
   },
   {
     name: 'a-slot-for-nobody',
-    says: 'a slot has no owner in the placement',
+    says: 'the placement leaves one slot unassigned',
     finds: ['R2'],
     where: AVAILABLE,
     plant: () => afterChange((ringMembers) => void (ringMembers.ring.held[0] = 0xffff)),
   },
   {
     name: 'all-for-one',
-    says: 'the load bound is not kept',
+    says: 'the placement assigns all slots to one member, ignoring the load bound',
     finds: ['R5'],
     where: AVAILABLE,
     plant: () =>

@@ -22,7 +22,7 @@ t.test('list shows every scenario with its source and what it expects', async (t
   const sources = readdirSync('sim', { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(checks|runs)\b.*\.ts$/.test(name))
     .map((name) => readFileSync(`sim/${name}`, 'utf8'))
-  const reported = sources.join('\n').matchAll(/(?:report|compare)\('(.+?)'|: \['(L\d+)'/g)
+  const reported = sources.join('\n').matchAll(/(?:report|compare)\(\s*'(.+?)'|: \['(L\d+)'/g)
   const names = new Set([...reported].map(([, one, other]) => one ?? other))
   t.ok(names.size > 40)
   for (const name of names) t.ok(json.checks[name], `${name} is explained`)

@@ -122,7 +122,7 @@ t.test('a page has fifty of many failed runs, and figures that are spread', asyn
   t.match(sweepPage(rests, judged), /restMs[^]*not reached in 60 of 61 runs, always 2 s/)
   t.match(page, /always 3 times[^]*Situations covered[^]*refuted in time/)
   const one = sweepPage({ ...report, runs: failed.slice(0, 1) }, judged)
-  t.match(one, /S8<\/b> in 1 run: [^]*always 250 a second/)
+  t.match(one, /S8<\/b> in 1 run: [^]*always 250 per node per second/)
   t.match(sweepCsv(report), /\n100,pass,,0,,100,3\n/)
   t.match(sweepJunit(report, judged), /tests="63" failures="60" time="63"/)
 })
