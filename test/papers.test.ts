@@ -191,7 +191,10 @@ t.test(
 )
 
 t.test('no lock file pins a registry host', async (t) => {
-  const lockFiles = ['package-lock.json', 'site/package-lock.json']
+  const extras = readdirSync('extras').map((name) => `extras/${name}`)
+  const lockFiles = ['.', 'site', 'bench/peers', ...extras].map(
+    (folder) => `${folder}/package-lock.json`,
+  )
   const offenders = lockFiles.filter((file) => read(file).includes('"resolved":'))
   t.same(offenders, [])
 })
