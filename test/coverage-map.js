@@ -1,5 +1,5 @@
-// Coverage is that of the sources: what tests run from dist/, in processes of their own, is the
-// same code compiled.
+// Tells tap which files to measure. Only the sources in lib/ and sim/ count, because dist/, which some
+// tests run in child processes, contains the same code.
 import { readdirSync } from 'node:fs'
 
 const sources = ['lib', 'sim'].flatMap((dir) => {
@@ -7,10 +7,13 @@ const sources = ['lib', 'sim'].flatMap((dir) => {
   return files.filter((file) => file.endsWith('.ts')).map((file) => `${dir}/${file}`)
 })
 
-/** Tests of the long run that cover nothing new: they make more rounds of quick ones, and coverage makes them slow. */
-const ADDS_NOTHING = /^test\/[^/]+$|\/(fuzz|liars|many)\./
+/**
+ * Tests that the long suite only repeats with more rounds. The quick suite already measures their
+ * coverage, and measuring it again would slow them down.
+ */
+const REPEATED_TESTS = /\/(fuzz|liars|many-rings)\./
 
 export default (file) => {
   const isLong = process.env.TEST_ROUNDS === 'all'
-  return isLong && ADDS_NOTHING.test(file) ? null : sources
+  return isLong && REPEATED_TESTS.test(file) ? null : sources
 }

@@ -1,6 +1,8 @@
-// This group runs several test files in one process, which saves the startup cost of each file.
+// This group runs the faster simulations in one process for `npm run test:systems`.
+// `npm run test:long` runs each of these files separately, with all of its rounds.
 import './simulations/playground.test.js'
 import './simulations/prelude.test.js'
 import './simulations/rings.test.js'
 import './simulations/scenarios.test.js'
 import './simulations/user-code.test.js'
+import './sim/runs/run.test.js'

@@ -1,5 +1,8 @@
-// Checks that take minutes: `npm run test:soak` runs them all, `npm run test:soak -- histories` one of them. CI has a
-// short form of each. `npm run test:soak -- memory --hours 8` passes on what stands behind the name.
+// Runs the checks that take too long for CI, which runs a short form of each.
+//
+//     npm run test:soak                        runs all checks
+//     npm run test:soak -- histories           runs one check
+//     npm run test:soak -- memory --hours 8    passes the remaining arguments to the check
 import { spawnSync } from 'node:child_process'
 
 const sweep = (name, seeds) => [
@@ -12,12 +15,15 @@ const sweep = (name, seeds) => [
 ]
 const CHECKS = {
   histories: ['--import=./test/typescript.mjs', 'test/histories/history.js', '--minutes', '10'],
+  planned: sweep('planned', 1_000),
+  'planned-leave': sweep('planned-leave', 1_000),
   available: sweep('ring-swarm', 1_000),
   majority: sweep('majority', 1_000),
   leases: sweep('leases', 1_000),
   voters: sweep('new-voters', 1_000),
   power: sweep('power-cuts', 1_000),
   'broken-links': sweep('broken-links', 1_000),
+  'broken-networks': ['test/simulations/broken-networks.js'],
   'aged-membership': [...sweep('swarm', 200), '--prelude', 'long'],
   'aged-rings': [...sweep('ring-swarm', 20), '--prelude', 'long'],
   'short-memory': sweep('short-memory', 4_000),
@@ -33,17 +39,17 @@ const CHECKS = {
 }
 
 const [given, ...rest] = process.argv.slice(2)
-// Flags alone are for the check of memory.
+// Flags without the name of a check apply to the memory check.
 const name = given?.startsWith('--') ? 'memory' : given
 const args = name === given ? rest : [given, ...rest]
 if (name !== undefined && !(name in CHECKS)) {
-  console.error(`expected one of ${Object.keys(CHECKS).join(', ')}, got ${name}`)
+  console.error(`expected one of ${Object.keys(CHECKS).join(', ')}, got "${name}"`)
   process.exit(64)
 }
-for (const one of name === undefined ? Object.keys(CHECKS) : [name]) {
+for (const check of name === undefined ? Object.keys(CHECKS) : [name]) {
   const from = performance.now()
-  const { status } = spawnSync(process.execPath, [...CHECKS[one], ...args], { stdio: 'inherit' })
+  const { status } = spawnSync(process.execPath, [...CHECKS[check], ...args], { stdio: 'inherit' })
   const minutes = ((performance.now() - from) / 60_000).toFixed(1)
-  console.log(`${one}: ${status === 0 ? 'passed' : 'FAILED'} after ${minutes} minutes`)
+  console.log(`${check}: ${status === 0 ? 'passed' : 'FAILED'} after ${minutes} minutes`)
   if (status !== 0) process.exitCode = 1
 }

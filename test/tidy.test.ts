@@ -3,6 +3,8 @@ import { dirname, join, normalize } from 'node:path'
 import t from 'tap'
 // @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
 import * as untypedRules from '../rules.js'
+// @ts-expect-error -- suites.js is plain JavaScript, because test/run.js imports it without a loader.
+import { SUITES } from './suites.js'
 
 // These tests check the source tree against the architecture that rules.js describes. Each test
 // collects the offenders against one rule and expects the list to be empty.
@@ -68,6 +70,10 @@ function findCycles(graph: ReadonlyMap<string, Iterable<string>>): string[] {
   }
   for (const node of graph.keys()) visit(node, [])
   return cycles
+}
+
+interface Suite {
+  readonly phases: readonly { readonly files: readonly string[] }[]
 }
 
 interface Import {
@@ -181,22 +187,17 @@ t.test('pure layers use no clock, timers, randomness or Node.js globals', async 
   t.same(offenders, [])
 })
 
-t.test('every test file is run by an npm script, directly or through a group file', async (t) => {
-  const { tap, scripts } = JSON.parse(read('package.json'))
-  const scriptGlobs = Object.values<string>(scripts)
-    .flatMap((script) => script.split(' '))
-    .filter((word) => /^test\/.*\.test\.ts$/.test(word))
-  const patterns = [...tap.include, ...scriptGlobs].map((glob: string) => {
-    const source = glob
-      .replaceAll('.', '\\.')
-      .replaceAll('*', '[^/]*')
-      .replace(/\{(.*)\}/, (_, names) => `(${names.replaceAll(',', '|')})`)
-    return new RegExp(`^${source}$`)
-  })
-  const testFiles = tests.filter((file) => file.endsWith('.test.ts'))
-  const started = testFiles.filter((file) => patterns.some((pattern) => pattern.test(file)))
+t.test('every test file is run by CI, directly or through a group file', async (t) => {
+  const suites: readonly Suite[] = [SUITES.quick, SUITES.long, SUITES.released]
+  const started = suites.flatMap(({ phases }) => phases.flatMap(({ files }) => files))
   const run = new Set([...started, ...started.flatMap(importsOf)])
-  const offenders = testFiles.filter((file) => !run.has(file))
+  const isRun = (file: string): boolean => {
+    // A group that no suite starts loses nothing if the suites start each of its files.
+    const members = importsOf(file).filter((target) => target.endsWith('.test.ts'))
+    const isGroup = members.length > 0 && members.length === importsOf(file).length
+    return run.has(file) || (isGroup && members.every((member) => run.has(member)))
+  }
+  const offenders = tests.filter((file) => file.endsWith('.test.ts') && !isRun(file))
   t.same(offenders, [])
 })
 
