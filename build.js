@@ -1,6 +1,8 @@
-// Makes dist/ of lib and sim: the types, file by file, and the code in a few files, which load three times as fast as
-// the 300 that it is written in. With --check, as `npm run lint` calls it, it writes nothing: it checks the types of
-// everything, and that each pure layer compiles without Node's.
+// Builds dist/ from lib/ and sim/. Type declarations are emitted per file, while the code is bundled into a few
+// files, which load three times as fast as the hundreds of source files.
+//
+// With --check, nothing is written. The script type-checks the whole repository instead, and checks that each
+// pure layer compiles without the Node.js types.
 import { spawnSync } from 'node:child_process'
 import { build, buildSync } from 'esbuild'
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,10 +11,11 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { LAYERS } from './rules.js'
 
-// tap needs TypeScript 6, whose compiler takes six times as long.
+// The `typescript` package must stay at version 6 for tap. The build uses the native compiler under an alias,
+// because it is six times as fast.
 const tsc = createRequire(import.meta.url).resolve('typescript-native/package.json')
-/** The page of `gyre/observe` as one file: nothing of it comes from another host. */
-const page = () => {
+/** Bundles the status page of `gyre/observe` into one HTML file that loads nothing from other hosts. */
+const bundlePage = () => {
   const options = {
     bundle: true,
     minify: true,
@@ -28,7 +31,7 @@ const page = () => {
   const head = `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>gyre</title>`
   return `<!doctype html><html lang="en"><head>${head}<style>${style}</style></head><body><script>${script}</script></body></html>\n`
 }
-const run = (project) => {
+const compile = (project) => {
   const { status } = spawnSync(process.execPath, [join(tsc, '../bin/tsc'), '-p', project], {
     stdio: 'inherit',
   })
@@ -36,7 +39,7 @@ const run = (project) => {
 }
 
 const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
-/** What users import, what they run, and what threads begin with. */
+/** The bundle's entry points are the package's exports, the `gyre` command and the worker threads. */
 const entries = [
   ...Object.values(exports).flatMap((entry) => entry.default ?? []),
   bin.gyre,
@@ -45,15 +48,19 @@ const entries = [
   'dist/sim/runs/sweep-worker.js',
 ].map((path) => path.replace(/^(\.\/)?dist\/(.*)\.js$/, '$2.ts'))
 
-/** A path as in URLs: that of Windows has backslashes. */
-const slashed = (path) => path.replaceAll('\\', '/')
+/** Replaces the backslashes of a Windows path with forward slashes, as URLs require. */
+const toUrlPath = (path) => path.replaceAll('\\', '/')
 
-/** Code finds the files beside it by `import.meta.url`, also when it stands in another file than it was written in. */
-const beside = {
-  name: 'beside',
+/**
+ * An esbuild plugin that keeps `import.meta.url` pointing at a module's own path in dist/, even if the module is
+ * bundled into a shared chunk. Modules use that URL to find neighbouring files. The plugin inserts a `HOME(path)`
+ * placeholder, which `bundle` replaces once the location of the chunk is known.
+ */
+const preserveModuleUrls = {
+  name: 'preserve-module-urls',
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const home = JSON.stringify(slashed(relative('.', path)))
+      const home = JSON.stringify(toUrlPath(relative('.', path)))
       const contents = readFileSync(path, 'utf8')
       return { contents: contents.replaceAll('import.meta.url', `HOME(${home})`), loader: 'ts' }
     })
@@ -61,26 +68,29 @@ const beside = {
 }
 
 /**
- * Small packages that each program needs, taken into our own files: to find and load theirs takes a process a quarter of
- * the time until gyre is there. They stay dependencies, for their types.
+ * Small packages that every program needs. They are bundled, because resolving and loading them separately takes
+ * a quarter of gyre's import time. They remain dependencies because of their types.
  */
-const TAKEN_IN = ['protobufjs/minimal.js', 'dgram-as-promised']
-/** Modules that are replaced by less. */
-const REPLACED = {
-  // protobufjs needs it for 64-bit fields, which our messages do not have. It compiles WebAssembly as it loads.
+const INLINED_PACKAGES = ['protobufjs/minimal.js', 'dgram-as-promised']
+/** Packages that the bundle replaces with a smaller stub, each with the stub's source. */
+const PACKAGE_STUBS = {
+  // protobufjs needs `long` only for 64-bit fields, which gyre's messages do not use, and loading it
+  // compiles WebAssembly.
   long: 'module.exports = null',
-  // It adds only types to Node's.
+  // This package only adds types to the EventEmitter of Node.js.
   'tiny-typed-emitter': `export { EventEmitter as TypedEmitter } from 'node:events'`,
 }
-const packages = {
-  name: 'packages',
+const inlinePackages = {
+  name: 'inline-packages',
   setup({ onLoad, onResolve }) {
     onResolve({ filter: /^[^.]/ }, ({ path }) => {
-      if (path in REPLACED) return { path, namespace: 'replaced' }
-      if (TAKEN_IN.includes(path)) return { path: fileURLToPath(import.meta.resolve(path)) }
+      if (path in PACKAGE_STUBS) return { path, namespace: 'replaced' }
+      if (INLINED_PACKAGES.includes(path)) return { path: fileURLToPath(import.meta.resolve(path)) }
       return undefined
     })
-    onLoad({ filter: /./, namespace: 'replaced' }, ({ path }) => ({ contents: REPLACED[path] }))
+    onLoad({ filter: /./, namespace: 'replaced' }, ({ path }) => ({
+      contents: PACKAGE_STUBS[path],
+    }))
   },
 }
 
@@ -97,40 +107,44 @@ const bundle = async () => {
     target: 'node20.19',
     packages: 'external',
     legalComments: 'none',
-    // Node reads half as much. Names stay, and lines are short, so that the stacks of errors can be followed.
+    // Removing whitespace halves the code that Node.js must read. Names are kept and lines stay short, so
+    // that stack traces remain readable.
     minifyWhitespace: true,
     lineLimit: 120,
-    plugins: [beside, packages],
+    plugins: [preserveModuleUrls, inlinePackages],
     write: false,
   })
   for (const { path, text } of outputFiles) {
-    // A long line may be broken inside of the name, behind a backslash.
+    // esbuild may wrap a long line inside the path string, using a backslash and a line break.
     const code = text.replaceAll(/HOME\(\s*"(.*?)"\s*\)/gs, (_, home) => {
-      const way = slashed(relative(dirname(path), join('dist', home.replaceAll('\\\n', ''))))
-      return `new URL(${JSON.stringify(way)}, import.meta.url).href`
+      const target = toUrlPath(relative(dirname(path), join('dist', home.replaceAll('\\\n', ''))))
+      return `new URL(${JSON.stringify(target)}, import.meta.url).href`
     })
-    if (/\bHOME\(/.test(code)) throw new Error(`${path}: a file beside the code would not be found`)
+    if (/\bHOME\(/.test(code))
+      throw new Error(
+        `could not replace a HOME() placeholder in "${path}", so import.meta.url would fail there`,
+      )
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, code)
   }
 }
 
 if (process.argv.includes('--check')) {
-  run('tsconfig.json')
-  run('page')
-  run('site')
-  for (const { path, pure } of LAYERS) if (pure) run(`${path}/tsconfig.json`)
+  compile('tsconfig.json')
+  compile('page')
+  compile('site')
+  for (const { path, pure } of LAYERS) if (pure) compile(`${path}/tsconfig.json`)
 } else {
   rmSync('dist', { recursive: true, force: true })
-  run('tsconfig.build.json')
+  compile('tsconfig.build.json')
   await bundle()
   for (const files of ['sim/scenarios/files', 'sim/report/page']) {
-    // Without a filter Node has C++ copy them, which fails on Windows in folders such as C:\Users\é.
+    // Without a filter, Node.js uses a native copy that fails on Windows in paths such as C:\Users\é.
     cpSync(files, `dist/${files}`, { recursive: true, filter: () => true })
   }
   chmodSync('dist/lib/cli/main.js', 0o755)
-  writeFileSync('dist/lib/adapters/observe/page.html', page())
-  // By this file `gyre init` knows that a registry has this version.
+  writeFileSync('dist/lib/adapters/observe/page.html', bundlePage())
+  // This marker file tells `gyre init` that this version can be installed from the npm registry.
   const { npm_command, npm_config_dry_run } = process.env
   if (npm_command === 'publish' && !npm_config_dry_run) writeFileSync('dist/published', '')
 }

@@ -1,5 +1,5 @@
-// What each test process would otherwise do for itself: tap's test class for the plugins that package.json names, and
-// the sources without their types.
+// Does once what every test process would otherwise do for itself. It builds tap's Test class for the
+// plugins in package.json, and fills the cache of TypeScript files whose types have been stripped.
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -8,9 +8,9 @@ import { load } from './typescript-hooks.mjs'
 const require = createRequire(import.meta.url)
 const { tap } = JSON.parse(readFileSync('package.json', 'utf8'))
 const built = readFileSync(require.resolve('@tapjs/test/test-built'), 'utf8')
-const without = tap.plugin.map((plugin) => plugin.replace('!', ''))
+const disabledPlugins = tap.plugin.map((plugin) => plugin.replace('!', ''))
 
-if (without.some((plugin) => built.includes(plugin))) {
+if (disabledPlugins.some((plugin) => built.includes(plugin))) {
   const { status } = spawnSync('npx', ['tap', 'build'], { stdio: 'inherit', shell: true })
   process.exitCode = status ?? 1
 }

@@ -15,14 +15,15 @@ import { FakeTerminal } from './cli/terminal.js'
 import { agent, ask } from './net/ask.js'
 import { pathOf, webNodes } from './net/web-nodes.js'
 
-// The promises to a service, each once and over the real sockets of this machine, with members that wait long enough for
-// any machine. `npm run test:long` tries them through kills, moves, partitions and bad input.
+// Smoke tests of the main features over real loopback sockets. The members use the `lan` profile, whose
+// timeouts tolerate a slow machine. `npm run test:long` tests the same features under crashes, handoffs,
+// partitions and invalid input.
 
 const lan = { profile: 'lan' } as const
 
 t.teardown(() => agent.destroy())
 
-t.test('whichever member is asked over HTTP, the owner answers, also after a leave', async (t) => {
+t.test('an HTTP request to any member reaches the owner, even after a member leaves', async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, answer) => void answer.end(id), lan)
   const [{ port, ring }, other] = all
   const paths = ['m0', 'm1'].map((id) => pathOf(ring, id))
@@ -34,7 +35,7 @@ t.test('whichever member is asked over HTTP, the owner answers, also after a lea
   t.same(await ask(port, 'GET', paths[1]), { status: 200, body: 'm0' })
 })
 
-t.test('a member shows its cluster to operators, probes and Prometheus', async (t) => {
+t.test('the admin server reports status, metrics and health', async (t) => {
   const one = await joinCluster({ id: 'a', ...lan })
   t.teardown(() => one.close())
   one.ring('jobs', { slots: 16 })
@@ -47,7 +48,7 @@ t.test('a member shows its cluster to operators, probes and Prometheus', async (
   t.equal((await fetch(new URL('healthz', url))).status, 200)
 })
 
-t.test('who has another key is not let in', async (t) => {
+t.test('a member with a different encryption key cannot join', async (t) => {
   const one = await joinCluster({ id: 'a', keys: newKey(), ...lan })
   t.teardown(() => one.close())
   const stranger = { id: 'b', keys: newKey(), seeds: [one.self.endpoint], ...lan }
@@ -55,7 +56,7 @@ t.test('who has another key is not let in', async (t) => {
   t.equal(one.members.length, 1)
 })
 
-t.test('gyre agent is a member for a service in any language', async (t) => {
+t.test('gyre agent routes HTTP requests to the service that it runs beside', async (t) => {
   const service = createServer(({ url, headers }, answer) => {
     answer.end(`${url} in slot ${headers['gyre-slot']}`)
   }).listen(0, '127.0.0.1')
@@ -87,7 +88,7 @@ t.test('gyre agent is a member for a service in any language', async (t) => {
   t.equal(await ended, 0)
 })
 
-t.test('the built package works, also when CommonJS requires it', async (t) => {
+t.test('the built package can be loaded with require()', async (t) => {
   const program = `
     const { joinCluster } = require('gyre')
     joinCluster({ bind: '127.0.0.1:0' }).then((cluster) => cluster.leave()).then(() => console.log('left'))`

@@ -1,5 +1,5 @@
-# What users do first, and the quick tests of the product, on the systems and versions of Node that README.md names. The
-# tests of this repository's own files, and the long ones, run on Linux alone: .ci/run.
+# Runs the demo and the portable tests on every supported operating system and Node.js version. The checks of the
+# repository itself and the long tests run only on Linux, in .ci/run.
 name: systems
 on:
   push: { branches: [main] }
