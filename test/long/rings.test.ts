@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// The scenarios of rings with many seeds each: out of the built package, at full speed.
+// Sweeps the ring scenarios with the built package. `npm run test:soak` sweeps each of them with 1,000 seeds.
 
 const run = promisify(execFile)
 const RINGS = [
@@ -19,7 +19,7 @@ const RINGS = [
 for (const name of RINGS) {
   t.test(`${name} holds for any seed`, async (t) => {
     // Where nothing fails, slots that two members own are rare: one run in twenty had some.
-    const seeds = name === 'planned' ? 100 : 40
+    const seeds = name === 'planned' ? 100 : 16
     const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--json']
     const args = ['dist/lib/cli/main.js', ...sweep]
     const { stdout } = await run(process.execPath, args, { maxBuffer: 1e8 })

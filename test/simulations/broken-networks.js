@@ -2,7 +2,7 @@
 // network, moment and mode it prints the seconds until each slot had one owner, the requests that failed after 10 s, and
 // the faults that members reported.
 //
-//     node test/simulations/broken-networks.js [--seed 1] [--only 'wrong address'] [--build DIRECTORY]
+//     node test/simulations/broken-networks.js [--seed 1] [--short] [--only 'wrong address'] [--build DIRECTORY]
 //
 // A cell is well if each slot has one owner within 10 s, no request fails after that, and a member that is concerned
 // reports a fault. Ends with 1 if a cell is not.
@@ -13,6 +13,7 @@ import { parseArgs } from 'node:util'
 const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
+    short: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
     build: { type: 'string', default: '.' },
   },
@@ -205,7 +206,11 @@ const titles = Object.entries(networksOf(seed)).flatMap(([name, network]) => {
   })
 })
 console.log(`      ${'network, moment, mode'.padEnd(54)}   owned  failed  with      faults`)
-for (const [title, cell] of titles.filter(([name]) => name.includes(values.only))) {
+// With --short, each combination of network and moment runs in only one mode, and the modes take turns.
+const isInShortForm = (_, index) =>
+  index % MODES.length === Math.floor(index / MODES.length) % MODES.length
+const selected = values.short ? titles.filter(isInShortForm) : titles
+for (const [title, cell] of selected.filter(([name]) => name.includes(values.only))) {
   await cell.perform(seed)
   if (!cell.isWell) process.exitCode = 1
   const columns = [cell.isWell ? 'well' : 'RED ', title.padEnd(54), ...cell.columns]

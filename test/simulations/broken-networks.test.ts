@@ -3,14 +3,15 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// The table that `node test/simulations/broken-networks.js` prints: 84 whole clusters, out of the built package.
+// Runs every network and moment of test/simulations/broken-networks.js in one ring mode, with the built
+// package. `npm run test:soak -- broken-networks` runs all three modes.
 
 const run = promisify(execFile)
 
 t.test('a ring works in every half-broken network, and the cause is named', async (t) => {
-  const table = run(process.execPath, ['test/simulations/broken-networks.js'])
+  const table = run(process.execPath, ['test/simulations/broken-networks.js', '--short'])
   const { stdout } = await table.catch((error: { readonly stdout: string }) => error)
   const cells = stdout.trimEnd().split('\n').slice(1)
-  t.equal(cells.length, 84)
+  t.equal(cells.length, 28)
   for (const cell of cells) t.match(cell, /^well/, cell)
 })
