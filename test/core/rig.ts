@@ -96,7 +96,7 @@ export class Rig implements core.Outbox {
   constructor(options: Partial<core.SwimNodeOptions> & { profile?: core.ProfileName } = {}) {
     const { profile = 'lan', ...rest } = options
     this.node = new core.SwimNode({
-      // Accept faulty reports from other members immediately. test/core/hearsay.test.ts covers the
+      // Accept faulty reports from other members immediately. test/core/membership/accusations.test.ts covers the
       // default behaviour.
       protocol: core.protocolOptions(profile, { challenge: false }),
       cluster: CLUSTER,

@@ -1,18 +1,18 @@
-import { hash32 } from '../../lib/base/hash.js'
-import type { EngineLoop } from '../../lib/cluster/driver/engine-loop.js'
+import { hash32 } from '../../../lib/base/hash.js'
+import type { EngineLoop } from '../../../lib/cluster/driver/engine-loop.js'
 import {
   explain,
   explanationOf,
   toldOf,
   type Explanation,
-} from '../../lib/cluster/diagnostics/explain-member.js'
-import { decodeStream, encodeStream } from '../../lib/wire/index.js'
-import * as core from '../../lib/core/index.js'
-import { Histogram } from '../../lib/core/telemetry/histogram.js'
-import { Journal } from '../../lib/core/telemetry/journal.js'
-import type { MemberIndex } from '../../lib/core/view/directory.js'
-import * as W from '../../lib/core/view/status-word.js'
-import { alive, claim, Rig } from './rig.js'
+} from '../../../lib/cluster/diagnostics/explain-member.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
+import * as core from '../../../lib/core/index.js'
+import { Histogram } from '../../../lib/core/telemetry/histogram.js'
+import { Journal } from '../../../lib/core/telemetry/journal.js'
+import type { MemberIndex } from '../../../lib/core/view/directory.js'
+import * as W from '../../../lib/core/view/status-word.js'
+import { alive, claim, Rig } from '../rig.js'
 import t from 'tap'
 
 const { SUSPECT } = core

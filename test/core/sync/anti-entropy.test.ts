@@ -1,7 +1,7 @@
-import { ViewComparator } from '../../lib/core/sync/view-comparator.js'
-import * as core from '../../lib/core/index.js'
-import { PROFILES } from '../../lib/core/options/protocol-options.js'
-import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from './rig.js'
+import { ViewComparator } from '../../../lib/core/sync/view-comparator.js'
+import * as core from '../../../lib/core/index.js'
+import { PROFILES } from '../../../lib/core/options/protocol-options.js'
+import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from '../rig.js'
 import t from 'tap'
 
 const { ABSENT, ALIVE, FAULTY, LEFT, SUSPECT } = core

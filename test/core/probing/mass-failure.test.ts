@@ -1,6 +1,6 @@
 import t from 'tap'
-import * as core from '../../lib/core/index.js'
-import { accuser, claim, nameOf, Rig } from './rig.js'
+import * as core from '../../../lib/core/index.js'
+import { accuser, claim, nameOf, Rig } from '../rig.js'
 
 // These tests check that a member detects a mass failure quickly and converges with the other
 // survivors.

@@ -1,6 +1,6 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../../lib/core/index.js'
 
-import { dead, alive, bytesOfName, claim, endpointOfName, packet, Rig } from './rig.js'
+import { dead, alive, bytesOfName, claim, endpointOfName, packet, Rig } from '../rig.js'
 import t from 'tap'
 
 const { ABSENT, ALIVE, FAULTY, LEFT, SUSPECT } = core

@@ -1,11 +1,11 @@
 import { gyre } from '#proto/gyre'
 import t from 'tap'
-import type { Membership } from '../../lib/core/membership/membership.js'
-import type { Cluster } from '../../lib/cluster/index.js'
-import * as core from '../../lib/core/index.js'
-import { SigningIdentity, newIdentity } from '../../lib/encryption/index.js'
-import { simulate } from '../../sim/index.js'
-import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from './rig.js'
+import type { Membership } from '../../../lib/core/membership/membership.js'
+import type { Cluster } from '../../../lib/cluster/index.js'
+import * as core from '../../../lib/core/index.js'
+import { SigningIdentity, newIdentity } from '../../../lib/encryption/index.js'
+import { simulate } from '../../../sim/index.js'
+import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from '../rig.js'
 
 const { ALIVE, FAULTY, LEFT, SUSPECT, ABSENT } = core
 const NAMES = ['a', 'b', 'c', 'd']
