@@ -12,7 +12,7 @@ import { EMPTY_PLAN, type Plan, run, World } from '../../sim/index.js'
 import { injectBug } from '../../sim/plants/index.js'
 import t from 'tap'
 
-t.test('the checks of liveness find what never comes to rest', async (t) => {
+t.test('the liveness checks report a cluster that never settles', async (t) => {
   const plan: Plan = {
     ...EMPTY_PLAN,
     nodes: 5,
@@ -48,7 +48,7 @@ t.test('the checks of liveness find what never comes to rest', async (t) => {
   t.ok(missed.some(({ check }) => check === 'L1'))
 })
 
-t.test('health beyond its bounds is reported at the next tick', (t) => {
+t.test('a local health score that is out of range is reported at the next tick', (t) => {
   const reports: string[] = []
   const engine = { health: 8 }
   const world = { engine: () => engine, protocolOf: () => ({ healthMax: 8 }) }
@@ -67,7 +67,7 @@ t.test('health beyond its bounds is reported at the next tick', (t) => {
   t.end()
 })
 
-t.test('a check reports, the rest of its run says nothing new', async (t) => {
+t.test('each check reports a violation that is staged for it', async (t) => {
   const reports: string[] = []
   const world = new World({ nodes: 4 })
   const scene: CheckContext = {
@@ -77,7 +77,7 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
       void reports.push(`${check} ${observer} ${subject} ${what}`),
   }
   const running = new Map(SAFETY.map((check) => [check.name, check.start(scene)]))
-  // A view that lies: the events do not say so.
+  // Feed the checks events that contradict the actual state of the simulation.
   world.run(1_000)
   world.truth.up[2] = 0
   const silent = running.get('S20')
@@ -138,20 +138,20 @@ t.test('a check reports, the rest of its run says nothing new', async (t) => {
   t.same(calls, ['S20'])
 })
 
-t.test('in a large world a run is judged without what would cost too much', async (t) => {
+t.test('a large simulation passes with the expensive checks skipped', async (t) => {
   const leave: Plan['faults'] = [{ kind: 'leave', atMs: 500, nodes: [3] }]
   const plan: Plan = { ...EMPTY_PLAN, nodes: 260, durationMs: 2_000, faults: leave }
   t.match(run(plan, 1), { verdict: 'pass', met: [] })
 })
 
-t.test('a merge that goes by order is found at the end', async (t) => {
+t.test('S16 detects a merge rule that depends on the order of updates', async (t) => {
   const world = new World({ nodes: 8 })
   const found: string[] = []
   const report = (check: string): void => void found.push(check)
   const orderless = SAFETY.find(({ name }) => name === 'S16')
   const judge = (): void =>
     orderless?.start({ world, decoder: new DatagramDecoder(), report }).end?.()
-  // Some suspect the member that has gone, others have not heard of it yet.
+  // Run until some nodes suspect the crashed member while others have not heard of the crash yet.
   world.run(1_000)
   world.crash(3)
   t.ok(world.runUntil(() => world.engine(0).viewLow !== world.engine(7).viewLow, 10_000))
@@ -162,7 +162,7 @@ t.test('a merge that goes by order is found at the end', async (t) => {
   t.same(found, ['S16'])
 })
 
-t.test('a sweep sees a leave that overtakes a suspicion', async (t) => {
+t.test('a leave during a suspicion is recorded as a situation', async (t) => {
   const sometimes = new SituationTracker(new World({ nodes: 2 }))
   sometimes.changed(0, 1, SUSPECT, LEFT)
   t.ok(sometimes.met.has('leave races suspicion'))

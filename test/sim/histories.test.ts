@@ -1,14 +1,14 @@
 import t from 'tap'
 import { COUNTER, History, REGISTER, unexplained, type Operation } from '../../sim/index.js'
 
-/** `[client, key, input, output, begin, end]` */
+/** Builds an operation from `client, key, input, output, begin, end`. */
 const operation = (
   ...[client, key, input, output, begin, end = Infinity]: readonly unknown[]
 ): Operation<never, never> => {
   return { client, key, input, output, begin, end } as unknown as Operation<never, never>
 }
 
-t.test('an order that explains all answers is found, whatever overlaps', async (t) => {
+t.test('a linearizable history is accepted, however its operations overlap', async (t) => {
   const history = [
     operation(1, 'x', { write: 1 }, 'ok', 0, 10),
     operation(2, 'x', 'read', 1, 2, 4),
@@ -20,7 +20,7 @@ t.test('an order that explains all answers is found, whatever overlaps', async (
   t.equal(unexplained(history, REGISTER), undefined)
 })
 
-t.test('a read of what was overwritten before it began has none', async (t) => {
+t.test('a stale read is not linearizable', async (t) => {
   const history = [
     operation(1, 'x', { write: 1 }, 'ok', 0, 1),
     operation(1, 'x', { write: 2 }, 'ok', 2, 3),
@@ -33,14 +33,14 @@ t.test('a read of what was overwritten before it began has none', async (t) => {
   })
 })
 
-t.test('two additions that return the same sum are a lost update', async (t) => {
+t.test('two increments that return the same total are reported as a lost update', async (t) => {
   const lost = [operation(1, 'n', 1, 1, 0, 9), operation(2, 'n', 1, 1, 3, 8)]
   t.equal(unexplained(lost, COUNTER)?.key, 'n')
   const kept = [operation(1, 'n', 1, 2, 0, 9), operation(2, 'n', 1, 1, 3, 8)]
   t.equal(unexplained(kept, COUNTER), undefined)
 })
 
-t.test('an operation without an answer may have happened late, or never', async (t) => {
+t.test('an operation without a response may take effect late or never', async (t) => {
   const open = operation(1, 'n', 1, undefined, 0)
   const reads = (...sums: number[]) => {
     return [open, ...sums.map((sum, i) => operation(2, 'n', 0, sum, 10 * i, 10 * i + 5))]
@@ -55,7 +55,7 @@ t.test('an operation without an answer may have happened late, or never', async 
   t.equal(unexplained([operation(1, 'n', 0, undefined, 0), ...reads(0)], COUNTER), undefined)
 })
 
-t.test('a search that would never end says so', async (t) => {
+t.test('the search throws when it exceeds its limit of states', async (t) => {
   const all = Array.from({ length: 40 }, (_, i) => operation(i, 'x', { write: i }, 'ok', 0, 100))
   const odd = operation(99, 'x', 'read', 'nobody wrote it', 0, 100)
   t.throws(() => unexplained([...all, odd], REGISTER, 5_000), {
@@ -63,7 +63,7 @@ t.test('a search that would never end says so', async (t) => {
   })
 })
 
-t.test('a history keeps what clients saw', async (t) => {
+t.test('a history records the requests and responses of clients', async (t) => {
   let now = 0
   const history = new History<number, number>(() => now)
   const answer = history.call(1, 'n', 1, async () => {

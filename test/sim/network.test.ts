@@ -23,9 +23,7 @@ const dropped = (packets: Packet[]): number => {
     .length
 }
 
-/** Whom a node probes, and the last sequence that it gave to relays. */
-
-t.test('latency has the shape that it is given', async (t) => {
+t.test('latency samples follow the configured distribution', async (t) => {
   const uniform = (i: number): number => (i + 0.5) / 10_000
   const mean = (latency: Latency): number => {
     let sum = 0
@@ -41,48 +39,53 @@ t.test('latency has the shape that it is given', async (t) => {
   t.ok(values.every((value) => value > 0))
 })
 
-t.test('rules lose, delay, double, reorder and change what they are for', async (t) => {
-  t.ok(Math.abs(dropped(judged(Rules.lose(0.3), 2_000)) - 600) < 100)
-  t.equal(dropped(judged(Rules.lose(1, { from: [3] }), 10)), 0)
-  t.equal(dropped(judged(Rules.lose(1, { from: [1], to: [2] }), 10)), 10)
-  t.equal(dropped(judged(Rules.cut({ to: [2] }), 10)), 10)
-  const bursts = judged(Rules.loseInBursts({ perSecond: 1, burstMs: 500, rate: 1 }), 5_000)
-  const runs = bursts.filter((packet, i) => {
-    return dropped([packet]) === 1 && (i === 0 || dropped([bursts[i - 1]]) === 0)
-  })
-  t.ok(
-    dropped(bursts) > 300 && runs.length < 30,
-    `${dropped(bursts)} lost in ${runs.length} bursts`,
-  )
-  t.equal(
-    dropped(judged(Rules.loseInBursts({ perSecond: 1, burstMs: 1, rate: 1 }, { to: [9] }), 9)),
-    0,
-  )
-  const slow = judged(Rules.slowDown({ kind: 'constant', ms: 3 }), 2)
-  t.ok(slow.every(({ delayUs }) => delayUs === 3_000))
-  t.equal(judged(Rules.slowDown({ kind: 'constant', ms: 3 }, { to: [9] }), 1)[0].delayUs, 0)
-  t.ok(judged(Rules.duplicate(1, 10), 5).every(({ copies }) => copies.length === 1))
-  t.ok(
-    judged(Rules.duplicate(1, 10), 5, { stream: true }).every(({ copies }) => copies.length === 0),
-  )
-  t.ok(judged(Rules.reorder(1, 10), 5).every(({ held }) => held))
-  t.equal(dropped(judged(Rules.corrupt(1, true), 5)), 5)
-  const flipped = judged(Rules.corrupt(1, false), 5)
-  t.ok(flipped.every(({ bytes }) => bytes.filter((byte) => byte !== 0).length === 1))
-  t.ok(judged(Rules.truncate(1), 5).every(({ length }) => length < 40))
-  t.ok(judged(Rules.replayOld(1, 9_000), 5).some(({ copies }) => copies[0] > 1_000_000))
-  const lost = judged(Rules.single(3, 'lost'), 5)
-  t.same(
-    lost.map((packet) => dropped([packet])),
-    [0, 0, 1, 0, 0],
-  )
-  t.equal(judged(Rules.single(1, 'doubled'), 1)[0].copies.length, 1)
-  t.equal(judged(Rules.single(1, 'late'), 1)[0].delayUs, 2_000_000)
-  t.equal(judged(Rules.hold([2], 5_000), 1)[0].delayUs, 5_000)
-  t.equal(judged(Rules.hold([7], 5_000), 1)[0].delayUs, 0)
-})
+t.test(
+  'rules drop, delay, duplicate, reorder and modify only the packets that they match',
+  async (t) => {
+    t.ok(Math.abs(dropped(judged(Rules.lose(0.3), 2_000)) - 600) < 100)
+    t.equal(dropped(judged(Rules.lose(1, { from: [3] }), 10)), 0)
+    t.equal(dropped(judged(Rules.lose(1, { from: [1], to: [2] }), 10)), 10)
+    t.equal(dropped(judged(Rules.cut({ to: [2] }), 10)), 10)
+    const bursts = judged(Rules.loseInBursts({ perSecond: 1, burstMs: 500, rate: 1 }), 5_000)
+    const runs = bursts.filter((packet, i) => {
+      return dropped([packet]) === 1 && (i === 0 || dropped([bursts[i - 1]]) === 0)
+    })
+    t.ok(
+      dropped(bursts) > 300 && runs.length < 30,
+      `${dropped(bursts)} lost in ${runs.length} bursts`,
+    )
+    t.equal(
+      dropped(judged(Rules.loseInBursts({ perSecond: 1, burstMs: 1, rate: 1 }, { to: [9] }), 9)),
+      0,
+    )
+    const slow = judged(Rules.slowDown({ kind: 'constant', ms: 3 }), 2)
+    t.ok(slow.every(({ delayUs }) => delayUs === 3_000))
+    t.equal(judged(Rules.slowDown({ kind: 'constant', ms: 3 }, { to: [9] }), 1)[0].delayUs, 0)
+    t.ok(judged(Rules.duplicate(1, 10), 5).every(({ copies }) => copies.length === 1))
+    t.ok(
+      judged(Rules.duplicate(1, 10), 5, { stream: true }).every(
+        ({ copies }) => copies.length === 0,
+      ),
+    )
+    t.ok(judged(Rules.reorder(1, 10), 5).every(({ held }) => held))
+    t.equal(dropped(judged(Rules.corrupt(1, true), 5)), 5)
+    const flipped = judged(Rules.corrupt(1, false), 5)
+    t.ok(flipped.every(({ bytes }) => bytes.filter((byte) => byte !== 0).length === 1))
+    t.ok(judged(Rules.truncate(1), 5).every(({ length }) => length < 40))
+    t.ok(judged(Rules.replayOld(1, 9_000), 5).some(({ copies }) => copies[0] > 1_000_000))
+    const lost = judged(Rules.single(3, 'lost'), 5)
+    t.same(
+      lost.map((packet) => dropped([packet])),
+      [0, 0, 1, 0, 0],
+    )
+    t.equal(judged(Rules.single(1, 'doubled'), 1)[0].copies.length, 1)
+    t.equal(judged(Rules.single(1, 'late'), 1)[0].delayUs, 2_000_000)
+    t.equal(judged(Rules.hold([2], 5_000), 1)[0].delayUs, 5_000)
+    t.equal(judged(Rules.hold([7], 5_000), 1)[0].delayUs, 0)
+  },
+)
 
-t.test('a narrow link has a rate, a queue and an mtu', async (t) => {
+t.test('a bandwidth limit enforces its rate, its queue size and its MTU', async (t) => {
   const rule = Rules.limit({ bytesPerSecond: 1_000, queueBytes: 100, mtuBytes: 50 })
   const burst = judged(rule, 4, { time: 0 })
   t.equal(burst[0].delayUs, 40_000)
@@ -92,7 +95,7 @@ t.test('a narrow link has a rate, a queue and an mtu', async (t) => {
   t.equal(dropped(judged(Rules.limit({ bytesPerSecond: 1, queueBytes: 9 }, { to: [9] }), 3)), 0)
 })
 
-t.test('partitions are graphs', async (t) => {
+t.test('partition rules allow exactly the expected links', async (t) => {
   const reach = (rule: Rule, source: number, target: number, time = 0): boolean => {
     const packet = Object.assign(new Packet(1), { source, target, time })
     return rule.judge(packet) === PASS
@@ -123,9 +126,9 @@ t.test('partitions are graphs', async (t) => {
   t.same([reach(strict, 5, 1), reach(strict, 0, 1)], [true, false])
 })
 
-t.test('Firewalls', async (t) => {
+t.test('firewall rules', async (t) => {
   const [one, both] = (['one', 'both'] as const).map((ways) => ({ from: [1], to: [2], ways }))
-  /** What becomes of a datagram, a segment of a stream and a request for one, there and back. */
+  /** Returns the verdicts for a datagram, a TCP segment and a SYN, in both directions. */
   const fates = (rule: Rule): number[] => {
     const kinds = [{ stream: false }, { stream: true }, { stream: true, opens: true }]
     const links = [
@@ -142,7 +145,7 @@ t.test('Firewalls', async (t) => {
     return [network.opens(1, 2), network.opens(2, 1), network.opens(1, 3)]
   }
 
-  t.test('lose datagrams, streams, or both with a reset, one way or both', async (t) => {
+  t.test('drop UDP, drop TCP, or reject both, in one or both directions', async (t) => {
     t.same(fates(Rules.blockUdp(one)), [DROP, PASS, PASS, PASS, PASS, PASS])
     t.same(fates(Rules.blockUdp(both)), [DROP, PASS, PASS, DROP, PASS, PASS])
     t.same(fates(Rules.blockTcp(one, 'lost')), [PASS, DROP, DROP, PASS, PASS, PASS])
@@ -150,7 +153,7 @@ t.test('Firewalls', async (t) => {
     t.same(fates(Rules.reject(one)), [REJECT, REJECT, REJECT, PASS, PASS, PASS])
   })
 
-  t.test('are known by the streams that open', async (t) => {
+  t.test('report which connections can be opened', async (t) => {
     t.same(opens(Rules.blockUdp(both)), [true, true, true])
     t.same(opens(Rules.blockTcp(one, 'lost')), [false, false, true], 'none without an answer')
     t.same(opens(Rules.blockTcp(one, 'stay')), [false, true, true])
@@ -166,7 +169,7 @@ t.test('Firewalls', async (t) => {
   })
 })
 
-/** Opens a stream from node 0 to node 1; what happens to its ends is added to `heard`. */
+/** Opens a connection from node 0 to node 1, and appends the events of both sockets to `heard`. */
 function streamTo(world: World, heard: string[]): VirtualSocket[] {
   const ends: VirtualSocket[] = []
   const far = world.streamsOf(1)
@@ -191,19 +194,22 @@ function streamTo(world: World, heard: string[]): VirtualSocket[] {
   return ends
 }
 
-t.test('a stream over a link that is broken one way opens at neither end', async (t) => {
-  for (const from of [0, 1]) {
-    const world = new World({ nodes: 2, protocol: { watches: 0, periodMs: 60_000 } })
-    world.network.add(Rules.cut({ from: [from], to: [1 - from] }))
-    const heard: string[] = []
-    streamTo(world, heard)
-    world.run(40_000)
-    t.same(heard, ['unanswered'])
-  }
-})
+t.test(
+  'a connection over a link that is broken in one direction opens at neither end',
+  async (t) => {
+    for (const from of [0, 1]) {
+      const world = new World({ nodes: 2, protocol: { watches: 0, periodMs: 60_000 } })
+      world.network.add(Rules.cut({ from: [from], to: [1 - from] }))
+      const heard: string[] = []
+      streamTo(world, heard)
+      world.run(40_000)
+      t.same(heard, ['unanswered'])
+    }
+  },
+)
 
 t.test(
-  'a firewall that rejects leaves idle streams, and resets them once they are used',
+  'a rejecting firewall leaves idle connections alone, and resets them when they are used',
   async (t) => {
     const world = new World({ nodes: 2, protocol: { watches: 0, periodMs: 60_000 } })
     const heard: string[] = []
@@ -226,30 +232,37 @@ t.test(
   },
 )
 
-t.test('a node that advertises a wrong address reaches all, and gets their answers', async (t) => {
-  const world = new World({ nodes: 3, protocol: { watches: 0 } })
-  world.hide(1)
-  const dialled: string[] = []
-  const opener = { openMs: 500, waitMs: 1, begin: t.fail, receive: t.fail }
-  const failed = (): void => void dialled.push('unanswered')
-  world.streamsOf(0).dial(world.endpointOf(1), { ...opener, failed } as never)
-  t.equal(world.indexOf(world.endpointOf(1)), -1)
-  const sources: string[] = []
-  const { receive } = world.engine(0)
-  world.engine(0).receive = function (now, from: Endpoint, ...datagram) {
-    sources.push(from)
-    return receive.call(this, now, from, ...datagram)
-  }
-  world.run(10_000)
-  t.same(dialled, ['unanswered'])
-  const own = sources.find((from) => ![1, 2].some((i) => from === world.endpointOf(i))) as Endpoint
-  t.equal(world.indexOf(own), 1)
-  world.show(1)
-  t.equal(world.indexOf(world.endpointOf(1)), 1)
-  t.ok(world.runUntil(() => world.running().every((i) => world.engine(i).liveCount === 3), 60_000))
-})
+t.test(
+  'a node that advertises a wrong address can reach other nodes and receives their responses',
+  async (t) => {
+    const world = new World({ nodes: 3, protocol: { watches: 0 } })
+    world.hide(1)
+    const dialled: string[] = []
+    const opener = { openMs: 500, waitMs: 1, begin: t.fail, receive: t.fail }
+    const failed = (): void => void dialled.push('unanswered')
+    world.streamsOf(0).dial(world.endpointOf(1), { ...opener, failed } as never)
+    t.equal(world.indexOf(world.endpointOf(1)), -1)
+    const sources: string[] = []
+    const { receive } = world.engine(0)
+    world.engine(0).receive = function (now, from: Endpoint, ...datagram) {
+      sources.push(from)
+      return receive.call(this, now, from, ...datagram)
+    }
+    world.run(10_000)
+    t.same(dialled, ['unanswered'])
+    const own = sources.find(
+      (from) => ![1, 2].some((i) => from === world.endpointOf(i)),
+    ) as Endpoint
+    t.equal(world.indexOf(own), 1)
+    world.show(1)
+    t.equal(world.indexOf(world.endpointOf(1)), 1)
+    t.ok(
+      world.runUntil(() => world.running().every((i) => world.engine(i).liveCount === 3), 60_000),
+    )
+  },
+)
 
-t.test('taking one rule away leaves the draws of the others as they were', async (t) => {
+t.test('removing one rule does not change the random numbers of the other rules', async (t) => {
   const lost = (rules: Rule[]): number[] => {
     const network = new Network(4, 3)
     for (const rule of rules) network.add(rule)
@@ -273,7 +286,7 @@ t.test('taking one rule away leaves the draws of the others as they were', async
   t.equal(network.dropped, 1)
 })
 
-t.test('links have classes, and need not be the same both ways', async (t) => {
+t.test('latency depends on the sites and on the direction of a link', async (t) => {
   const network = new Network(4, 3, {
     latency: { kind: 'constant', ms: 1 },
     siteLatency: { kind: 'constant', ms: 30 },
@@ -291,7 +304,7 @@ t.test('links have classes, and need not be the same both ways', async (t) => {
 })
 
 t.test(
-  'a message to a process that has ended is answered by its host, if that is there',
+  'a message to an exited process closes the connection only if the host is still running',
   async (t) => {
     for (const how of ['kill', 'crash'] as const) {
       const world = new World({ nodes: 2, protocol: { watches: 0, periodMs: 60_000 } })
@@ -304,7 +317,7 @@ t.test(
             heard: () => void heard.push('bytes'),
             ended: () => void heard.push('ended'),
           }
-          // The news of the end crosses the message on its way.
+          // The message is sent before the sender can learn that the process has exited.
           world[how](1)
           end.send(new Uint8Array(10))
         },

@@ -2,20 +2,21 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { PLANTS } from '../../sim/index.js'
 
-// Planted bugs reach private members, which no type checks: a new name would show only once `npm run test:long` misses
-// the bug. There each of them runs, and must be found.
+// Injected bugs use private members, which the compiler does not check. Without this test, a rename
+// would go unnoticed until `npm run test:long`, which runs every injected bug and expects a check
+// to detect it.
 
 const sources = (readdirSync('lib', { recursive: true }) as string[])
   .filter((file) => file.endsWith('.ts'))
   .map((file) => readFileSync(`lib/${file}`, 'utf8'))
 
-/** Whether a class or an interface in this text has the member. */
+/** Returns true if a class or an interface in this source text declares the member. */
 function declares(text: string, member: string): boolean {
   const before = '(?:private |protected |readonly |override |static |async |get |set |\\*)*'
   return new RegExp(`^ +${before}${member}\\b *[?!]?[:=(<;]`, 'm').test(text)
 }
 
-/** Members that a planted bug uses and that are not there. */
+/** Returns the members that an injected bug uses but that do not exist in lib. */
 function missing(code: string): string[] {
   const classes = [...code.matchAll(/\breplace\(\s*(\w+)/g)].map(([, name]) => name)
   const files = sources.filter((text) => {
@@ -31,7 +32,7 @@ function missing(code: string): string[] {
   })
 }
 
-t.test('the code that planted bugs replace and use is there', async (t) => {
+t.test('every method and field that an injected bug replaces or uses exists', async (t) => {
   for (const { name, plant } of PLANTS) {
     t.doesNotThrow(() => plant()(), name)
     t.same(missing(String(plant)), [], name)

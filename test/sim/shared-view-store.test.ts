@@ -5,9 +5,9 @@ import { SharedMemberTable } from '../../sim/world/shared-member-table.js'
 import { SharedViewStore } from '../../sim/world/shared-view-store.js'
 import t from 'tap'
 
-// What a world is made of, each part by itself.
+// Unit tests of the building blocks of a simulated world.
 
-t.test('a machine that stands still keeps what comes in, up to its buffer', async (t) => {
+t.test('a paused machine queues its inputs until the receive buffer is full', async (t) => {
   const machine = new SimulatedMachine()
   const done: number[] = []
   machine.frozenUntil = 100
@@ -28,13 +28,13 @@ t.test('a machine that stands still keeps what comes in, up to its buffer', asyn
   t.ok(machine.takesTime(300))
 })
 
-t.test('endpoints are numbers in disguise', async (t) => {
+t.test('a default endpoint encodes the index of its node', async (t) => {
   for (const index of [0, 1, 255, 256, 65_536, 99_999]) t.equal(indexAt(endpointAt(index)), index)
   t.equal(indexAt('192.168.0.1:7946' as Endpoint), -1)
   t.equal(indexAt('10.0.0.1:80' as Endpoint), -1)
 })
 
-t.test('shared views hold what a table of one’s own would hold', async (t) => {
+t.test('shared member tables behave like separate tables', async (t) => {
   const directory = new Directory(true)
   const endpoints = [0, 1, 2].map(endpointAt)
   for (const id of ['a', 'b', 'c']) directory.enterId(id)
@@ -66,12 +66,13 @@ t.test('shared views hold what a table of one’s own would hold', async (t) => 
   three.setAddress(b, 11, address, bytes)
   t.equal(views.disputes, 0)
   t.equal(three.endpoint(b), '10.9.9.9:7946')
-  // Who has the latest word is gone: the others agree among themselves.
+  // When the only observer with the newest status retires, the remaining observers agree.
   one.setWord(b, 48)
   views.retire(0)
   views.retire(0)
   t.equal(views.disputes, 0)
-  // All forget, one after the other; a stranger comes, and more than there was room for.
+  // The observers forget a member one at a time. Then a new member is added, which makes the arrays
+  // grow.
   two.remove(b)
   t.ok(three.has(b))
   t.notOk(two.has(b))
@@ -105,7 +106,8 @@ t.test('shared views hold what a table of one’s own would hold', async (t) => 
   two.setWord(b, 56)
   two.setWord(b, 53)
   t.equal(two.word(b), 53)
-  // Who alone knew them is gone: that nobody does is no dispute.
+  // When the only observer that knew these members retires, the remaining observers agree that they
+  // are unknown.
   views.retire(1)
   t.notOk(three.has(b))
   t.equal(views.disputes, 0)

@@ -8,7 +8,7 @@ import { World } from '../../sim/index.js'
 import * as Partitions from '../../sim/network/partitions.js'
 import * as Rules from '../../sim/network/rules.js'
 
-/** A member of a ring that says whatever it is told to. */
+/** Creates a fake ring member that claims to own the given slots. */
 function actor(index: number, slots: readonly number[], term = 1n): CheckedMember {
   const heldSlots = new Map(slots.map((slot) => [slot, { slot, term }]))
   const claims = { holder: () => `node-${index}` }
@@ -28,7 +28,7 @@ function checked(sure: boolean, actors: readonly CheckedMember[], nodes = 4) {
   return { check, world, found }
 }
 
-t.test('two that act for one slot are found while time passes, and lower terms', async (t) => {
+t.test('sampling detects two active owners of a slot, and a term that has decreased', async (t) => {
   const [one, other] = [actor(0, [1], 9n), actor(2, [1, 3], 5n)]
   const { check, found } = checked(true, [one, other])
   check.acquired(one, [1], 9n, undefined, 'join')
@@ -36,29 +36,32 @@ t.test('two that act for one slot are found while time passes, and lower terms',
   t.same(found, ['R8 2 0', 'R7 2 -1'])
 })
 
-t.test('what was never parted takes nothing by force, and owns nothing twice', async (t) => {
-  const [one, other] = [actor(0, [1]), actor(2, [1])]
-  const { check, world, found } = checked(false, [one, other])
-  for (let second = 0; second < 5; second++) {
-    world.run(1_000)
-    check.second()
-  }
-  check.acquired(one, [1], 1n, undefined, 'join')
-  check.acquired(other, [1], 2n, 'node-0', 'failure')
-  t.same(found, ['R14 2 0'])
-  check.sample()
-  t.equal(found.length, 1, 'two claims may need a moment to meet')
-  world.run(3_500)
-  check.sample()
-  t.same(found, ['R14 2 0', 'R15 0 2'])
-  check.gone(one)
-  check.acquired(one, [1], 3n, undefined, 'join')
-  check.sample()
-  t.equal(found.length, 2, 'its new life owns the slot since this moment only')
-})
+t.test(
+  'a takeover or a lasting overlap between members that were never partitioned is reported',
+  async (t) => {
+    const [one, other] = [actor(0, [1]), actor(2, [1])]
+    const { check, world, found } = checked(false, [one, other])
+    for (let second = 0; second < 5; second++) {
+      world.run(1_000)
+      check.second()
+    }
+    check.acquired(one, [1], 1n, undefined, 'join')
+    check.acquired(other, [1], 2n, 'node-0', 'failure')
+    t.same(found, ['R14 2 0'])
+    check.sample()
+    t.equal(found.length, 1, 'two claims may need a moment to meet')
+    world.run(3_500)
+    check.sample()
+    t.same(found, ['R14 2 0', 'R15 0 2'])
+    check.gone(one)
+    check.acquired(one, [1], 3n, undefined, 'join')
+    check.sample()
+    t.equal(found.length, 2, 'its new life owns the slot since this moment only')
+  },
+)
 
 t.test(
-  'in a large world nobody notes who heard whom, and two owners may have been parted',
+  'large simulations do not track connectivity, so a takeover or an overlap is not reported',
   async (t) => {
     const [one, other] = [actor(0, [1]), actor(2, [1])]
     const { check, world, found } = checked(false, [one, other], 65)
@@ -70,68 +73,74 @@ t.test(
   },
 )
 
-t.test('who gives way to another owner has been told of the conflict', async (t) => {
-  const one = actor(0, [1])
-  const { check, found } = checked(false, [one])
-  const slots = [{ slot: 1, term: 1n, since: 0 }] as never
-  check.contested(1)
-  check.released(one, slots, 'superseded', 'node-2')
-  check.second()
-  t.same(found, [])
-  check.released(one, [{ slot: 2, term: 1n }] as never, 'superseded', 'node-2')
-  check.second()
-  check.second()
-  t.same(found, ['R16 -1 -1'])
-  t.equal(check.figures.conflicts, 1)
-})
+t.test(
+  'an owner that yields to a higher claim must have been notified of the conflict',
+  async (t) => {
+    const one = actor(0, [1])
+    const { check, found } = checked(false, [one])
+    const slots = [{ slot: 1, term: 1n, since: 0 }] as never
+    check.contested(1)
+    check.released(one, slots, 'superseded', 'node-2')
+    check.second()
+    t.same(found, [])
+    check.released(one, [{ slot: 2, term: 1n }] as never, 'superseded', 'node-2')
+    check.second()
+    check.second()
+    t.same(found, ['R16 -1 -1'])
+    t.equal(check.figures.conflicts, 1)
+  },
+)
 
-t.test('where all members reach each other, each slot has one owner', async (t) => {
-  /** What is found after 12 s in which the members of these slots have not changed. */
-  const foundWith = (owners: readonly number[], spoil: (world: World) => void = () => {}) => {
-    const actors = owners.map((index) => actor(index, [1]))
-    const { check, world, found } = checked(false, actors.length > 0 ? actors : [actor(0, [])])
-    spoil(world)
-    check.sample()
-    for (const slot of [0, 2, 3]) check.acquired(actor(3, []), [slot], 1n, undefined, 'join')
-    for (const one of actors) check.acquired(one, [1], 1n, undefined, 'join')
-    for (let second = 0; second < 12; second++) {
-      world.run(1_000)
-      check.second()
+t.test(
+  'every slot must have exactly one owner while all members can reach each other',
+  async (t) => {
+    /** Returns the violations that are reported after slot 1 has had these owners for 12 s. */
+    const foundWith = (owners: readonly number[], spoil: (world: World) => void = () => {}) => {
+      const actors = owners.map((index) => actor(index, [1]))
+      const { check, world, found } = checked(false, actors.length > 0 ? actors : [actor(0, [])])
+      spoil(world)
+      check.sample()
+      for (const slot of [0, 2, 3]) check.acquired(actor(3, []), [slot], 1n, undefined, 'join')
+      for (const one of actors) check.acquired(one, [1], 1n, undefined, 'join')
+      for (let second = 0; second < 12; second++) {
+        world.run(1_000)
+        check.second()
+      }
+      check.ownerNotFound(2, 1, 5_000)
+      check.ownerNotFound(2, 1, 1_500)
+      return [...new Set(found)]
     }
-    check.ownerNotFound(2, 1, 5_000)
-    check.ownerNotFound(2, 1, 1_500)
-    return [...new Set(found)]
-  }
-  const links = { from: [0], to: [1], ways: 'both' } as const
-  t.same(foundWith([]), ['R18 -1 -1'])
-  t.same(foundWith([0, 2]), ['R18 0 2'])
-  t.same(foundWith([0]), ['R19 2 0'], 'a request finds it')
-  const apart = ({ network }: World) => network.add(Rules.cut(links))
-  t.same(foundWith([], apart), ['R18 -1 -1'], 'two of them over a third')
-  const alone = ({ network }: World) => network.add(Partitions.isolate(3, 'in'))
-  t.same(foundWith([], alone), [])
-  t.same(
-    foundWith([], ({ network }) => network.add(Rules.lose(0.5))),
-    [],
-    'it is not known',
-  )
-  t.same(
-    foundWith([], ({ network }) => network.add(Rules.blockUdp(links))),
-    ['R18 -1 -1'],
-  )
-  t.same(
-    foundWith([], (world) => world.stall(2, 5_000)),
-    [],
-  )
-  t.same(
-    foundWith([], (world) => world.noteFault('slow', [2], true)),
-    [],
-  )
-  const hide = (world: World) => world.noteFault('address', [0, 1], true)
-  t.same(foundWith([], hide), ['R18 -1 -1'], 'who is not found finds others')
-  const change = (world: World): void => {
-    hide(world)
-    world.at(5_000, () => world.noteFault('address', [0, 1], false))
-  }
-  t.same(foundWith([], change), [])
-})
+    const links = { from: [0], to: [1], ways: 'both' } as const
+    t.same(foundWith([]), ['R18 -1 -1'])
+    t.same(foundWith([0, 2]), ['R18 0 2'])
+    t.same(foundWith([0]), ['R19 2 0'], 'a request finds it')
+    const apart = ({ network }: World) => network.add(Rules.cut(links))
+    t.same(foundWith([], apart), ['R18 -1 -1'], 'two of them over a third')
+    const alone = ({ network }: World) => network.add(Partitions.isolate(3, 'in'))
+    t.same(foundWith([], alone), [])
+    t.same(
+      foundWith([], ({ network }) => network.add(Rules.lose(0.5))),
+      [],
+      'it is not known',
+    )
+    t.same(
+      foundWith([], ({ network }) => network.add(Rules.blockUdp(links))),
+      ['R18 -1 -1'],
+    )
+    t.same(
+      foundWith([], (world) => world.stall(2, 5_000)),
+      [],
+    )
+    t.same(
+      foundWith([], (world) => world.noteFault('slow', [2], true)),
+      [],
+    )
+    const hide = (world: World) => world.noteFault('address', [0, 1], true)
+    t.same(foundWith([], hide), ['R18 -1 -1'], 'who is not found finds others')
+    const change = (world: World): void => {
+      hide(world)
+      world.at(5_000, () => world.noteFault('address', [0, 1], false))
+    }
+    t.same(foundWith([], change), [])
+  },
+)

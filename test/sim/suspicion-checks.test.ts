@@ -1,9 +1,9 @@
 import t from 'tap'
 import { simulate, type SimulatedNode } from '../../sim/index.js'
 
-// What the checks say of correct programs: nothing.
+// Regression tests in which correct programs must not trigger any check.
 
-/** A service whose processes leave and join again now and then, as in a rolling deployment. */
+/** A service whose processes repeatedly leave and rejoin, as in a rolling deployment. */
 async function deploying(node: SimulatedNode): Promise<void> {
   for (;;) {
     const cluster = await node.join()
@@ -15,14 +15,14 @@ async function deploying(node: SimulatedNode): Promise<void> {
   }
 }
 
-t.test('a member that leaves still hears who claims its slots', async () => {
+t.test('a leaving member still learns of competing claims on its slots', async () => {
   const bridge = { kind: 'bridge', atMs: 9_071, forMs: 14_773, nodes: [3] } as const
   const options = { nodes: 5, seed: 18, durationMs: 15_000, faults: [bridge], program: deploying }
-  // R15 fails if two members in touch work for a slot for 3 s.
+  // R15 fails if two members that can reach each other both own a slot for 3 s.
   await simulate(options, (world) => world.sleep(28_000))
 })
 
-t.test('members that have yet to meet may own the same slots', async () => {
+t.test('members that have not met yet may own the same slots', async () => {
   await simulate({ nodes: 5 }, async (world) => {
     const heal = world.partition([
       [0, 1, 2],
@@ -35,18 +35,18 @@ t.test('members that have yet to meet may own the same slots', async () => {
   })
 })
 
-t.test('probes to an address at which a member was not are none that it has missed', async () => {
+t.test('probes sent to a wrong address are not reported as missing probes', async () => {
   const faults = [{ kind: 'address', atMs: 5_000, forMs: 10_000, nodes: [3] }] as const
   const program = async (node: SimulatedNode): Promise<void> => void (await node.join())
   await simulate({ nodes: 5, program, faults }, (world) => world.sleep(20_000))
 })
 
-t.test('a verdict on an earlier life of a process is no false death', async () => {
+t.test('a verdict about an earlier instance of a process is not a false verdict', async () => {
   const program = async (node: SimulatedNode): Promise<void> => {
     const ring = (await node.join()).ring('jobs', { slots: 32 })
     ring.each(({ signal }) => new Promise((end) => void signal.addEventListener('abort', end)))
   }
-  // A process is killed and starts again while another one is cut off.
+  // One process crashes and restarts while another one is unreachable.
   const faults = [
     { kind: 'swizzle', atMs: 8_115, forMs: 11_497, nodes: [0, 1, 2, 3, 4] },
     { kind: 'swizzle', atMs: 22_600, forMs: 10_522, nodes: [0, 1, 2, 3, 4] },

@@ -9,7 +9,7 @@ for (const [name, make] of [
   ['heap', () => new HeapScheduler()],
   ['wheel', () => new TimingWheel()],
 ] as const) {
-  t.test(`the ${name} is a list sorted by time, then by order`, async () => {
+  t.test(`the ${name} returns events in order of time, then in order of insertion`, async () => {
     const delay = fc.oneof(
       fc.nat(20),
       fc.nat(5_000),
@@ -50,7 +50,7 @@ for (const [name, make] of [
     )
   })
 
-  t.test(`the ${name} grows, and holds years`, async (t) => {
+  t.test(`the ${name} grows as needed and holds events that are years away`, async (t) => {
     const scheduler: Scheduler = make()
     t.notOk(scheduler.next(Infinity))
     t.equal(scheduler.peek(new Int32Array(5)), 0)
@@ -68,7 +68,7 @@ for (const [name, make] of [
   })
 }
 
-t.test('a clock drifts against virtual time, and nothing else', async (t) => {
+t.test('a drifting clock converts consistently between local and virtual time', async (t) => {
   const clock = new MachineClock()
   t.equal(clock.ms(5_000_000), 5_000)
   clock.drift(10_000_000, 1_000)
@@ -81,7 +81,7 @@ t.test('a clock drifts against virtual time, and nothing else', async (t) => {
 })
 
 t.test(
-  'a suspended machine knows how long it was, and a paused virtual machine does not',
+  'a process detects how long its machine was suspended, but not a pause of its virtual machine',
   async (t) => {
     const [suspended, frozen] = [new MachineClock(), new MachineClock()]
     for (const clock of [suspended, frozen]) t.equal(clock.ms(5_000_000), 5_000)
@@ -104,7 +104,7 @@ t.test(
   },
 )
 
-t.test('a suspension that is too short to be seen makes a clock late', async (t) => {
+t.test('a suspension that is too short to detect makes the clock lag', async (t) => {
   const clock = new MachineClock()
   t.equal(clock.ms(1_000_000), 1_000)
   clock.suspend(1_000_000, 64_000)
@@ -113,28 +113,31 @@ t.test('a suspension that is too short to be seen makes a clock late', async (t)
   t.equal(clock.ms(clock.timeOf(3_000) - 1_000), 2_999)
 })
 
-t.test('a timer waits for what is left of it when its clock has stood still', async (t) => {
-  const clock = new MachineClock()
-  const world = { time: 0 }
-  const told: (number | string)[] = []
-  const timer = (): (() => void) =>
-    clock.timer(
-      world,
-      3_000,
-      () => void told.push('fires'),
-      (leftMs) => void told.push(leftMs),
-    )
-  timer()()
-  const fire = timer()
-  clock.suspend(0, 2_000_000)
-  world.time = 3_000_000
-  fire()
-  world.time = 5_000_000
-  fire()
-  t.same(told, ['fires', 2_000, 'fires'])
-})
+t.test(
+  'a timer waits for its remaining time after the monotonic clock has been stopped',
+  async (t) => {
+    const clock = new MachineClock()
+    const world = { time: 0 }
+    const told: (number | string)[] = []
+    const timer = (): (() => void) =>
+      clock.timer(
+        world,
+        3_000,
+        () => void told.push('fires'),
+        (leftMs) => void told.push(leftMs),
+      )
+    timer()()
+    const fire = timer()
+    clock.suspend(0, 2_000_000)
+    world.time = 3_000_000
+    fire()
+    world.time = 5_000_000
+    fire()
+    t.same(told, ['fires', 2_000, 'fires'])
+  },
+)
 
-t.test('of two sleeps at a time only the longer one counts', async (t) => {
+t.test('overlapping pauses of a clock are counted only once', async (t) => {
   const clock = new MachineClock()
   clock.suspend(0, 10_000_000)
   clock.suspend(2_000_000, 3_000_000)

@@ -26,13 +26,13 @@ function watched(options: ConstructorParameters<typeof World>[0]) {
   return { world, changes }
 }
 
-/** Whom a node probes, and the last sequence that it gave to relays. */
+/** Returns a node's current probe target and the sequence number of its last indirect probe. */
 function seen(world: World, index: number): { target: number; relayed: number } {
   const { target, relaySequence } = world.engine(index).inside.probe
   return { target, relayed: relaySequence }
 }
 
-t.test('equal seeds, schedulers and layouts give equal runs, another seed another', async (t) => {
+t.test('a run depends on the seed, but not on the scheduler or the table layout', async (t) => {
   const hash = (options: object): string => {
     const world = new World({ nodes: 20, seed: 5, network: { loss: 0.05 }, ...options })
     world.run(2_000)
@@ -49,23 +49,26 @@ t.test('equal seeds, schedulers and layouts give equal runs, another seed anothe
   t.not(hash({ seed: 6 }), hash({}))
 })
 
-t.test('a crash is found in clusters of any size, and no other member is accused', async (t) => {
-  for (const nodes of [3, 4, 5, 8, 16, 64]) {
-    const { world, changes } = watched({ nodes, seed: nodes })
-    world.run(2_000)
-    world.crash(0)
-    world.crash(0)
-    t.notOk(world.up(0))
-    t.ok(
-      world.runUntil(() => world.running().every((i) => world.standing(i, 0) === FAULTY), 30_000),
-    )
-    t.notOk(world.runUntil(() => false, 100))
-    t.ok(changes.every(({ subject, to }) => subject === 0 || to === ALIVE))
-    t.ok(world.viewsEqual())
-  }
-})
+t.test(
+  'a crash is detected in clusters of any size, and no other member is suspected',
+  async (t) => {
+    for (const nodes of [3, 4, 5, 8, 16, 64]) {
+      const { world, changes } = watched({ nodes, seed: nodes })
+      world.run(2_000)
+      world.crash(0)
+      world.crash(0)
+      t.notOk(world.up(0))
+      t.ok(
+        world.runUntil(() => world.running().every((i) => world.standing(i, 0) === FAULTY), 30_000),
+      )
+      t.notOk(world.runUntil(() => false, 100))
+      t.ok(changes.every(({ subject, to }) => subject === 0 || to === ALIVE))
+      t.ok(world.viewsEqual())
+    }
+  },
+)
 
-t.test('under 10 % loss no healthy member is called faulty in ten minutes', async (t) => {
+t.test('with 10 % packet loss, no healthy member is declared faulty in ten minutes', async (t) => {
   const { world, changes } = watched({ nodes: 32, network: { loss: 0.1 } })
   world.run(600_000)
   t.same(
@@ -74,57 +77,66 @@ t.test('under 10 % loss no healthy member is called faulty in ten minutes', asyn
   )
 })
 
-t.test('a joiner is seen by all, also over a seed that is gone, and sees all', async (t) => {
-  const world = new World({ nodes: 20, start: 'empty' })
-  t.notOk(world.up(0))
-  world.boot(0)
-  for (let i = 1; i < 20; i++) world.at(100 * i, () => world.boot(i, i === 5 ? 19 : 0))
-  world.run(50)
-  t.equal(world.standing(0, 7), ABSENT)
-  t.ok(
-    world.runUntil(() => everySees(world, 20), 20_000),
-    `at ${world.now} ms`,
-  )
-  t.ok(world.viewsEqual())
-  const fresh = new World({ nodes: 2, start: 'empty' })
-  fresh.boot(0, undefined, 'kept')
-  fresh.boot(1, undefined, 'stale')
-  t.ok(fresh.engine(0).started, 'with nothing to remember')
-  const alone = new World({ nodes: 2, start: 'empty' })
-  alone.boot(0, 1)
-  alone.run(10_000)
-  t.ok(alone.engine(0).started, 'nobody lets it in, so it begins')
-})
-
-t.test('who restarts outranks its past, with its state kept, stale or lost', async (t) => {
-  for (const memory of ['kept', 'stale', 'lost'] as const) {
-    const world = new World({ nodes: 8, seed: 3 })
-    world.run(2_000)
-    world.setMeta(4, Uint8Array.of(1))
-    world.run(2_000)
-    world.crash(4)
-    world.run(20_000)
-    t.equal(world.standing(0, 4), FAULTY)
-    world.boot(4, memory === 'kept' ? undefined : 0, memory)
+t.test(
+  'a joining member and the cluster learn of each other, even if its seed is down',
+  async (t) => {
+    const world = new World({ nodes: 20, start: 'empty' })
+    t.notOk(world.up(0))
+    world.boot(0)
+    for (let i = 1; i < 20; i++) world.at(100 * i, () => world.boot(i, i === 5 ? 19 : 0))
+    world.run(50)
+    t.equal(world.standing(0, 7), ABSENT)
     t.ok(
-      world.runUntil(() => everySees(world, 8), 30_000),
-      memory,
+      world.runUntil(() => everySees(world, 20), 20_000),
+      `at ${world.now} ms`,
     )
-  }
-})
+    t.ok(world.viewsEqual())
+    const fresh = new World({ nodes: 2, start: 'empty' })
+    fresh.boot(0, undefined, 'kept')
+    fresh.boot(1, undefined, 'stale')
+    t.ok(fresh.engine(0).started, 'with nothing to remember')
+    const alone = new World({ nodes: 2, start: 'empty' })
+    alone.boot(0, 1)
+    alone.run(10_000)
+    t.ok(alone.engine(0).started, 'nobody lets it in, so it begins')
+  },
+)
 
-t.test('a restart before its death was seen is no death at all', async (t) => {
-  const { world, changes } = watched({ nodes: 8, seed: 3 })
-  world.run(2_500)
-  world.crash(4)
-  world.run(1_000)
-  world.boot(4, 0)
-  world.run(30_000)
-  t.ok(everySees(world, 8))
-  t.ok(changes.every(({ to }) => to !== FAULTY))
-})
+t.test(
+  'a restarted process rejoins whether its persisted state is current, stale or lost',
+  async (t) => {
+    for (const memory of ['kept', 'stale', 'lost'] as const) {
+      const world = new World({ nodes: 8, seed: 3 })
+      world.run(2_000)
+      world.setMeta(4, Uint8Array.of(1))
+      world.run(2_000)
+      world.crash(4)
+      world.run(20_000)
+      t.equal(world.standing(0, 4), FAULTY)
+      world.boot(4, memory === 'kept' ? undefined : 0, memory)
+      t.ok(
+        world.runUntil(() => everySees(world, 8), 30_000),
+        memory,
+      )
+    }
+  },
+)
 
-t.test('an address changes hands, and the new member is not taken for the old one', async (t) => {
+t.test(
+  'a process that restarts before its crash is detected is never declared faulty',
+  async (t) => {
+    const { world, changes } = watched({ nodes: 8, seed: 3 })
+    world.run(2_500)
+    world.crash(4)
+    world.run(1_000)
+    world.boot(4, 0)
+    world.run(30_000)
+    t.ok(everySees(world, 8))
+    t.ok(changes.every(({ to }) => to !== FAULTY))
+  },
+)
+
+t.test('a member that takes over an address is not mistaken for its previous user', async (t) => {
   const world = new World({ nodes: 5 })
   world.run(3_000)
   world.crash(1)
@@ -138,7 +150,7 @@ t.test('an address changes hands, and the new member is not taken for the old on
 })
 
 t.test(
-  'a stall shorter than a suspicion has no verdict; a longer one has, and heals',
+  'a short stall is tolerated, and a member that is declared faulty after a long stall recovers',
   async (t) => {
     const { world, changes } = watched({ nodes: 8 })
     world.run(2_000)
@@ -153,7 +165,7 @@ t.test(
   },
 )
 
-t.test('a host that is gone is told from a process that stands still', async (t) => {
+t.test('a crashed host is detected sooner than a paused process', async (t) => {
   const secondsTo = (end: (world: World) => void): number => {
     const world = new World({ nodes: 32, seed: 5 })
     let known = 0
@@ -171,7 +183,7 @@ t.test('a host that is gone is told from a process that stands still', async (t)
   t.ok(still - gone >= 0.7, `${gone} s, ${still} s: 4.5 periods, and six`)
 })
 
-t.test('an accuser may die before it knows what became of its stream', async (t) => {
+t.test('an accuser can crash while its TCP ping is in flight', async (t) => {
   const world = new World({ nodes: 5, seed: 1 })
   world.run(2_000)
   world.crash(0)
@@ -193,7 +205,7 @@ t.test('an accuser may die before it knows what became of its stream', async (t)
   )
 })
 
-t.test('slow machines, late timers and odd clocks are lived with', async (t) => {
+t.test('slow machines, late timers and skewed clocks cause no suspicion', async (t) => {
   const { world, changes } = watched({ nodes: 6 })
   world.slow(1, 5)
   world.jitter(2, 30)
@@ -210,17 +222,20 @@ t.test('slow machines, late timers and odd clocks are lived with', async (t) => 
   t.ok(world.runUntil(() => everySees(world, 6), 20_000))
 })
 
-t.test('a leave is never shown as a failure, even if the leaver is gone at once', async (t) => {
-  const world = new World({ nodes: 16, seed: 2 })
-  world.run(2_000)
-  world.leave(3)
-  world.run(1_000)
-  world.crash(3)
-  world.run(20_000)
-  for (const i of world.running()) t.equal(world.standing(i, 3), LEFT)
-})
+t.test(
+  'a leave is never reported as a failure, even if the process exits soon afterwards',
+  async (t) => {
+    const world = new World({ nodes: 16, seed: 2 })
+    world.run(2_000)
+    world.leave(3)
+    world.run(1_000)
+    world.crash(3)
+    world.run(20_000)
+    for (const i of world.running()) t.equal(world.standing(i, 3), LEFT)
+  },
+)
 
-t.test('a process that is said to have our id ends us only if it answers', async (t) => {
+t.test('a member stops because of a duplicate id only if the other process responds', async (t) => {
   for (const answers of [false, true]) {
     const { world, changes } = watched({ nodes: 4 })
     const engine = world.engine(1)
@@ -248,14 +263,14 @@ t.test('a process that is said to have our id ends us only if it answers', async
   }
 })
 
-t.test('a loop of messages without latency is an error, not a hang', async (t) => {
+t.test('an endless loop of events with zero delay throws instead of hanging', async (t) => {
   const world = new World({ nodes: 2 })
   const again = (): void => void world.after(0, again)
   again()
   t.throws(() => world.run(1), { message: /virtual time is not advancing/ })
 })
 
-t.test('a process that ends while it stands still is not woken', async (t) => {
+t.test('a process that is killed while paused is not resumed', async (t) => {
   const world = new World({ nodes: 3 })
   world.run(1_000)
   world.stall(1, 2_000)
@@ -265,7 +280,7 @@ t.test('a process that ends while it stands still is not woken', async (t) => {
   t.notOk(world.up(1))
 })
 
-t.test('looking ahead, as large worlds do, changes nothing', async (t) => {
+t.test('prefetching in a large simulation does not change the run', async (t) => {
   const [one, other] = (['wheel', 'heap'] as const).map((scheduler) => {
     const world = new World({ nodes: 2_000, scheduler })
     world.at(700, () => world.crash(7))
@@ -275,7 +290,7 @@ t.test('looking ahead, as large worlds do, changes nothing', async (t) => {
   t.same(one, other)
 })
 
-t.test('in a large world those who would have watched a node hear of its end', async (t) => {
+t.test('in a large simulation, the watchers of a killed node are notified', async (t) => {
   const world = new World({ nodes: 300 })
   world.run(2_000)
   const resets = (): number => {
@@ -296,7 +311,7 @@ t.test('in a large world those who would have watched a node hear of its end', a
   t.ok(resets() >= 0)
 })
 
-t.test('a stream to an unused address leads nowhere', async (t) => {
+t.test('a connection attempt to an unused address has no effect', async (t) => {
   const world = new World({ nodes: 2 })
   const opener = { openMs: 1, waitMs: 1, begin: t.fail, receive: t.fail, failed: t.fail }
   world.streamsOf(0).dial('10.9.9.9:7946' as Endpoint, opener as never)
@@ -304,7 +319,7 @@ t.test('a stream to an unused address leads nowhere', async (t) => {
   t.equal(world.indexOf('10.9.9.9:7946' as Endpoint), -1)
 })
 
-t.test('a stream outlives neither its process nor its host', async (t) => {
+t.test('a connection to a crashed host is reset after the host restarts', async (t) => {
   const world = new World({ nodes: 3, protocol: { watches: 2 } })
   world.run(1_000)
   const open = (): number => world.streamsOf(0).conversations.watches.open

@@ -1,6 +1,10 @@
-// Compares a new cluster with the same cluster after many replacements under new ids, half of them by a kill.
-// Usage: node --expose-gc test/simulations/aged-cluster.js [--replacements 500,5000] [--samples 60]
-// Exits with 1 if detection time, healing time or the size of status() has grown by more than 20 %.
+// Compares a new cluster with the same cluster after many members have been replaced under new ids.
+// Half of the replaced members are killed, and the other half leave gracefully.
+//
+//     node --expose-gc test/simulations/aged-cluster.js [--replacements 500,5000] [--samples 60]
+//
+// Exits with 1 if the detection time, the healing time or the size of status() has grown by more
+// than 20 %.
 import { parseArgs } from 'node:util'
 import { simulate } from '../../dist/sim/index.js'
 
@@ -28,7 +32,8 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
     await world.node(index).run(() => cluster.leave())
     world.kill(index)
   }
-  // The only seed leaves, so that partitions heal through tombstones alone.
+  // The only seed leaves, so partitions can heal only by reconnecting to members that were declared
+  // faulty.
   const founder = await join(FOUNDER, 'founder', FOUNDER)
   const members = []
   for (const index of [0, 1, 2]) members.push(await join(index, `member-${index}`, FOUNDER))
@@ -54,8 +59,9 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
   const heal = async (phase) => {
     const reconnect = world.partition([[0], [1, 2]])
     await untilSizes(1, 2, 2)
-    // Healing time depends on the time until the next attempt. The samples are spread evenly from an
-    // attempt, because the mean of random phases would need hundreds of samples to settle within 20 %.
+    // The healing time depends on the time until the next reconnect attempt. The samples are spread
+    // evenly over that interval, because random phases would need hundreds of samples for the mean
+    // to settle within 20 %.
     await world.sleep(10_000)
     seen.attempt = false
     while (!seen.attempt) await world.sleep(25)

@@ -7,7 +7,7 @@ import { injectBug } from '../../sim/plants/index.js'
 const CALM = { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 }
 const once = { most: 40_000 }
 
-t.test('a copy is apart from its original, and hashes tell states by their contents', async (t) => {
+t.test('a copy is independent of its original, and hashes depend only on contents', async (t) => {
   class Box {
     readonly items = new Map<string, unknown>([['a', { n: 1 }]])
     readonly marks = new Set([1, 2])
@@ -31,7 +31,7 @@ t.test('a copy is apart from its original, and hashes tell states by their conte
   t.equal(hashOf(one, shared), hashOf(other, shared), 'in whatever order things were put in')
 })
 
-t.test('every state is reached, and the shortest way to a wrong one is told', async (t) => {
+t.test('the search visits every state and reports the shortest path to a violation', async (t) => {
   const model: Model<{ n: number }> = {
     start: { n: 0 },
     copy: (state) => ({ ...state }),
@@ -55,15 +55,16 @@ t.test('every state is reached, and the shortest way to a wrong one is told', as
   t.same(searchAll(buggy, once).failure, { what: 'Error: a bug', path: ['it breaks'] })
 })
 
-// All of them in test/long/rings.test.ts.
-t.test('the ownership of a slot is safe in many orders of events', async (t) => {
+// This test explores only part of the state space. test/long/rings.test.ts runs the complete
+// search.
+t.test('slot ownership is safe under many interleavings of events', async (t) => {
   const rough = { steps: 4, lost: 1, doubled: 1, late: 1, disasters: 1 }
   const { failure, depth } = searchAll(new OwnershipModel(rough), { ...once, most: 8_000 })
   t.equal(failure, undefined)
   t.ok(depth > 5)
 })
 
-t.test('a term below an earlier one is wrong too', async (t) => {
+t.test('the model reports a term that is lower than an earlier one', async (t) => {
   const model = new OwnershipModel(CALM)
   t.equal(model.broken(model.start), undefined)
   const later = { ...model.copy(model.start), lastTerm: 2n ** 62n }
@@ -75,7 +76,7 @@ for (const [plant, bounds] of Object.entries({
   'rights-without-end': { ...CALM, steps: 5, disasters: 1 },
   'takes-before-it-is-given': { ...CALM, steps: 4 },
 })) {
-  t.test(`the planted bug ${plant} is found by it`, async (t) => {
+  t.test(`the exhaustive search detects the injected bug ${plant}`, async (t) => {
     t.teardown(injectBug(plant))
     const { failure } = searchAll(new OwnershipModel(bounds), once)
     t.ok(failure, String(failure?.path.join(' · ')))

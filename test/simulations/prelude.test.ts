@@ -34,21 +34,24 @@ t.test('figures cover only the time after the prelude', async (t) => {
   t.ok(outcome.figures.datagrams < 5)
 })
 
-t.test('packet loss begins after the prelude, and ends as long after it as planned', async (t) => {
-  const yaml = 'nodes: 3\nfor: 9s\nnetwork: { loss: 5%, until: 4s }\nprelude: { leaves: 1 }'
-  const losses: number[] = []
-  const observers = (world: MeasuredWorld): [] => {
-    losses.push(world.network.dropped)
-    for (const ms of [3_999, 4_001]) {
-      world.at(world.now + ms, () => void losses.push(world.network.loss))
+t.test(
+  'packet loss begins after the prelude, and its end time is relative to the prelude',
+  async (t) => {
+    const yaml = 'nodes: 3\nfor: 9s\nnetwork: { loss: 5%, until: 4s }\nprelude: { leaves: 1 }'
+    const losses: number[] = []
+    const observers = (world: MeasuredWorld): [] => {
+      losses.push(world.network.dropped)
+      for (const ms of [3_999, 4_001]) {
+        world.at(world.now + ms, () => void losses.push(world.network.loss))
+      }
+      return []
     }
-    return []
-  }
-  run(planOf(readScenario(yaml, 'lossy.yaml'), 1), 1, { observers })
-  t.same(losses, [0, 0.05, 0])
-})
+    run(planOf(readScenario(yaml, 'lossy.yaml'), 1), 1, { observers })
+    t.same(losses, [0, 0.05, 0])
+  },
+)
 
-t.test('a prelude is given by name or by counts', async (t) => {
+t.test('a prelude can be specified by name or by counts', async (t) => {
   t.same(readScenario('prelude: long', 'x.yaml').plan.prelude, PRELUDES.long)
   const built = scenario({ name: 'aged', prelude: PRELUDES.short }).build()
   t.same(planOf(built, 1).prelude, PRELUDES.short)
@@ -81,7 +84,7 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   }
 })
 
-t.test('an aged cluster passes its checks and gates', async (t) => {
+t.test('the aged scenarios pass their checks and stay within their limits', async (t) => {
   const aged = shippedScenarios().filter(({ plan }) => plan.prelude !== undefined)
   t.ok(aged.length >= 4)
   for (const one of aged) {
@@ -94,7 +97,7 @@ t.test('random faults break no check after a prelude', async (t) => {
   t.same(outcome.violations, [])
 })
 
-t.test('the checks of the prelude find planted bugs', async (t) => {
+t.test('the prelude checks detect injected bugs', async (t) => {
   t.equal(findInjectedBug('trusts-addresses', 1)?.check, 'S27')
   t.equal(findInjectedBug('counts-the-dead', 1)?.check, 'L15')
   const plan = planOf(readScenario('nodes: 3\nfor: 1s\nprelude: { leaves: 1 }', 'x.yaml'), 1)

@@ -10,11 +10,12 @@ import { whyNotConverged } from '../../sim/checks/rings/ring-convergence.js'
 import * as Rules from '../../sim/network/rules.js'
 import { readScenario, World } from '../../sim/index.js'
 
-// Rings over simulated nodes: the real ownership machine, on real engines, datagrams and faults.
+// Tests of rings on simulated nodes, which run the production ownership code and protocol engines
+// under faults.
 
-// The scenarios of rings are run in scenarios.test.ts, and with many seeds in test/long/rings.test.ts.
+// The ring scenarios run in scenarios.test.ts, and with many seeds in test/long/rings.test.ts.
 
-t.test('a ring in a file is checked', async (t) => {
+t.test('the ring section of a scenario file is parsed and validated', async (t) => {
   const { plan } = readScenario('ring: { mode: lease, slots: 16, replicas: 3 }', 'x.yaml')
   t.same(plan.ring, { ...DEFAULT_RING, mode: 'lease', slots: 16, replicas: 3 })
   const times = readScenario('ring: { stopAfter: 1s, takeAfter: 2s }', 'x.yaml').plan.ring
@@ -34,7 +35,7 @@ function settled(nodes: number, ring: Partial<RingPlan> = {}): SimulatedRing {
   return owners
 }
 
-t.test('above 20 nodes each slot has a few voters of its own', async (t) => {
+t.test('with more than 20 voters, each slot is decided by a subset of five', async (t) => {
   const owners = settled(22, { mode: 'majority' })
   t.equal(whyNotConverged(owners), undefined)
   t.equal(owners.node(0)?.ownership.voterConfig?.votersOf(3)[0].length, 5)
@@ -49,7 +50,7 @@ t.test('above 20 nodes each slot has a few voters of its own', async (t) => {
   t.equal(whyNotConverged(owners), undefined, 'a slot that the ring has not is ignored')
 })
 
-t.test('a member need not open the ring', async (t) => {
+t.test('a member does not have to open the ring', async (t) => {
   const owners = settled(4, { participants: [0, 1, 2] })
   t.equal(whyNotConverged(owners), undefined)
   t.equal(owners.node(3), undefined)
@@ -60,49 +61,52 @@ t.test('a member need not open the ring', async (t) => {
   t.same(plan.ring?.participants, [0, 1, 2, 3])
 })
 
-t.test('a detour goes over a stream, or over a member that reaches both', async (t) => {
-  /** The nodes that a message from node 0 to node 1 arrives at. */
-  const arrivals = (nodes: number, spoil: (world: World) => void): number => {
-    const owners = settled(nodes)
-    const { world } = owners
-    let heard = 0
-    world.process(1).onMessage = () => void heard++
-    spoil(world)
-    owners.node(0)?.detour('node-1', Uint8Array.of(255))
-    world.run(10)
-    return heard
-  }
-  const links = { from: [0], to: [1], ways: 'both' } as const
-  const apart = (world: World) => world.network.add(Rules.cut({ from: [0], to: [1] }))
-  t.equal(
-    arrivals(2, ({ network }) => network.add(Rules.blockUdp(links))),
-    1,
-  )
-  t.equal(
-    arrivals(2, ({ network }) => network.add(Rules.blockTcp(links, 'lost'))),
-    0,
-  )
-  t.equal(
-    arrivals(2, (world) => world.refuse(1)),
-    1,
-    'the other side opens the stream',
-  )
-  t.equal(arrivals(2, apart), 0)
-  t.equal(arrivals(3, apart), 1)
-  const stalled = (world: World): void => {
-    apart(world)
-    world.stall(2, 1_000)
-  }
-  t.equal(arrivals(3, stalled), 0, 'a relay that stands still passes nothing on')
-  t.equal(
-    arrivals(3, (world) => world.crash(1)),
-    0,
-  )
-  t.equal(
-    arrivals(2, ({ network }) => network.add(Rules.lose(1))),
-    0,
-  )
-})
+t.test(
+  'the fallback path uses a direct TCP connection or a relay that reaches both members',
+  async (t) => {
+    /** Returns how many times a message from node 0 arrives at node 1. */
+    const arrivals = (nodes: number, spoil: (world: World) => void): number => {
+      const owners = settled(nodes)
+      const { world } = owners
+      let heard = 0
+      world.process(1).onMessage = () => void heard++
+      spoil(world)
+      owners.node(0)?.detour('node-1', Uint8Array.of(255))
+      world.run(10)
+      return heard
+    }
+    const links = { from: [0], to: [1], ways: 'both' } as const
+    const apart = (world: World) => world.network.add(Rules.cut({ from: [0], to: [1] }))
+    t.equal(
+      arrivals(2, ({ network }) => network.add(Rules.blockUdp(links))),
+      1,
+    )
+    t.equal(
+      arrivals(2, ({ network }) => network.add(Rules.blockTcp(links, 'lost'))),
+      0,
+    )
+    t.equal(
+      arrivals(2, (world) => world.refuse(1)),
+      1,
+      'the other side opens the stream',
+    )
+    t.equal(arrivals(2, apart), 0)
+    t.equal(arrivals(3, apart), 1)
+    const stalled = (world: World): void => {
+      apart(world)
+      world.stall(2, 1_000)
+    }
+    t.equal(arrivals(3, stalled), 0, 'a relay that stands still passes nothing on')
+    t.equal(
+      arrivals(3, (world) => world.crash(1)),
+      0,
+    )
+    t.equal(
+      arrivals(2, ({ network }) => network.add(Rules.lose(1))),
+      0,
+    )
+  },
+)
 
 // oxlint-disable-next-line typescript/no-explicit-any -- what is spoilt here is private
 const inside = (of: unknown): any => of
@@ -110,7 +114,7 @@ const partsOf = (owner: ReturnType<SimulatedRing['node']>): any => {
   return inside(owner?.ownership).parts
 }
 
-t.test('rest is told from unrest', async (t) => {
+t.test('the convergence check explains why a ring has not converged', async (t) => {
   const spoil: [(owners: SimulatedRing) => void, RegExp][] = [
     [
       (o) => partsOf(o.node(0)).outgoing.want(first(o, 0), 'node-1'),
@@ -140,7 +144,7 @@ t.test('rest is told from unrest', async (t) => {
   }
 })
 
-t.test('a member that miscounts the voters is found', async (t) => {
+t.test('the placement check detects a member with a wrong minority flag', async (t) => {
   const owners = settled(3, { mode: 'majority' })
   const found: string[] = []
   const check = new PlacementCheck(
@@ -160,7 +164,7 @@ function first(owners: SimulatedRing, node: number): number {
   return slot as number
 }
 
-t.test('where most voters are dead no member owns a slot, and that is rest', async (t) => {
+t.test('a ring without a quorum of voters has no owners and is treated as converged', async (t) => {
   const owners = settled(3, { mode: 'majority' })
   t.equal(whyNotConverged(owners), undefined)
   owners.world.kill(1)
@@ -172,7 +176,7 @@ t.test('where most voters are dead no member owns a slot, and that is rest', asy
   t.equal(whyNotConverged(owners), undefined, 'nor where all are')
 })
 
-t.test('the judge measures how long slots have two owners, and none', async (t) => {
+t.test('the ring check measures how long slots have no owner or two owners', async (t) => {
   const owners = settled(6)
   const judge = new RingInvariantCheck(owners, () => {}, false)
   owners.observe(judge)
@@ -185,7 +189,7 @@ t.test('the judge measures how long slots have two owners, and none', async (t) 
   t.match(Object.keys(judge.figures), spans)
 })
 
-t.test('a process has the ring only once it has been let in', async (t) => {
+t.test('a process opens the ring only after it has joined the cluster', async (t) => {
   const owners = new SimulatedRing(new World({ nodes: 3, start: 'empty' }), {
     ...DEFAULT_RING,
     slots: 16,
@@ -202,7 +206,7 @@ t.test('a process has the ring only once it has been let in', async (t) => {
   t.equal(owners.all().length, 1)
 })
 
-t.test('a loss of power takes back what a voter has not synced', async (t) => {
+t.test('a power failure discards the voter state that was not synced', async (t) => {
   const steps: (() => void)[] = []
   const runtime = {
     part: () => 0.5,
