@@ -49,7 +49,7 @@ for (const name of ['deploy', 'examples', 'proto', 'docs', 'LICENSE']) {
   cpSync(join(root, name), join(pages, 'public', name), { recursive: true, filter })
 }
 // The first page begins as the README does, up to its picture and its first list. Here the playground follows.
-const [firstScreen] = readFileSync(join(root, 'README.md'), 'utf8').split(/<picture>|\n- /)
+const [firstScreen] = readFileSync(join(root, 'README.md'), 'utf8').split('\nTo try it,')
 const first = readFileSync(join(site, 'index.md'), 'utf8')
 writeFileSync(
   join(pages, 'index.md'),

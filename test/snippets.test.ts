@@ -59,7 +59,7 @@ t.test('each block runs, on four simulated members', async (t) => {
   for (const block of BLOCKS) {
     const { where, notRun, needsSockets } = block
     // Sockets, and the programs of the README, are in test/long/snippets.test.ts and test/net/examples.test.ts.
-    if (notRun !== undefined || needsSockets || where.startsWith('README')) continue
+    if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
     await t.resolves(runBlock(block), where)
   }
 })

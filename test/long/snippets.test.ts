@@ -14,8 +14,8 @@ import { noRedis, startRedis } from '../net/redis.js'
 // The blocks of documents that need real sockets, each in a process of its own, with servers of its own.
 
 const blocks = BLOCKS.filter(({ where, notRun }) => {
-  // The programs of the README are in test/net/examples.test.ts.
-  return notRun === undefined && !where.startsWith('README')
+  // test/net/examples.test.ts runs the README's program, and test/net/tutorial.test.ts runs the tutorial.
+  return notRun === undefined && !/^(README|docs\/tutorial)/.test(where)
 })
 
 /** Runs a program to its end, or until it has printed `last`; returns its exit code, and what it has printed. */

@@ -207,7 +207,7 @@ function started(
 
 t.test('the programs of the README do what is said there', async (t) => {
   const ports: Record<string, number> = {}
-  for (const port of [7001, 7002, 7101, 7102]) ports[port] = await freePort()
+  for (const port of [7001, 7002]) ports[port] = await freePort()
   const folder = programsOf(t, ports)
 
   t.test('jobs.mjs: who is left has all jobs', async (t) => {
@@ -225,36 +225,6 @@ t.test('the programs of the README do what is said there', async (t) => {
     for (const port of [7001, 7002]) t.match(status.lines.join('\n'), `127.0.0.1:${ports[port]}`)
     one.child.kill('SIGKILL')
     await until(() => jobs(two) === 8)
-  })
-
-  t.test('carts.mjs: the count goes on through a restart', async (t) => {
-    const counts = ({ lines }: { lines: string[] }): number[] => {
-      const found = lines.map((line) => /^user 42 has (\d+) in the cart$/.exec(line)?.[1])
-      return found.filter((one) => one !== undefined).map(Number)
-    }
-    const start = (port: number) => started(t, folder, 'carts.mjs', `${ports[port]}`)
-    let [one, two] = [start(7101), start(7102)]
-    const all: number[] = []
-    for (let round = 0; round < 2; round++) {
-      await until(() => counts(one).length > 2 && counts(two).length > 2)
-      const ended = once(one.child, 'exit')
-      one.child.kill('SIGINT')
-      t.same(await ended, [0, null])
-      all.push(...counts(one))
-      ;[one, two] = [two, start(round === 0 ? 7101 : 7102)]
-    }
-    await until(() => counts(two).length > 1)
-    all.push(...counts(one), ...counts(two))
-    t.same(
-      all.toSorted((a, b) => a - b),
-      Array.from(all, (_, i) => i + 1),
-      'each count once',
-    )
-  })
-
-  t.test('the test passes', async (t) => {
-    const { child } = started(t, folder, '--test', 'jobs.test.mjs')
-    t.same(await once(child, 'exit'), [0, null])
   })
 })
 
