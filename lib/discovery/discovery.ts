@@ -56,7 +56,7 @@ export function combineSources(
   names: readonly string[] = [],
 ): Discovery {
   const wrapped = sources.map(
-    (source, i) => new DiscoverySource(source, names[i] ?? 'a source of seeds'),
+    (source, i) => new DiscoverySource(source, names[i] ?? 'a discovery source'),
   )
   return {
     async find(): Promise<Found> {
@@ -151,7 +151,10 @@ class DiscoverySource {
     // reported.
     const isBridged = endpoints.length > 0 && performance.now() - this.startedAt < LOOKUP_TIMEOUT_MS
     if (!this.isPending || isBridged) return { endpoints, failures }
-    const silent = new GyreError('SEEDS_UNREADABLE', `${this.name} has not answered yet`)
+    const silent = new GyreError(
+      'SEEDS_UNREADABLE',
+      `the seed lookup for ${this.name} has not finished yet`,
+    )
     return { endpoints, failures: [...failures, silent] }
   }
 
@@ -203,7 +206,7 @@ class DiscoverySource {
 type Stop = (() => unknown) | undefined
 
 function sourceError(cause: unknown): GyreError {
-  return new GyreError('SEEDS_UNREADABLE', `a discovery has failed: ${errorMessage(cause)}`, {
+  return new GyreError('SEEDS_UNREADABLE', `a discovery source failed: ${errorMessage(cause)}`, {
     cause,
   })
 }

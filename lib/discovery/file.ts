@@ -23,13 +23,18 @@ export function fileSeeds(path: string): Discovery {
       try {
         const [list, errors] = parse(path, decodeTextFile(await readFile(path)))
         if (list.length + errors.length === 0) {
-          errors.push(new GyreError('SEED_UNRESOLVED', `the seed file ${path} lists no seeds`))
+          errors.push(
+            new GyreError(
+              'SEED_UNRESOLVED',
+              `the seed file ${path} lists no seeds; add one host:port per line`,
+            ),
+          )
         }
         const { endpoints, failures } = await resolveAll(list)
         return { endpoints, failures: [...errors, ...failures] }
       } catch (cause) {
-        const sentence = `cannot read ${path}: ${describeSystemError(cause)}`
-        const error = new GyreError('SEEDS_UNREADABLE', sentence, { cause })
+        const description = `cannot read ${path}: ${describeSystemError(cause)}`
+        const error = new GyreError('SEEDS_UNREADABLE', description, { cause })
         return { endpoints: [], failures: [error] }
       }
     },

@@ -38,7 +38,9 @@ export function kubernetesSeeds(service: string, account: string = SERVICE_ACCOU
     async find(): Promise<Found> {
       try {
         if (process.env.KUBERNETES_SERVICE_HOST === undefined) {
-          throw new Error('this process does not run in Kubernetes')
+          throw new Error(
+            'this process is not running in Kubernetes (KUBERNETES_SERVICE_HOST is not set)',
+          )
         }
         const own = namespace ?? (await readFile(`${account}/namespace`, 'utf8')).trim()
         const path = `/apis/discovery.k8s.io/v1/namespaces/${own}/endpointslices`
@@ -52,8 +54,11 @@ export function kubernetesSeeds(service: string, account: string = SERVICE_ACCOU
         throw new Error(`the service "${name}" in namespace "${own}" ${problem}`)
       } catch (cause) {
         const { code, message } = cause as NodeJS.ErrnoException
-        const sentence = `seed k8s:${service}: ${code ?? message}`
-        return { endpoints: [], failures: [new GyreError('SEED_UNRESOLVED', sentence, { cause })] }
+        const description = `seed k8s:${service}: ${code ?? message}`
+        return {
+          endpoints: [],
+          failures: [new GyreError('SEED_UNRESOLVED', description, { cause })],
+        }
       }
     },
   }
@@ -75,7 +80,8 @@ async function fetchSlices(path: string, account: string): Promise<readonly Endp
   })
   const body = await text(response)
   const { statusCode } = response
-  if (statusCode !== 200) throw new Error(`the API answers ${statusCode}: ${reasonOf(body)}`)
+  if (statusCode !== 200)
+    throw new Error(`the Kubernetes API responded with status ${statusCode}: ${reasonOf(body)}`)
   return (JSON.parse(body) as { readonly items: readonly EndpointSlice[] }).items
 }
 

@@ -54,8 +54,8 @@ type MulticastDns = (options: {
  */
 export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage): Discovery {
   if (!/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) {
-    const sentence = `expected mdns:NAME, a label of a domain name, got ${JSON.stringify(name)}`
-    throw new GyreError('BAD_ENDPOINT', sentence)
+    const description = `expected mdns:NAME with a valid DNS label as the name, got ${JSON.stringify(name)}`
+    throw new GyreError('BAD_ENDPOINT', description)
   }
   const service = `${name}._gyre._udp.local`
   let announced: Multicast | undefined
@@ -68,8 +68,11 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
         const asked = queryPeers(multicast, service).finally(() => multicast.destroy())
         return { endpoints: await asked, failures: [] }
       } catch (cause) {
-        const sentence = `seed mdns:${name}: ${(cause as Error).message}`
-        return { endpoints: [], failures: [new GyreError('SEED_UNRESOLVED', sentence, { cause })] }
+        const description = `seed mdns:${name}: ${(cause as Error).message}`
+        return {
+          endpoints: [],
+          failures: [new GyreError('SEED_UNRESOLVED', description, { cause })],
+        }
       }
     },
     announce(self): () => void {

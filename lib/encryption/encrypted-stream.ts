@@ -239,9 +239,9 @@ const NOT_SEALED = 3
 const REASONS = ['', 'UNKNOWN_KEY', 'UNSEALED', 'NOT_SEALED']
 const MESSAGES = [
   '',
-  'it has none of our keys, or its cluster has another name',
-  'it talks only to members with its key (option keys)',
-  'it has no keys, but we do (option keys)',
+  'the peer has no matching encryption key or uses a different cluster name',
+  'the peer requires encryption; provide the cluster key (the keys option, or --key-file)',
+  'the peer does not use encryption; give it the cluster key (the keys option, or --key-file)',
 ]
 
 function refusal(reason: number): Uint8Array {

@@ -38,7 +38,7 @@ function readKeys(path: string): readonly Key[] | undefined {
   if (mode !== undefined) restrictPermissions(path, found, mode)
   if (found.size === 0) return undefined
   const keys = keyLines(decodeTextFile(readFileSync(path))).map((line) => parseKey(line))
-  if (keys.length === 0) throw bad(`${path} has no key`)
+  if (keys.length === 0) throw bad(`${path} contains no keys; add a key or delete the file`)
   return keys
 }
 
@@ -52,7 +52,7 @@ function restrictPermissions(path: string, found: Stats, mode: string): void {
   } catch {
     // The file belongs to another user, so fall through to the error below.
   }
-  throw bad(`other users may read ${path} (mode ${mode}): chmod 600 it`)
+  throw bad(`${path} is readable by other users (mode ${mode}); run: chmod 600 ${path}`)
 }
 
 /**

@@ -110,7 +110,10 @@ export class Keyring {
   install(key: Key): void {
     if (this.keys.has(key.id)) return
     if (this.keys.size === MAX_KEYS) {
-      throw new OptionError('keys', `expected at most ${MAX_KEYS}; remove old ones first`)
+      throw new OptionError(
+        'keys',
+        `a keyring holds at most ${MAX_KEYS} keys; remove an old key first`,
+      )
     }
     this.change([...this.keys.values(), key])
   }
@@ -121,7 +124,11 @@ export class Keyring {
    */
   use(id: string): void {
     const key = this.keys.get(id)
-    if (key === undefined) throw new OptionError('keys', `no key ${id} is installed`)
+    if (key === undefined)
+      throw new OptionError(
+        'keys',
+        `key ${id} is not installed; install it before making it active`,
+      )
     if (key === this.activeKey) return
     this.activeKey = key
     this.onChange()
@@ -133,7 +140,10 @@ export class Keyring {
    */
   keepOnly(id: string): void {
     if (id !== this.activeKey.id)
-      throw new OptionError('keys', `${this.activeKey.id} is in use, not ${id}`)
+      throw new OptionError(
+        'keys',
+        `cannot keep only key ${id} because key ${this.activeKey.id} is in use; make ${id} active first`,
+      )
     if (this.keys.size > 1) this.change([this.activeKey])
   }
 
@@ -142,7 +152,11 @@ export class Keyring {
    * @throws GyreError `BAD_OPTION` if the key is active
    */
   remove(id: string): void {
-    if (id === this.activeKey.id) throw new OptionError('keys', `${id} is in use`)
+    if (id === this.activeKey.id)
+      throw new OptionError(
+        'keys',
+        `cannot remove key ${id} because it is in use; make another key active first`,
+      )
     if (this.keys.has(id)) this.change([...this.keys.values()].filter((key) => key.id !== id))
   }
 

@@ -121,7 +121,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
 export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_resolve, reject) => {
-    const code = `no answer within ${ms} ms`
+    const code = `timed out after ${ms} ms`
     timer = realSetTimeout(() => reject(Object.assign(new Error(code), { code })), ms)
   })
   try {

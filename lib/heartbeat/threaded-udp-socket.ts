@@ -43,7 +43,9 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
     const worker = spawnWorker({ ...this.of, processedCount: this.processedCount })
     this.worker = worker
     const startedAt = performance.now()
-    const ended = once(worker, 'exit').then(() => Promise.reject(new Error('it ended at once')))
+    const ended = once(worker, 'exit').then(() =>
+      Promise.reject(new Error('the thread exited immediately')),
+    )
     const first = Promise.race([once(worker, 'message'), ended])
     const [report] = (await first.catch(throwStartError)) as [ThreadReport]
     if ('refused' in report)
@@ -118,7 +120,7 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
       }
     } else if ('failed' in report) this.emit('failed', report.failed)
     else if ('announced' in report) this.emit('announced', report.announced)
-    else this.emit('error', new Error('the socket has failed'))
+    else this.emit('error', new Error('the UDP socket of the heartbeat thread failed'))
   }
 }
 
@@ -133,7 +135,8 @@ function spawnWorker(workerData: ThreadOptions): Worker {
 }
 
 function throwStartError(cause: unknown): never {
-  const sentence = `thread: its file cannot be run: ${errorMessage(cause)}`
-  const help = 'do not put gyre into a bundle, or put dist/lib/heartbeat/thread.js beside it'
-  throw new GyreError('BAD_OPTION', `${sentence}: ${help}`, { cause })
+  const description = `thread: cannot start the heartbeat thread: ${errorMessage(cause)}`
+  const help =
+    'exclude gyre from your bundle, or copy dist/lib/heartbeat/thread.js next to the bundle'
+  throw new GyreError('BAD_OPTION', `${description}; ${help}`, { cause })
 }

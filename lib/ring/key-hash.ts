@@ -58,7 +58,8 @@ function hashText(text: string): number {
 
 function hashWideText(text: string): number {
   const length = utf8Length(text)
-  if (length < 0) throw new GyreError('BAD_KEY', 'expected well-formed text, got a lone surrogate')
+  if (length < 0)
+    throw new GyreError('BAD_KEY', 'expected a well-formed string, got a lone surrogate')
   if (length > MAX_KEY_BYTES) throw tooLong(length)
   const bytes = new Uint8Array(length)
   utf8Write(text, bytes, 0)

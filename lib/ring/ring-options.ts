@@ -106,7 +106,7 @@ export function ringOptions(options: RingOptions, of: string = ''): Required<Rin
     throw bad(`${name}: expected a power of two in 1…65536, got ${slots}`)
   }
   if (typeof seed !== 'string' || utf8Length(seed) < 0) {
-    throw bad(`seed: expected well-formed text, got ${String(seed)}`)
+    throw bad(`seed: expected a well-formed string, got ${String(seed)}`)
   }
   return { ...rest, seed, loadBound: unbounded ? Infinity : rest.loadBound }
 }
@@ -117,14 +117,14 @@ export function ringOptions(options: RingOptions, of: string = ''): Required<Rin
  */
 export function checkRingMember({ id, weight = 1, zone = '', host = '' }: RingMember): void {
   if (typeof id !== 'string' || utf8Length(id) < 1) {
-    throw bad(`id: expected non-empty well-formed text, got ${JSON.stringify(id)}`)
+    throw bad(`id: expected a non-empty, well-formed string, got ${JSON.stringify(id)}`)
   }
   if (!(typeof weight === 'number' && weight >= 0 && weight <= 1e6)) {
     throw bad(`weight of ${id}: expected a number in 0…1000000, got ${weight}`)
   }
   for (const [name, text] of Object.entries({ zone, host })) {
     if (typeof text === 'string' && utf8Length(text) >= 0) continue
-    throw bad(`${name} of ${id}: expected well-formed text, got ${String(text)}`)
+    throw bad(`${name} of ${id}: expected a well-formed string, got ${String(text)}`)
   }
 }
 

@@ -175,7 +175,7 @@ export class EventNotifier {
 }
 
 function describeListener(event: string): string {
-  return `a listener of the event ${event}`
+  return `a listener of "${event}"`
 }
 
 /** Returns the stack frames of an error without its message. */

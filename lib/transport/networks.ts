@@ -35,8 +35,8 @@ export class Networks {
     const most = version === 6 ? 128 : 32
     const prefix = bits === undefined ? most : Number(bits)
     if (version === 0 || prefix > most) {
-      const sentence = `networks: expected addresses such as 10.0.0.0/8, got ${String(network)}`
-      throw badOption(sentence)
+      const description = `networks: expected addresses such as 10.0.0.0/8, got ${String(network)}`
+      throw badOption(description)
     }
     this.list.addSubnet(ip, prefix, version === 6 ? 'ipv6' : 'ipv4')
   }

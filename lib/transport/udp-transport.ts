@@ -83,8 +83,8 @@ export async function bindUdp(
     const { code } = error as NodeJS.ErrnoException
     const isTaken = code === 'EADDRINUSE' || code === 'EACCES'
     if (port === 0 && isTaken && tries > 1) return bindUdp(bind, open, tries - 1)
-    const sentence = `cannot bind ${bind}: ${explain(code, process.platform)}`
-    throw new GyreError('BIND_FAILED', sentence, { cause: error })
+    const description = `cannot bind ${bind}: ${explain(code, process.platform)}`
+    throw new GyreError('BIND_FAILED', description, { cause: error })
   }
 }
 
@@ -201,7 +201,11 @@ class UdpTransport implements Transport {
     const { ip, port } = this.targets.parse(to)
     if (this.closing !== undefined || this.opened >= MAX_OUTBOUND_CONNECTIONS) {
       this.failures.streamsRefused++
-      return Promise.reject(new Error('too many streams are open, or the transport is closed'))
+      return Promise.reject(
+        new Error(
+          'cannot connect because too many connections are open or the transport is closed',
+        ),
+      )
     }
     return new Promise((resolve, reject) => {
       const socket = connect({ host: ip, port })
@@ -259,9 +263,10 @@ class UdpTransport implements Transport {
 
 /** Converts the system error code of a failed connection attempt into an error. */
 function connectError(to: Endpoint, code: string): Error {
-  if (code === 'ECONNREFUSED') return new StreamRefused(`${to} refuses streams`)
-  if (UNANSWERED.has(code)) return new StreamUnanswered(`${to} does not answer`)
-  return new Error(`no stream to ${to}: ${code}`)
+  if (code === 'ECONNREFUSED') return new StreamRefused(`${to} refused the connection`)
+  if (UNANSWERED.has(code))
+    return new StreamUnanswered(`${to} did not respond to the connection attempt`)
+  return new Error(`cannot connect to ${to}: ${code}`)
 }
 
 function listen(server: Server, host: string, port: number): Promise<number> {
@@ -304,14 +309,14 @@ function sourceOf({ family, address, port }: RemoteInfo): Endpoint {
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is in use',
   EADDRNOTAVAIL: 'no interface has this address',
-  EACCES: 'not permitted',
+  EACCES: 'permission denied',
 }
 
 function explain(code = 'unknown', platform: string): string {
   const isReserved = code === 'EACCES' && platform === 'win32'
-  return `${isReserved ? RESERVED_BY_WINDOWS : (REASONS[code] ?? 'the system refused')} (${code})`
+  return `${isReserved ? RESERVED_BY_WINDOWS : (REASONS[code] ?? 'the operating system reported an error')} (${code})`
 }
 
 const RESERVED_BY_WINDOWS =
-  "Windows keeps the port for itself: choose one outside the ranges of 'netsh int ipv4 show" +
+  "Windows has reserved this port; choose a port outside the ranges listed by 'netsh int ipv4 show" +
   " excludedportrange protocol=udp'"

@@ -33,7 +33,7 @@ t.test('a bug in the engine closes the member, loudly, and nothing else', async 
     driverOf(b).node.receive = fails
     await world.until(() => b.closed, 5_000)
     await world.sleep(100)
-    t.match(told[0], /^the member node-1 is closed, because gyre is broken, .*: expected a slot/)
+    t.match(told[0], /^the member node-1 was closed after an internal error .*: expected a slot/)
     t.equal(told.at(-1), 'closed')
     t.equal(ring.owned.length, 0)
     t.throws(() => b.setTraits({ weight: 2 }), { code: 'CLOSED' })
@@ -105,7 +105,7 @@ t.test('a placement that cannot be worked out closes the ring too', async (t) =>
     a.on('fault', ({ message }) => void faults.push(message))
     b.ring('jobs', { slots: 64 })
     await world.until(() => faults.length > 0, 10_000)
-    t.match(faults[0], /^ring "jobs" is closed, because gyre is broken/)
+    t.match(faults[0], /^ring "jobs" was closed after an internal error/)
   })
 })
 
@@ -121,6 +121,6 @@ t.test('a bug while the options of a ring change closes the ring', async (t) => 
     generation.leave = fails
     await a.leave()
     await world.until(() => ring.closed, 10_000)
-    t.match(faults[0], /^ring "jobs" is closed, because gyre is broken/)
+    t.match(faults[0], /^ring "jobs" was closed after an internal error/)
   })
 })

@@ -39,7 +39,7 @@ t.test('a discovery source that hangs is reported even if it has answered before
   await all.find()
   t.same((await all.find()).failures, [])
   now += 10_000
-  t.match((await all.find()).failures, [{ message: /has not answered yet/ }])
+  t.match((await all.find()).failures, [{ message: /has not finished yet/ }])
   answer?.(found)
 })
 

@@ -172,7 +172,7 @@ t.test(
     const hangs = new Promise<void>((resolve) => void (goesOn = resolve))
     const work = async (): Promise<void> => {
       const changing = keyring.update((keys) => keys.install(next))
-      await t.rejects(changing, { code: 'KEYRING_UNWRITABLE', message: /no answer within 700 ms/ })
+      await t.rejects(changing, { code: 'KEYRING_UNWRITABLE', message: /timed out after 700 ms/ })
       t.same(keyring.ids, [old.id])
       await t.rejects(
         keyring.update((keys) => keys.install(next)),
@@ -222,7 +222,7 @@ t.test(
     let synced = 0
     const work = async (): Promise<void> => {
       t.notOk(await snapshot.keep(), 'the time that has passed says nothing')
-      t.match(faults, [/cannot write .*snapshot: no answer within 20 ms/])
+      t.match(faults, [/cannot write .*snapshot: timed out after 20 ms/])
       await snapshot.stop()
       t.notOk(existsSync(path))
       goesOn()

@@ -136,5 +136,5 @@ t.test('a console gets sentences', async (t) => {
     text,
     /^gyre: 10.0.0.0:7946 is open to the network, .*\ngyre: joined as .*\ngyre: a detail\n/,
   )
-  t.match(text, /\ngyre: a listener of the event closed threw: mine\n/)
+  t.match(text, /\ngyre: a listener of "closed" threw: mine\n/)
 })

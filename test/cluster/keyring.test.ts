@@ -100,13 +100,13 @@ t.test('a file that is not safe, or holds something else, is refused at once', p
   await refused(/keys does not exist yet, so the first start needs keys/)
   writeFileSync(keyring, newKey(), { mode: 0o644 })
   await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
-  await refused(/other users may read .*keys \(mode 644\): chmod 600 it/, { keys: newKey() })
+  await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, { keys: newKey() })
   chmodSync(keyring, 0o600)
   writeFileSync(keyring, '# nothing\n')
-  await refused(/keys has no key/)
+  await refused(/keys contains no keys/)
   writeFileSync(keyring, 'abc\n')
   await refused(/expected 32 bytes in base64/)
-  await refused(/cannot read .*: EISDIR|other users may read/, { keyring: made })
+  await refused(/cannot read .*: EISDIR|is readable by other users/, { keyring: made })
   await refused(/expected a path, got 7/, { keyring: 7 })
   const nowhere = pathTo(made, 'none', 'keys')
   await t.rejects(joinCluster({ keys: newKey(), keyring: nowhere }), { code: 'KEYRING_UNWRITABLE' })
@@ -129,7 +129,7 @@ t.test('what is no file of ours stays as it is', posix, async (t) => {
   const keyring = pathTo(made, 'keys')
   writeFileSync(keyring, newKey(), { mode: 0o640 })
   chmodSync(made, 0o750)
-  const options = { code: 'BAD_OPTION', message: /other users may read .* chmod 600 it/ }
+  const options = { code: 'BAD_OPTION', message: /is readable by other users .* chmod 600/ }
   await t.rejects(joinCluster({ keyring: made }), options)
   t.equal(statSync(made).mode & 0o777, 0o750)
   const { chmodSync: real } = fs

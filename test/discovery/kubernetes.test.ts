@@ -75,11 +75,14 @@ t.test('Kubernetes discovery', async (t) => {
       t.match(failures, [
         {
           code: 'SEED_UNRESOLVED',
-          message: /secret\/web:7946: the API answers 403: endpointslices is forb/,
+          message:
+            /secret\/web:7946: the Kubernetes API responded with status 403: endpointslices is forb/,
         },
       ])
       const broken = await kubernetesSeeds('broken/web:7946', account).find()
-      t.match(broken.failures, [{ message: /the API answers 500: etcd is down/ }])
+      t.match(broken.failures, [
+        { message: /the Kubernetes API responded with status 500: etcd is down/ },
+      ])
       slices.splice(0, Infinity, { endpoints: null })
       const starting = await kubernetesSeeds('web:7946', account).find()
       t.match(starting.failures, [{ message: /"web" in namespace "shop" has no pods/ }])
@@ -93,7 +96,7 @@ t.test('Kubernetes discovery', async (t) => {
 
   t.test('fails outside Kubernetes, and requires a service name and a port', async (t) => {
     const { failures } = await seedsOf(['k8s:shop/web:7946']).find()
-    t.match(failures, [{ message: /seed k8s:shop\/web:7946: this process does not run in Kube/ }])
+    t.match(failures, [{ message: /seed k8s:shop\/web:7946: this process is not running in Kube/ }])
     for (const wrong of ['k8s:', 'k8s:web', 'k8s:web:0', 'k8s:a/b/c:1', 'k8s:Web:1']) {
       t.throws(() => seedsOf([wrong]), {
         code: 'BAD_ENDPOINT',

@@ -218,6 +218,7 @@ t.test('a thread whose file cannot be run is told as such', async (t) => {
   t.teardown(() => process.execArgv.pop())
   await t.rejects(joinCluster({ thread: true }), {
     code: 'BAD_OPTION',
-    message: /^thread: its file cannot be run: .*missing.*: do not put gyre into a bundle/,
+    message:
+      /^thread: cannot start the heartbeat thread: .*missing.*; exclude gyre from your bundle/,
   })
 })

@@ -76,7 +76,7 @@ t.test('what is well is told, and what is wrong with what to do about it', async
   )
   t.match(
     await examine('--seed', seed, '--key-file', others),
-    /FAIL.*none of our keys, or .* another name\n.*--cluster \(currently "gyre"\)/,
+    /FAIL.*no matching encryption key or .* different cluster name\n.*--cluster \(currently "gyre"\)/,
   )
   t.match(await examine('--seed', seed, '--bind', seed), /ok +.* is in use, which is expected/)
   t.match(await examine('--bind', '192.0.2.1:80'), /FAIL +cannot bind.*\n +choose one of this/)

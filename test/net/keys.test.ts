@@ -102,7 +102,7 @@ t.test('keys come from files, and are changed by a command', async (t) => {
   const done = await call(...rotate, '--new-key-file', next)
   t.match(done, { code: 0, lines: [/the cluster now uses only key [0-9a-f]{8}/] })
   const again = await call(...rotate, '--new-key-file', next)
-  t.match(again, { code: 1, errors: [/none of our keys, .* \[KEYS_INCOMPLETE\]/] })
+  t.match(again, { code: 1, errors: [/no matching encryption key .* \[KEYS_INCOMPLETE\]/] })
   const gone = ['keys', 'rotate', '--member', '127.0.0.1:1', '--key-file', old]
   const unreached = await call(...gone, '--new-key-file', next)
   t.match(unreached, { code: 1, errors: [/127.0.0.1:1 does not answer \[SEED_UNREACHED\]/] })
@@ -223,7 +223,7 @@ t.test('four members get their first key, then another one, and answer all reque
         const rotated = await call('keys', 'rotate', ...place, '--new-key-file', file('next', next))
         t.match(
           rotated,
-          { code: 1, errors: [/m2 \(it has no keys, but we do/] },
+          { code: 1, errors: [/m2 \(the peer does not use encryption/] },
           'it goes nowhere in clear',
         )
       }

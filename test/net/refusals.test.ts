@@ -227,7 +227,7 @@ t.test('Handlers', async (t) => {
     first.on('member', (member) => void calls.push(member.id))
     await join(t, { id: 'm2', seeds: [first.self.endpoint] })
     await until(() => calls.includes('m2') && faults.length === 3)
-    const threw = (what: string): string => `a listener of the event member threw: ${what}`
+    const threw = (what: string): string => `a listener of "member" threw: ${what}`
     t.same(faults.toSorted(), [threw('async'), threw('sync'), threw('text')])
     await join(t, { id: 'm3', seeds: [first.self.endpoint] })
     await until(() => calls.includes('m3') && faults.length === 5)
@@ -274,7 +274,7 @@ t.test('Handlers', async (t) => {
     one.ring('jobs').on('change', () => {
       throw new Error('in a ring')
     })
-    const message = /^gyre: a listener of the event change threw: in a ring\n +at .*refusals\.test/
+    const message = /^gyre: a listener of "change" threw: in a ring\n +at .*refusals\.test/
     t.match(await warned, [{ name: 'GyreWarning', message }])
   })
 

@@ -57,8 +57,8 @@ t.test('A sealed cluster', async (t) => {
     const seeds = [first.self.endpoint]
     const refused = (options: ClusterOptions, message: RegExp): Promise<unknown> =>
       t.rejects(join(t, { seeds, ...options }), { code: 'JOIN_REFUSED', message })
-    await refused({ keys: newKey() }, /UNKNOWN_KEY.*none of our keys/)
-    await refused({}, /UNSEALED.*option keys/)
+    await refused({ keys: newKey() }, /UNKNOWN_KEY.*no matching encryption key/)
+    await refused({}, /UNSEALED.*the keys option/)
     t.equal(first.stats.droppedKey, 1)
     t.equal(first.stats.droppedUnsealed, 1)
     const plain = await join(t, { id: 'plain' })

@@ -280,14 +280,14 @@ t.test('a port that is free for streams only is given up for another one', async
   t.equal(calls, 32, 'Windows keeps some for itself')
   const fixed = parseEndpoint('127.0.0.1:5')
   await onWindows(() => t.rejects(bindUdp(fixed, kept), { message: /excludedportrange.*EACCES/ }))
-  await t.rejects(bindUdp(fixed, kept), { message: /not permitted \(EACCES\)/ })
+  await t.rejects(bindUdp(fixed, kept), { message: /permission denied \(EACCES\)/ })
   calls = 16
   await t.rejects(bindUdp(parseEndpoint('127.0.0.1:5'), taken), { code: 'BIND_FAILED' })
   t.equal(calls, 17, 'a port that was asked for is not replaced')
   await t.rejects(
     bindUdp(ANY, () => Promise.reject(new Error('odd'))),
     {
-      message: /the system refused \(unknown\)/,
+      message: /the operating system reported an error \(unknown\)/,
     },
   )
 })
@@ -328,7 +328,7 @@ t.test('streams are closed once a slow reader has all', async (t) => {
   while ((await reading.receive(10_000)) !== undefined) got++
   t.equal(got, 10)
   await closing
-  await t.rejects(other.connect(one.endpoint, 1_000), { message: /refuses streams/ })
+  await t.rejects(other.connect(one.endpoint, 1_000), { message: /refused the connection/ })
 })
 
 t.test('a packet from port 0, which cannot be sent to, is not answered', async (t) => {

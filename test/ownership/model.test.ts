@@ -229,8 +229,6 @@ t.test('a lease that is granted after the owner has returned is not used', async
   machine.membersChanged(2)
   machine.tick(20)
   const round = asked.find(({ kind }) => kind === 'ask') as { round: number }
-  // It stood still, and does not look at its slots for a while.
-  Object.assign(machine, { quietUntil: 100 })
   for (const _ of ringMembers.change([enrolled('a'), enrolled('b')]));
   machine.membersChanged(30)
   machine.receive(40, 'v', { kind: 'grant', round: round.round, slots: [1], seen: 0n })

@@ -16,7 +16,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     return ring
   }
 
-  t.test(`${placement}: every slot has an owner, and distinct replicas behind it`, async (t) => {
+  t.test(`${placement}: every slot has an owner, followed by distinct replicas`, async (t) => {
     const ring = ringOf(many(7), { replicas: 3 })
     for (let slot = 0; slot < ring.slots; slot++) {
       const owners = ring.ownersOfSlot(slot)
@@ -30,7 +30,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.equal(ringOf([]).heirOfSlot(1), undefined)
   })
 
-  t.test(`${placement}: history does not count, only who is there`, async (t) => {
+  t.test(`${placement}: the owners depend only on the current members`, async (t) => {
     const expected = ringOf(many(9)).assignment()
     const ring = ringOf(many(20))
     ring.update(many(3, 4))
@@ -38,7 +38,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.same(diff(expected, ring.assignment()), [])
   })
 
-  t.test(`${placement}: the bound holds, and shares follow weights`, async (t) => {
+  t.test(`${placement}: the load bound holds, and loads follow the weights`, async (t) => {
     const loads = [...ringOf(many(8)).loads().values()]
     t.ok(Math.max(...loads) <= Math.ceil((1.25 * 512) / 8), `${loads}`)
     const heavy = ringOf([...many(4), { id: 'big', weight: 4 }], { slots: 4_096, points: 400 })
@@ -46,33 +46,33 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.ok(Math.abs(share - 0.5) < 0.07, `half, got ${share}`)
   })
 
+  t.test(`${placement}: a join or leave moves only the slots of that member`, async (t) => {
+    const ring = ringOf(many(10), { loadBound: Infinity })
+    const before = ring.assignment()
+    ring.update(many(11))
+    const joined = diff(before, ring.assignment())
+    t.ok(joined.length > 0 && joined.every(({ to }) => to === 'm10'))
+    ring.update(many(10))
+    t.same(diff(before, ring.assignment()), [])
+  })
+
   t.test(
-    `${placement}: a join takes only for the joiner, a leave gives only its own`,
+    `${placement}: replicas are placed in distinct zones, then on distinct hosts`,
     async (t) => {
-      const ring = ringOf(many(10), { loadBound: Infinity })
-      const before = ring.assignment()
-      ring.update(many(11))
-      const joined = diff(before, ring.assignment())
-      t.ok(joined.length > 0 && joined.every(({ to }) => to === 'm10'))
-      ring.update(many(10))
-      t.same(diff(before, ring.assignment()), [])
+      const three = ringOf(zoned(9, 3), { replicas: 3 })
+      const zoneOf = new Map(zoned(9, 3).map(({ id, zone }) => [id, zone]))
+      const one = ringOf(zoned(8, 1), { replicas: 2 })
+      const hostOf = new Map(zoned(8, 1).map(({ id, host }) => [id, host]))
+      const alone = ringOf(zoned(2, 1), { replicas: 2 })
+      for (let slot = 0; slot < three.slots; slot++) {
+        t.equal(new Set(three.ownersOfSlot(slot).map((id) => zoneOf.get(id))).size, 3)
+        t.equal(new Set(one.ownersOfSlot(slot).map((id) => hostOf.get(id))).size, 2)
+        t.equal(alone.ownersOfSlot(slot).length, 2, 'where there is nobody else, anybody will do')
+      }
     },
   )
 
-  t.test(`${placement}: replicas stand in distinct zones, then on distinct hosts`, async (t) => {
-    const three = ringOf(zoned(9, 3), { replicas: 3 })
-    const zoneOf = new Map(zoned(9, 3).map(({ id, zone }) => [id, zone]))
-    const one = ringOf(zoned(8, 1), { replicas: 2 })
-    const hostOf = new Map(zoned(8, 1).map(({ id, host }) => [id, host]))
-    const alone = ringOf(zoned(2, 1), { replicas: 2 })
-    for (let slot = 0; slot < three.slots; slot++) {
-      t.equal(new Set(three.ownersOfSlot(slot).map((id) => zoneOf.get(id))).size, 3)
-      t.equal(new Set(one.ownersOfSlot(slot).map((id) => hostOf.get(id))).size, 2)
-      t.equal(alone.ownersOfSlot(slot).length, 2, 'where there is nobody else, anybody will do')
-    }
-  })
-
-  t.test(`${placement}: who inherits a slot is its first replica`, async (t) => {
+  t.test(`${placement}: the successor for a slot is its first replica`, async (t) => {
     const members = zoned(9, 3)
     const before = ringOf(members, { replicas: 2 })
     const gone = members[4]
@@ -88,7 +88,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.equal(after.heirOfSlot(3), after.heirOfSlot(3, {}), 'wherever that one stood')
   })
 
-  t.test(`${placement}: a plan tells what would move, and moves nothing`, async (t) => {
+  t.test(`${placement}: a plan lists the moves without changing the ring`, async (t) => {
     const ring = ringOf(many(6))
     const before = ring.assignment()
     const change = { add: [{ id: 'new' }], remove: ['m2'], weights: { m3: 2 } }
@@ -106,7 +106,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.throws(() => ring.plan({ weights: { m3: -1 } }), { message: /weight of m3.*got -1/ })
   })
 
-  t.test(`${placement}: a change in slices shows only when it is done`, async (t) => {
+  t.test(`${placement}: an incremental update is visible only after it finishes`, async (t) => {
     const ring = ringOf(many(3), { slots: 65_536, replicas: 2, points: 10 })
     const before = ring.assignment()
     const change = ring.updating(many(4))
@@ -120,7 +120,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.same(diff(ringOf(many(4), { slots: 65_536, points: 10 }).assignment(), ring.assignment()), [])
   })
 
-  t.test(`${placement}: a new weight, zone or host is a change`, async (t) => {
+  t.test(`${placement}: changing a weight, zone or host updates the placement`, async (t) => {
     const ring = ringOf(zoned(6, 2), { replicas: 2 })
     const moved = zoned(6, 2).map(({ id }) => ({ id, zone: 'z0', host: 'h' }))
     ring.update(moved)
@@ -131,11 +131,11 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
   })
 }
 
-t.test('points of vnodes go round the circle, and ties go by id', async (t) => {
+t.test('virtual nodes wrap around the circle, and ties are broken by id', async (t) => {
   const ring = new Ring({ placement: 'vnodes', slots: 65_536, points: 1, loadBound: Infinity })
   ring.update([{ id: 'a' }, { id: 'b' }])
   const twice = new Ring({ placement: 'vnodes', points: 1_000 })
-  // With so many points some fall on one place.
+  // With this many points, some of them share a position.
   twice.update([
     { id: 'b', weight: 200 },
     { id: 'a', weight: 200 },

@@ -307,7 +307,7 @@ t.test('a rejected update leaves the ring unchanged', async (t) => {
     [[{ id: 'x', weight: -1 }], /got -1/],
     [[{ id: 'x', weight: NaN }], /got NaN/],
     [[{ id: 'x', weight: 1e7 }], /in 0…1000000/],
-    [[{ id: 'x', zone: 5 } as never], /zone of x: expected well-formed text, got 5/],
+    [[{ id: 'x', zone: 5 } as never], /zone of x: expected a well-formed string, got 5/],
     [[{ id: 'x', host: '\ud800' } as never], /host of x/],
     [many(65_536), /at most 65535 members/],
   ]

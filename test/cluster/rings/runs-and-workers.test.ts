@@ -97,7 +97,7 @@ t.test(
         throw new Error('nor I')
       })
       await clusters[0].leave()
-      const threw = 'a listener of the event prepare threw'
+      const threw = 'a listener of "prepare" threw'
       t.same(faults.toSorted(), [`${threw}: nor I`, `${threw}: not ready`])
       t.equal(rings[1].owned.length, 64)
     })
