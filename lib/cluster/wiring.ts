@@ -10,7 +10,8 @@ import { Joiner } from './joining/cluster-joiner.js'
 import { RememberedPeers } from './joining/remembered-peers.js'
 import { Reachability } from './connectivity/reachability-monitor.js'
 import { type Settings, advertised, defaultId, isOpen } from './joining/cluster-options.js'
-import { NOTHING, Snapshot, VoterMemories, readSnapshot } from './joining/snapshot-file.js'
+import { NOTHING, Snapshot, readSnapshot } from './joining/snapshot-file.js'
+import { VoterStateStore } from './joining/voter-state-store.js'
 import { OperatorLog } from './members/cluster-event-logger.js'
 import { Roster } from './members/member-roster.js'
 import { OwnTraits, RingLists, encodeTraits } from './members/traits.js'
@@ -105,7 +106,7 @@ export function makeParts(
   const beginsAt = runtime.now() + settings.aloneMs
   const aloneUntil = (): number => (joiner.expectsOthers ? beginsAt : -Infinity)
   const keep = path ? (): Promise<boolean> => (snapshot as Snapshot).keep() : undefined
-  const voterMemories = new VoterMemories({ keep }, { past: past.voters })
+  const voterMemories = new VoterStateStore(past.voters, keep)
   const bounds = { leaveMs: settings.leaveMs, aloneUntil, latestTermMs: past.termMs }
   const talks = { messenger, reachability, ownershipDriverOf, voterMemories }
   const rings = new RingRegistry({ ...base, ...bounds, ...talks, cluster: name, traits: ownTraits })

@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Dispatcher } from 'undici'
 import { GyreError } from '../../lib/base/error.js'
-import { type Passed, ResponseRelay } from '../../lib/adapters/http/response-relay.js'
-import type { Client } from '../../lib/adapters/http/downstream-client.js'
+import { type RelayOutcome, ResponseRelay } from '../../lib/adapters/http/response-relay.js'
+import type { DownstreamClient } from '../../lib/adapters/http/downstream-client.js'
 import { fetchOnRing } from '../../lib/adapters/http/index.js'
 import {
   type ListenerDeps,
@@ -195,13 +195,15 @@ t.test('a client that has gone while its request waited is not answered', async 
 t.test(
   'a request that waits in vain for a connection is given up in time, and never sent',
   async (t) => {
-    const client = { onGone: () => () => {} } as unknown as Client
+    const client = { onGone: () => () => {} } as unknown as DownstreamClient
     for (const isConnected of [false, true]) {
-      const refused = await new Promise<Passed>((resolve) => {
-        const never = new ResponseRelay(
-          { client, settle: resolve },
-          { leftMs: 60_000, needsWord: isConnected },
-        )
+      const refused = await new Promise<RelayOutcome>((resolve) => {
+        const never = new ResponseRelay({
+          client,
+          settle: resolve,
+          leftMs: 60_000,
+          expectsAck: isConnected,
+        })
         if (isConnected) never.onRequestStart({} as Dispatcher.DispatchController)
         never.onResponseError(undefined, new Error('other side closed'))
       })
@@ -212,8 +214,8 @@ t.test(
       abort: (error: Error) => void aborted.push(error.message),
     } as unknown as Dispatcher.DispatchController
     let answer!: ResponseRelay
-    const passed = await new Promise<Passed>((resolve) => {
-      answer = new ResponseRelay({ client, settle: resolve }, { leftMs: 1, needsWord: true })
+    const passed = await new Promise<RelayOutcome>((resolve) => {
+      answer = new ResponseRelay({ client, settle: resolve, leftMs: 1, expectsAck: true })
     })
     t.same(passed, { outcome: 'failed', sent: false })
     answer.onRequestStart(controller)

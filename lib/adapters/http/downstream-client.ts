@@ -11,7 +11,7 @@ const INTERNAL_ERROR = 2
 const CLIENT = Symbol('client')
 
 /** Tracks the client of one HTTP request, and hides the differences between HTTP/1 and HTTP/2. */
-export class Client {
+export class DownstreamClient {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   /** Whether the response has finished or the client has disconnected. */
@@ -24,13 +24,13 @@ export class Client {
    * Returns the instance for a request. It is cached on the response, because creating one costs
    * several microseconds.
    */
-  static of(exchange: Pick<Client, 'request' | 'response'>): Client {
-    const { [CLIENT]: known } = exchange.response as { readonly [CLIENT]?: Client }
-    return known ?? new Client(exchange)
+  static of(exchange: Pick<DownstreamClient, 'request' | 'response'>): DownstreamClient {
+    const { [CLIENT]: known } = exchange.response as { readonly [CLIENT]?: DownstreamClient }
+    return known ?? new DownstreamClient(exchange)
   }
 
-  private constructor({ request, response }: Pick<Client, 'request' | 'response'>) {
-    ;(response as { [CLIENT]?: Client })[CLIENT] = this
+  private constructor({ request, response }: Pick<DownstreamClient, 'request' | 'response'>) {
+    ;(response as { [CLIENT]?: DownstreamClient })[CLIENT] = this
     this.request = request
     this.response = response
     // The client may already have disconnected while the request was waiting, and `close` is not

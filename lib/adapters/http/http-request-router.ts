@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { Member, SlotContext, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
-import { Client } from './downstream-client.js'
+import { DownstreamClient } from './downstream-client.js'
 import {
   type Body,
   EVENT_STREAM_TYPE,
@@ -49,7 +49,7 @@ export function ownOf(request: IncomingMessage): SlotContext | undefined {
  */
 export class HttpRequestRouter {
   private readonly deps: ListenerDeps
-  private readonly client: Client
+  private readonly client: DownstreamClient
   private readonly handler: HttpHandler
   /**
    * The delay after which the forwarding member expects `102 Processing`. Undefined if the request
@@ -67,7 +67,7 @@ export class HttpRequestRouter {
     handler: HttpHandler,
   ) {
     this.deps = deps
-    this.client = Client.of({ request, response })
+    this.client = DownstreamClient.of({ request, response })
     this.handler = handler
     this.body = request.readableDidRead
       ? new ParsedRequestBody(request)
@@ -154,8 +154,8 @@ export class HttpRequestRouter {
     try {
       await this.handler(request, response, own as SlotContext)
     } catch (cause) {
-      const sentence = `${request.method} ${request.url}: the handler threw: ${errorMessage(cause)}`
-      this.deps.ring.peers.fault(new GyreError('HANDLER_FAILED', sentence, { cause }))
+      const message = `${request.method} ${request.url}: the handler threw: ${errorMessage(cause)}`
+      this.deps.ring.peers.fault(new GyreError('HANDLER_FAILED', message, { cause }))
       this.fail(500, 'the handler failed')
     }
     await this.client.end
@@ -238,8 +238,8 @@ export class HttpRequestRouter {
     }
     if (passed.outcome === 'unreadable') {
       const { method, url } = client.request
-      const sentence = `cannot relay the response of "${owner.id}" to ${method} ${url}`
-      parts.unowned.report(new GyreError('CALL_LOST', `${sentence}: ${passed.why}`))
+      const message = `cannot relay the response of "${owner.id}" to ${method} ${url}`
+      parts.unowned.report(new GyreError('CALL_LOST', `${message}: ${passed.why}`))
       this.fail(502, 'the response from the owner is not valid HTTP, or its headers are too long')
       return true
     }

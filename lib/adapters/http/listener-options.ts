@@ -29,6 +29,7 @@ export type UpgradeHandler = (
   own: SlotContext,
 ) => unknown
 
+/** Options of `httpOnRing`. */
 export interface HttpOnRingOptions {
   /**
    * Returns the routing key of a request. The owner of that key handles the request. If the

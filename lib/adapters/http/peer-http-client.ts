@@ -7,14 +7,20 @@ import type { ConnectionOptions } from 'node:tls'
 import { Agent, buildConnector, type Dispatcher } from 'undici/index.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
-import { type Passed, ResponseRelay } from './response-relay.js'
-import type { Client } from './downstream-client.js'
-import { type Body, EMPTY_HEADER, HASH_HEADER, WAITS_HEADER, passedHeaders } from './headers.js'
+import { type RelayOutcome, ResponseRelay } from './response-relay.js'
+import type { DownstreamClient } from './downstream-client.js'
+import {
+  type Body,
+  EMPTY_HEADER,
+  HASH_HEADER,
+  WAITS_HEADER,
+  forwardedRequestHeaders,
+} from './headers.js'
 import { hashKey } from '../../ring/index.js'
 
 /** A request that is being forwarded to another member. */
 export interface ForwardedRequest {
-  readonly client: Client
+  readonly client: DownstreamClient
   readonly key: RingKey
   readonly body: Body
   /** The time within which the member must accept the request, in milliseconds. */
@@ -43,7 +49,11 @@ export type ForwardingOptions = Dispatcher.DispatchOptions & {
  * undici's limits for responses. Large headers are allowed because browsers accept them, and
  * timeouts are disabled because a response may take as long as its owner is alive.
  */
-export const ANSWERS = { maxHeaderSize: 1_048_576, bodyTimeout: 0, headersTimeout: 0 } as const
+export const RESPONSE_LIMITS = {
+  maxHeaderSize: 1_048_576,
+  bodyTimeout: 0,
+  headersTimeout: 0,
+} as const
 /** The interval for checking that the members with pending responses are still alive. */
 const POLL_MS = 100
 /**
@@ -80,7 +90,7 @@ export class PeerHttpClient {
     this.addressOf = addressOf
     this.scheme = tls === undefined ? 'http' : 'https'
     const connect = tls && connectorOf(tls)
-    this.agent = new Agent({ ...(connect && { connect }), ...ANSWERS })
+    this.agent = new Agent({ ...(connect && { connect }), ...RESPONSE_LIMITS })
   }
 
   /**
@@ -98,7 +108,7 @@ export class PeerHttpClient {
     if (address === undefined || token === undefined) return undefined
     // Express strips the mount path of a middleware from `url`, so prefer `originalUrl`.
     const { originalUrl = request.url } = request as { readonly originalUrl?: string }
-    const headers = passedHeaders(request, token, body)
+    const headers = forwardedRequestHeaders(request, token, body)
     headers.push(HASH_HEADER, `${hashKey(key)}`)
     return {
       origin: `${this.scheme}://${address}`,
@@ -116,7 +126,7 @@ export class PeerHttpClient {
    * Forwards a request and relays the response. Resolves once the whole response has been relayed,
    * or when the request is rejected or lost before anything was sent to the client.
    */
-  async pass(owner: Member, passing: ForwardedRequest): Promise<Passed> {
+  async pass(owner: Member, passing: ForwardedRequest): Promise<RelayOutcome> {
     const { client, key, body, leftMs, idempotent } = passing
     const small = await body.small()
     const options = await this.optionsFor(owner, client.request, key, body)
@@ -130,19 +140,18 @@ export class PeerHttpClient {
     // Ask the owner for an immediate `102 Processing` in two cases. A large body is sent only after
     // that acknowledgement, and for a non-idempotent request it shows whether handling has started.
     // Otherwise, only a slow response needs one.
-    const needsWord = small === undefined || !idempotent
-    options.headers.push(WAITS_HEADER, `${needsWord ? 0 : Math.floor(leftMs / 2)}`)
+    const expectsAck = small === undefined || !idempotent
+    options.headers.push(WAITS_HEADER, `${expectsAck ? 0 : Math.floor(leftMs / 2)}`)
     return new Promise((resolve) => {
-      const answer: ResponseRelay = new ResponseRelay(
-        {
-          client,
-          settle: (passed) => {
-            this.forget(answer)
-            resolve(passed)
-          },
+      const answer: ResponseRelay = new ResponseRelay({
+        client,
+        settle: (passed) => {
+          this.forget(answer)
+          resolve(passed)
         },
-        { leftMs, needsWord },
-      )
+        leftMs,
+        expectsAck,
+      })
       this.watch(answer, owner.id)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
@@ -188,8 +197,8 @@ export class PeerHttpClient {
     const { ring, addressOf } = this
     const address = addressOf(owner)
     if (/^[^\s/@]+:\d+$/.test(address)) return address
-    const sentence = `addressOf("${owner.id}"): expected host:port, got ${JSON.stringify(address)}`
-    if (!this.reported) ring.peers.fault(new GyreError('BAD_OPTION', sentence))
+    const message = `addressOf("${owner.id}"): expected host:port, got ${JSON.stringify(address)}`
+    if (!this.reported) ring.peers.fault(new GyreError('BAD_OPTION', message))
     this.reported = true
     return undefined
   }

@@ -1,11 +1,16 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import type { Dispatcher } from 'undici'
-import { EVENT_STREAM_TYPE, SEEN_HEADER, answeredHeaders, parseOwnerHeader } from './headers.js'
-import type { Client } from './downstream-client.js'
+import {
+  EVENT_STREAM_TYPE,
+  SEEN_HEADER,
+  relayedResponseHeaders,
+  parseOwnerHeader,
+} from './headers.js'
+import type { DownstreamClient } from './downstream-client.js'
 
 /** The outcome of one attempt to forward a request. */
-export type Passed =
+export type RelayOutcome =
   | { readonly outcome: 'answered' }
   /**
    * The member rejected the request without handling it. `owner` is the member to try next, or an
@@ -37,18 +42,16 @@ const UNREADABLE = /^(HPE_|UND_ERR_HEADERS_OVERFLOW)/
 const SHORT_BODY_BYTES = 16_384
 
 interface ResponseRelayDeps {
-  readonly client: Client
-  readonly settle: (passed: Passed) => void
-}
+  readonly client: DownstreamClient
+  readonly settle: (passed: RelayOutcome) => void
 
-interface RelayOptions {
   /**
    * The time within which the owner must accept the request, in milliseconds, or Infinity for no
    * limit.
    */
   readonly leftMs: number
   /** Whether the owner sends `102 Processing` before it starts to handle the request. */
-  readonly needsWord: boolean
+  readonly expectsAck: boolean
   /** Called with the fencing token in the response's `gyre-seen` header, if there is one. */
   readonly seen?: ((token: string) => void) | undefined
 }
@@ -58,7 +61,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Resolves once the owner has accepted the request. */
   readonly accepted: Promise<void>
   private readonly deps: ResponseRelayDeps
-  private readonly options: RelayOptions
+
   private readonly deadline: NodeJS.Timeout | undefined
   private stopWaiting = (): void => {}
   private accept!: () => void
@@ -81,10 +84,10 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
    */
   private isHeadHeld = false
 
-  constructor(deps: ResponseRelayDeps, options: RelayOptions) {
+  constructor(deps: ResponseRelayDeps) {
     this.deps = deps
-    this.options = options
-    const { leftMs } = options
+
+    const { leftMs } = deps
     this.accepted = new Promise((resolve) => void (this.accept = resolve))
     if (leftMs < Infinity) {
       this.deadline = setTimeout(
@@ -126,7 +129,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     if (status < 200) return
     this.accept()
     this.status = status
-    if (headers[SEEN_HEADER] !== undefined) this.options.seen?.(String(headers[SEEN_HEADER]))
+    if (headers[SEEN_HEADER] !== undefined) this.deps.seen?.(String(headers[SEEN_HEADER]))
     const { response, request } = this.deps.client
     // HTTP/2 has no reason phrase.
     if (message && PHRASE.test(message) && request.httpVersionMajor === 1) {
@@ -137,7 +140,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     // `writeHead` cannot be read back.
     this.isEndless = EVENT_STREAM_TYPE.test(String(type))
     if (this.isEndless) response.setHeader('content-type', type as string)
-    response.writeHead(status, answeredHeaders(headers))
+    response.writeHead(status, relayedResponseHeaders(headers))
     this.length = Number(headers['content-length'])
     this.isHeadHeld = true
     process.nextTick(() => this.isHeadHeld && response.flushHeaders())
@@ -200,10 +203,10 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
    */
   private get mayHaveBegun(): boolean {
     if (this.controller === undefined) return false
-    return this.isAccepted || !this.options.needsWord || this.aborted !== undefined
+    return this.isAccepted || !this.deps.expectsAck || this.aborted !== undefined
   }
 
-  private end(passed: Passed): void {
+  private end(passed: RelayOutcome): void {
     clearTimeout(this.deadline)
     this.stopWaiting()
     this.deps.settle(

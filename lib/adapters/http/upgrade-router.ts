@@ -6,7 +6,7 @@ import type { Dispatcher } from 'undici'
 import type { Member, SlotContext, RingKey } from '../../index.js'
 import { keyOfHash } from '../../ring/index.js'
 import {
-  answeredHeaders,
+  relayedResponseHeaders,
   MISDIRECTED,
   ownerHeader,
   parseOwnerHeader,
@@ -318,10 +318,15 @@ export class UpgradeRouter {
           const refusal = parseOwnerHeader(status, headers)
           ;[isRefused, isAnswered] = [refusal !== undefined, refusal === undefined]
           if (refusal !== undefined) search.refused(owner, refusal)
-          else say(this.socket, status, { ...answeredHeaders(headers), connection: 'close' })
+          else
+            writeResponseHead(this.socket, status, {
+              ...relayedResponseHeaders(headers),
+              connection: 'close',
+            })
           settle(!isRefused)
         },
-        onResponseData: (started, chunk) => void (isRefused || sayMore(socket, chunk, started)),
+        onResponseData: (started, chunk) =>
+          void (isRefused || writeResponseChunk(socket, chunk, started)),
         onResponseEnd: () => void (isRefused || endUnread(socket)),
         onResponseError: () => {
           if (isAnswered) return void socket.destroy()
@@ -336,7 +341,11 @@ export class UpgradeRouter {
 
   /** Rejects the upgrade with an empty response, and closes the connection. */
   private answer(status: number, headers: IncomingHttpHeaders = {}): void {
-    say(this.socket, status, { ...headers, connection: 'close', 'content-length': '0' })
+    writeResponseHead(this.socket, status, {
+      ...headers,
+      connection: 'close',
+      'content-length': '0',
+    })
     endUnread(this.socket)
   }
 }
@@ -355,7 +364,11 @@ export function joinSockets(
   if (socket.destroyed) return void ownerSocket.destroy()
   // The upstream response names the protocol that it chose from those that the client offered.
   const chosen = headers.upgrade ?? upgrade
-  say(socket, status, { ...answeredHeaders(headers), connection: 'upgrade', upgrade: chosen })
+  writeResponseHead(socket, status, {
+    ...relayedResponseHeaders(headers),
+    connection: 'upgrade',
+    upgrade: chosen,
+  })
   ownerSocket.write(head)
   ownerSocket.pipe(socket).pipe(ownerSocket)
   ownerSocket.on('error', () => ownerSocket.destroy())
@@ -364,7 +377,11 @@ export function joinSockets(
 }
 
 /** Writes the status line and headers of an HTTP response to a raw socket. */
-export function say(socket: Duplex, status: number, headers: IncomingHttpHeaders): void {
+export function writeResponseHead(
+  socket: Duplex,
+  status: number,
+  headers: IncomingHttpHeaders,
+): void {
   const lines = Object.entries(headers).flatMap(([name, value]) => {
     return [value].flat().map((one) => `${name}: ${one}`)
   })
@@ -376,7 +393,7 @@ export function say(socket: Duplex, status: number, headers: IncomingHttpHeaders
  * Writes a chunk of a response body to a raw socket, and pauses the upstream response under
  * backpressure.
  */
-export function sayMore(
+export function writeResponseChunk(
   socket: Duplex,
   chunk: Buffer,
   controller: Dispatcher.DispatchController,

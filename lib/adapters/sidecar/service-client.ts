@@ -3,16 +3,16 @@ import type { Duplex } from 'node:stream'
 import { buildConnector, type Dispatcher, Pool, request as ask } from 'undici/index.js'
 import type { SlotContext } from '../../index.js'
 import {
-  ANSWERS,
-  answeredHeaders,
-  Client,
+  RESPONSE_LIMITS,
+  relayedResponseHeaders,
+  DownstreamClient,
   endUnread,
   joinSockets,
-  type Passed,
-  passedHeaders,
+  type RelayOutcome,
+  forwardedRequestHeaders,
   ResponseRelay,
-  say,
-  sayMore,
+  writeResponseHead,
+  writeResponseChunk,
 } from '../http/index.js'
 
 /** Time-out of a connection, and of an unhealthy service when it packs a slot. */
@@ -234,7 +234,12 @@ export class ServiceClient {
       }
       attempt()
     }
-    return new Pool(this.url, { ...ANSWERS, keepAliveTimeout: IDLE_MS, connect, connections })
+    return new Pool(this.url, {
+      ...RESPONSE_LIMITS,
+      keepAliveTimeout: IDLE_MS,
+      connect,
+      connections,
+    })
   }
 }
 
@@ -257,7 +262,7 @@ function optionsOf(
     origin,
     path: request.url as string,
     method: request.method as Dispatcher.HttpMethod,
-    headers: passedHeaders(request).concat(headers),
+    headers: forwardedRequestHeaders(request).concat(headers),
     body: null,
   }
 }
@@ -270,18 +275,23 @@ function proxyRequest(
   request: IncomingMessage,
   response: ServerResponse,
   to: ProxyTarget,
-): Promise<Passed> {
+): Promise<RelayOutcome> {
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers
   const passed = optionsOf(request, to)
   const hasBody = (length !== undefined && length !== '0') || coding !== undefined
   if (hasBody && length !== undefined) (passed.headers as string[]).push('content-length', length)
   return new Promise((resolve) => {
-    const client = Client.of({ request, response })
-    const settle = (outcome: Passed): void => {
+    const client = DownstreamClient.of({ request, response })
+    const settle = (outcome: RelayOutcome): void => {
       resolve(client.gone ? { outcome: 'answered' } : outcome)
     }
-    const options = { leftMs: Infinity, needsWord: false, seen: to.seen }
-    const answer = new ResponseRelay({ client, settle }, options)
+    const answer = new ResponseRelay({
+      client,
+      settle,
+      leftMs: Infinity,
+      expectsAck: false,
+      seen: to.seen,
+    })
     if (hasBody) passed.body = chunksOf(request) as unknown as Buffer
     to.pool.dispatch(passed, answer)
   })
@@ -319,9 +329,13 @@ function proxyUpgrade(
         joinSockets({ socket, head, upgrade }, far, status, headers)
       },
       onResponseStart: (_controller, status, headers) => {
-        if (status >= 200) say(socket, status, { ...answeredHeaders(headers), connection: 'close' })
+        if (status >= 200)
+          writeResponseHead(socket, status, {
+            ...relayedResponseHeaders(headers),
+            connection: 'close',
+          })
       },
-      onResponseData: (started, chunk) => sayMore(socket, chunk, started),
+      onResponseData: (started, chunk) => writeResponseChunk(socket, chunk, started),
       onResponseEnd: () => endUnread(socket),
       onResponseError: () => void socket.destroy(),
     },

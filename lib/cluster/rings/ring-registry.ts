@@ -55,8 +55,8 @@ export class RingRegistry {
   private isLeavingAll = false
   private closed = false
 
-  constructor(deps: Omit<RingRegistryDeps, 'book'>) {
-    this.deps = { ...deps, book: new ActiveRuns(deps.runtime.random()) }
+  constructor(deps: Omit<RingRegistryDeps, 'activeRuns'>) {
+    this.deps = { ...deps, activeRuns: new ActiveRuns(deps.runtime.random()) }
   }
 
   /** The members that reject handoffs from this member. */
@@ -108,8 +108,8 @@ export class RingRegistry {
       const has = known.options[option as keyof ClusterRingOptions]
       const isNew = option === 'voters' && known.ring.electorate?.epoch !== 0
       if (got === undefined || isNew || isSame(got, has)) continue
-      const sentence = `ring "${name}" is already open with ${option}: ${String(has)} and cannot be reopened with ${option}: ${String(got)}`
-      throw new GyreError('BAD_OPTION', sentence)
+      const message = `ring "${name}" is already open with ${option}: ${String(has)} and cannot be reopened with ${option}: ${String(got)}`
+      throw new GyreError('BAD_OPTION', message)
     }
     return known.ring
   }
@@ -192,8 +192,8 @@ export class RingRegistry {
     }
     const left = await ring.vacate(hasSuccessors, runtime.now() + leaveMs)
     if (left > 0) {
-      const sentence = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`
-      notifier.fault(new GyreError('SLOTS_LEFT', sentence))
+      const message = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`
+      notifier.fault(new GyreError('SLOTS_LEFT', message))
     }
     ring.end(false)
     this.seenTermMs = this.latestTermMs
@@ -214,8 +214,8 @@ export class RingRegistry {
     const hadMost = voters.includes(id) && 2 * live > voters.length
     if (!hadMost || 2 * (live - 1) > voters.length) return
     const ready = `${live - 1} of ${voters.length} voters ready`
-    const sentence = `ring "${name}" will lose its quorum when this member leaves (${ready}); its slots will have no owner until another voter is ready`
-    notifier.fault(new GyreError('VOTERS_LOST', sentence))
+    const message = `ring "${name}" will lose its quorum when this member leaves (${ready}); its slots will have no owner until another voter is ready`
+    notifier.fault(new GyreError('VOTERS_LOST', message))
   }
 
   /**
@@ -231,13 +231,13 @@ export class RingRegistry {
 
   private open(name: string, wanted: ClusterRingOptions): ClusterRing {
     if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
-      const sentence = `expected a ring name of 1…${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
-      throw new GyreError('BAD_OPTION', sentence)
+      const message = `expected a ring name of 1…${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
+      throw new GyreError('BAD_OPTION', message)
     }
     const { id, roster, runtime } = this.deps
     const settings = ringSettings(name, wanted)
     const self = roster.get(id) as Member
-    const isIn = settings.role === undefined || self.roles.includes(settings.role)
+    const canOwnSlots = settings.role === undefined || self.roles.includes(settings.role)
     const since = Math.floor(runtime.wallMs() / 1_000)
     const next = configOf(name, settings)
     const others = otherParticipants(roster, name)
@@ -255,7 +255,7 @@ export class RingRegistry {
     const { mode, ...rest } = settings
     const options = { mode, ...settings.ring, ...rest }
     const later = before === undefined ? undefined : next
-    const state = { isEnding: false, isWaiting: true, isIn, since }
+    const state = { isSwitchingGeneration: false, isWaiting: true, canOwnSlots, since }
     const opened: OpenRing = { ring, options, config, next: later, ...state }
     this.opened.set(name, opened)
     this.isOpening = true
@@ -275,12 +275,14 @@ export class RingRegistry {
   /** The name and `hangMs` of each ring in which this member can own slots. */
   get waits(): (readonly [ring: string, hangMs: number])[] {
     return [...this.opened]
-      .filter(([, { isIn }]) => isIn)
+      .filter(([, { canOwnSlots }]) => canOwnSlots)
       .map(([name, { config }]) => [name, config.settings.hangMs] as const)
   }
 
   private publish(): void {
-    const deps = [...this.opened].filter(([name, { isIn }]) => isIn && !this.failures.has(name))
+    const deps = [...this.opened].filter(
+      ([name, { canOwnSlots }]) => canOwnSlots && !this.failures.has(name),
+    )
     this.deps.traits.changeRings(
       deps.map(([name, opened]) => partOf(name, opened, this.yieldedRings.includes(name))),
     )
@@ -288,13 +290,13 @@ export class RingRegistry {
 
   private refreshOne(name: string, opened: OpenRing): void {
     const { ring, config, next, since } = opened
-    if (opened.isEnding) return
+    if (opened.isSwitchingGeneration) return
     const { id, roster } = this.deps
     const others = otherParticipants(roster, name)
-    const later = opened.isIn ? undefined : findLaterConfig(name, config, others)
+    const later = opened.canOwnSlots ? undefined : findLaterConfig(name, config, others)
     const newer = next !== undefined && isGenerationDue(next, others) ? next : later
     if (newer !== undefined) {
-      opened.isEnding = true
+      opened.isSwitchingGeneration = true
       return void this.replace(name, opened, newer)
     }
     const own = { member: roster.get(id) as Member, since, voters: votersOf(opened) }
@@ -317,7 +319,12 @@ export class RingRegistry {
       return this.closeWithError(name, internalError(`ring "${name}"`, error))
     }
     if (ring.closed) return
-    Object.assign(opened, { config: next, next: undefined, isEnding: false, isWaiting: true })
+    Object.assign(opened, {
+      config: next,
+      next: undefined,
+      isSwitchingGeneration: false,
+      isWaiting: true,
+    })
     this.announce()
     this.refreshOne(name, opened)
   }
@@ -355,7 +362,7 @@ interface OpenRing {
    */
   next: RingConfig | undefined
   /** Whether this member is still stopping its work under the previous generation's options. */
-  isEnding: boolean
+  isSwitchingGeneration: boolean
   /**
    * Whether other members may still be using the previous generation's options. This member
    * acquires no slots until they have switched.
@@ -364,7 +371,7 @@ interface OpenRing {
   /**
    * If false, this member lacks the ring's role, and only looks up owners and forwards requests.
    */
-  readonly isIn: boolean
+  readonly canOwnSlots: boolean
   /** When this member opened the ring, in seconds since the Unix epoch. */
   readonly since: number
   /** Set when this member starts to leave the ring, and resolves when it has left. */

@@ -16,7 +16,7 @@ type Call = (to: string, topic: string, body: Uint8Array) => Promise<Uint8Array>
 
 /** Lets `replace` answer the internal calls that a member makes. Undefined lets a call through. */
 function intercept({ exchange }: StatefulMember, replace: Call): void {
-  const { messenger } = exchange.parts
+  const { messenger } = exchange.deps
   const call = messenger.callInternal.bind(messenger)
   messenger.callInternal = (to: string, topic: string, body: Uint8Array, timeoutMs: number) => {
     return replace(to, topic, body) ?? call(to, topic, body, timeoutMs)
@@ -37,7 +37,7 @@ t.test('parts and notices that do not fit are refused, and change nothing', asyn
       topic: string,
       body: Uint8Array,
     ): Promise<boolean> => {
-      const reply = await from.exchange.parts.messenger.callInternal('node-1', topic, body)
+      const reply = await from.exchange.deps.messenger.callInternal('node-1', topic, body)
       return decodeSlotStateReply(reply)!.kept
     }
     const [slot] = a.ring.owned
@@ -57,7 +57,7 @@ t.test('parts and notices that do not fit are refused, and change nothing', asyn
       notice(99, [1]),
     ]
     t.notOk((await Promise.all(malformed)).includes(true))
-    t.equal(b.exchange.parts.messenger.counters.messagesMalformed, malformed.length)
+    t.equal(b.exchange.deps.messenger.counters.messagesMalformed, malformed.length)
     t.notOk(await part('x', 0, 2 ** 26 + 1), 'longer than the limit')
     t.notOk(await part('lo', 3, 5), 'without a first part')
     t.equal(b.exchange.receiver.incomingCount, 0)

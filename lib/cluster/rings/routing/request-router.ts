@@ -242,8 +242,8 @@ export class RequestRouter {
       const reply = envelope.decodeForwardReply(answer)
       if (reply !== undefined) return reply
       messenger.counters.messagesMalformed++
-      const sentence = `member "${member}" sent a malformed response on route "${name}"; the request may have been handled`
-      throw new GyreError('CALL_LOST', sentence)
+      const problem = `member "${member}" sent a malformed response on route "${name}"; the request may have been handled`
+      throw new GyreError('CALL_LOST', problem)
     })
   }
 
@@ -314,11 +314,11 @@ export class RequestRouter {
       const why = failure?.message ?? 'earlier requests for the same key are still waiting'
       return new GyreError('BUSY', `${what}, so the request was not handled: ${why}`, about)
     }
-    const sentence = `no owner of slot ${slot} of ring "${this.name}" accepted the request`
+    const problem = `no owner of slot ${slot} of ring "${this.name}" accepted the request`
     const why = ringMembers.minority
       ? `; this member may be partitioned, because it sees only ${ringMembers.liveSummary}`
       : ''
-    return new GyreError('UNOWNED', `${sentence} within ${timeoutMs} ms${why}`, about)
+    return new GyreError('UNOWNED', `${problem} within ${timeoutMs} ms${why}`, about)
   }
 }
 

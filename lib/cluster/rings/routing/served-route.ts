@@ -95,7 +95,9 @@ function isCancellation(thrown: unknown, { signal }: Abortable): boolean {
 
 /** The request that a route handler receives. */
 export interface RoutedRequest {
+  /** The routing key that was passed to `forward`. */
   readonly key: RingKey
+  /** The body of the request. */
   readonly body: Uint8Array
   /** The id of the member on which `forward` was called. */
   readonly from: string

@@ -32,7 +32,7 @@ interface Lock {
   cancelReport: (() => void) | undefined
 }
 
-interface KeyLocksDeps extends Pick<RingDeps, 'runtime' | 'notifier' | 'book'> {
+interface KeyLocksDeps extends Pick<RingDeps, 'runtime' | 'notifier' | 'activeRuns'> {
   readonly drainMs: () => number
   /** Name of the ring. */
   readonly ring: string
@@ -104,7 +104,7 @@ export class KeyLocks {
     // A run inherits the deadline of the request or run that started it, whereas a request has its
     // own deadline. If the lock is held by an enclosing run, the wait may be a deadlock, so every
     // enclosing deadline applies.
-    const enclosing = this.deps.book.callers()
+    const enclosing = this.deps.activeRuns.callers()
     const inherited = isNested ? enclosing : queueMax === undefined ? enclosing.slice(-1) : []
     const signals = [...(caller ? [caller] : []), ...inherited].map(({ signal }) => signal)
     return new Promise((resolve, reject) => {

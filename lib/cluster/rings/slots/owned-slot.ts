@@ -17,6 +17,7 @@ import type { SlotRunGate } from './slot-run-gate.js'
  * })
  */
 export interface SlotContext {
+  /** The number of the slot, from 0 to `ring.slots - 1`. */
   readonly slot: number
   /**
    * The fencing token as a 63-bit integer. It is higher than the term of every previous owner that

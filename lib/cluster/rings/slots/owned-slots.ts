@@ -11,7 +11,7 @@ import type { StateTransferHooks } from './state-hook-runner.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
 import type { StateTransfer } from './state-transfer.js'
 
-interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 'book'> {
+interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 'activeRuns'> {
   /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly ownership: OwnershipProtocol
@@ -96,11 +96,11 @@ export class OwnedSlots {
 
   /** Adds newly acquired slots, emits `acquire`, and starts their workers. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
-    const { book, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
+    const { activeRuns, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
     const owns = slots.map((slot) => {
       const before = this.owned.get(slot)
       assert(reason === 'kept' || before === undefined, 'a slot that was not ours', slot)
-      const runs = before?.runs ?? new SlotRunGate(runtime, book)
+      const runs = before?.runs ?? new SlotRunGate(runtime, activeRuns)
       const own = new OwnedSlot({ ownership, runtime, slot, term, runs, before })
       this.owned.set(slot, own)
       this.lapsed.delete(slot)

@@ -6,7 +6,7 @@ import type { OwnershipDriverFactory } from '../driver/ownership-driver.js'
 import type { Messenger } from '../../messages/messenger.js'
 import type { OperatorLog } from '../../members/cluster-event-logger.js'
 import type { ActiveRuns } from './active-runs.js'
-import type { VoterMemories } from '../../joining/snapshot-file.js'
+import type { VoterStateStore } from '../../joining/voter-state-store.js'
 
 /** The services and settings of a cluster that its rings depend on. */
 export interface RingDeps {
@@ -40,7 +40,7 @@ export interface RingDeps {
   readonly notifier: EventNotifier
   readonly operatorLog: OperatorLog
   readonly ownershipDriverOf?: OwnershipDriverFactory
-  readonly voterMemories: VoterMemories
+  readonly voterMemories: VoterStateStore
   /** The runs in progress in all rings of this member. */
-  readonly book: ActiveRuns
+  readonly activeRuns: ActiveRuns
 }

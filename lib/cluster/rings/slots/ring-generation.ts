@@ -83,7 +83,7 @@ export class RingGeneration implements SlotWork {
 
   constructor(deps: RingDeps, options: GenerationOptions) {
     const { name, wireName, settings, latestTermMs, emitter, failed, votersChanged } = options
-    const { id, incarnation, protocol, book, node, notifier } = deps
+    const { id, incarnation, protocol, activeRuns, node, notifier } = deps
     const { driver, messenger, roster, runtime, voterMemories } = deps
     const { ownershipDriverOf = (...of) => new OwnershipDriver(...of) } = deps
     this.deps = deps
@@ -116,10 +116,10 @@ export class RingGeneration implements SlotWork {
       work: this,
       placed: (moves) => this.emitChange({ moves }),
       begunWithout: (ids) => {
-        const sentence = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
+        const message = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
         const why =
           'most members have received no ring message from them for 10 s; check their network and their event loop'
-        deps.notifier.fault(new GyreError('MEMBER_SILENT', `${sentence}, because ${why}`))
+        deps.notifier.fault(new GyreError('MEMBER_SILENT', `${message}, because ${why}`))
       },
     }
     this.ownershipDriver = ownershipDriverOf(host, { name, wireName, settings })
@@ -148,7 +148,7 @@ export class RingGeneration implements SlotWork {
       id,
       name,
       drainMs,
-      book,
+      activeRuns,
       emitter,
       notifier,
       runtime,

@@ -54,7 +54,7 @@ export class SlotDrainer {
 
   /** Whether hooks must see the final state of a slot, which requires that no run is in progress. */
   get hasHooks(): boolean {
-    return this.deps.states.hasCarrier || this.deps.finalizers.hasHooks
+    return this.deps.states.hasHooks || this.deps.finalizers.hasHooks
   }
 
   /** Drains slots for a handoff. Each promise resolves with whether its slot is ready to move. */
@@ -154,7 +154,7 @@ export class SlotDrainer {
     to: string | undefined,
     isWanted: () => boolean,
     earlierRuns: Promise<boolean>,
-    carrierDueAt: number,
+    hooksDueAt: number,
   ): Promise<boolean> {
     const { runtime, states, sender } = this.deps
     const { slot, runs } = own
@@ -162,10 +162,8 @@ export class SlotDrainer {
     let isStuck = !(await earlierRuns)
     for (;;) {
       await runs.opened()
-      const sends = to !== undefined && states.hasCarrier
-      const transfer = sends
-        ? new OutgoingTransfer({ slot, to, isWanted, carrierDueAt })
-        : undefined
+      const sends = to !== undefined && states.hasHooks
+      const transfer = sends ? new OutgoingTransfer({ slot, to, isWanted, hooksDueAt }) : undefined
       if (transfer !== undefined) await sender.reserve(transfer)
       const giveBack = transfer && (await this.sending.take())
       const isLast = isStuck || attemptsMs.length === 0 || runtime.now() >= sender.hurriesAt

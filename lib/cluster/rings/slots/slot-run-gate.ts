@@ -17,7 +17,7 @@ const PARK_MS = 20
  */
 export class SlotRunGate {
   private readonly runtime: Runtime
-  private readonly book: ActiveRuns
+  private readonly activeRuns: ActiveRuns
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
@@ -26,15 +26,15 @@ export class SlotRunGate {
   private isEnded = false
   private waiting: (() => void)[] = []
 
-  constructor(runtime: Runtime, book: ActiveRuns) {
+  constructor(runtime: Runtime, activeRuns: ActiveRuns) {
     this.runtime = runtime
-    this.book = book
+    this.activeRuns = activeRuns
   }
 
   /** Whether a new run may start. If not, wait for `change()` and check again. */
   get isOpen(): boolean {
     if (this.opening > 0 || this.packed) return false
-    return !this.parked || this.book.isInsideLocalRun
+    return !this.parked || this.activeRuns.isInsideLocalRun
   }
 
   /** Resolves when `isOpen` may have changed, or a run has ended. */
@@ -54,14 +54,14 @@ export class SlotRunGate {
     ending?: { stop(): void },
     caller?: Abortable,
   ): Promise<T> {
-    const { book } = this
-    const run = book.begin(caller)
+    const { activeRuns } = this
+    const run = activeRuns.begin(caller)
     this.active.add(run, true)
     try {
       if (isLeaf) return await work()
-      return await runInside(book.nameOf(run), work)
+      return await runInside(activeRuns.nameOf(run), work)
     } finally {
-      book.end(run)
+      activeRuns.end(run)
       this.active.delete(run)
       ending?.stop()
       this.wake()

@@ -265,8 +265,8 @@ export class SlotRunner {
 
   private notOwner(slot: number): GyreError {
     if (this.closed !== undefined) {
-      const sentence = `this member does not own slot ${slot} of ring "${this.name}": ${this.closed}`
-      return new GyreError('NOT_OWNER', sentence)
+      const message = `this member does not own slot ${slot} of ring "${this.name}": ${this.closed}`
+      return new GyreError('NOT_OWNER', message)
     }
     const holder = this.deps.ownership.claims.holder(slot)
     const why =

@@ -24,7 +24,7 @@ interface IncomingTransfer {
   readonly from: string
   /** The number of the transfer, or 0 if the sender expects no receipt. */
   readonly number: number
-  heardAt: number
+  lastMessageAt: number
   /** Resolves, when the reservation is granted, with the function that frees its capacity. */
   reservation?: Promise<() => void>
   isGranted?: boolean
@@ -114,7 +114,7 @@ export class StateReceiver {
     if (known.state?.received !== offset || known.state.length !== length) return false
     known.state.parts.push(part)
     known.state.received += part.length
-    known.heardAt = this.deps.runtime.now()
+    known.lastMessageAt = this.deps.runtime.now()
     return true
   }
 
@@ -189,13 +189,13 @@ export class StateReceiver {
     const { runtime, isClaimed } = this.deps
     const known = this.incoming.get(slot)
     if (known?.from === from && known.number === number) {
-      known.heardAt = runtime.now()
+      known.lastMessageAt = runtime.now()
       return known
     }
     if (known?.from === from && known.number > number && number > 0) return undefined
     if (this.isLeaving && !isClaimed(slot)) return undefined
     this.drop(slot)
-    const incoming = { from, number, heardAt: runtime.now() }
+    const incoming = { from, number, lastMessageAt: runtime.now() }
     this.incoming.set(slot, incoming)
     this.expiry.schedule(STATE_EXPIRY_POLL_MS)
     return incoming
@@ -219,7 +219,7 @@ export class StateReceiver {
     const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {
       if (isComplete(incoming) && isClaimed(slot)) continue
-      if (incoming.heardAt < silentSince || !roster.isLive(incoming.from)) this.drop(slot)
+      if (incoming.lastMessageAt < silentSince || !roster.isLive(incoming.from)) this.drop(slot)
     }
     if (this.incoming.size > 0) this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }

@@ -30,7 +30,7 @@ export class OutgoingTransfer {
   /** Returns false once the handoff has been cancelled. */
   readonly isWanted: () => boolean
   /** The time until which the transfer waits for the receiver to call `ring.carry()`. */
-  readonly carrierDueAt: number
+  readonly hooksDueAt: number
   number = 0
   /** Whether the receiver has answered a reservation, which shows that it will send a receipt. */
   expectsReceipt = false
@@ -39,11 +39,11 @@ export class OutgoingTransfer {
   /** The last error of a call. */
   cause: unknown
 
-  constructor(of: Pick<OutgoingTransfer, 'slot' | 'to' | 'isWanted' | 'carrierDueAt'>) {
+  constructor(of: Pick<OutgoingTransfer, 'slot' | 'to' | 'isWanted' | 'hooksDueAt'>) {
     this.slot = of.slot
     this.to = of.to
     this.isWanted = of.isWanted
-    this.carrierDueAt = of.carrierDueAt
+    this.hooksDueAt = of.hooksDueAt
   }
 }
 
@@ -111,7 +111,7 @@ export class StateSender {
     while (leftMs() > 0 && transfer.isWanted()) {
       const limitMs = Math.min(timeoutMs, leftMs())
       if (await this.sendParts(transfer, limitMs, transfer.isWanted, onKept)) return true
-      if (isUnhandled(transfer.cause) && runtime.now() >= transfer.carrierDueAt) break
+      if (isUnhandled(transfer.cause) && runtime.now() >= transfer.hooksDueAt) break
       // On a slow link, a chunk spends most of its time queued behind other chunks, so allow more
       // time.
       if ((transfer.cause as { code?: string } | undefined)?.code === 'DEADLINE') timeoutMs *= 2
@@ -160,7 +160,7 @@ export class StateSender {
 
   private async awaitGrant(transfer: OutgoingTransfer, startedAt: number): Promise<void> {
     const { runtime, protocol } = this.deps
-    let heardAt = startedAt
+    let lastReplyAt = startedAt
     while (transfer.isWanted() && this.timeLeft(Infinity) > 0) {
       const isUrgent = runtime.now() >= this.hurriesAt
       const kind = isUrgent ? NOTICE.force : NOTICE.reserve
@@ -171,12 +171,12 @@ export class StateSender {
           notice,
           this.timeLeft(runtime.now() + STATE_CALL_MS),
         )
-        heardAt = runtime.now()
+        lastReplyAt = runtime.now()
         transfer.expectsReceipt = true
         if (reply.kept) return
-        if (reply.noCarrier && (isUrgent || heardAt >= transfer.carrierDueAt)) return
+        if (reply.noCarrier && (isUrgent || lastReplyAt >= transfer.hooksDueAt)) return
       } catch (error) {
-        if (isUnhandled(error) || runtime.now() >= heardAt + this.settings.drainMs) return
+        if (isUnhandled(error) || runtime.now() >= lastReplyAt + this.settings.drainMs) return
       }
       await sleep(runtime, STATE_RETRY_MS)
     }

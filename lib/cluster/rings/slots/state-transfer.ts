@@ -81,7 +81,7 @@ export class StateTransfer {
     this.calls = new StateHookRunner(runtime, faults, unpacking, drainMs)
   }
 
-  get hasCarrier(): boolean {
+  get hasHooks(): boolean {
     return this.carrier !== undefined
   }
 
@@ -129,11 +129,11 @@ export class StateTransfer {
   ): Promise<void>[] | undefined {
     const { receiver } = this.deps.exchange
     if (reason === 'kept') {
-      const isTracked = this.hasCarrier || owns.some(({ slot }) => this.custody.has(slot))
+      const isTracked = this.hasHooks || owns.some(({ slot }) => this.custody.has(slot))
       return isTracked ? owns.map((own) => this.adopt(own, after(own.slot))) : undefined
     }
     const slots = owns.map(({ slot }) => slot)
-    if (!this.hasCarrier && slots.every((slot) => receiver.senderOf(slot) === undefined)) {
+    if (!this.hasHooks && slots.every((slot) => receiver.senderOf(slot) === undefined)) {
       for (const slot of slots) receiver.drop(slot)
       return undefined
     }
@@ -173,7 +173,7 @@ export class StateTransfer {
    * Reports the slots recorded by `takeOver` as `STATE_LOST`, if the ring has state transfer hooks.
    */
   reportTakeovers(): void {
-    if (!this.hasCarrier) return
+    if (!this.hasHooks) return
     const slots = [...this.takenOver]
     this.takenOver.clear()
     this.deps.faults.stateLost(slots, 'the previous owner stopped without a handoff')
@@ -186,7 +186,7 @@ export class StateTransfer {
    */
   adopt(own: OwnedSlot, after: Promise<unknown> | undefined): Promise<void> {
     const custody = this.custody.get(own.slot) ?? {}
-    if (this.hasCarrier) this.custody.set(own.slot, custody)
+    if (this.hasHooks) this.custody.set(own.slot, custody)
     return this.inOrder(own.slot, async () => {
       await after
       // The finalize hooks have freed the slot's memory without a preceding `release`.
@@ -194,7 +194,7 @@ export class StateTransfer {
       custody.isSaved = false
       if (custody.transfer !== undefined) this.deps.exchange.sender.cancel(custody.transfer)
       custody.transfer = undefined
-      if (!this.hasCarrier || custody.holder === this.carrier) return
+      if (!this.hasHooks || custody.holder === this.carrier) return
       await this.pack(own, custody)
       const { packed, failure } = custody
       if (packed === undefined && failure !== undefined && this.isCurrent(own.slot, custody)) {
@@ -299,9 +299,9 @@ export class StateTransfer {
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     custody.failure = custody.blockedBy = custody.packed = undefined
     // The hooks may have been removed briefly in order to be replaced.
-    if (!this.hasCarrier) {
+    if (!this.hasHooks) {
       const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }
-      await waitUntil(runtime, () => this.hasCarrier || !isNeeded(), polling)
+      await waitUntil(runtime, () => this.hasHooks || !isNeeded(), polling)
     }
     const { carrier } = this
     if (carrier === undefined) {
