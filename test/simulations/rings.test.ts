@@ -71,7 +71,7 @@ t.test(
       let heard = 0
       world.process(1).onMessage = () => void heard++
       spoil(world)
-      owners.node(0)?.detour('node-1', Uint8Array.of(255))
+      owners.node(0)?.sendViaFallback('node-1', Uint8Array.of(255))
       world.run(10)
       return heard
     }

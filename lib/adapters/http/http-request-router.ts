@@ -117,7 +117,7 @@ export class HttpRequestRouter {
     // Check ownership again after buffering the body, because the key may move during a slow
     // upload.
     if (hasBody(client.request)) {
-      await this.body.small().catch(() => {})
+      await this.body.readSmall().catch(() => {})
       if (await this.tryLocally(key)) return
     }
     const search = new OwnerSearch(parts.ring, key, parts.timeoutMs)

@@ -128,7 +128,7 @@ export class PeerHttpClient {
    */
   async pass(owner: Member, passing: ForwardedRequest): Promise<RelayOutcome> {
     const { client, key, body, leftMs, idempotent } = passing
-    const small = await body.small()
+    const small = await body.readSmall()
     const options = await this.optionsFor(owner, client.request, key, body)
     if (options === undefined || client.gone) return { outcome: 'failed', sent: false }
     const { 'content-length': length, 'transfer-encoding': coding } = client.request.headers

@@ -42,7 +42,7 @@ export class BufferedRequestBody implements Body {
    * Resolves with the whole body, or with undefined if it exceeds `maxBytes`.
    * @throws Error if the client has disconnected
    */
-  async small(): Promise<Buffer | undefined> {
+  async readSmall(): Promise<Buffer | undefined> {
     while (this.joined === undefined && this.size <= this.maxBytes) {
       if ((await this.next()) === undefined) this.joined = Buffer.concat(this.chunks)
     }
@@ -197,7 +197,7 @@ export class ParsedRequestBody implements Body {
    * Returns the body as bytes.
    * @throws GyreError `BAD_OPTION` if the body cannot be reconstructed
    */
-  async small(): Promise<Buffer> {
+  async readSmall(): Promise<Buffer> {
     const { raw, request } = this
     const { body } = request
     const type = this.type ?? ''

@@ -6,7 +6,7 @@ import type { VoterMemory } from '../../ownership/index.js'
  */
 export class VoterStateStore {
   private readonly known: Map<string, VoterMemory>
-  private readonly keep: (() => Promise<boolean>) | undefined
+  private readonly persist: (() => Promise<boolean>) | undefined
   /**
    * The number of changes made and the number known to be durable. The count starts at 1 because
    * the state read at startup may not have been synced to disk.
@@ -18,9 +18,12 @@ export class VoterStateStore {
    * `keep` writes the snapshot and resolves with whether that succeeded. It is undefined if this
    * member has no snapshot file.
    */
-  constructor(past: ReadonlyMap<string, VoterMemory>, keep: (() => Promise<boolean>) | undefined) {
+  constructor(
+    past: ReadonlyMap<string, VoterMemory>,
+    persist: (() => Promise<boolean>) | undefined,
+  ) {
     this.known = new Map(past)
-    this.keep = keep
+    this.persist = persist
   }
 
   get all(): ReadonlyMap<string, VoterMemory> {
@@ -28,8 +31,8 @@ export class VoterStateStore {
   }
 
   /** Whether any changes have yet to be persisted. Always false without a snapshot file. */
-  get isUnwritten(): boolean {
-    return this.keep !== undefined && this.written < this.changes
+  get hasPendingWrite(): boolean {
+    return this.persist !== undefined && this.written < this.changes
   }
 
   of(ring: string): VoterMemory | undefined {
@@ -42,9 +45,9 @@ export class VoterStateStore {
   }
 
   /** Persists the current state, and then calls back with whether it is durable. */
-  async whenKept(then: (isKept: boolean) => void): Promise<void> {
+  async whenPersisted(then: (isKept: boolean) => void): Promise<void> {
     const { changes } = this
-    const isKept = (await this.keep?.()) ?? false
+    const isKept = (await this.persist?.()) ?? false
     if (isKept) this.written = Math.max(this.written, changes)
     then(isKept)
   }

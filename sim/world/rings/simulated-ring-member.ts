@@ -123,15 +123,15 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     return this.disk.found
   }
 
-  remember(memory: VoterMemory): void {
+  persistVoterState(memory: VoterMemory): void {
     this.writer.remember(memory)
   }
 
-  isUnwritten(): boolean {
+  hasPendingWrite(): boolean {
     return this.writer.isUnwritten
   }
 
-  whenKept(then: (isKept: boolean) => void): void {
+  whenPersisted(then: (isKept: boolean) => void): void {
     this.writer.whenKept(then)
   }
 
@@ -191,7 +191,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   }
 
   /** Sends a message to a member over the TCP fallback path, either directly or through a relay. */
-  detour(to: string, bytes: Uint8Array): void {
+  sendViaFallback(to: string, bytes: Uint8Array): void {
     const slot = this.process.running.table.findId(to)
     if (slot !== core.NO_MEMBER) detour(this.deps.world, this.index, slot, bytes)
   }
@@ -239,20 +239,20 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     this.deps.events.conflict(this, conflict)
   }
 
-  placed(): void {}
+  placementChanged(): void {}
 
   refused(): void {}
 
   votersChanged(): void {}
 
   /** The simulation ignores this event too, so it reuses the empty handler above. */
-  readonly begunWithout: () => void = this.votersChanged
+  readonly bootstrappedWithout: () => void = this.votersChanged
 
   failed(error: unknown): void {
     throw error
   }
 
-  askStore(ask: Ask, answer: (grant: Grant) => void): void {
+  requestLeases(ask: Ask, answer: (grant: Grant) => void): void {
     this.deps.leases.ask(this.index, ask, (grant) => this.runtime.soon(() => answer(grant)))
   }
 

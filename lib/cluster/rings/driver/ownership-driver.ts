@@ -47,33 +47,33 @@ export interface OwnershipDriverHost {
   /** The voter state that this member persisted before it restarted, if any. */
   readonly voterMemory: VoterMemory | undefined
   /** Records new voter state, which must survive a restart. */
-  remember(memory: VoterMemory): void
+  persistVoterState(memory: VoterMemory): void
   /**
    * Whether some voter state has not been persisted yet. Always false if the member has no snapshot
    * file.
    */
-  isUnwritten(): boolean
+  hasPendingWrite(): boolean
   /**
    * Calls `then` with true once the voter state is durable, or with false if it cannot be
    * persisted.
    */
-  whenKept(then: (isKept: boolean) => void): void
+  whenPersisted(then: (isKept: boolean) => void): void
   /** Sends a datagram to a member. Does nothing if the member is not alive. */
   post(to: string, bytes: Uint8Array): void
   /** Sends a packet over TCP or through a relay, to a live member that datagrams do not reach. */
-  detour(to: string, bytes: Uint8Array): void
+  sendViaFallback(to: string, bytes: Uint8Array): void
   /** Requests leases from the lease store, in `lease` mode. */
-  askStore(ask: Ask, answer: (grant: Grant) => void): void
+  requestLeases(ask: Ask, answer: (grant: Grant) => void): void
   readonly work: SlotWork
   /** Reports the slots that a placement change has assigned to different members. */
-  placed(moves: readonly Move[]): void
+  placementChanged(moves: readonly Move[]): void
   /** Reports that the voter list has changed, in `majority` mode. */
   votersChanged(): void
   /**
    * Reports that the ring started without waiting for these members, because most members receive
    * nothing from them.
    */
-  begunWithout(ids: readonly string[]): void
+  bootstrappedWithout(ids: readonly string[]): void
   /**
    * Reports a bug in gyre. The driver has stopped, owns no slots, and calls no other method
    * afterwards.
@@ -106,7 +106,7 @@ export class OwnershipDriver implements OwnershipHost {
   readonly ringMembers: RingMembers
   readonly follower: PlacementFollower
   readonly ownership: OwnershipProtocol
-  private readonly parts: OwnershipDriverHost
+  private readonly host: OwnershipDriverHost
   /** The name that identifies the ring in datagrams. */
   private readonly wireName: string
   private readonly detours = new RingPathSelector()
@@ -114,16 +114,16 @@ export class OwnershipDriver implements OwnershipHost {
   private tickAt = Infinity
   private closed = false
 
-  constructor(parts: OwnershipDriverHost, of: OwnershipDriverOptions) {
-    const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = parts
-    const { voterMemory } = parts
+  constructor(host: OwnershipDriverHost, of: OwnershipDriverOptions) {
+    const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = host
+    const { voterMemory } = host
     const { name, wireName, settings } = of
     const { voters, mode, takeAfterMs, suspectOwns, batchMs, movesMax, hangMs } = settings
     // If this process is blocked for longer than `hangMs`, other members may have taken over its
     // slots.
     const stopAfterMs = Math.min(settings.stopAfterMs, mode === 'available' ? hangMs : Infinity)
     const { gossipIntervalMs: intervalMs, fanout } = protocol
-    this.parts = parts
+    this.host = host
     this.wireName = wireName
     this.ring = new Ring({ ...settings.ring, seed: name })
     const { ring } = this
@@ -134,7 +134,7 @@ export class OwnershipDriver implements OwnershipHost {
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
     this.ownership = new OwnershipProtocol({
       host: this,
-      work: parts.work,
+      work: host.work,
       view: this.ringMembers,
       id,
       incarnation,
@@ -220,31 +220,31 @@ export class OwnershipDriver implements OwnershipHost {
   // The following methods implement `OwnershipHost`.
 
   send(to: string, message: RingMessage): void {
-    if (to === this.parts.id) {
-      return void this.parts.runtime.soon(() => this.receive(to, message))
+    if (to === this.host.id) {
+      return void this.host.runtime.soon(() => this.receive(to, message))
     }
     if (to !== STORE) {
       const packet = encodeUserPacket({ ring: { name: this.wireName, message } })
       if (this.detours.isDue(this.now, to, roleOf(message) === 'request'))
-        this.parts.detour(to, packet)
-      else this.parts.post(to, packet)
+        this.host.sendViaFallback(to, packet)
+      else this.host.post(to, packet)
       return
     }
-    this.parts.askStore(message as Ask, (grant) => {
+    this.host.requestLeases(message as Ask, (grant) => {
       this.receive(STORE, grant)
     })
   }
 
   persist(memory: VoterMemory): void {
-    this.parts.remember(memory)
+    this.host.persistVoterState(memory)
   }
 
   hasPendingWrite(): boolean {
-    return this.parts.isUnwritten()
+    return this.host.hasPendingWrite()
   }
 
   sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void {
-    this.parts.whenKept((isKept) => {
+    this.host.whenPersisted((isKept) => {
       if (message.kind !== 'grant') this.send(to, { ...message, isKept })
       else this.send(to, isKept ? message : { ...message, slots: [], seen: NO_TERM })
     })
@@ -252,19 +252,19 @@ export class OwnershipDriver implements OwnershipHost {
 
   votersChanged(): void {
     this.ringMembers.setVoters(this.voterLists)
-    this.parts.votersChanged()
+    this.host.votersChanged()
   }
 
   bootstrappedWithout(ids: readonly string[]): void {
-    this.parts.begunWithout(ids)
+    this.host.bootstrappedWithout(ids)
   }
 
   wallMs(): number {
-    return this.parts.runtime.wallMs()
+    return this.host.runtime.wallMs()
   }
 
   random(): number {
-    return this.parts.runtime.random()
+    return this.host.runtime.random()
   }
 
   /** The current voter list and, during a change of voters, the next list. */
@@ -274,13 +274,13 @@ export class OwnershipDriver implements OwnershipHost {
   }
 
   private get now(): number {
-    return this.parts.runtime.now()
+    return this.host.runtime.now()
   }
 
   /** Notifies the ownership state machine that the placement is up to date with the member list. */
   private onPlacementUpdated(moves: readonly Move[]): void {
-    this.ringMembers.prune(this.now, this.parts.id)
-    if (moves.length > 0) this.parts.placed(moves)
+    this.ringMembers.prune(this.now, this.host.id)
+    if (moves.length > 0) this.host.placementChanged(moves)
     this.input((now) => this.ownership.membersChanged(now))
   }
 
@@ -294,7 +294,7 @@ export class OwnershipDriver implements OwnershipHost {
       this.arm(run(this.now))
     } catch (error) {
       this.end()
-      this.parts.failed(error)
+      this.host.failed(error)
     }
   }
 
@@ -303,9 +303,9 @@ export class OwnershipDriver implements OwnershipHost {
     this.cancelTick()
     this.tickAt = deadline
     const waitMs = Math.max(0, deadline - this.now)
-    this.cancelTick = soonOrAfter(this.parts.runtime, waitMs, () => {
+    this.cancelTick = soonOrAfter(this.host.runtime, waitMs, () => {
       this.tickAt = Infinity
-      this.ringMembers.prune(this.now, this.parts.id)
+      this.ringMembers.prune(this.now, this.host.id)
       this.input((now) => this.ownership.tick(now))
     })
   }

@@ -103,19 +103,19 @@ export class RingGeneration implements SlotWork {
       latestTermMs,
       aloneWaitMs: Math.max(0, deps.aloneUntil() - runtime.now()),
       voterMemory: voterMemories.of(name),
-      remember: (memory) => voterMemories.remember(name, memory),
-      isUnwritten: () => voterMemories.isUnwritten,
-      whenKept: (then) => voterMemories.whenKept(then),
+      persistVoterState: (memory) => voterMemories.remember(name, memory),
+      hasPendingWrite: () => voterMemories.hasPendingWrite,
+      whenPersisted: (then) => voterMemories.whenPersisted(then),
       post: (to, bytes) => {
         if (roster.isLive(to)) driver.post(to, bytes)
       },
-      detour: (to, bytes) => {
+      sendViaFallback: (to, bytes) => {
         if (roster.isLive(to)) messenger.detour(to, bytes)
       },
-      askStore: (ask, answer) => this.leases?.ask(ask, answer),
+      requestLeases: (ask, answer) => this.leases?.ask(ask, answer),
       work: this,
-      placed: (moves) => this.emitChange({ moves }),
-      begunWithout: (ids) => {
+      placementChanged: (moves) => this.emitChange({ moves }),
+      bootstrappedWithout: (ids) => {
         const message = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
         const why =
           'most members have received no ring message from them for 10 s; check their network and their event loop'
