@@ -13,8 +13,9 @@ import { LRU } from 'tiny-lru'
 
 export interface CacheOptions<T> {
   /**
-   * Gets the value of a key from the store. Of all members only the owner of the key calls it, and only once
-   * at a time. What it throws goes to all who wait for it, and is not kept.
+   * Loads the value of a key from the backing store. Only the member that owns the key calls this
+   * function, and concurrent reads share one call. If it throws, every waiting caller receives the
+   * error, and the error is not cached.
    */
   readonly load: (key: string) => Promise<T>
   /**
@@ -24,27 +25,29 @@ export interface CacheOptions<T> {
    */
   readonly loadTimeoutMs?: number | undefined
   /**
-   * Time for which the owner keeps a value, in milliseconds. Range 1…86,400,000.
+   * How long the owner of a key caches its value, in milliseconds. Range 1…86,400,000.
    * @default 60,000
    */
   readonly ttlMs?: number | undefined
   /**
-   * Time for which other members keep a copy of the owner's value, in milliseconds: so a key that everybody
-   * wants does not make its owner slow. Until then they may have an older value. Range 0…60,000; 0: none.
+   * How long other members cache a copy of the owner's value, in milliseconds. Copies keep a hot
+   * key from overloading its owner, but may be stale for this long. Use 0 to disable copies. Range
+   * 0…60,000.
    * @default 1,000
    */
   readonly copyMs?: number | undefined
   /**
-   * Upper bound on the values that a member keeps of its own keys, and again of others'. Range 1…10,000,000.
+   * Maximum number of values that a member caches for its own keys. The same limit applies
+   * separately to its copies of other members' values. Range 1…10,000,000.
    * @default 10,000
    */
   readonly max?: number | undefined
   /**
-   * Tells several caches on one ring apart.
+   * Name that distinguishes this cache from other caches on the same ring.
    * @default 'cache'
    */
   readonly name?: string | undefined
-  /** Turns values into bytes, on their way to other members. @default JSON */
+  /** Serialises values when they are sent to other members. @default JSON */
   readonly codec?: Codec<T> | undefined
 }
 
@@ -57,16 +60,17 @@ const LIMIT_SPECS: OptionSpecs<Limit> = {
   max: { range: [1, 10_000_000], whole: true, default: 10_000 },
 }
 
-/** Values of a slow store, which all members read through the owners of their keys. */
+/** A distributed read-through cache in which each key is loaded by the member that owns it. */
 export interface RingCache<T> {
   /**
-   * The value of a key: loaded if no member has it. Waits like `ring.forward` while the key has no owner.
-   * @throws what `ClusterRing.forward` does; `HANDLER_FAILED` with what `load` threw
+   * Returns the value of a key, loading it on a cache miss. While the key has no owner, the call
+   * waits in the same way as `ring.forward`.
+   * @throws GyreError `HANDLER_FAILED` if `load` throws, or any error of `ClusterRing.forward`
    */
   get(key: string): Promise<T>
   /**
-   * Drops a value: call it when the store has changed. The owner loads the value anew; copies live for
-   * `copyMs` more.
+   * Invalidates a key. Call this after you change the value in the backing store. The owner reloads
+   * the value on the next read, but other members may serve their copies for up to `copyMs`.
    */
   delete(key: string): Promise<void>
 }
@@ -77,8 +81,9 @@ interface Boxed<T> {
 }
 
 /**
- * A cache in front of a slow store, for all members of a ring together: each value is loaded once, by the
- * owner of its key, however many members want it at the same time. All members call this with equal options.
+ * Creates a read-through cache that is shared by all members of a ring. Each value is loaded once,
+ * by the owner of its key, no matter how many members request it concurrently. Every member must
+ * call this function with the same options.
  *
  * @example
  * const users = cacheOnRing(cluster.ring('users'), { load: (id) => db.query('select …', [id]) })
@@ -107,7 +112,7 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     max: options.max,
   }) as Record<Limit, number>
   const [get, drop] = [`${name}-get`, `${name}-drop`]
-  // The ring's clock, so that simulations control when values expire.
+  // Timeouts and expiry use the ring's clock, so that simulations can control them.
   const timeout: LoadTimeout = {
     ms: loadTimeoutMs,
     report(key) {
@@ -122,7 +127,8 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     },
   }
   const own = new LoadingCache<Boxed<T>>(ring.peers.clock, { max, ttlMs, timeout })
-  // As bytes: each caller gets a value of its own, and may change it.
+  // Copies are stored as bytes, so that each caller decodes its own object and can safely modify
+  // it.
   const copies = new LoadingCache<Uint8Array>(ring.peers.clock, { max, ttlMs: copyMs })
   const handleGet: RouteHandler = async (request) => {
     const key = String(request.key)
@@ -133,7 +139,8 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   ring.handle(get, handleGet, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
   ring.handle(drop, forget, { idempotent: true })
-  // The owner in between may have changed them; and until a slot has gone, values still come to it.
+  // Drops the cached values of slots that change owner, because another owner may update them. This
+  // also runs on acquire, because loads can still complete while a slot is being released.
   const clear = ({ slots }: { readonly slots: readonly number[] }): void => {
     const changed = new Set(slots)
     for (const key of own.keys) {
@@ -142,7 +149,8 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   }
   ring.on('release', clear)
   ring.on('acquire', clear)
-  // After a partition the other side had an owner, too, which may have heard of a change.
+  // During a partition, an owner on the other side may have received invalidations that this member
+  // missed.
   ring.on('invalidate', clear)
   return {
     async get(key) {
@@ -191,13 +199,15 @@ interface LoadingOptions {
 interface Load<T> {
   /** The result of the latest attempt. It is undefined if that attempt has timed out. */
   value: Promise<T> | undefined
-  /** The key was deleted meanwhile: who waits for the value loads it again. */
+  /**
+   * Whether the key was deleted during the load, in which case waiting callers must load it again.
+   */
   isOutdated: boolean
 }
 
 /**
- * Values that are loaded when someone asks for them, and are kept for `ttlMs`: the `max` that were used last.
- * All who ask for a key at the same time wait for one load. What it throws is not kept.
+ * An LRU cache that loads values on demand and retains up to `max` of them for `ttlMs`. Concurrent
+ * reads of a key share one load. Errors are not cached.
  */
 class LoadingCache<T extends object> {
   private readonly clock: RingClock
@@ -210,16 +220,18 @@ class LoadingCache<T extends object> {
     this.timeout = timeout
     this.clock = clock
     this.ttlMs = ttlMs
-    // The package's own time to live follows the wall clock, which jumps.
+    // The LRU package's own TTL is not used, because it follows the wall clock, which can jump.
     this.entry = new LRU(max)
   }
 
-  /** Keys of all values, those included that are being loaded. */
+  /** The keys of all cached values and of all loads in flight. */
   get keys(): string[] {
     return [...this.entry.keys(), ...this.loads.keys()]
   }
 
-  /** The value, if it is here. */
+  /**
+   * Returns the cached value, or undefined if it is missing or has expired. Does not start a load.
+   */
   peek(key: string): T | undefined {
     const entry = this.entry.get(key)
     return entry !== undefined && this.clock.now() < entry.untilMs ? entry.value : undefined
@@ -243,7 +255,10 @@ class LoadingCache<T extends object> {
     this.loads.delete(key)
   }
 
-  /** Calls `load` once. Whichever attempt settles first decides, even if it has timed out. */
+  /**
+   * Calls `load` once. The first attempt to settle determines what is cached, even if it has timed
+   * out.
+   */
   private attempt(key: string, pending: Load<T>, load: () => Promise<T>): Promise<T> {
     const { clock, timeout } = this
     return new Promise((resolve, reject) => {

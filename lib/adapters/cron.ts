@@ -1,28 +1,41 @@
 import { GyreError } from '../base/error.js'
 import type { ClusterRing } from '../index.js'
 
-/** Topic by which a member announces that a run begins; the answer says whether it had begun before. */
+/**
+ * Topic on which a member announces that a run is starting. The response says whether it already
+ * started.
+ */
 const RUN_BEGINS = 'cron-begins'
-/** Topic by which a member asks the owner for a run. */
+/** Topic on which a member asks a job's owner for permission to execute a run. */
 const RUN_REQUEST = 'cron-may-i'
-/** Topic by which the owner asks the others whether a run is due by their clocks. */
+/** Topic on which a job's owner asks the other members whether a run is due by their clocks. */
 const RUN_DUE = 'cron-due'
-/** Topic by which the owner asks the others whether an earlier run of a job blocks the next one. */
+/**
+ * Topic on which a job's owner asks the other members whether an earlier run blocks the next one.
+ */
 const RUN_BLOCKED = 'cron-blocked'
 const YES: Uint8Array = Uint8Array.of(1)
 const NO: Uint8Array = new Uint8Array(0)
-/** Time that the owner's clock has to come to a run, before others ask to do it. */
+/**
+ * Allowance for clock skew. Other members wait this long for the owner before they request a run
+ * themselves.
+ */
 const CLOCK_SKEW_MS = 2_000
-/** Upper bound on how long a run waits for its owner: longer than it takes to replace one that has died. */
+/**
+ * Maximum time that a run waits for its job to have an owner. It is longer than a failover takes.
+ */
 const OWNER_WAIT_MS = 10_000
-/** Interval at which a waiting run looks up its owner. */
+/** Interval at which a waiting run checks who owns its job. */
 const POLL_MS = 50
-/** Interval at which an owner whose clock is ahead asks again whether a run is due. */
+/** Interval at which an owner whose clock is ahead checks again whether a run is due. */
 const DUE_POLL_MS = 1_000
-/** Time for which a run is remembered, after it has begun and after it was due: longer than clocks differ. */
+/**
+ * A run is remembered for `RUN_MEMORY_MS` after it starts and for `DUE_MEMORY_MS` after it was due,
+ * so that a member with a slow clock does not repeat it.
+ */
 const RUN_MEMORY_MS = 60_000
 const DUE_MEMORY_MS = 3_600_000
-/** Upper bound on the runs that are remembered. */
+/** Maximum number of started runs that are remembered. */
 const MAX_REMEMBERED_RUNS = 10_000
 
 /** A job that has at least one run in progress in this process. */
@@ -36,10 +49,13 @@ interface ActiveJob {
   mayOverlap: boolean
 }
 
-/** Remembers which runs have begun on any member of a ring, and decides which member does the next one. */
+/**
+ * Tracks which cron runs have started on any member of a ring, and decides which member executes
+ * each run.
+ */
 class CronRunCoordinator {
   private readonly ring: ClusterRing
-  /** Runs that have begun, by key, with the time at which each can be forgotten; the oldest first. */
+  /** Maps the key of each started run to the time at which it can be forgotten, oldest first. */
   private readonly started = new Map<string, number>()
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
@@ -52,7 +68,7 @@ class CronRunCoordinator {
     ring.peers.handle(RUN_BLOCKED, (key) => (this.blocks(textOf(key)) ? YES : NO))
   }
 
-  /** Resolves with whether the run with this key is for this process, once that is known. */
+  /** Resolves with whether this process should execute the run with this key. */
   async shouldRunHere(key: string): Promise<boolean> {
     const { clock } = this.ring.peers
     const since = clock.now()
@@ -110,17 +126,19 @@ class CronRunCoordinator {
     return new Promise((resolve) => void this.ring.peers.clock.after(ms, resolve))
   }
 
-  /** Whether another member may do a run of a job that we own. */
+  /** Decides whether another member may execute a run of a job that this member owns. */
   private async grantRun(key: string): Promise<boolean> {
     if (!this.active.has(jobNameOf(key))) return this.tryStart(key, 'elsewhere')
-    // Our own node-cron has come to it, and has not asked: `noOverlap` skips it.
+    // The job is still running here and the local node-cron has not requested this overdue run,
+    // which means that `noOverlap` skipped it.
     if (isDue(key, -CLOCK_SKEW_MS)) this.markStarted(key)
     return false
   }
 
   /**
-   * Asks the owner for a run: it may have got the name too late to know of it. If the owner has no jobs, the
-   * first of the next members that has some does the run.
+   * Asks the job's owner for permission to execute a run, because the owner may have acquired the
+   * job too late to schedule the run itself. If the owner has no cron jobs, the first member in the
+   * preference list that has some executes the run.
    */
   private async requestRun(key: string): Promise<boolean> {
     const { ring } = this
@@ -159,13 +177,13 @@ class CronRunCoordinator {
         this.ring.run(jobNameOf(key), holdSlot).catch(fail)
       })
     } catch (error) {
-      // The slot has just moved.
+      // The job's slot moved to another member after the ownership check.
       if (error instanceof GyreError && error.code === 'NOT_OWNER') return false
       throw error
     }
   }
 
-  /** Whether it is not too early for a run: our own clock may be ahead. */
+  /** Checks with the other members that a run is due, because the local clock may be ahead. */
   private async isDueForMajority(key: string): Promise<boolean> {
     if (this.started.has(key) || !isDue(key)) return false
     const answers = await this.ring.peers.requestAll(RUN_DUE, Buffer.from(key))
@@ -173,14 +191,14 @@ class CronRunCoordinator {
     return 2 * early.length <= answers.length
   }
 
-  /** Announces a run to all members. Resolves with whether none knew of it. */
+  /** Announces a run to all members. Resolves with true if no member had already seen it start. */
   private async announceRun(key: string): Promise<boolean> {
     if (this.markStarted(key)) return false
     const known = await this.ring.peers.requestAll(RUN_BEGINS, Buffer.from(key))
     return known.every((answer) => answer.length === 0)
   }
 
-  /** Remembers that a run has begun. Returns whether that was known. */
+  /** Records that a run has started. Returns true if it was already recorded. */
   private markStarted(key: string): boolean {
     if (this.started.has(key)) return true
     const now = this.ring.peers.clock.now()
@@ -200,12 +218,17 @@ function textOf(key: Uint8Array): string {
 
 const TIME = /:(\d{4}-\d\d-\d\dT[\d:.]+Z)$/
 
-/** Name of a job: the key without the time of the run at its end, so that all its runs have one owner. */
+/**
+ * Returns the job name, which is the run's key without its timestamp. All runs of a job thus share
+ * an owner.
+ */
 function jobNameOf(key: string): string {
   return key.replace(TIME, '')
 }
 
-/** Time at which a run is due, in milliseconds since 1970; 0: the key does not tell it. */
+/**
+ * Returns the time at which a run is due, in Unix milliseconds, or 0 if the key has no timestamp.
+ */
 function dueTimeOf(key: string): number {
   return Date.parse(TIME.exec(key)?.[1] ?? '') || 0
 }
@@ -215,27 +238,37 @@ function isDue(key: string, withinMs: number = CLOCK_SKEW_MS): boolean {
   return Date.now() + withinMs >= dueTimeOf(key)
 }
 
-/** Runs by ring: all jobs of a ring share them. */
+/** The coordinator of each ring. All jobs on a ring share one coordinator. */
 const known = new WeakMap<ClusterRing, CronRunCoordinator>()
 
 /** A `RunCoordinator` for node-cron. */
 export interface RunsOnRing {
-  /** Whether this process is to do the run with this key. */
+  /** Resolves with whether this process should execute the run with this key. */
   shouldRun(key: string): Promise<boolean>
   /** Releases the run's slot. node-cron calls this when a run finishes; any other caller must do so too. */
   onComplete?(key: string): void
 }
 
 /**
- * Has each run of a job done by the owner of the job's name. Give it to node-cron as `runCoordinator`, with
- * `distributed: true` and a name for the job.  Before a run begins, the other members are told of it. So it
- * is done once, also if clocks differ by up to an hour, or if the name moves to another member at that time;
- * and not before most clocks say that it is due. A run holds its slot until it
- * finishes, so a handoff or `leave()` waits for it for up to `drainMs`. With `noOverlap`, a run is skipped
- * while the previous run is in progress on any live member.
- * If the owner dies before a run, the next owner does it, up to 10 seconds late; a run that
- * was under way is not begun again. In a partition, a job can run on both sides in mode `available`, and on
- * one in `majority` and `lease`.
+ * Creates a node-cron coordinator that executes each scheduled run on one member: the owner of the
+ * job's name. Pass it to node-cron as `runCoordinator`, together with `distributed: true` and a job
+ * name.
+ *
+ * A run is announced to the other members before it starts. It is therefore executed once, even if
+ * clocks differ by up to an hour or the job changes owner at that moment. A run does not start
+ * until most members' clocks agree that it is due.
+ *
+ * A run holds its slot until it finishes, so a handoff or `leave()` waits for it for up to
+ * `drainMs`. With `noOverlap`, a run is skipped while the previous run is in progress on any live
+ * member.
+ *
+ * If the owner crashes before a run, the next owner executes it up to 10 seconds late. A run that
+ * was in progress is not restarted. During a partition, a job can run on both sides in `available`
+ * mode, but on only one side in `majority` and `lease` mode.
+ *
+ * @example
+ * const runCoordinator = runsOnRing(cluster.ring('cron'))
+ * cron.schedule('0 3 * * *', sendReport, { name: 'report', distributed: true, runCoordinator })
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
   const runs = known.get(ring) ?? new CronRunCoordinator(ring)

@@ -16,8 +16,9 @@ import { FAMILIES, type Family } from './observe/index.js'
 import { errorMessage } from '../base/error.js'
 
 /**
- * Gives the metrics of a member to a meter of OpenTelemetry: the same as at `/metrics`, under the same names
- * once an exporter for Prometheus has written them. Returns a function that stops this.
+ * Registers a member's metrics with an OpenTelemetry meter. They are the same metrics as at
+ * `/metrics`, and a Prometheus exporter gives them the same names. Returns a function that
+ * unregisters them.
  *
  * @example
  * const stop = meterCluster(cluster)
@@ -43,30 +44,33 @@ export function meterCluster(
   return () => meter.removeBatchObservableCallback(observe, observables)
 }
 
-/** Histograms have no instrument for values that are summed up already: they go out as their parts. */
+/**
+ * OpenTelemetry has no instrument for pre-aggregated histograms, so each component is exported
+ * separately.
+ */
 function namesOf({ name, type }: Family): string[] {
   return type === 'histogram' ? ['_bucket', '_sum', '_count'].map((part) => name + part) : [name]
 }
 
 function instrumentOf(meter: Meter, { type, help: description }: Family, name: string): Observable {
   const dotted = name.replace(/^gyre_/, 'gyre.').replace(/_total$/, '')
-  // An exporter for Prometheus adds `_total` to what only rises, and the parts of a histogram have names of
-  // their own.
+  // Histogram components use up-down counters, because a Prometheus exporter would append `_total`
+  // to the name of a monotonic counter.
   if (type === 'histogram') return meter.createObservableUpDownCounter(dotted, { description })
   if (type === 'gauge') return meter.createObservableGauge(dotted, { description })
   return meter.createObservableCounter(dotted, { description })
 }
 
 /**
- * A longer context is ignored: another member may send anything. Baggage may have 8,192 bytes by the
- * recommendation of the W3C, each of which becomes up to three here.
+ * Maximum length of a trace context. A longer one is ignored, because peers can send anything. The
+ * W3C allows 8,192 bytes of baggage, and URL encoding can triple that.
  */
 const MAX_CONTEXT_LENGTH = 32_768
 
 /**
- * Makes a span of each request, query and reliable message between members, and of each request that a ring
- * passes on. The handler's span is a child of the caller's, on whichever member it runs. Without an SDK of
- * OpenTelemetry it does nothing.
+ * Creates an OpenTelemetry span for each request, query and reliable message between members, and
+ * for each request that a ring forwards. The handler's span is a child of the caller's span, even
+ * on another member. This has no effect unless an OpenTelemetry SDK is installed.
  *
  * @example
  * const cluster = await joinCluster({ seeds, tracing: traceMessages() })
@@ -85,7 +89,7 @@ export function traceMessages(): Tracing {
     void working
       .catch((error: unknown) => recordFailure(span, error))
       .finally(() => span.end())
-      // What an exporter throws concerns no message.
+      // An error in the exporter must not affect the message.
       .catch(() => {})
     return working
   }
@@ -96,7 +100,7 @@ export function traceMessages(): Tracing {
         propagation.inject(context.active(), carrier)
         const text = new URLSearchParams(carrier).toString()
         if (text.length <= MAX_CONTEXT_LENGTH) return call(text)
-        // The spans stay together without it.
+        // The context is too long, so drop the baggage. The spans remain linked without it.
         delete carrier.baggage
         return call(new URLSearchParams(carrier).toString())
       })

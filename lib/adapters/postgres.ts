@@ -2,7 +2,7 @@ import { GyreError } from '../base/error.js'
 import { checkOptionNames } from '../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../index.js'
 
-/** Runs one SQL statement with its values, like `query` of a `pg` pool. */
+/** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */
 export type Query = (
   text: string,
   values: unknown[],
@@ -11,26 +11,31 @@ export type Query = (
 export interface PostgresLeasesOptions {
   readonly query: Query
   /**
-   * The table's name: letters, digits and underscores, with or without a schema. If it does not exist it is
-   * created, which needs the right to do so; or create it before with `schema`.
+   * Name of the lease table, optionally with a schema. It may contain letters, digits and
+   * underscores. A missing table is created automatically. If the database role lacks that
+   * privilege, run the `schema` statement beforehand.
    * @default 'gyre_leases'
    */
   readonly table?: string | undefined
 }
 
-/** A store of leases in PostgreSQL. */
+/** A lease store that is backed by PostgreSQL. */
 export interface PostgresLeases extends LeaseStore {
   /** The statement that creates the table if it does not exist. */
   readonly schema: string
 }
 
-/** The error code of PostgreSQL for a table that does not exist. */
+/** PostgreSQL's error code for a table that does not exist. */
 const UNDEFINED_TABLE = '42P01'
 
 /**
- * A store for rings in mode `lease`: a PostgreSQL table with a row for each slot (ring, slot, holder,
- * token, end). The database's clock decides when a lease has ended, so the members' clocks do not
- * matter. A slot changes its holder in one statement, or not at all.
+ * Creates a PostgreSQL lease store for rings in `lease` mode. The table has one row per slot, with
+ * its holder, fencing token and expiry time. Leases expire by the database's clock, so the members'
+ * clocks do not need to agree. A slot changes its holder atomically, in one statement.
+ *
+ * @example
+ * const store = postgresLeases({ query: (text, values) => pool.query(text, values) })
+ *
  * @throws GyreError `BAD_OPTION`
  */
 export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
@@ -47,17 +52,18 @@ export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
     schema: createTable(table),
     async acquire(request: LeaseRequest): Promise<LeaseGrant> {
       const { ring, holder, giver, token, ttlMs } = request
-      // Sorted, so that all members lock rows in the same order: otherwise two
-      // could wait for each other.
+      // Sort the slots so that all members lock rows in the same order, which prevents deadlocks.
       const wanted = request.slots.toSorted((a, b) => a - b)
       const values = [ring, wanted, holder, token.toString(), ttlMs, giver]
       const { rows } = await acquire(values).catch(async (error: unknown) => {
         if (!isMissing(error)) throw error
-        // Several members may create it at once: all but one fail, and go on.
+        // Several members may try to create the table concurrently. Those that lose the race just
+        // retry the query.
         let reason = error
         await query(createTable(table), []).catch((cause: unknown) => void (reason = cause))
         return acquire(values).catch((again: unknown) => {
-          // Since PostgreSQL 15 most roles may create no table in the schema public.
+          // If the table is still missing, report why it could not be created. Since PostgreSQL 15,
+          // most roles cannot create tables in the `public` schema.
           throw isMissing(again) ? reason : again
         })
       })
@@ -86,8 +92,9 @@ function createTable(table: string): string {
 }
 
 /**
- * Takes a row that is new; that this holder renews under the same token; that its holder gives away,
- * under no lower token; or whose lease has ended, under a higher one. `LeaseGrants` has the same rules.
+ * Builds the statement that acquires leases. A lease is granted if the row is new, if the holder
+ * renews it with the same token, if the holder hands it off with an equal or higher token, or if it
+ * has expired and the new token is higher. The Redis store applies the same rules.
  */
 function acquireRows(table: string): string {
   return `insert into ${table} as lease (ring, slot, holder, token, ends)
@@ -102,9 +109,9 @@ function acquireRows(table: string): string {
 }
 
 /**
- * Returns the highest token of slots that were refused. No lease ends later than its own length from now,
- * unless the database's clock was set back: such a lease is shortened, or nobody could take the slot until
- * the clock has caught up.
+ * Builds the query for the highest token among the denied slots. The query also shortens any lease
+ * that expires more than one lease period from now, which happens if the database's clock was set
+ * back. Otherwise, no member could acquire that slot until the clock caught up.
  */
 function highestToken(table: string): string {
   const latest = `clock_timestamp() + $3 * interval '1 millisecond'`

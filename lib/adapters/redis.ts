@@ -8,22 +8,25 @@ export type { Evaluate }
 export interface RedisLeasesOptions {
   readonly evaluate: Evaluate
   /**
-   * Prefix of the keys; there is one key for each ring.
+   * Prefix of the Redis keys. The store uses one key per ring.
    * @default 'gyre:leases:'
    */
   readonly prefix?: string | undefined
 }
 
 /**
- * Digits of the longest token. Tokens are stored with leading zeros: texts of one length compare like
- * numbers.
+ * Length of the longest fencing token. Tokens are padded with zeros to this length, so that
+ * comparing them as strings orders them numerically.
  */
 const TOKEN_DIGITS = 19
 
 /**
- * A field of the hash for each slot: token, end of the lease in milliseconds by the server's clock, holder.
- * `LeaseGrants` has the same rules. No lease ends later than its own length from now, unless the server's
- * clock was set back: such a lease is shortened, or nobody could take the slot until the clock has caught up.
+ * The Lua script that acquires leases, by the same rules as the PostgreSQL store. Each slot is a
+ * hash field that holds the token, the expiry time in milliseconds by the server's clock, and the
+ * holder.
+ *
+ * A lease that expires more than one lease period from now is shortened. This happens if the
+ * server's clock was set back, and would otherwise block the slot until the clock caught up.
  */
 const ACQUIRE = `
 local time = redis.call('TIME')
@@ -53,13 +56,19 @@ return { seen, granted }
 `
 
 /**
- * A store for rings in mode `lease`: a hash in Redis or Valkey for each ring. The server's clock decides when
- * a lease has ended, so the members' clocks do not matter. All slots of a request are dealt with in one
- * atomic step.
+ * Creates a Redis or Valkey lease store for rings in `lease` mode, using one hash per ring. Leases
+ * expire by the server's clock, so the members' clocks do not need to agree. Each request is
+ * processed atomically.
  *
- * A server that loses its latest writes, since it starts again without them or a replica takes over, can
- * grant a slot to a second member while the first one still acts: for at most `stopAfterMs`. Use guards
- * against that.
+ * If the server loses recent writes in a restart or a failover, it can grant a slot to a second
+ * member while the first is still working, for up to `stopAfterMs`. Use a fencing guard to protect
+ * your data against this.
+ *
+ * @example
+ * const store = redisLeases({
+ *   evaluate: (script, keys, args) => client.eval(script, { keys, arguments: args }),
+ * })
+ *
  * @throws GyreError `BAD_OPTION`
  */
 export function redisLeases(options: RedisLeasesOptions): LeaseStore {

@@ -2,7 +2,10 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 
 const TIME_BYTES = 6
 const RECORD_BYTES = TIME_BYTES + 32
-/** The most peers whose records are retained. The least recently connected peer is dropped first. */
+/**
+ * Maximum number of peers whose records are retained. The least recently connected peer is dropped
+ * first.
+ */
 const MAX_PEERS = 4_096
 
 /**
@@ -20,7 +23,7 @@ export class DuplicateKeyDetector {
   private readonly startedAt: number
   private readonly records = new Map<string, Buffer>()
 
-  /** `now` is in milliseconds since 1970. */
+  /** `now` is this process's start time, in Unix milliseconds. */
   constructor(secretKey: Uint8Array, now: number) {
     this.secretKey = secretKey
     this.startedAt = now
@@ -42,7 +45,8 @@ export class DuplicateKeyDetector {
   isSuccessor(record: Buffer, now: number): boolean {
     if (record.length !== RECORD_BYTES) return false
     const startedAt = record.readUIntBE(0, TIME_BYTES)
-    // A start in the future belongs to an earlier process, from before the clock was set back.
+    // A start time in the future must come from an earlier process that ran before the clock was
+    // set back.
     if (startedAt <= this.startedAt || startedAt > now) return false
     return timingSafeEqual(record, this.recordOf(startedAt))
   }

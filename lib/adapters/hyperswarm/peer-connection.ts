@@ -3,21 +3,27 @@ import { Arrivals, FrameReader, type Stream, frame } from '../../transport/index
 import { createRequire } from 'node:module'
 import { GyreError } from '../../base/error.js'
 
-/** Kinds of frames on a connection; OPEN, DATA and END are followed by the number of a stream. */
+/** Frame types. In OPEN, DATA and END frames, the type is followed by a stream id. */
 const HELLO = 0
 const OPEN = 1
 const DATA = 2
 const END = 3
-/** The sender's instance record, and a record that it passes on: see `DuplicateKeys`. */
+/**
+ * Frame types for duplicate key detection. They carry the sender's own instance record, or a record
+ * that the sender received earlier. See `DuplicateKeyDetector`.
+ */
 const INSTANCE = 4
 const OTHER_INSTANCE = 5
 const HEADER_BYTES = 5
-/** Streams that each side may open over one connection. Only their sum is checked: 128. */
+/**
+ * Number of streams that each side may open on one connection. Only the total of both sides is
+ * enforced.
+ */
 const MAX_STREAMS_PER_SIDE = 64
 
-/** Events of a peer, handled by its swarm. */
+/** Callbacks through which a peer connection reports events to its swarm. */
 export interface PeerEvents {
-  /** The peer has told us the endpoint at which it is reached. */
+  /** The peer has advertised the endpoint at which it can be reached. */
   hello(peer: PeerConnection, endpoint: string): void
   datagram(peer: PeerConnection, bytes: Uint8Array): void
   stream(stream: Stream): void
@@ -28,16 +34,19 @@ export interface PeerEvents {
   otherInstance?(record: Buffer): void
 }
 
-/** The connection to one other member. It carries datagrams, and many streams at a time. */
+/** A hyperswarm connection to another member. It carries datagrams and multiplexes many streams. */
 export class PeerConnection {
   private readonly connection: NoiseConnection
   private readonly events: PeerEvents
   private readonly reader = new FrameReader()
-  /** Streams by number: one side opens those with odd numbers, the other those with even ones. */
+  /**
+   * Open streams by id. One side uses odd ids and the other side uses even ids, so they never
+   * collide.
+   */
   private readonly streams = new Map<number, MultiplexedStream>()
   private next: number
 
-  /** The side with the smaller public key opens streams with odd numbers, the other with even ones. */
+  /** The side with the smaller public key uses odd stream ids, and the other side uses even ids. */
   constructor(connection: NoiseConnection, events: PeerEvents, ownKey: Uint8Array) {
     this.connection = connection
     this.events = events
@@ -68,7 +77,7 @@ export class PeerConnection {
     this.connection.trySend(bytes)
   }
 
-  /** Opens a stream; undefined: too many are open. */
+  /** Opens a stream. Returns undefined if too many streams are already open. */
   open(): Stream | undefined {
     if (this.streams.size >= 2 * MAX_STREAMS_PER_SIDE) return undefined
     const id = this.next
@@ -139,7 +148,7 @@ interface PeerStreamDeps {
   readonly finish: () => void
 }
 
-/** Stream over the connection to a peer, beside others. */
+/** One of several streams that share a peer connection. */
 class MultiplexedStream implements Stream {
   private readonly deps: PeerStreamDeps
   private readonly arrivals = new Arrivals()
@@ -172,13 +181,14 @@ class MultiplexedStream implements Stream {
   }
 }
 
-// The part of hyperswarm's API that we use: the package has no types.
+// The hyperswarm package has no type declarations, so the parts of its API that gyre uses are
+// declared here.
 
 /** An encrypted connection to another peer of the topic. */
 export interface NoiseConnection {
   readonly remotePublicKey: Uint8Array
   write(bytes: Uint8Array): boolean
-  /** Sends one datagram, encrypted, best effort; at most about 1,100 bytes. */
+  /** Sends one encrypted datagram of up to about 1,100 bytes. Delivery is not guaranteed. */
   trySend(bytes: Uint8Array): unknown
   destroy(): void
   on(event: 'data' | 'message', listener: (bytes: Buffer) => void): unknown
@@ -190,7 +200,7 @@ export interface TopicSession {
   refresh(): Promise<unknown>
 }
 
-/** `Hyperswarm` of the package of that name. */
+/** An instance of the hyperswarm package's main class. */
 export interface Hyperswarm {
   readonly keyPair: { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array }
   /** The peers that were found under the topic, whether they are connected or not. */
@@ -202,9 +212,12 @@ export interface Hyperswarm {
   destroy(): Promise<void>
 }
 
-/** Options of hyperswarm. */
+/** Options for the `Hyperswarm` constructor. */
 interface HyperswarmOptions {
-  /** Upper bound on connections: members talk to all others, so none. */
+  /**
+   * Maximum number of connections. gyre sets no limit, because each member talks to every other
+   * member.
+   */
   readonly maxPeers?: number
   readonly seed?: Uint8Array
   readonly dht?: unknown
@@ -214,8 +227,8 @@ interface HyperswarmOptions {
 type HyperswarmClass = new (options: HyperswarmOptions) => Hyperswarm
 
 /**
- * Makes a `Hyperswarm`. The package is an optional peer dependency, since it has
- * native parts and gyre has none.
+ * Creates a `Hyperswarm` instance. The package is an optional peer dependency, because it contains
+ * native code and gyre does not.
  * @throws GyreError `PEER_MISSING`
  */
 export function newHyperswarm(options: HyperswarmOptions, name = 'hyperswarm'): Hyperswarm {

@@ -3,19 +3,25 @@ import type { ServerResponse } from 'node:http'
 import type { Cluster, Member, RingStatus } from '../../index.js'
 import { MembershipHistory } from './recent-changes.js'
 
-/** Upper bound on readers at one time: one more takes the place of another. */
+/**
+ * Maximum number of concurrent readers. When the limit is reached, a new reader evicts an existing
+ * one.
+ */
 const MAX_READERS = 64
-/** Upper bound on the unread bytes of a reader: with more it is cut off. */
+/** A reader is disconnected if more than this many bytes are buffered for it. */
 const MAX_UNREAD_BYTES = 1_048_576
-/** Interval at which rings are read, and a line goes out that keeps connections open. */
+/** Interval at which rings are polled for slot moves and a keep-alive comment is sent. */
 const POLL_MS = 1_000
 
-/** Sends what happens in a cluster to its readers, as server-sent events, and keeps the last changes. */
+/**
+ * Streams cluster events to HTTP clients as server-sent events, and records recent membership
+ * changes.
+ */
 export class ClusterEventStream {
   readonly recent: MembershipHistory
   private readonly cluster: Cluster
   private readonly readers = new Set<ServerResponse>()
-  /** Readers that want to see each packet, too. */
+  /** The readers that have also subscribed to individual packets. */
   private readonly packetReaders = new Set<ServerResponse>()
   private unwatch: () => void = () => {}
   private readonly onMember = (member: Member, was: string): void => {
@@ -40,7 +46,10 @@ export class ClusterEventStream {
     cluster.on('closed', this.onClosed)
   }
 
-  /** Adds a reader, also of packets if it wants to. Returns false once the stream has been closed. */
+  /**
+   * Starts streaming events, and optionally packets, to a response. Returns false if the stream is
+   * closed.
+   */
   serve(response: ServerResponse, wantsPackets: boolean): boolean {
     if (this.closed) return false
     if (this.readers.size >= MAX_READERS) this.evictReader()
@@ -71,8 +80,8 @@ export class ClusterEventStream {
   }
 
   /**
-   * Ends the oldest reader of the address that has the most. So a client that opens many streams takes places
-   * from itself, not from others.
+   * Disconnects the oldest reader from the IP address with the most readers. A client that opens
+   * many streams therefore evicts only its own.
    */
   private evictReader(): void {
     const byAddress = new Map<string | undefined, ServerResponse[]>()
@@ -111,7 +120,7 @@ export class ClusterEventStream {
     this.write(': still here\n\n')
   }
 
-  /** Stops reading the rings: no client is left. */
+  /** Stops polling the rings. Called when no readers remain. */
   private stopPolling(): void {
     clearInterval(this.timer)
     this.timer = undefined

@@ -12,32 +12,38 @@ import { exportMetrics } from './metrics.js'
 import { ADMIN_ADDRESS_TOPIC, StatusEndpoints } from './status-endpoints.js'
 import { CpuThrottle } from './cpu-throttle.js'
 
-/** `gyre/observe`: a cluster as seen by one of its members, over HTTP: page, status, metrics, health. */
+/**
+ * `gyre/observe` is the admin server. It serves a status page, status data, metrics and health
+ * checks.
+ */
 export { exportMetrics, FAMILIES, type Family, type Sample } from './metrics.js'
 
 export interface ObserveOptions {
   /**
-   * Names under which browsers may open it, besides IP addresses and `localhost`. Others are refused, so
-   * that a page of another site cannot read it.
+   * Host names under which the admin server may be accessed, in addition to IP addresses and
+   * `localhost`. Other names are rejected, so that another website cannot read the server through
+   * DNS rebinding.
    * @default none
    */
   readonly hosts?: readonly string[] | undefined
   /**
-   * Condition of your own for `/readyz`, besides that the member is active. A member that is alone, or has
-   * slots on their way, is ready. A promise is awaited for up to 1 s.
-   * @default nothing
+   * An additional readiness check for `/readyz`, which otherwise requires only that the member is
+   * active. A member that is isolated or is moving slots still counts as ready. A returned promise
+   * is awaited for up to 1 s.
+   * @default no additional check
    */
   readonly ready?: (() => boolean | PromiseLike<boolean>) | undefined
   /**
-   * A file with a token of 16 characters or more, which not all users can read. Who sends it as
-   * `Authorization: Bearer …` can act on this member, and read the values of its state: docs/operations/operations.md.
-   * @default no actions are possible
+   * Path of a file that contains the admin token. The token must have at least 16 characters, and
+   * the file must not be world-readable. A client that sends `Authorization: Bearer TOKEN` can run
+   * actions on this member and read shared state values.
+   * @default none, which disables actions
    */
   readonly tokenFile?: string | undefined
   /**
-   * Applies the weight and the traits that operators set, in place of `cluster.setTraits`: for a process of
-   * several members, or one that steers its weight itself.
-   * @default they are set for this member
+   * Called instead of `cluster.setTraits` when an operator changes the weight or metadata. Use it
+   * if the process runs several members or manages its own weight.
+   * @default the change is applied to this member
    */
   readonly setTraits?: ((change: OwnTraitsChange) => void) | undefined
 }
@@ -54,12 +60,12 @@ const SECURITY_HEADERS = {
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
 }
-/** Upper bound on connections at one time, where it listens by itself. */
+/** Maximum number of concurrent connections to the server that `listen` starts. */
 const MAX_CONNECTIONS = 512
 
 /**
- * Shows a cluster as one of its members sees it: a page, status, events, metrics and health. Mount
- * `listener` in your server, or let it listen by itself.
+ * Creates an admin server for a member, with a status page, status data, events, metrics and health
+ * checks. Either mount its `listener` in your own HTTP server, or call `listen`.
  *
  * @example
  * const url = await observe(cluster).listen('127.0.0.1:9700')
@@ -70,7 +76,7 @@ export function observe(cluster: Cluster, options: ObserveOptions = {}): Observe
   return new Observer(cluster, options)
 }
 
-/** Shows one member over HTTP: `observe` makes it. */
+/** The admin server of one member. Create it with `observe`. */
 export class Observer {
   private readonly cluster: Cluster
   private readonly hosts: readonly string[]
@@ -94,7 +100,9 @@ export class Observer {
     if (tokenFile !== undefined) this.actions = new OperatorActions(cluster, setTraits, tokenFile)
   }
 
-  /** Listens to the event `request` of a server, or handles a path in a framework. */
+  /**
+   * A request listener that you can pass to an HTTP server or mount under a path in a framework.
+   */
   readonly listener = (request: IncomingMessage, response: ServerResponse): void => {
     this.handleRequest(request, response).catch((error: Error) => {
       if (error instanceof GyreError) response.setHeader('gyre-error', error.code)
@@ -103,7 +111,7 @@ export class Observer {
   }
 
   /**
-   * Listens at `ip:port`; port 0: one of the system's choice. Resolves with the URL.
+   * Starts an HTTP server on `ip:port` and resolves with its URL. Port 0 selects a free port.
    * @throws GyreError `BAD_ENDPOINT`, `BIND_FAILED`
    */
   async listen(address: string = '127.0.0.1:0'): Promise<string> {
@@ -125,7 +133,7 @@ export class Observer {
     return `http://${address.slice(0, address.lastIndexOf(':'))}:${bound}/`
   }
 
-  /** Ends the event streams, and stops listening. */
+  /** Closes the event streams and stops the HTTP server. */
   async close(): Promise<void> {
     const { server } = this
     this.events.close()
@@ -146,18 +154,18 @@ export class Observer {
     this.cluster.log('warn', { event: 'open', endpoint }, message)
   }
 
-  /** Has the pages of other members link to ours. */
+  /** Publishes this server's address, so that the status pages of other members can link to it. */
   private advertise(address: string): void {
     try {
       this.stopAdvertising = this.cluster.handle(ADMIN_ADDRESS_TOPIC, () => Buffer.from(address))
     } catch {
-      // Another observer of this member has told its own.
+      // Another observer of this member has already published its address.
     }
   }
 
   private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, headers } = request
-    // Proxies may name the host in front of the path: RFC 9112, section 3.2.2.
+    // A proxy may send an absolute URL as the request target (RFC 9112, section 3.2.2).
     const url = new URL(request.url as string, 'http://here')
     const health = this.endpoints.health(url.pathname)
     if (health !== undefined) return send(response, ...(await health))
@@ -174,7 +182,8 @@ export class Observer {
       return send(response, 405, 'method not allowed; use GET, HEAD or POST')
     }
     if (url.pathname === '/') return showPage(request, response)
-    // A page of another site cannot read the answer, but could keep us busy.
+    // Another website could not read the response, but it could still generate load, so reject its
+    // requests.
     if (headers['sec-fetch-site'] === 'cross-site')
       return send(response, 403, 'cross-site requests are not allowed')
     if (url.pathname === '/events') {
@@ -198,7 +207,7 @@ export class Observer {
     }
   }
 
-  /** Reads pages for which other members must be asked. */
+  /** Serves the routes that query other members. Resolves with undefined for all other paths. */
   private async readFromAllMembers(path: string): Promise<object | undefined> {
     if (path === '/cluster') return this.endpoints.all()
     if (path === '/pages') return this.endpoints.pages()
@@ -232,8 +241,9 @@ export class Observer {
 }
 
 /**
- * Ends connections once there are too many, first the one without a whole request for the longest. So who
- * holds half-sent requests, or idle connections, keeps no other from being answered: not Kubernetes' probes.
+ * Limits the number of connections by closing the one that has gone longest without a complete
+ * request. Idle connections and half-sent requests therefore cannot lock out other clients, such as
+ * Kubernetes probes.
  */
 function limitConnections(server: Server): void {
   const idle = new Set<Socket>()
@@ -244,7 +254,7 @@ function limitConnections(server: Server): void {
       idle.delete(socket)
       count--
     })
-    // If all have requests under way, it is the new one.
+    // If every other connection has a request in flight, this closes the new connection.
     if (++count > MAX_CONNECTIONS) (idle.values().next().value as Socket).destroy()
   })
   server.on('request', ({ socket }, response) => {
@@ -253,15 +263,18 @@ function limitConnections(server: Server): void {
   })
 }
 
-/** Finds the status for an error. */
+/** Returns the HTTP status code for an error. */
 function statusOf(error: Error): number {
   if (error instanceof GyreError) return error.code === 'BUSY' ? 503 : 400
   return error instanceof URIError ? 400 : 500
 }
 
-/** Shows the page. It asks for paths beside its own, which must therefore end with a slash. */
+/**
+ * Serves the status page. The page uses relative URLs, so a path without a trailing slash is
+ * redirected.
+ */
 function showPage(request: IncomingMessage, response: ServerResponse): void {
-  // Express cuts off the path under which a listener is mounted.
+  // Express strips the mount path from `url`, but preserves it in `originalUrl`.
   const { originalUrl = '/' } = request as { readonly originalUrl?: string }
   const [path] = originalUrl.split('?')
   if (path.endsWith('/')) sendAs(response, 200, 'text/html; charset=utf-8', page())
@@ -270,7 +283,7 @@ function showPage(request: IncomingMessage, response: ServerResponse): void {
 
 let loaded: string | undefined
 
-/** The page is one file, made by the build out of `page/`. */
+/** Returns the HTML of the status page, which the build bundles from `page/` into a single file. */
 function page(): string {
   return (loaded ??= readFileSync(new URL('./page.html', import.meta.url), 'utf8'))
 }
@@ -280,7 +293,7 @@ function send(response: ServerResponse, status: number, content: unknown): void 
 }
 
 function sendAs(response: ServerResponse, status: number, type: string, text: string): void {
-  // Of the schemes that a client knows, the token is sent with this one: RFC 9110, section 15.5.2.
+  // A 401 response must name the authentication scheme (RFC 9110, section 15.5.2).
   const how = status === 401 ? { 'www-authenticate': 'Bearer' } : {}
   response.writeHead(status, { ...SECURITY_HEADERS, ...how, 'content-type': type }).end(text)
 }

@@ -10,15 +10,15 @@ import type {
   RingStatus,
 } from '../../index.js'
 
-/** Value of a metric, in the form that prom-client prints. */
+/** One sample of a metric, in the format that prom-client uses. */
 export interface Sample {
   readonly value: number
   readonly labels: Readonly<Record<string, string | number>>
-  /** With histograms: `_bucket`, `_sum` or `_count` behind the metric's name. */
+  /** For histograms, the full series name, which ends in `_bucket`, `_sum` or `_count`. */
   readonly metricName?: string
 }
 
-/** Metric, with its help text. */
+/** A metric's name, type and help text, with a function that reads its current samples. */
 export interface Family {
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram'
@@ -26,7 +26,7 @@ export interface Family {
   samples(cluster: Cluster): Sample[]
 }
 
-/** Counts of `ClusterStats` that are worth an alert or a curve, with their names there. */
+/** The `ClusterStats` counters that are exported, each with its metric name and help text. */
 const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string])[] = [
   ['datagramsSent', 'datagrams_sent', 'Datagrams sent by this member.'],
   ['datagramsReceived', 'datagrams_received', 'Datagrams received by this member.'],
@@ -86,15 +86,21 @@ const FAULTS: Readonly<Record<NetworkFault['code'], true>> = {
   NO_STREAMS: true,
 }
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
-/** Upper bound on members that are named: half of a large cluster may be lost to the other half. */
+/**
+ * Maximum number of members that get their own series. In a partition, half of a large cluster may
+ * be down.
+ */
 const MAX_NAMED_MEMBERS = 16
 
 const one = (value: number): Sample[] => [{ value, labels: {} }]
 
-/** The status that `statusOf` has read in this turn of the event loop. */
+/** Caches each cluster's status for the current turn of the event loop. */
 const statuses = new WeakMap<Cluster, ClusterStatus>()
 
-/** Reads the status once a scrape, for all metrics: with many slots it takes milliseconds. */
+/**
+ * Reads the status once per scrape and shares it between metrics, because it takes milliseconds to
+ * compute for large rings.
+ */
 function statusOf(cluster: Cluster): ClusterStatus {
   const known = statuses.get(cluster)
   if (known !== undefined) return known
@@ -104,11 +110,14 @@ function statusOf(cluster: Cluster): ClusterStatus {
   return status
 }
 
-/** Memory of what was told at earlier readings. */
+/** State that is carried over from one scrape to the next. */
 interface ScrapeHistory {
-  /** Ids of members that were down. */
+  /** Ids of the members that have been reported as down. */
   readonly down: Set<string>
-  /** Whether all others had left when any was last known: they are forgotten after a day. */
+  /**
+   * Whether all other known members had left gracefully. This is stored because members that have
+   * left are forgotten after a day.
+   */
   haveLeft: boolean
 }
 const histories = new WeakMap<Cluster, ScrapeHistory>()
@@ -120,8 +129,9 @@ function historyOf(cluster: Cluster): ScrapeHistory {
 }
 
 /**
- * Names the members that are down: 1. One that was told is 0 from then on, so that its end is seen, too: a
- * series that is missing says nothing, since members that were restarted have not heard of earlier deaths.
+ * Returns a sample of 1 for each faulty member, and 0 for each previously reported member that is
+ * no longer faulty. The explicit 0 matters because a missing series is ambiguous: a restarted
+ * member does not know about earlier failures.
  */
 function downMemberSamples(cluster: Cluster): Sample[] {
   const { down } = historyOf(cluster)
@@ -135,7 +145,10 @@ function downMemberSamples(cluster: Cluster): Sample[] {
   return [...down].map((member) => ({ value: Number(now.has(member)), labels: { member } }))
 }
 
-/** Whether others should be there. Those that have left are not missed: the cluster was made smaller. */
+/**
+ * Returns whether this member is unexpectedly alone. If all others left gracefully, the cluster was
+ * simply scaled down.
+ */
 function isUnexpectedlyAlone(cluster: Cluster): boolean {
   const known = historyOf(cluster)
   const others = statusOf(cluster).members.filter(({ id }) => id !== cluster.id)
@@ -143,7 +156,7 @@ function isUnexpectedlyAlone(cluster: Cluster): boolean {
   return cluster.alone && !known.haveLeft
 }
 
-/** Makes a sample for each ring. */
+/** Returns one sample per ring. */
 function byRing(cluster: Cluster, valueOf: (ring: RingStatus) => number): Sample[] {
   return statusOf(cluster).rings.map((ring) => ({
     value: valueOf(ring),
@@ -151,12 +164,14 @@ function byRing(cluster: Cluster, valueOf: (ring: RingStatus) => number): Sample
   }))
 }
 
-/** The slots of the member itself; a member without the ring's role has none. */
+/**
+ * Returns this member's share of a ring. A member that lacks the ring's role has an empty share.
+ */
 function ownShare({ id }: Cluster, { shares }: RingStatus): RingShare {
   return shares.find((share) => share.id === id) ?? { id, owned: 0, due: 0 }
 }
 
-/** Makes a sample for each ring and reason. */
+/** Returns one sample per ring and reason. */
 function byReason(cluster: Cluster, what: 'acquired' | 'released'): Sample[] {
   return statusOf(cluster).rings.flatMap(({ name: ring, moves }) => {
     return Object.entries(moves[what]).map(([reason, value]) => ({
@@ -166,10 +181,13 @@ function byReason(cluster: Cluster, what: 'acquired' | 'released'): Sample[] {
   })
 }
 
-/** Always the same buckets, since curves are computed from them. */
+/**
+ * Histogram bucket bounds. They are fixed, because Prometheus needs stable buckets to compute
+ * quantiles.
+ */
 const BOUNDS_MS = Array.from({ length: 15 }, (_, i) => 2 ** i)
 
-/** A histogram, with times in seconds. */
+/** Converts a histogram in milliseconds into Prometheus samples in seconds. */
 function inSeconds(name: string, { atMost, sum, count }: HistogramView): Sample[] {
   const bucket = (le: number | string, value: number): Sample => {
     return { value, labels: { le }, metricName: `${name}_bucket` }
@@ -195,7 +213,10 @@ const seconds = (
   return { name, type: 'histogram', help, samples }
 }
 
-/** Ends a gauge with the membership: it would tell for ever what the member saw last. */
+/**
+ * Suppresses a gauge after the member has closed, because it would otherwise report stale values
+ * forever.
+ */
 function whileMember(family: Family): Family {
   if (family.type !== 'gauge') return family
   return { ...family, samples: (cluster) => (cluster.closed ? [] : family.samples(cluster)) }
@@ -207,7 +228,7 @@ const ALL: readonly Family[] = [
     type: 'gauge',
     help: 'Always 1. The labels give the id of this member and its gyre version.',
     samples(cluster) {
-      // Only statuses from elsewhere may lack it.
+      // The local status always includes `software`. Only statuses from other members may lack it.
       const { software } = statusOf(cluster) as Required<ClusterStatus>
       return [
         { value: 1, labels: { version: (software as { gyre: string }).gyre, id: cluster.id } },
@@ -353,12 +374,17 @@ const ALL: readonly Family[] = [
   },
 ]
 
-/** All metrics. The number of samples hardly grows with the number of members. */
+/**
+ * All metrics that gyre exports. The number of series is bounded regardless of the cluster's size.
+ */
 export const FAMILIES: readonly Family[] = ALL.map(whileMember)
 
 /**
- * Adds the metrics of a member to a registry of prom-client: yours, or a new one. They are read when the
- * registry is, and cost nothing before.
+ * Registers a member's metrics with a prom-client registry, or with a new registry if you omit it.
+ * The metrics are computed only when the registry is scraped.
+ *
+ * @example
+ * const text = await exportMetrics(cluster).metrics()
  */
 export function exportMetrics(cluster: Cluster, registry: Registry = new Registry()): Registry {
   for (const { name, type, help, samples } of FAMILIES) {
@@ -366,7 +392,8 @@ export function exportMetrics(cluster: Cluster, registry: Registry = new Registr
       const values = samples(cluster).map(({ labels, ...sample }) => {
         return Object.assign(sample, { labels: { cluster: cluster.name, ...labels } })
       })
-      // A registry for OpenMetrics takes `_total` off the name of a counter, and adds it to its values.
+      // Use `metric.name`, because an OpenMetrics registry strips `_total` from a counter's name
+      // and appends it to the samples.
       return { name: metric.name, type, help, aggregator: 'sum', values }
     }
     const metric = { name, type, get, reset: () => {} }

@@ -6,32 +6,41 @@ import { decodeTextFile, permissiveMode } from '../../base/utf8.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
-/** Upper bound on the body of a request: that of a message. */
+/** Maximum size of a request body. It equals the maximum size of a message between members. */
 const MAX_BODY_BYTES = 8 * 1_024 * 1_024
 
 /** Arguments of an action. */
 interface ActionRequest {
-  /** Argument `of` of the request: a member, a weight, a seed or a key. */
+  /**
+   * The `of` query parameter. Depending on the action, it is a member id, a weight, a seed or a
+   * state key.
+   */
   readonly of: string
   readonly query: URLSearchParams
   readonly body: Uint8Array
-  /** Operator's secret, from the header Gyre-Operator: needed with identities. */
+  /**
+   * The operator's signature or secret from the `Gyre-Operator` header. Clusters with signed
+   * identities require it.
+   */
   readonly operator: string | undefined
   readonly setTraits: (change: OwnTraitsChange) => void
 }
 
-/** Acts on a member. Returns the answer, if that is more than `done`. */
+/**
+ * Performs an action on a member. Returns the response content, or undefined for a plain `done`.
+ */
 type Action = (cluster: Cluster, request: ActionRequest) => unknown
 
-/** Actions of operators on a member, by name. */
+/** The actions that an operator can run, by name. */
 const ACTIONS: Readonly<Record<string, Action>> = {
-  /** Gives away all slots; the member stays. */
+  /** Moves all slots to other members without leaving the cluster. */
   drain: (_, { setTraits }) => setTraits({ weight: 0 }),
   weight: (_, { of, setTraits }) => setTraits({ weight: of.trim() === '' ? NaN : Number(of) }),
   forget: (cluster, { of, operator }) => cluster.forget(of, operator),
   leave: (cluster) => void cluster.leave(),
   join: (cluster, { of }) => {
-    // What is wrong in a file is told, and may be anything that this process can read.
+    // Errors about a seed file quote its content, which would disclose any file that this process
+    // can read.
     if (of.startsWith('file:'))
       throw new GyreError(
         'BAD_OPTION',
@@ -73,13 +82,18 @@ function topicOf(query: URLSearchParams): string {
 const BODY_ALREADY_READ =
   'the request body has already been read; mount the observer before any body parser'
 
-/** Lets the holders of a token act on a member. */
+/**
+ * Authenticates admin requests with the admin token, and runs the requested actions on a member.
+ */
 export class OperatorActions {
   private readonly cluster: Cluster
   private readonly setTraits: ActionRequest['setTraits']
   private readonly token: string
 
-  /** @throws GyreError `BAD_OPTION` if all users can read the file, or its token is short */
+  /**
+   * @throws GyreError `BAD_OPTION` if the token file is unreadable or world-readable, or the token
+   * is too short
+   */
   constructor(cluster: Cluster, setTraits: ActionRequest['setTraits'], tokenFile: string) {
     this.cluster = cluster
     this.setTraits = setTraits
@@ -97,8 +111,8 @@ export class OperatorActions {
   }
 
   /**
-   * Does what a request asks for. Returns the status of the answer, and its content.
-   * @throws GyreError as the method of `Cluster` does
+   * Runs the requested action, and returns the HTTP status and content of the response.
+   * @throws GyreError if the underlying `Cluster` method throws
    */
   async run(
     request: IncomingMessage,
@@ -120,14 +134,14 @@ export class OperatorActions {
     return [200, answer ?? 'done']
   }
 
-  /** Whether a request has the token. */
+  /** Returns whether a request carries the admin token. */
   isAllowed({ headers: { authorization = '' } }: IncomingMessage): boolean {
     const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
     return timingSafeEqual(hash(authorization), hash(`Bearer ${this.token}`))
   }
 }
 
-/** Reads the body of a request; undefined: it is too long. */
+/** Reads the body of a request. Resolves with undefined if the body is too large. */
 async function bodyOf(request: IncomingMessage): Promise<Uint8Array | undefined> {
   const parts: Buffer[] = []
   let length = 0

@@ -1,15 +1,18 @@
 import type { Member } from '../../index.js'
 
-/** Upper bounds on the changes that are kept, and on their age. */
+/** Limits on the number and the age of the retained changes. */
 const MAX_CHANGES = 200
 const RETENTION_MS = 3_600_000
 
-/** Change that this member has seen, for those who come later. */
+/** A membership change that this member has observed, retained for clients that connect later. */
 export interface PastChange {
-  /** Rises by one with each change. */
+  /** Sequence number, which increases by one with each change. */
   readonly number: number
   readonly at: string
-  /** With `forgotten`: a faulty member counts as left, because an operator has said so. */
+  /**
+   * The kind of change. `forgotten` means that an operator has declared a faulty member to have
+   * left.
+   */
   readonly what:
     | 'joined'
     | 'missing'
@@ -21,31 +24,34 @@ export interface PastChange {
     | 'superseded'
     | 'closed'
   readonly member: string
-  /** With `back`: how long it was faulty, or had left. */
+  /** For a `back` change, how long the member had been faulty or had left. */
   readonly awayMs?: number
-  /** With `weight`: the new one; 0: it was drained. */
+  /** For a `weight` change, the new weight. A weight of 0 means that the member was drained. */
   readonly weight?: number
 }
 
-/** Answer to those who ask for the last changes. */
+/** The response of the `/changes` route. */
 interface ChangesResponse {
-  /** The time from which on all changes are there. */
+  /** The time from which the list of changes is complete. */
   readonly since: string
-  /** Number of the last change. */
+  /** Sequence number of the latest change. */
   readonly last: number
   readonly changes: readonly PastChange[]
 }
 
-/** A member, as it was when it changed last. */
+/** What was known about a member after its latest change. */
 interface LastSeen {
   readonly weight: number
-  /** When it became faulty or left; undefined: it lives, or was gone before we looked. */
+  /**
+   * When the member became faulty or left. Undefined if it is alive or was already gone when first
+   * seen.
+   */
   readonly goneAt: number | undefined
 }
 
-/** Keeps the changes of the last hour. */
+/** Retains the membership changes of the last hour. */
 export class MembershipHistory {
-  /** The time from which on all changes are kept. */
+  /** The time from which the history is complete. */
   private since = new Date(Date.now()).toISOString()
   private readonly retained: PastChange[] = []
   private readonly seen: Map<string, LastSeen>
@@ -55,14 +61,14 @@ export class MembershipHistory {
     this.seen = new Map(members.map(({ id, weight }) => [id, { weight, goneAt: undefined }]))
   }
 
-  /** Adds the change of a member, if people want to know of it. */
+  /** Records a member update if it is relevant to operators. */
   recordMember({ id, state, weight }: Member, was: string): void {
     const before = this.seen.get(id)
     const [isGone, wasGone] = [state, was].map((one) => one === 'faulty' || one === 'left')
     const goneAt = wasGone ? before?.goneAt : Date.now()
     this.seen.set(id, { weight, goneAt: isGone ? goneAt : undefined })
     if (was === 'absent') {
-      // One that was dead before we heard of it has not died now.
+      // A member that was already faulty when this member learned of it is not a recent failure.
       if (!isGone) this.add('joined', id)
     } else if (isGone && !wasGone) this.add(state === 'left' ? 'left' : 'missing', id)
     else if (isGone && state !== was) this.add('forgotten', id)
@@ -87,7 +93,7 @@ export class MembershipHistory {
     if (this.retained.length > MAX_CHANGES) this.since = (this.retained.shift() as PastChange).at
   }
 
-  /** Reads the changes of the last hour behind the one of this number, the oldest first. */
+  /** Returns the changes of the last hour that follow the given sequence number, oldest first. */
   after(number: number): ChangesResponse {
     const from = new Date(Date.now() - RETENTION_MS).toISOString()
     const changes = this.retained.filter((one) => one.number > number && one.at >= from)

@@ -5,25 +5,25 @@ import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
 import type { MembershipHistory } from './recent-changes.js'
 
-/** An answer: its status, and its content as data, or as text. */
+/** An HTTP status code and the response content, which is either JSON data or plain text. */
 export type AdminResponse = readonly [status: number, content: unknown]
 
-/** Timeout of the service's own readiness condition. */
+/** Timeout for the service's own readiness check. */
 const READY_TIMEOUT_MS = 1_000
-/** Probes are not rate-limited, so they read the member's whole status at most this often. */
+/** Health probes are not rate-limited, so they read the member's full status at most this often. */
 const HEALTH_CACHE_MS = 5_000
 
 /** Returns whether the service is ready for requests. */
 type ReadinessCheck = () => boolean | PromiseLike<boolean>
 
-/** Reads the pages that a member shows of its cluster, by path. */
+/** Produces the responses of the admin server's read-only routes. */
 export class StatusEndpoints {
   private readonly cluster: Cluster
   private readonly changes: MembershipHistory
   private readonly ready: ReadinessCheck
   /** The text of a successful `/healthz`, and the time until which it is reused. */
   private healthy = { text: 'ok', until: 0 }
-  /** Questions to all members that are under way: further readers share their answers. */
+  /** Cluster-wide queries that are in flight. Concurrent requests share their results. */
   private pendingStatuses: Promise<object[]> | undefined
   private pendingAgreement: Promise<Agreement> | undefined
   private pendingPages: Promise<Readonly<Record<string, string>>> | undefined
@@ -35,14 +35,17 @@ export class StatusEndpoints {
   }
 
   /**
-   * Answers probes: before the host of the request is checked, and while other requests wait. `/healthz`
-   * fails for what a restart of this process mends, and for nothing else: else one broken network, or one
-   * dead member, would restart all.
+   * Responds to `/healthz` and `/readyz`, and returns undefined for other paths. Probes bypass the
+   * host check and the request queue.
+   *
+   * `/healthz` fails only for problems that restarting this process would fix. Otherwise, one
+   * network fault or one failed member could cause every member to be restarted.
    */
   health(path: string): AdminResponse | Promise<AdminResponse> | undefined {
     const { id, phase, faults, self } = this.cluster
     if (path === '/healthz') {
-      // Restarted, it would take its id back and end the other process, which would do the same in turn.
+      // Another process has taken over this id. If this one were restarted, the two would keep
+      // evicting each other.
       if (!self.isSelf)
         return [
           200,
@@ -80,21 +83,23 @@ export class StatusEndpoints {
     }
   }
 
-  /** Asks each member for its status; where there is none, the error says why. */
+  /**
+   * Requests the status of every member. A member that does not respond is listed with an error.
+   */
   all(): Promise<object[]> {
     return (this.pendingStatuses ??= this.fetchStatuses().finally(
       () => (this.pendingStatuses = undefined),
     ))
   }
 
-  /** Whether all members see the same of each other. */
+  /** Checks whether all members have the same view of the membership. */
   agreement(): Promise<Agreement> {
     return (this.pendingAgreement ??= this.cluster
       .agreement()
       .finally(() => (this.pendingAgreement = undefined)))
   }
 
-  /** Finds the pages of other members, by id. @throws GyreError `CLOSED` */
+  /** Finds the admin server URLs of other members, by member id. @throws GyreError `CLOSED` */
   pages(): Promise<Readonly<Record<string, string>>> {
     return (this.pendingPages ??= this.findPages().finally(() => (this.pendingPages = undefined)))
   }
@@ -120,7 +125,11 @@ export class StatusEndpoints {
     return Object.fromEntries(found)
   }
 
-  /** Reads a page; `isTrusted`: with the token. @throws GyreError `BAD_OPTION`, `BAD_KEY`; URIError */
+  /**
+   * Responds to a route that needs only local data. `isTrusted` is true if the request carries the
+   * admin token.
+   * @throws GyreError `BAD_OPTION` or `BAD_KEY`, or a URIError for a malformed path
+   */
   read({ pathname, searchParams }: URL, isTrusted: boolean): AdminResponse {
     const { cluster } = this
     const [, first, second = '', third] = pathname.split('/').map(decodeURIComponent)
@@ -135,7 +144,9 @@ export class StatusEndpoints {
     return [404, 'not found']
   }
 
-  /** State of all members, by member and key; without the token only the size of each value. */
+  /**
+   * Returns the shared state by member and key. Untrusted clients get only the size of each value.
+   */
   private state(isTrusted: boolean): object {
     const { members, state } = this.cluster
     const toJson = (value: Uint8Array): object =>
@@ -177,13 +188,18 @@ export class StatusEndpoints {
   }
 }
 
-/** Topic by which members ask each other where their pages are: the address at which they listen. */
+/** Topic on which members ask each other for the listening address of their admin servers. */
 export const ADMIN_ADDRESS_TOPIC = 'gyre:page'
-/** Upper bound on the members that are asked, and their time to answer. */
+/**
+ * Maximum number of members that are asked for their admin address, and the timeout for that query.
+ */
 const MAX_QUERIED_MEMBERS = 200
 const ADDRESS_QUERY_TIMEOUT_MS = 2_000
 
-/** The page of a member that listens at `told`, for a reader beside us. Undefined: it cannot be reached. */
+/**
+ * Builds the URL of another member's admin server from its listening address. Returns undefined if
+ * the address is invalid, or is a loopback address on another host.
+ */
 function urlOf(listenAddress: string, member: Endpoint, own: Endpoint): string | undefined {
   try {
     const { ip, port } = splitEndpoint(parseEndpoint(listenAddress))
@@ -198,7 +214,7 @@ function urlOf(listenAddress: string, member: Endpoint, own: Endpoint): string |
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** Writes users' bytes for JSON: as text where they are text, else in base64. */
+/** Represents bytes in JSON, as text if they are valid UTF-8 and as base64 otherwise. */
 export function bytesToJson(
   bytes: Uint8Array,
 ): { readonly text: string } | { readonly base64: string } {
@@ -209,19 +225,23 @@ export function bytesToJson(
   }
 }
 
-/** Upper bound on the changes of a plan: each costs time in a large ring. */
+/**
+ * Maximum number of changes in one plan request, because each is expensive to compute for a large
+ * ring.
+ */
 const MAX_PLAN_CHANGES = 16
 
-/** Numbers of a `Plan`. */
+/** The totals of a rebalancing plan. */
 interface PlanSummary {
   /** Number of slots that would move. */
   readonly moves: number
-  /** Number of slots that each member would have. */
+  /** Number of slots that each member would own. */
   readonly loads: Readonly<Record<string, number>>
 }
 
 /**
- * Plans a change of a ring: `remove=ID`, `add=ID` and `weight=ID:2`, each as often as needed.
+ * Previews a change to a ring. The query parameters `remove=ID`, `add=ID` and `weight=ID:2` can be
+ * repeated.
  * @throws GyreError `BAD_OPTION`
  */
 function planOf(ring: ClusterRing, query: URLSearchParams): PlanSummary {

@@ -1,34 +1,43 @@
-/** Number of times that a path is decoded: a proxy between agent and service may decode once more. */
+/**
+ * Number of times that a path is URL-decoded. A proxy between the agent and the service may decode
+ * it again.
+ */
 const MAX_DECODINGS = 3
 
 /**
- * Parts that frameworks leave out, with or without those before them: `.` and `..`, a script that answers
- * for all paths (`/index.php/users`), a session of ASP.NET (`/(S(abc))/users`).
+ * Path segments that some frameworks drop, possibly along with the preceding segments: `.` and
+ * `..`, a front controller script (`/index.php/users`), and an ASP.NET session id
+ * (`/(S(abc))/users`).
  */
 const DROPPABLE_SEGMENT = /^\.\.?$|\.(php|f?cgi|wsgi|pl)$|^\(/
 
-/** Paths that `readable` leaves as they are. */
+/** Matches paths that `normalise` would not change. */
 const PLAIN = /^[a-z0-9/_.-]*$/
 
 const BEYOND_ASCII = /[\u0080-\uffff]/
 const SEPARATORS = /[/\\;?#\0]+/
 /**
- * White space and control characters: some frameworks trim them, and Python's `$` allows a `%0A` at the end.
- * Zero is a separator instead, since it ends a path in C.
+ * Whitespace and control characters. Some frameworks trim them, and `$` in a Python regex accepts a
+ * trailing `%0A`. NUL is treated as a separator instead, because it terminates a path in C.
  */
 const INVISIBLE = /[\s\u0001-\u001f\u007f-\u009f]+/g
 
 /**
- * Paths of a service that its agent alone asks, with all below them. Frameworks take many spellings for one
- * path: other case, encoded letters, `//`, `/x/..`, `;a=b`, `.json`, a host in front. They do so by leaving
- * parts out, each in an order of its own. So a path that they may shorten counts as an inner one if it has
- * all parts of that in the same order. A route in the query (`/?r=slots/acquire`) is not seen.
+ * Recognises requests for the service paths, including subpaths, that only the agent may call.
+ *
+ * Frameworks accept many spellings of a path, such as different case, percent-encoding, `//`,
+ * `/x/..`, `;a=b`, `.json` or a leading host. Each framework drops segments in its own way. A path
+ * that might be shortened is therefore treated as reserved if it contains all segments of a
+ * reserved path in order. Routes in the query string (`/?r=slots/acquire`) are not detected.
  */
 export class AgentOnlyPaths {
   private readonly inner: readonly (readonly string[])[]
   private readonly publicPath: string | undefined
 
-  /** `open` may be asked by all, even below an inner path. */
+  /**
+   * `inner` lists the reserved paths. Any client may request `publicPath`, even if it is below one
+   * of them.
+   */
   constructor(inner: readonly string[], publicPath?: string) {
     this.inner = inner.map((path) =>
       segmentsOf(normalise(new URL(path, 'http://service').pathname)),
@@ -39,16 +48,19 @@ export class AgentOnlyPaths {
         : publicPath.split('?', 1)[0]
   }
 
-  /** `target`: as it stands in the first line of a request. */
+  /**
+   * Returns whether a request target, exactly as it appears in the request line, refers to a
+   * reserved path.
+   */
   has(target: string): boolean {
     const query = target.indexOf('?')
     const path = query < 0 ? target : target.slice(0, query)
     if (this.inner.length === 0 || path === this.publicPath) return false
     const text = PLAIN.test(path) ? path : normalise(path)
-    // Nearly all requests end here.
+    // This cheap substring test rules out nearly all requests.
     if (!this.inner.some((inner) => inner.every((segment) => text.includes(segment)))) return false
     const segments = segmentsOf(text)
-    // The first parts can also be a host.
+    // A framework may drop the leading segments, for example by interpreting them as a host name.
     const losesFirst =
       !/^[/\\](?![/\\])/.test(text) || segments.some((segment) => DROPPABLE_SEGMENT.test(segment))
     const losesAny = losesFirst || /[;?#\0]/.test(text)
@@ -62,11 +74,14 @@ export class AgentOnlyPaths {
   }
 }
 
-/** A path in small letters, without encoding and white space. Node gives one character for each byte. */
+/**
+ * Decodes a path, lowercases it and removes whitespace. Node.js supplies the path with one
+ * character per byte.
+ */
 function normalise(path: string): string {
   let bytes = path
   for (let i = 0; i < MAX_DECODINGS && bytes.includes('%'); i++) {
-    // Windows' server for HTTP also takes `%u0061` for `a`.
+    // The Windows HTTP server also decodes `%u0061` as `a`.
     bytes = bytes.replace(/%u[0-9a-f]{4}/gi, (unit) =>
       Buffer.from(unescape(unit)).toString('latin1'),
     )
@@ -74,7 +89,8 @@ function normalise(path: string): string {
   }
   let text = bytes
   if (BEYOND_ASCII.test(bytes)) {
-    // Comparisons that ignore case take further letters for Latin ones, such as Java's `ſ` for `s`.
+    // Case-insensitive comparisons map some non-ASCII letters to Latin ones. For example, Java
+    // treats `ſ` as `s`.
     text = Buffer.from(bytes, 'latin1').toString().normalize('NFKC').toUpperCase()
   }
   return text.toLowerCase().replace(INVISIBLE, '')
@@ -84,7 +100,10 @@ function segmentsOf(text: string): string[] {
   return text.split(SEPARATORS).filter((segment) => segment !== '')
 }
 
-/** Some frameworks take `acquire.json` for `acquire`. */
+/**
+ * Compares path segments, ignoring an extension, because some frameworks route `acquire.json` to
+ * `acquire`.
+ */
 function isSame(segment: string | undefined, inner: string): boolean {
   return segment === inner || segment?.startsWith(`${inner}.`) === true
 }

@@ -2,25 +2,26 @@ import type { Health } from './service-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const DEFAULT_MAX_FAILURES = 3
-/** Interval of health checks. */
+/** Interval between health checks while the service is healthy. */
 const CHECK_MS = 1_000
-/** Interval after a bad answer. */
+/** Interval between health checks after a failed check. */
 const RECHECK_MS = 250
-/** Time for a service to start before its silence is reported, and the interval of further reports. */
+/** Grace period before an unresponsive service is first reported, so that it has time to start. */
 const STARTING_MS = 5_000
 const REPORT_INTERVAL_MS = 60_000
 
 /**
- * Judges the health of a service. Bad answers and refused connections count at once. Silence needs longer:
- * while all its workers are busy, the check waits behind the requests that they answer.
+ * Polls a service's health check and decides whether the service is healthy. Error responses and
+ * refused connections count as failures immediately. An unresponsive service gets a long timeout,
+ * because the check may just be queued behind other requests while all workers are busy.
  */
 export class HealthMonitor {
   private readonly maxFailures: number
   private readonly report: (status: number | undefined) => void
 
   /**
-   * `tell` gets the bad status of a service that is unwell, whose path may be wrong. Undefined: it does not
-   * answer.
+   * `report` is called periodically while the service is unhealthy, so that a wrong health path
+   * gets noticed. It receives the HTTP status, or undefined if there was no response.
    */
   constructor(
     report: (status: number | undefined) => void,
@@ -30,7 +31,10 @@ export class HealthMonitor {
     this.report = report
   }
 
-  /** Asks until the signal aborts, and calls `changed` with each change. At first the service is unwell. */
+  /**
+   * Polls until the signal aborts, and calls `changed` whenever the health changes. The service
+   * starts as unhealthy.
+   */
   async run(
     check: () => Promise<Health>,
     signal: AbortSignal,
@@ -38,7 +42,7 @@ export class HealthMonitor {
   ): Promise<void> {
     let isHealthy = false
     let failures = 0
-    /** When the service last answered, and when each bad status was last told. */
+    /** When the service last responded. */
     let answeredAt = performance.now()
     const reportedAt = new Map<number | undefined, number>()
     while (!signal.aborted) {

@@ -15,47 +15,60 @@ import {
   writeResponseChunk,
 } from '../http/index.js'
 
-/** Time-out of a connection, and of an unhealthy service when it packs a slot. */
+/** Connect timeout. It is also the timeout for slot hooks while the service is unhealthy. */
 const CONNECT_MS = 1_000
-/** Time-out of a connection for a health check: the check itself has a shorter one. */
+/**
+ * Connect timeout for health checks. It is deliberately long, so that the check's own timeout fires
+ * first.
+ */
 const HEALTH_CONNECT_MS = 3_600_000
-/** Time-out of the service when it packs or unpacks a slot: the default of the ring's `drainMs`. */
+/** Timeout for a slot hook. It equals the default of the ring's `drainMs` option. */
 const SLOT_HOOK_TIMEOUT_MS = 10_000
-/** Upper bound on slots that it is told of at one time: small servers turn away many new connections. */
+/**
+ * Maximum number of concurrent slot hook calls, because small servers refuse bursts of new
+ * connections.
+ */
 const MAX_CONCURRENT_HOOKS = 8
 
-/** Headers of the agent's own requests. Clients cannot send them: `takeOwnHeaders`. */
+/** Headers that mark the agent's own requests. They are stripped from client requests. */
 const OWN_HEADERS = { 'gyre-agent': '1' }
 
 const UNREADABLE = 'the service sent an invalid HTTP response, or its headers are too large\n'
 const EMPTY_BODY = new Uint8Array(0)
 const UNIX = 'unix:'
-/** Pause before a full queue of connections is tried again. */
+/** Delay before reconnecting when the service's accept queue is full. */
 const QUEUE_FULL_MS = 5
-/** Time for which a connection without requests is kept: gunicorn closes them after 2 s. */
+/**
+ * Keep-alive timeout for idle connections to the service. It is short because gunicorn closes them
+ * after 2 s.
+ */
 const IDLE_MS = 1_000
-/** Methods of requests without a body, which do no harm twice. */
+/** HTTP methods that are idempotent and have no body, and can therefore be retried safely. */
 const RETRYABLE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD'])
 
 type Slot = Pick<SlotContext, 'slot' | 'token'>
 
 interface ServiceListeners {
-  /** Called with tokens above ours that the service has met, and the slot of the request. */
+  /**
+   * Called when the service reports a fencing token higher than this member's, with the slot of the
+   * request.
+   */
   readonly seen?: (token: string, slot: number | undefined) => void
-  /** Called with the reason why an answer of the service was not passed on. */
+  /** Called with the reason when a response from the service cannot be forwarded. */
   readonly failed?: (why: string) => void
 }
 
 /**
- * Answer of a service to a health check; `silent`: none within the time-out, as of one whose few workers are
- * all busy. `status`: another one than 2xx; undefined: the connection was refused, or broke.
+ * The result of a health check. `silent` means that the check timed out, for example because all
+ * workers are busy. `status` is the non-2xx HTTP status, and is undefined if the connection was
+ * refused or reset.
  */
 export interface Health {
   readonly is: 'healthy' | 'silent' | 'unhealthy'
   readonly status?: number
 }
 
-/** Answer whose status is not 200 to 299. */
+/** Thrown when the service responds with a status other than 2xx. */
 class HttpStatusError extends Error {
   readonly status: number
 
@@ -65,22 +78,27 @@ class HttpStatusError extends Error {
   }
 }
 
-/** The program beside the agent, reached by HTTP. */
+/** HTTP client for the service that runs next to the agent. */
 export class ServiceClient {
   private readonly url: string
-  /** The Unix socket on which it listens, if it does. */
+  /** Path of the service's Unix socket, or undefined if the service listens on TCP. */
   private readonly socketPath: string | undefined
   private pool: Pool
-  /** Connections over which it is told of slots. */
+  /** Connection pool for slot hooks. */
   private hookPool: Pool
-  /** Connections for health checks, which go on while it is unwell. */
+  /**
+   * Connection pool for health checks. Unlike the other pools, it is not reset when the service
+   * becomes unhealthy.
+   */
   private readonly healthPool: Pool
   private isUnhealthy = false
-  /** Whether it has not answered while it was unwell. */
+  /**
+   * Whether a slot hook has failed while the service was unhealthy. Further hooks are then skipped.
+   */
   private isSilent = false
   private readonly listeners: ServiceListeners
 
-  /** `url`: `http://HOST:PORT`, or `unix:/PATH`. */
+  /** `url` has the form `http://HOST:PORT` or `unix:/PATH`. */
   constructor(url: string, listeners: ServiceListeners = {}) {
     this.listeners = listeners
     const isUnix = url.startsWith(UNIX)
@@ -88,19 +106,25 @@ export class ServiceClient {
     this.url = isUnix ? 'http://localhost' : new URL(url).origin
     this.pool = this.newPool()
     this.hookPool = this.newPool(SLOT_HOOK_TIMEOUT_MS, MAX_CONCURRENT_HOOKS)
-    // While its queue of connections is full, it is busy, not gone.
+    // A full accept queue means that the service is busy, not dead, so health checks keep waiting
+    // to connect.
     this.healthPool = this.newPool(HEALTH_CONNECT_MS)
   }
 
-  /** Has the service answer a request. `own`: the slot of its key, which the service is told. */
+  /**
+   * Proxies a request to the service. `own` is the slot of the request's key, which is passed on in
+   * headers.
+   */
   async answer(
     request: IncomingMessage,
     response: ServerResponse,
     own: SlotContext | undefined,
   ): Promise<void> {
-    // It is about the server that was asked: RFC 9110, section 9.3.7.
+    // `OPTIONS *` refers to the server that received it, so it is not forwarded (RFC 9110, section
+    // 9.3.7).
     if (request.url === '*') return void response.writeHead(200, { 'content-length': 0 }).end()
-    // A connection that was kept may have been closed at the same moment: then another one is taken.
+    // The service may close a pooled connection just as it is reused, so idempotent requests are
+    // retried once.
     let isSent = false
     for (
       let tries = RETRYABLE_METHODS.has(request.method) ? 2 : 1;
@@ -118,7 +142,7 @@ export class ServiceClient {
     else response.writeHead(503, { 'retry-after': '1' }).end('the service is unhealthy\n')
   }
 
-  /** Has the service take over a connection, such as a WebSocket. */
+  /** Proxies an upgrade request, such as a WebSocket handshake, to the service. */
   upgrade(
     request: IncomingMessage,
     socket: Duplex,
@@ -128,7 +152,7 @@ export class ServiceClient {
     proxyUpgrade(request, socket, head, this.to(own))
   }
 
-  /** Asks for its health: a status of 200 to 299 says that it is well. */
+  /** Runs one health check. Any 2xx status means that the service is healthy. */
   async health(path: string, timeoutMs: number): Promise<Health> {
     try {
       await this.said(new URL(path, this.url), this.healthPool, { method: 'GET' }, timeoutMs)
@@ -143,10 +167,10 @@ export class ServiceClient {
   }
 
   /**
-   * Tells it of a slot: `POST PATH?slot=…&token=…`, with the slot's state as the body. Resolves with the body
-   * of its answer. While it is unwell it has little time, and after a first silence it is not asked any more:
-   * that would only hold up the moves.
-   * @throws Error if the answer is not 200 to 299, or does not come, though it is well
+   * Calls a slot hook as `POST PATH?slot=…&token=…` with the slot's state as the body, and resolves
+   * with the response body. An unhealthy service gets a short timeout and is not called again after
+   * the first failure, because waiting for it would only delay the handoffs.
+   * @throws Error if a healthy service fails to respond with a 2xx status
    */
   async callSlotHook(path: string | undefined, of: Slot, state?: Uint8Array): Promise<Uint8Array> {
     if (path === undefined || this.isSilent) return EMPTY_BODY
@@ -178,7 +202,8 @@ export class ServiceClient {
     const late = new Promise<never>((_resolve, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason as Error))
     })
-    // While undici waits for a connection, it does not heed the signal.
+    // Race against the timeout, because undici ignores the abort signal while it waits for a
+    // connection.
     const answer = await Promise.race([
       ask(url, { ...asked, headers: OWN_HEADERS, dispatcher, signal }),
       late,
@@ -190,8 +215,9 @@ export class ServiceClient {
   }
 
   /**
-   * With false, requests get 502 at once, also those under way, and what it is being told ends: so that its
-   * slots can move to a member whose service works.
+   * Sets the service's health. When it becomes unhealthy, in-flight requests and slot hooks are
+   * aborted and new requests are rejected, so that its slots can move to a member with a working
+   * service.
    */
   set isHealthy(isHealthy: boolean) {
     this.isUnhealthy = !isHealthy
@@ -209,7 +235,8 @@ export class ServiceClient {
   }
 
   /**
-   * With slot and token the service can fence what it writes. Clients cannot send these headers themselves.
+   * Builds the proxy target, with slot and token headers that let the service fence its writes.
+   * Clients cannot set these headers.
    */
   private to(own: Slot | undefined): Parameters<typeof proxyRequest>[2] {
     const headers = own === undefined ? [] : ['gyre-slot', `${own.slot}`, 'gyre-token', own.token]
@@ -217,8 +244,9 @@ export class ServiceClient {
     return { pool: this.pool, origin: this.url, headers, seen }
   }
   /**
-   * An answer may take as long as the service likes, but not a connection. Where state would be lost,
-   * `connectMs` is longer: if a server's queue is full, the system tries again after 1 s, and after 3 s.
+   * Creates a pool that has a connect timeout but no response timeout. Use a longer `connectMs`
+   * where a failure would lose state, because the kernel retries after 1 s and 3 s if the server's
+   * accept queue is full.
    */
   private newPool(connectMs: number = CONNECT_MS, connections: number | null = null): Pool {
     const direct = buildConnector({ timeout: connectMs, socketPath: this.socketPath })
@@ -226,7 +254,8 @@ export class ServiceClient {
       const endsAt = performance.now() + connectMs
       const attempt = (): void => {
         direct(options, (...[error, socket]) => {
-          // The queue of a Unix socket is full: there the system does not try again by itself.
+          // EAGAIN means that a Unix socket's accept queue is full. Unlike with TCP, the kernel
+          // does not retry.
           const isFull = (error as NodeJS.ErrnoException | null)?.code === 'EAGAIN'
           if (isFull && performance.now() < endsAt) setTimeout(attempt, QUEUE_FULL_MS)
           else done(...([error, socket] as Parameters<typeof done>))
@@ -243,14 +272,14 @@ export class ServiceClient {
   }
 }
 
-/** A server that requests are passed on to. */
+/** A server to which requests are proxied. */
 interface ProxyTarget {
   readonly pool: Pool
-  /** Such as `http://127.0.0.1:3000`. */
+  /** The server's origin, such as `http://127.0.0.1:3000`. */
   readonly origin: string
-  /** Further headers, as names and values by turns. */
+  /** Additional request headers, as alternating names and values. */
   readonly headers: readonly string[]
-  /** Called with a token that an answer names, and that is higher than the slot's. */
+  /** Called when a response reports a fencing token that is higher than the slot's. */
   readonly seen?: ((token: string) => void) | undefined
 }
 
@@ -268,8 +297,8 @@ function optionsOf(
 }
 
 /**
- * Passes a request on to a server that is no member, and its answer back. Resolves with `failed` if nothing
- * has been answered: the server cannot be reached, or broke off.
+ * Proxies a request to the service and relays the response. The outcome is `failed` if the service
+ * was unreachable or closed the connection before responding.
  */
 function proxyRequest(
   request: IncomingMessage,
@@ -297,7 +326,10 @@ function proxyRequest(
   })
 }
 
-/** The body of a request. If it is refused early, the rest is still read: the next request is behind it. */
+/**
+ * Yields the request body. If the service stops reading early, the rest is drained so that the
+ * connection can be reused.
+ */
 async function* chunksOf(request: IncomingMessage): AsyncGenerator<Buffer> {
   try {
     yield* request.iterator({ destroyOnReturn: false })
@@ -306,7 +338,7 @@ async function* chunksOf(request: IncomingMessage): AsyncGenerator<Buffer> {
   }
 }
 
-/** Passes a connection on that is to be upgraded, such as a WebSocket. */
+/** Proxies an upgrade request, such as a WebSocket handshake, and then joins the two sockets. */
 function proxyUpgrade(
   request: IncomingMessage,
   socket: Duplex,

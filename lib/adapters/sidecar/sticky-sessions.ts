@@ -2,22 +2,22 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { ClusterRing } from '../../index.js'
 
-/** Cookie of the agent, in which a client keeps its key. */
+/** Name of the cookie that holds a client's routing key. */
 const COOKIE = 'gyre-key'
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax'
-/** Number of random keys among which one is looked for that this member owns. */
+/** Number of random keys that are generated in search of one that this member owns. */
 const KEY_CANDIDATES = 32
 
-/** Finds a cookie of a request by its name. */
+/** Returns the value of a request's cookie, or undefined if there is no cookie with this name. */
 export function cookieOf({ headers }: IncomingMessage, name: string): string | undefined {
   const cookies = (headers.cookie ?? '').split(';').map((cookie) => cookie.trim())
   return cookies.find((cookie) => cookie.startsWith(`${name}=`))?.slice(name.length + 1)
 }
 
 /**
- * Keys of clients that have none of their own, in a cookie, as load balancers set it. A service makes the id
- * of a session itself, and keeps the session in the memory of the copy that was asked: by that id, the next
- * page would lead to another copy.
+ * Implements sticky sessions by giving each client a routing key in a cookie, as a load balancer
+ * does. The service's own session id cannot serve as the key, because it would usually hash to a
+ * different instance than the one that created the session.
  */
 export class StickySessions {
   private readonly ring: Pick<ClusterRing, 'owns'>
@@ -27,12 +27,17 @@ export class StickySessions {
     this.ring = ring
   }
 
-  /** The key of a request; undefined if `begin` was not called for it. */
+  /**
+   * Returns the routing key of a request, or undefined if `assignKey` has not been called for it.
+   */
   keyOf(request: IncomingMessage): string | undefined {
     return this.keys.get(request)
   }
 
-  /** Finds the key of a client's request, or makes one that its answer brings to the client. */
+  /**
+   * Reads the routing key from the request's cookie, or generates a key and sets the cookie on the
+   * response.
+   */
   assignKey(request: IncomingMessage, response: ServerResponse): void {
     const known = cookieOf(request, COOKIE) || undefined
     const key = known ?? this.newKey()
@@ -41,14 +46,17 @@ export class StickySessions {
     removeCookie(request)
   }
 
-  /** Makes a key that this member owns, if it finds one: the first request then stays here. */
+  /**
+   * Generates a key, preferably one that this member owns, so that the first request needs no
+   * forwarding.
+   */
   private newKey(): string {
     const keys = Array.from({ length: KEY_CANDIDATES }, () => randomUUID())
     return keys.find((key) => this.ring.owns(key)) ?? keys[0]
   }
 }
 
-/** Adds the cookie to whatever answer the service gives. */
+/** Adds the routing key's cookie to whichever response the service sends. */
 function addSetCookie(response: ServerResponse, key: string): void {
   const { writeHead } = response
   const write = (status: number, headers: OutgoingHttpHeaders = {}): ServerResponse => {
@@ -59,7 +67,7 @@ function addSetCookie(response: ServerResponse, key: string): void {
   response.writeHead = write as ServerResponse['writeHead']
 }
 
-/** Takes the agent's cookie out of a request: services do not know it. */
+/** Removes the agent's cookie from a request, because the service does not expect it. */
 function removeCookie({ headers, rawHeaders }: IncomingMessage): void {
   const leftOf = (text: string): string => {
     const others = text.split(';').filter((cookie) => !cookie.trim().startsWith(`${COOKIE}=`))
