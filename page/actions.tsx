@@ -9,14 +9,17 @@ const ACTIONS = {
   leave: 'Make this member leave the cluster',
 } as const
 
-/** An action that a button elsewhere on the page proposes. */
+/** An action with which a button elsewhere on the page fills in the form. */
 export interface ActionRequest {
   readonly action: keyof typeof ACTIONS
-  /** Weight or member; empty: the action needs none. */
+  /** The action's argument, which is a weight or a member id. Empty if the action takes none. */
   readonly of: string
 }
 
-/** Result of an action, for people; `undo`: the weight that the member had before it was drained. */
+/**
+ * The result that is shown after an action. After a drain, `undo` holds the member's previous
+ * weight.
+ */
 interface ActionResult {
   readonly text: string
   readonly isDone: boolean
@@ -28,7 +31,7 @@ interface ActionsProps {
   readonly request: ActionRequest | undefined
 }
 
-/** Acts on the member that serves the page. */
+/** A form for running admin actions on the member that serves this page. */
 export function Actions({ status: { id, members }, request: wish }: ActionsProps) {
   const [{ action, of }, setForm] = useState<ActionRequest>({ action: 'drain', of: '' })
   const [token, setToken] = useState('')
@@ -38,7 +41,7 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
   const needsMore = action === 'weight' || action === 'forget'
   const change = (next: ActionRequest): void => {
     setForm(next)
-    // It was about something else.
+    // Clear the result, because it belongs to the previous action.
     setResult(undefined)
   }
   useEffect(() => {

@@ -1,14 +1,18 @@
 import type { AgreementReport } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
-/** More members than this are not compared in the table. */
+/** Maximum number of members that get a column in the comparison table. */
 const COLUMNS = 30
 
-/** Whether all members see the same; where not, who sees what. */
+/**
+ * Shows whether all members have the same view of the cluster, and a table of the differences if
+ * they do not.
+ */
 export function Agreement({ agreed: { views, silent } }: { readonly agreed: AgreementReport }) {
   const told = views.flatMap(({ observers, states }) => (states ? [{ observers, states }] : []))
   const ids = [...new Set(told.flatMap(({ states }) => Object.keys(states)))].toSorted()
-  // Who came after a death has never heard of the dead member.
+  // Treat an unknown member as faulty, because members that joined after a crash have never seen
+  // the crashed one.
   const seen = (state: string = 'faulty'): string => state
   const disputed = ids.filter((id) => new Set(told.map(({ states }) => seen(states[id]))).size > 1)
   return (

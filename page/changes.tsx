@@ -19,10 +19,10 @@ interface Recent {
 }
 
 const KEPT = 200
-/** More changes than this are shown on request only. */
+/** Number of changes that are shown until the user expands the list. */
 const SHOWN = 8
 
-/** Each kind of change in people's words, behind the member's id. */
+/** The description of each kind of change, which is displayed after the member's id. */
 const WORDS: Readonly<Record<string, (change: Change) => string>> = {
   joined: () => 'joined',
   missing: () => 'was declared faulty',
@@ -36,7 +36,7 @@ const WORDS: Readonly<Record<string, (change: Change) => string>> = {
   closed: () => 'shut down',
 }
 
-/** The changes of the last hour, which the member keeps, the latest first. */
+/** Lists the membership changes of the last hour, newest first. */
 export function Changes() {
   const [recent, setRecent] = useState<Recent>()
   const [isAll, setAll] = useState(false)
@@ -46,7 +46,7 @@ export function Changes() {
     const told = await read<Recent>(`changes?after=${before?.last ?? 0}`).catch(() => undefined)
     if (told === undefined) return 1_000
     if (before !== undefined && told.last < before.last) {
-      // After a restart the member counts anew.
+      // The member has restarted and reset its sequence numbers, so fetch the list from the start.
       known.current = undefined
       return 0
     }

@@ -1,4 +1,4 @@
-// What the page asks its member for: see lib/cluster/diagnostics/status.ts.
+// The data that the status page fetches from its member. See lib/cluster/diagnostics/status.ts.
 
 export interface MemberStatus {
   readonly id: string
@@ -21,7 +21,10 @@ export interface RingStatus {
   readonly shares: readonly { readonly id: string; readonly owned: number }[]
 }
 
-/** What is wrong, as the member judges it: the page judges nothing. */
+/**
+ * A problem that the member has diagnosed. The page only displays problems and does not detect any
+ * itself.
+ */
 export interface Trouble {
   readonly code: string
   readonly urgent: boolean
@@ -46,7 +49,7 @@ export interface Status {
   readonly open?: boolean
 }
 
-/** What some members see alike: the state of each member by its id. */
+/** A view of the cluster that the `observers` share. `states` maps each member id to its state. */
 export interface View {
   readonly observers: readonly string[]
   readonly states?: Readonly<Record<string, string>>
@@ -57,20 +60,20 @@ export interface AgreementReport {
   readonly silent: readonly string[]
 }
 
-/** Pages of other members, by id. */
+/** The status page URLs of other members, by member id. */
 export type Pages = Readonly<Record<string, string>>
 
-/** Time limit of each question: a member that hangs must not look well. */
+/** Timeout for each request, so that a hung member does not keep appearing healthy. */
 export const REQUEST_TIMEOUT_MS = 3_000
 
-/** Reads a path of the member that serves the page. */
+/** Fetches JSON from the admin server that serves this page. */
 export async function read<T>(path: string): Promise<T> {
   const answer = await fetch(path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
   if (!answer.ok) throw new Error(await answer.text())
   return (await answer.json()) as T
 }
 
-/** A span of time, short. */
+/** Formats a duration in a suitable unit, such as `12 s` or `3 h`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000)
   if (seconds < 60) return `${seconds} s`
@@ -79,7 +82,7 @@ export function formatDuration(ms: number): string {
   return `${Math.floor(seconds / 86_400)} d`
 }
 
-/** Sorts as people count: shop-2 before shop-10. */
+/** Compares strings in natural order, so that shop-2 sorts before shop-10. */
 export const { compare } = new Intl.Collator('en', { numeric: true })
 
 export function messageOf({ message, sentence }: Trouble): string {

@@ -12,7 +12,7 @@ import {
 import { Id, Ids, Message } from './id.tsx'
 import { MemberHistory } from './members.tsx'
 
-/** More troubles than this are counted only. */
+/** Maximum number of problems that are shown in full. The rest are only counted. */
 const MAX_PROBLEMS = 6
 
 export function headlineOf({ members, phase, troubles }: Status): string {
@@ -27,7 +27,9 @@ interface HealthSummaryProps {
   act(request: ActionRequest): void
 }
 
-/** Says at one glance whether all is well; if not: what is wrong, since when, what it means, what to do. */
+/**
+ * Summarises the cluster's health. Each problem is shown with its duration, its impact and advice.
+ */
 export function HealthSummary({ status, act }: HealthSummaryProps) {
   const { troubles } = status
   const [first, ...more] = troubles
@@ -134,14 +136,14 @@ function Advice({
 }
 
 interface NoResponseProps {
-  /** Undefined: it has never answered this page. */
+  /** The last known status, or undefined if the member has never responded. */
   readonly status: Status | undefined
   readonly ageMs: number
   readonly reason: string
   readonly pages: Pages
 }
 
-/** Stands in for the verdict when the member itself does not answer. */
+/** Replaces the health summary while the member that serves this page is not responding. */
 export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
   return (
     <section class="card verdict bad">
@@ -162,10 +164,10 @@ export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
   )
 }
 
-/** Upper bound on links: a few are enough to go on. */
+/** Maximum number of links to other members' status pages. */
 const MAX_LINKS = 6
 
-/** Links to the pages of members that were live. */
+/** Links to the status pages of the members that were last known to be live. */
 export function Links({ status, pages }: Pick<NoResponseProps, 'status' | 'pages'>) {
   const all = status?.members.filter((one) => isLive(one) && one.id in pages) ?? []
   const live = all.toSorted((one, other) => compare(one.id, other.id))

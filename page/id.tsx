@@ -1,7 +1,12 @@
-/** Letters that an id may have, and how many are left of a longer one, at its begin and end. */
+/**
+ * The longest id that is shown in full, and how many leading and trailing characters of a longer id
+ * are shown.
+ */
 const [MAX_LENGTH, BEGIN, END] = [18, 8, 9]
 
-/** An id, cut in the middle if it is long: names of pods differ at their ends. */
+/**
+ * Displays a member id. A long id is shortened in the middle, because pod names differ at the end.
+ */
 export function Id({ id }: { readonly id: string }) {
   const letters = [...id]
   if (letters.length <= MAX_LENGTH) return <bdi>{id}</bdi>
@@ -14,7 +19,7 @@ export function Id({ id }: { readonly id: string }) {
   )
 }
 
-/** Ids, the first of many. */
+/** Displays a list of member ids. A long list is reduced to its first three ids and a count. */
 export function Ids({ ids }: { readonly ids: readonly string[] }) {
   const shown = ids.length > 4 ? ids.slice(0, 3) : ids
   return (
@@ -33,11 +38,14 @@ export function Ids({ ids }: { readonly ids: readonly string[] }) {
 interface MessageProps {
   readonly text: string
   readonly ids: readonly string[]
-  /** Whether ids stay whole: people copy commands. */
+  /** Whether to show ids in full, which is necessary in commands that users may copy. */
   readonly isWhole?: boolean
 }
 
-/** A sentence of the member's, in which these ids may be: their letters must not turn the others round. */
+/**
+ * Displays a message that contains member ids. Each id is isolated, so that right-to-left
+ * characters in it cannot reorder the surrounding text.
+ */
 export function Message({ text, ids, isWhole = false }: MessageProps) {
   const found = ids.slice(0, 4).map((id) => id.replaceAll(/[^\p{L}\p{N}]/gu, String.raw`\$&`))
   if (found.length === 0) return <>{text}</>

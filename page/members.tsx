@@ -5,9 +5,12 @@ import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
-/** Rows that are shown at first, and on request; more only by a search. */
+/**
+ * Number of rows that are shown initially and after expanding. Further members can be found by
+ * searching.
+ */
 const [ROWS, MAX_ROWS] = [40, 200]
-/** A member counts as new for so long. */
+/** A member is listed as new for this long after its last state change. */
 const NEW_MS = 300_000
 
 interface Note {
@@ -17,7 +20,7 @@ interface Note {
   readonly rttMs?: number
 }
 
-/** Why a member has its state: what the asked member has noted about it. */
+/** Lists the recent probes and suspicions that explain a member's state. */
 export function MemberHistory({ id }: { readonly id: string }) {
   const [notes, setNotes] = useState<readonly Note[]>()
   useEffect(() => {
@@ -55,12 +58,12 @@ export function MemberHistory({ id }: { readonly id: string }) {
   )
 }
 
-/** A ring, with what each member has of it and what would be fair by the weights. */
+/** A ring's table column, with the slots that each member owns and its fair share by weight. */
 interface Column {
   readonly ring: RingStatus
   readonly owned: ReadonlyMap<string, number>
   readonly fair: ReadonlyMap<string, number>
-  /** What a full bar stands for. */
+  /** The number of slots that a full bar represents. */
   readonly most: number
 }
 
@@ -76,7 +79,7 @@ export function columnOf(ring: RingStatus, members: readonly MemberStatus[]): Co
   return { ring, owned, fair, most: Math.max(1, ...owned.values(), ...fair.values()) }
 }
 
-/** A member's share of a ring as a bar, with a mark at what would be fair. */
+/** Displays a member's slots as a bar, with a mark at its fair share. */
 function Share({
   column: { owned, fair, most },
   id,
@@ -112,7 +115,8 @@ function stateOf({ state, degraded, weight, sinceMs }: MemberStatus): string {
     weight === 0 ? 'drained' : 'alive',
     degraded && 'slow',
     weight !== 0 && weight !== 1 && `weight ${weight}`,
-    // A drained one has been alive for so long, not drained.
+    // Omit the duration for a drained member, because it measures time alive rather than time
+    // drained.
     weight !== 0 && sinceMs < NEW_MS && `for ${formatDuration(sinceMs)}`,
   ]
   return traits.filter(Boolean).join(', ')
@@ -173,7 +177,7 @@ function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) 
   )
 }
 
-/** The ill first, then the drained and the new ones. */
+/** Ranks members for sorting: unhealthy ones first, then drained ones, then new ones. */
 function rankOf({ state, degraded, weight, sinceMs }: MemberStatus): number {
   if (state !== 'alive') return { faulty: 0, suspect: 1, left: 6 }[state]
   return degraded ? 2 : weight === 0 ? 3 : sinceMs < NEW_MS ? 4 : 5
@@ -189,7 +193,7 @@ interface MembersProps {
   act(request: ActionRequest): void
 }
 
-/** Members by zone, zones with trouble first. */
+/** The member table, grouped by zone. Zones with unhealthy members come first. */
 export function Members({ status, pages, act }: MembersProps) {
   const { id: self, members, rings } = status
   const [open, setOpen] = useState<string>()
@@ -204,7 +208,8 @@ export function Members({ status, pages, act }: MembersProps) {
   const liveIn = (name: string): number => {
     return members.filter((one) => isLive(one) && (one.zone ?? '') === name).length
   }
-  // Among many members the ill ones stand together, in no zone, before all others.
+  // In a large cluster, unhealthy members form their own group at the top, regardless of their
+  // zone.
   const isLarge = members.length > ROWS
   const byZone = new Map<string | undefined, MemberStatus[]>()
   for (const member of rows) {

@@ -17,11 +17,14 @@ import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
 import { Links, NoResponse, HealthSummary, headlineOf } from './health-summary.tsx'
 
-/** In a large cluster all members are asked less often. */
+/**
+ * Interval between agreement checks. It grows with the cluster, because each check queries every
+ * member.
+ */
 const everyMs = (members: number): number => Math.max(1_000, 20 * members)
 const PAGES_EVERY_MS = 60_000
 
-/** The member's last answer, and when it came. */
+/** The latest status from the member, and the time at which it arrived. */
 interface Seen {
   readonly status: Status
   readonly at: number
@@ -47,14 +50,15 @@ function Page() {
     }
     return 1_000
   }, true)
-  // By itself: a member that stands still takes seconds not to answer.
+  // Poll the agreement separately from the status, because one hung member delays it by seconds.
   usePolling(async () => {
     const told = await read<AgreementReport>('agreement').catch(() => undefined)
     setAgreed(told)
     const asked = told?.views.reduce((sum, { observers }) => sum + observers.length, 0)
     return everyMs(asked ?? 0)
   })
-  // While it answers: afterwards these are the way to go on.
+  // Fetch the other members' URLs in advance, so that they can be offered if this member stops
+  // responding.
   usePolling(async () => {
     const told = await read<Pages>('pages').catch(() => undefined)
     if (told) setPages(told)

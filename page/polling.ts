@@ -1,11 +1,15 @@
 import { useEffect } from 'preact/hooks'
 
-/** Pause between questions of a page that is hidden: its title must stay true. */
+/**
+ * Polling interval while the tab is hidden. Polling continues so that the tab's title stays
+ * accurate.
+ */
 const HIDDEN_MS = 10_000
 
 /**
- * Calls `look` again and again, each time as long after it has ended as it says, and at once when the page is
- * shown again. While the page is hidden only those go on that the title is made of.
+ * Calls `poll` repeatedly, each time after the delay that the previous call returned, and
+ * immediately when the tab becomes visible. While the tab is hidden, polling continues only if
+ * `isForTitle` is true.
  */
 export function usePolling(poll: () => Promise<number>, isForTitle: boolean = false): void {
   useEffect(() => {

@@ -8,7 +8,7 @@ interface PlanSummary {
   readonly loads: Readonly<Record<string, number>>
 }
 
-/** What would happen without one of the members. */
+/** Lets the user preview how many slots would move if a member left. */
 function WhatIf({ ring }: { readonly ring: RingStatus }) {
   const [outlook, setOutlook] = useState<string>()
   const ask = async (id: string): Promise<void> => {
@@ -39,7 +39,7 @@ function WhatIf({ ring }: { readonly ring: RingStatus }) {
   )
 }
 
-/** How much more than its fair share the fullest member has. */
+/** Describes by how much the most loaded member exceeds its fair share. */
 function balanceOf(ring: RingStatus, members: readonly MemberStatus[]): string {
   const { owned, fair } = columnOf(ring, members)
   const parts = [...fair].flatMap(([id, due]) => (due > 0 ? [(owned.get(id) ?? 0) / due] : []))

@@ -1,6 +1,6 @@
 import { printable } from '../base/printable.js'
 
-/** Something that an agent reports, as one line of output. */
+/** An event that the agent reports as one line of output. */
 export interface AgentEvent {
   readonly event:
     | 'ready'
@@ -17,13 +17,16 @@ export interface AgentEvent {
   readonly [detail: string]: unknown
 }
 
-/** Time for which an agent gathers the moves of a ring's slots: a death moves them in a dozen steps. */
+/**
+ * Slot moves within this period are logged as one line, because a single failover moves slots in
+ * many steps.
+ */
 const MERGE_WINDOW_MS = 1_000
 
-/** Log of an agent for people: a few lines for each thing that happens. */
+/** The agent's human-readable log. It merges bursts of slot moves into one line per ring. */
 export class AgentLog {
   private readonly print: (event: AgentEvent) => void
-  /** Moves of slots that are not told yet, by ring. */
+  /** Slot moves that have not been printed yet, by ring. */
   private readonly moves = new Map<unknown, AgentEvent>()
   private timer: NodeJS.Timeout | undefined
 
@@ -39,7 +42,7 @@ export class AgentLog {
     }
   }
 
-  /** Tells what is left. */
+  /** Prints any pending slot moves. */
   end(): void {
     clearTimeout(this.timer)
     this.timer = undefined
@@ -55,7 +58,7 @@ export class AgentLog {
   }
 }
 
-/** An event as a line for people. */
+/** Formats an event as a human-readable log line. */
 export function formatLine(id: string, event: AgentEvent): string {
   return printable(`${new Date().toISOString()} ${id} ${describeEvent(event)}`)
 }

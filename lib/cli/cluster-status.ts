@@ -10,7 +10,7 @@ import {
 } from '../cluster/index.js'
 import { MemberClient } from './admin/member-client.js'
 
-/** Flags of the commands that ask a member over its own port, or its page. */
+/** Flags shared by the commands that query a member on its cluster port or its admin server. */
 export const MEMBER_FLAGS = {
   member: { type: 'string' },
   at: { type: 'string' },
@@ -23,25 +23,28 @@ export const JSON_FLAGS: typeof MEMBER_FLAGS & { readonly json: { readonly type:
   json: { type: 'boolean' },
 }
 
-/** Members that are asked at one time. */
+/** Maximum number of members that are queried concurrently. */
 const MAX_CONCURRENT_REQUESTS = 32
 
-/** Answers of the members of a cluster. */
+/** The statuses collected from the members of a cluster. */
 export interface ClusterStatuses<T> {
-  /** The member that was asked first. */
+  /** The full status of the member that was queried first. */
   readonly first: ClusterStatus
-  /** The parts of the answers that are kept, that of the first included. */
+  /** The retained part of each member's status, including that of the first member. */
   readonly all: readonly T[]
-  /** Members that have not answered, each with the reason. */
+  /** One line for each member that did not respond, with its id and the reason. */
   readonly silent: readonly string[]
 }
 
-/** Reads a status as a page tells it: that of an earlier release has fewer fields. */
+/**
+ * Fills in the fields that are missing from the status of an admin server that runs an older
+ * release.
+ */
 function normaliseStatus(status: ClusterStatus): ClusterStatus {
   return readStatus(Buffer.from(JSON.stringify(status)), status.id)
 }
 
-/** The status of a member. @throws GyreError as `AskedMember.ask` */
+/** Fetches the status of one member. @throws GyreError if the member cannot be queried */
 export async function fetchStatus(
   member: MemberClient,
   options: OutsideOptions,
@@ -51,7 +54,10 @@ export async function fetchStatus(
   return member.isAdminServer ? normaliseStatus(status) : status
 }
 
-/** The status of a member, or why there is none, as a page tells it. */
+/**
+ * An entry in the admin server's `/cluster` response: a member's status, or the reason why it is
+ * missing.
+ */
 interface PageStatus {
   readonly member: string
   readonly status?: ClusterStatus
@@ -59,8 +65,9 @@ interface PageStatus {
 }
 
 /**
- * Asks a member for its status and, with `isForAll`, all others that it knows to be alive. `keep` takes what
- * is needed of each status: a thousand whole ones would take 165 MB.
+ * Fetches a member's status and, if `includeOthers` is true, that of every member that it considers
+ * alive. Only the result of `keep` is retained for each status, because a thousand full statuses
+ * would take 165 MB.
  */
 export async function fetchStatuses<T>(
   member: MemberClient,
@@ -71,7 +78,8 @@ export async function fetchStatuses<T>(
   const first = await fetchStatus(member, options)
   const [all, silent]: [T[], string[]] = [[keep(first)], []]
   if (member.isAdminServer) {
-    // Behind a page members ask each other: this host may not reach them, nor have their keys.
+    // Let the admin server query the other members, because this host may lack the route or the
+    // keys to do so.
     const answers = includeOthers
       ? ((await member.admin.get('cluster')) as readonly PageStatus[])
       : []
@@ -86,7 +94,7 @@ export async function fetchStatuses<T>(
     return includeOthers && state === 'alive' && id !== first.id
   })
   const askOther = async ({ id, endpoint }: MemberStatus): Promise<void> => {
-    // Another member may reach it where this host does not.
+    // If this host cannot reach the member, ask the first member to relay the request.
     const status = await askStatus(endpoint, options).catch((error: unknown) => {
       const why = (): void => void silent.push(`${id}: ${errorMessage(error)}`)
       return askStatus(own, options, id).catch(why)

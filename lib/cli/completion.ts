@@ -14,21 +14,21 @@ To enable completion, run the line for your shell:
 Member ids are completed by querying the admin server whose address is in the GYRE_PAGE environment
 variable (default: 127.0.0.1:9700).`
 
-/** Commands by name; each resolves with its exit code. */
+/** Commands by name. Each command resolves with its exit code. */
 export type Commands = Readonly<
   Record<string, (args: readonly string[], terminal: Terminal) => Promise<number>>
 >
 
-/** Words that shells complete. */
+/** The words that a completion script offers. */
 interface Words {
-  /** By command: its flags, and the verbs that it has. */
+  /** The flags and subcommands of each command. */
   readonly after: ReadonlyMap<string, readonly string[]>
-  /** Commands that take the id of a member. */
+  /** Commands that take a member id as an argument. */
   readonly takingIds: readonly string[]
   readonly scenarios: readonly string[]
 }
 
-/** The words in the help of a command. */
+/** Extracts a command's flags and subcommands from its help text. */
 function wordsIn(name: string, help: string): string[] {
   const flags = help.match(new RegExp(`(?<=^ *|\\[|gyre ${name} .*)--[a-z-]+`, 'gm')) ?? []
   const subcommands = [...help.matchAll(new RegExp(`gyre ${name} ([a-z-]+)`, 'g'))].map(
@@ -37,7 +37,7 @@ function wordsIn(name: string, help: string): string[] {
   return [...new Set([...subcommands, ...flags])]
 }
 
-/** `gyre completion`. Resolves with the exit code. */
+/** Runs `gyre completion` and resolves with the exit code. */
 export async function completion(
   commands: Commands,
   args: readonly string[],
@@ -53,14 +53,17 @@ export async function completion(
   return 0
 }
 
-/** With this argument the scripts ask for the ids of members. */
+/** The argument with which the completion scripts call this command to list member ids. */
 const IDS = 'ids'
-/** Time-out of the page that knows them: a person waits. */
+/** Timeout for fetching member ids. It is short because the user is waiting at the prompt. */
 const IDS_TIMEOUT_MS = 1_000
-/** Ids that shells take as they are. They would run others, such as `$(…)`, as programs. */
+/**
+ * Matches ids that are safe to pass to a shell. Other ids, such as `$(…)`, could be executed as
+ * commands.
+ */
 const SHELL_SAFE = /^[\w.:@+-]+$/
 
-/** Prints the ids of members, one a line. Without a page there are none. */
+/** Prints the member ids, one per line. Prints nothing if the admin server is unreachable. */
 async function printIds(terminal: Terminal): Promise<number> {
   const page = new AdminClient({ url: addressFrom({}), timeoutMs: IDS_TIMEOUT_MS })
   const status = await page.get('status').catch(() => ({ members: [] }))
@@ -87,12 +90,12 @@ const SCRIPTS: Readonly<Record<string, (words: Words) => string>> = {
   },
 }
 
-/** Profiles for members; the simulator has those of papers, too. */
+/** The profiles for real members. The simulator also offers profiles from published papers. */
 const PROFILE_NAMES = 'local lan wan'
 
 function bash({ after, takingIds, scenarios }: Words): string {
   const cases = [...after].map(([name, words]) => `    ${name}) words='${words.join(' ')}' ;;`)
-  // Ids may have colons, at which bash would begin another word.
+  // Member ids can contain colons, which bash treats as word separators by default.
   return `COMP_WORDBREAKS=\${COMP_WORDBREAKS//:/}
 _gyre() {
   local words='' first="\${COMP_WORDS[1]}" last="\${COMP_WORDS[COMP_CWORD-1]}"
@@ -111,7 +114,7 @@ ${cases.join('\n')}
 complete -o default -F _gyre gyre`
 }
 
-/** Words that can be typed after each command. */
+/** Collects the words that can follow each command. */
 async function allWords(commands: Commands): Promise<Words> {
   const after = new Map<string, readonly string[]>()
   const takingIds: string[] = []
@@ -125,7 +128,7 @@ async function allWords(commands: Commands): Promise<Words> {
   return { after, takingIds, scenarios }
 }
 
-/** Output of a command. */
+/** Runs a command and returns its output. */
 async function captureOutput(
   command: Commands[string],
   ...args: readonly string[]

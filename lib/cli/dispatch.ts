@@ -79,7 +79,9 @@ const COMMANDS: Commands = {
   version: withHelp('gyre version — print the version of gyre', printText(version())),
 }
 
-/** Other names of commands; and the processes that `gyre demo` starts. */
+/**
+ * Commands that the help does not list: aliases, and the member process that `gyre demo` spawns.
+ */
 const HIDDEN: Commands = {
   '--help': printText(HELP),
   '-h': printText(HELP),
@@ -88,7 +90,10 @@ const HIDDEN: Commands = {
   'demo-member': demoMember,
 }
 
-/** Runs `gyre ARGS…`; resolves with the exit code. Errors are one line on stderr. */
+/**
+ * Runs `gyre ARGS…` and resolves with the exit code. An expected error is printed as one line on
+ * stderr.
+ */
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const [name, ...rest] = args
   try {
@@ -99,7 +104,10 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   }
 }
 
-/** `help`: the command that says how it is done. */
+/**
+ * Prints an error and returns the exit code. `help` is the help command to suggest after a usage
+ * error.
+ */
 function reportError(error: unknown, terminal: Terminal, help: string): number {
   if (error instanceof UsageError) {
     terminal.err(`gyre: ${error.message} (see 'gyre ${help}')`)

@@ -37,17 +37,20 @@ const FLAGS = {
   cluster: { type: 'string' },
 } as const
 
-/** Members that are looked at. */
+/** Maximum number of members that are checked. */
 const MAX_CHECKED_MEMBERS = 16
-/** The default of `mtuBytes`, and a length that every network carries. */
+/** Datagram sizes to test: the default `mtuBytes`, and a size that every network delivers. */
 const [LONG, SHORT] = [1_400, 500]
-/** Clocks that differ by more are worth a word; members refuse each other only from a day on. */
+/**
+ * Clock skew above this limit is reported. Members reject each other only if the skew reaches a
+ * day.
+ */
 const MAX_CLOCK_SKEW_MS = 60_000
 
-/** A fault, and what to do about it. */
+/** A problem and, optionally, how to fix it. */
 type Finding = readonly [wrong: string, help?: string]
 
-/** Says what is well and what is wrong. */
+/** Prints the result of each check, and tracks whether all checks have passed. */
 class DoctorReport {
   hasPassed = true
   private readonly terminal: Terminal
@@ -60,7 +63,7 @@ class DoctorReport {
     this.terminal.out(printable(`ok     ${what}`))
   }
 
-  /** Notes what works, and yet is worth a thought. */
+  /** Prints a warning that does not count as a failure. */
   note(what: string): void {
     this.terminal.out(printable(`note   ${what}`))
   }
@@ -72,7 +75,7 @@ class DoctorReport {
   }
 }
 
-/** `gyre doctor`. Resolves with the exit code. */
+/** Runs `gyre doctor` and resolves with the exit code. */
 export async function doctor(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
   const report = new DoctorReport(terminal)
@@ -173,7 +176,10 @@ async function checkDatagrams(
   )
 }
 
-/** Whether others reach this host: the member here knows, or the one that was asked tries. */
+/**
+ * Checks whether other members can reach this host. If a member runs here, its own diagnosis is
+ * used. Otherwise, the seed is asked to connect back to the `--bind` port.
+ */
 async function checkReached(
   at: Endpoint,
   { id: asked, members }: ClusterStatus,
@@ -210,7 +216,9 @@ async function checkReached(
   }
 }
 
-/** Apple's technical note TN3179. */
+/**
+ * macOS can block an application's access to the local network (see Apple's technical note TN3179).
+ */
 const LOCAL_NETWORK =
   'on macOS, also allow this terminal under System Settings > Privacy & Security > Local Network'
 

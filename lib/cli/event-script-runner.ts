@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-/** Upper bound on events that wait for their turn; more of them push out the oldest. */
+/** Maximum number of queued events. When the queue is full, the oldest event is dropped. */
 const MAX_QUEUED_EVENTS = 100
 
-/** Time-out of the program for one event. */
+/** Time after which the script is killed. */
 const SCRIPT_TIMEOUT_MS = 5_000
 
 interface ScriptEvent {
@@ -12,24 +12,29 @@ interface ScriptEvent {
   readonly [detail: string]: unknown
 }
 
-/** Runs a program for each event, one after the other, with the event as JSON on its standard input. */
+/**
+ * Runs a user's script once per event, sequentially, passing the event as JSON on standard input.
+ */
 export class EventScriptRunner {
   private readonly path: string
   private readonly waiting: ScriptEvent[] = []
   private readonly failed: (why: string) => void
   private running: Promise<void> | undefined
-  /** Events that were pushed out since that was last said. */
+  /** Number of events dropped since the last warning. */
   private dropped = 0
   private readonly timeoutMs: number
 
-  /** `failed` is called when the program has failed, with the reason. */
+  /** `failed` is called with a message when the script fails or events are dropped. */
   constructor(path: string, failed: (why: string) => void, timeoutMs: number = SCRIPT_TIMEOUT_MS) {
     this.failed = failed
     this.path = path
     this.timeoutMs = timeoutMs
   }
 
-  /** `event.event` names it, also in the environment variable `GYRE_EVENT`. */
+  /**
+   * Queues an event. The script also receives the event's name in the `GYRE_EVENT` environment
+   * variable.
+   */
   enqueue(event: ScriptEvent): void {
     if (this.waiting.push(event) > MAX_QUEUED_EVENTS) {
       this.waiting.shift()
@@ -38,7 +43,10 @@ export class EventScriptRunner {
     this.running ??= this.runAll()
   }
 
-  /** Resolves once the last event has been told; others that still wait are left out. */
+  /**
+   * Discards all queued events except the last, and resolves when the script has handled that
+   * event.
+   */
   async end(): Promise<void> {
     this.waiting.splice(0, this.waiting.length - 1)
     await this.running
@@ -60,16 +68,17 @@ export class EventScriptRunner {
       this.failed(`event script ${this.path} failed on event "${event.event}": ${code ?? 'killed'}`)
   }
 
-  /** Resolves with the program's exit code; null: it was killed. */
+  /** Runs the script and resolves with its exit code, or with null if it was killed. */
   private async spawnScript(event: ScriptEvent): Promise<number | null> {
     const env = { ...process.env, GYRE_EVENT: event.event }
     const input = `${JSON.stringify(event)}\n`
     const limits = { timeout: this.timeoutMs, killSignal: 'SIGKILL' } as const
-    // Throws for some failures, such as a program that is just being written, and emits others.
+    // `spawn` throws for some failures, such as a script that is still being written, and emits
+    // `error` for others.
     const child = spawn(this.path, { ...limits, env, stdio: ['pipe', 'ignore', 'inherit'] })
     const exited = once(child, 'exit') as Promise<[number | null]>
-    // A program that does not read its input ends it early. If this process may open no more files, there is
-    // no input at all, and `exited` rejects.
+    // Ignore write errors, because the script may exit without reading its input. If this process
+    // has run out of file descriptors, `stdin` is missing and `exited` rejects.
     child.stdin?.on('error', () => {}).end(input)
     const [code] = await exited
     return code

@@ -21,7 +21,9 @@ ${ADDRESS_HELP}
 
 The exit code is 1 if the member is unknown.`
 
-/** `gyre explain`. Resolves with the exit code: 1 if the asked member does not know the other one. */
+/**
+ * Runs `gyre explain`. Resolves with exit code 1 if the queried member does not know the given id.
+ */
 export async function explain(args: readonly string[], terminal: Terminal): Promise<number> {
   const { values, positionals } = parse(args, JSON_FLAGS)
   const [about = '', ...others] = positionals
@@ -38,7 +40,7 @@ export async function explain(args: readonly string[], terminal: Terminal): Prom
   return explanation.state === 'absent' ? 1 : 0
 }
 
-/** An explanation as lines for people: docs/operations/troubleshooting.md shows some. */
+/** Formats an explanation as human-readable lines. */
 export function explanationLines(explanation: Explanation): string[] {
   const { id, state, suspicion, events } = explanation
   if (state === 'absent')
@@ -58,14 +60,17 @@ export function explanationLines(explanation: Explanation): string[] {
 
 const EVENTS_SHOWN = 12
 
-/** Signs of a fault, the surest first, and what they mean. */
+/**
+ * Events that indicate why a member failed, with their meanings. The most conclusive event comes
+ * first.
+ */
 const CAUSES: readonly (readonly [MemberEvent['what'], string])[] = [
   ['streams refused', 'its host refuses connections, so the process has exited'],
   ['stream unanswered', 'its machine or the network is down'],
   ['gave no answer', 'it did not respond to probes'],
 ]
 
-/** Says in a sentence what a member is, and why. */
+/** Returns one sentence that gives a member's state and its most likely cause. */
 function reasonOf({ id, state, degraded, events }: Explanation): string {
   const began = events.findLast(({ what }) => what === 'declared faulty')
   const isSince = state === 'faulty' && began !== undefined
@@ -81,12 +86,15 @@ function reasonOf({ id, state, degraded, events }: Explanation): string {
   return `${id} ${standing}${degraded ? ' and reports that it is slow' : ''}${why}`
 }
 
-/** A time in the past. What follows one after the other needs its milliseconds. */
+/**
+ * Formats an event's age. Recent events are shown in milliseconds, so that their timing can be
+ * compared.
+ */
 function formatAge(ms: number): string {
   return ms < 10_000 ? `${ms} ms` : formatDuration(ms)
 }
 
-/** Stands for a member that the asked one does not know. */
+/** The placeholder id for a member that the queried member does not know. */
 const UNKNOWN = '?'
 
 function eventLine({ agoMs, what, by, rttMs }: MemberEvent, width: number): string {

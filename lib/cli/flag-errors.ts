@@ -3,7 +3,7 @@ import { GyreError, OptionError } from '../base/error.js'
 import { FlagError, UsageError } from '../terminal/index.js'
 import { withHost } from './admin/admin-client.js'
 
-/** Options of the library, each with the flag that sets it in commands. */
+/** Maps each library option to the command-line flag that sets it. */
 const FLAGS: Readonly<Record<string, string>> = {
   advertise: 'advertise',
   bind: 'bind',
@@ -47,16 +47,17 @@ export function messageWithFlag(error: GyreError): string {
 }
 
 /**
- * The address in a flag; `localhost:7946` and `:7946` are on loopback, as without the flag.
+ * Parses the address in a flag. `localhost:7946` and `:7946` are accepted as loopback addresses.
  * @throws GyreError `BAD_ENDPOINT` with the flag's name
  */
 export function parseEndpointFlag(flag: string, text: string): Endpoint {
-  // Others could not reach loopback.
+  // Do not expand the shorthand for --advertise, because other hosts cannot reach a loopback
+  // address.
   const full = flag === 'advertise' ? text : withHost(text)
   return withFlagName(flag, () => parseEndpoint(full))
 }
 
-/** Reads the value of a flag; errors begin with the flag's name. */
+/** Calls `read` to parse a flag's value, and prefixes any error message with the flag's name. */
 export function withFlagName<T>(flag: string, read: () => T): T {
   try {
     return read()

@@ -24,21 +24,27 @@ Creates a TypeScript service that runs as several processes. The service include
 shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest and an encryption
 key. FOLDER must be empty or not exist yet, and its name becomes the name of the service.`
 
-/** Files of the template that would mean something to npm if they had their names there. */
+/**
+ * Template files that are stored under another name, because npm would interpret them when it packs
+ * gyre.
+ */
 const RENAMED = {
   '_package.json': 'package.json',
   _gitignore: '.gitignore',
   _dockerignore: '.dockerignore',
 }
-/** The name that the template has everywhere. */
+/** The placeholder service name that is used throughout the template. */
 const NAME = 'new-service'
 
-/** The folder of the gyre that runs. */
+/** Returns the root folder of the running gyre package. */
 const ownFolder = (): string => {
   return dirname(createRequire(import.meta.url).resolve('gyre/package.json'))
 }
 
-/** `gyre init`. Resolves with the exit code. `gyre`: the folder of the package that the service gets. */
+/**
+ * Runs `gyre init` and resolves with the exit code. `gyre` is the folder of the package that the
+ * service will use.
+ */
 export async function init(
   args: readonly string[],
   terminal: Terminal,
@@ -48,7 +54,7 @@ export async function init(
   if (positionals.length !== 1) throw new UsageError('expected one folder')
   const folder = resolve(positionals[0])
   const name = basename(folder)
-  // What names of packages and of things in Kubernetes may be.
+  // The name must be valid both as an npm package name and as a Kubernetes resource name.
   if (!/^[a-z]([a-z0-9-]{0,48}[a-z0-9])?$/.test(name)) {
     throw new UsageError(
       `expected a folder name of up to 50 lowercase letters, digits and inner hyphens that starts with a letter, got "${name}"`,
@@ -73,13 +79,17 @@ export async function init(
   return 0
 }
 
-/** Copies the template, with the service's own name in it, and with that gyre. */
+/**
+ * Copies the template, substitutes the service's name, and makes the service depend on the given
+ * gyre package.
+ */
 function copyTemplate(folder: string, name: string, gyre: string): void {
   const { version, files } = JSON.parse(
     readFileSync(join(gyre, 'package.json'), 'utf8'),
   ) as Manifest
   const tarball = `gyre-${version}.tgz`
-  // `npm publish` has the build write this file. Other versions are in no registry.
+  // The build creates this file only during `npm publish`. Any other build must be bundled as a
+  // tarball.
   const isPublished = existsSync(join(gyre, 'dist/published'))
   mkdirSync(folder, { recursive: true })
   if (!isPublished) pack(gyre, files, folder)
@@ -93,7 +103,7 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
   edit(join(folder, 'package.json'), (text) => text.replace('"latest"', `"${wanted}"`))
   if (isPublished) return
   edit(join(folder, 'Dockerfile'), (text) => text.replace(' package*.json', '$& gyre-*.tgz'))
-  // Many projects ignore packages, by a file in a folder above.
+  // A .gitignore in a parent folder often excludes tarballs, so include this one explicitly.
   edit(join(folder, '.gitignore'), (text) => `${text}!gyre-*.tgz\n`)
   const later = [
     `\`${tarball}\` contains the version of gyre that generated this service. npm installs gyre from that file, so commit it.`,
@@ -103,8 +113,9 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
 }
 
 /**
- * Copies a file or folder. Without a filter Node has C++ do it, which on Windows copies nothing, or ends the
- * process, where a path has letters such as é: nodejs/node, issues 54476 and 61878.
+ * Copies a file or folder. The filter disables Node's native implementation, which on Windows
+ * copies nothing or crashes if a path contains a non-ASCII letter such as é (nodejs/node#54476 and
+ * #61878).
  */
 function copy(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: () => true })
@@ -120,8 +131,8 @@ function edit(file: string, change: (text: string) => string): void {
 }
 
 /**
- * Has npm make a package of the gyre in a folder, an installed one or a clone, since neither another machine
- * nor the build of an image would find that folder.
+ * Packs the given gyre installation or clone into a tarball, because its folder would not be
+ * available on another machine or in a Docker build.
  */
 function pack(gyre: string, files: readonly string[], into: string): void {
   const staging = mkdtempSync(join(tmpdir(), 'gyre-init-'))
@@ -130,9 +141,10 @@ function pack(gyre: string, files: readonly string[], into: string): void {
     for (const top of [...tops, 'package.json', 'README.md', 'LICENSE']) {
       copy(join(gyre, top), join(staging, top))
     }
-    // It is built, and npm would warn of a script.
+    // Disable the prepare script. The package is already built, and npm would warn about the
+    // script.
     edit(join(staging, 'package.json'), (text) => text.replace('"prepare":', '"_prepare":'))
-    // Settings of the npm that may have started us, such as a workspace, are not meant for this one.
+    // If npm started this process, do not pass on its settings, such as the current workspace.
     const own = Object.entries(process.env).filter(([key]) => !/^npm_(?!config_cache$)/i.test(key))
     const { status, error, stderr } = spawnSync('npm', ['pack', '--ignore-scripts'], {
       cwd: staging,

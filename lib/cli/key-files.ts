@@ -7,13 +7,14 @@ import { keyLines, parseKey } from '../encryption/index.js'
 import { type Terminal, UsageError, readText } from '../terminal/index.js'
 import { withFlagName } from './flag-errors.js'
 
-/** Advice for a cluster that processes without a key can join. */
+/** The warning for a cluster that any process can join because it has no encryption keys. */
 export const UNAUTHENTICATED_WARNING =
   "any process that can reach a member can join; create a key with 'gyre keygen FILE' and pass it to each member with --key-file"
 
 /**
- * Writes a new file that only its owner can read; returns why others can, too.
- * @throws UsageError if there is one already
+ * Creates a file that only its owner can read. Returns the reason if the permissions could not be
+ * restricted.
+ * @throws UsageError if the file already exists or cannot be written
  */
 export function writeSecret(file: string, text: string): string | undefined {
   try {
@@ -27,13 +28,14 @@ export function writeSecret(file: string, text: string): string | undefined {
     throw new UsageError(`cannot write ${file}: ${why}`)
   }
   if (process.platform !== 'win32') return undefined
-  // There a file is as open as its folder. S-1-3-4 stands for the owner of a file.
+  // On Windows, a file inherits its folder's permissions, so replace them. S-1-3-4 identifies the
+  // file's owner.
   const rights = [file, '/inheritance:r', '/grant:r', '*S-1-3-4:F']
   const { status, error, stderr } = spawnSync('icacls', rights, { windowsHide: true })
   return status === 0 ? undefined : errorMessage(error ?? stderr)
 }
 
-/** The cluster that flags name, as commands ask it from outside. */
+/** Reads the cluster name and encryption keys that a command needs to query a member. */
 export function outsideOptions(
   flags: { readonly cluster?: string; readonly 'key-file'?: string },
   terminal?: Terminal,
@@ -45,7 +47,10 @@ export function outsideOptions(
   }
 }
 
-/** The keys in a file. @throws GyreError `BAD_OPTION` with the file's name if one of them is none */
+/**
+ * Reads the encryption keys in a file. @throws GyreError `BAD_OPTION` with the file and line of an
+ * invalid key
+ */
 export function readKeys(file: string, terminal?: Terminal): string[] {
   const found = readSecrets(file, terminal)
   for (const one of found) checkKey(file, one)
@@ -53,8 +58,8 @@ export function readKeys(file: string, terminal?: Terminal): string[] {
 }
 
 /**
- * The secrets in a file, one a line; empty lines and those that begin with # do not count. Warns on the
- * terminal if all users can read the file.
+ * Reads one secret per line from a file, skipping blank lines and `#` comments. Prints a warning if
+ * the file is world-readable.
  */
 export function readSecrets(file: string, terminal?: Terminal): string[] {
   const found = keyLines(readText(file))

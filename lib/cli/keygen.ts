@@ -14,7 +14,10 @@ The key consists of 32 random bytes, encoded in base64.
   --identity            Generate a signing identity for one member instead. The output is the
                         secret, followed by the public key in a comment.`
 
-/** `gyre keygen`. `output`: where its key goes without a file. */
+/**
+ * Runs `gyre keygen`. `output` describes stdout, so that redirection to a world-readable file can
+ * be detected.
+ */
 export async function keygen(
   args: readonly string[],
   terminal: Terminal,

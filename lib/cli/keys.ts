@@ -33,7 +33,7 @@ const FLAGS = {
   json: { type: 'boolean' },
 } as const
 
-/** Sentences for people after a change, by verb. */
+/** The confirmation that each subcommand prints before the key's id. */
 const DONE: Readonly<Record<KeyDeed, string>> = {
   rotate: 'the cluster now uses only key',
   install: 'all members now accept key',
@@ -41,7 +41,7 @@ const DONE: Readonly<Record<KeyDeed, string>> = {
   remove: 'all members have removed key',
 }
 
-/** `gyre keys`. Resolves with the exit code. */
+/** Runs `gyre keys` and resolves with the exit code. */
 export async function keys(args: readonly string[], terminal: Terminal): Promise<number> {
   const { values, positionals } = parse(args, FLAGS)
   const [verb = '', ...others] = positionals
@@ -72,7 +72,10 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
   return 0
 }
 
-/** Prints who has which key. Returns the exit code: 1 unless all members use the same one. */
+/**
+ * Prints which members have each key. Returns exit code 0 only if all members responded and use the
+ * same key.
+ */
 function list(
   { all, silent }: ClusterStatuses<Pick<ClusterStatus, 'id' | 'keys'>>,
   json: boolean,

@@ -26,7 +26,7 @@ Each cell shows how the member in that row reaches the member in that column:
 The lines below the table explain which port or link to fix. With more than 16 members, the table
 has columns only for members that have a problem. The exit code is 1 if a member is unreachable.`
 
-/** How a member reaches others for which it tells a fault. */
+/** The label that the table shows for a link with each kind of network fault. */
 const PATH_LABELS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
   NO_DATAGRAMS: 'TCP only',
   NO_STREAMS: 'detour',
@@ -34,7 +34,7 @@ const PATH_LABELS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
 }
 const MAX_COLUMNS = 16
 
-/** `gyre links`. Resolves with the exit code: 1 if two members do not reach each other. */
+/** Runs `gyre links`. Resolves with exit code 1 if any member cannot reach another. */
 export async function links(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, JSON_FLAGS)
   const options = outsideOptions(values, terminal)
@@ -44,7 +44,7 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
     return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }
   })
   const all = asked.toSorted((one, other) => (one.id < other.id ? -1 : 1))
-  // What a member says of itself holds for all who reach it.
+  // A fault that a member reports about itself applies to every link that leads to it.
   for (const { id, ways } of all) {
     for (const other of all) if (other.ways[id] === 'ok') other.ways[id] = ways[id]
   }
@@ -67,7 +67,10 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
   return areConnected && silent.length === 0 ? 0 : 1
 }
 
-/** How a member reaches each one that has not left; for itself: how others reach it. */
+/**
+ * Returns how a member reaches each member that has not left. Its own entry says how others reach
+ * it.
+ */
 function pathsOf({ members, faults }: ClusterStatus): Record<string, string> {
   const present = members.filter(({ state }) => state !== 'left')
   const ways = present.map((one) => {

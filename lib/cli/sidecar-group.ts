@@ -3,8 +3,8 @@ import { joinCluster, type Cluster, type ClusterOptions, type OwnTraitsChange } 
 import { Sidecar, type ServiceSettings } from '../adapters/sidecar/index.js'
 
 /**
- * The copies of a service on this host. Each has a member, with a share, a health check and a
- * state of its own: the first copy that of the agent itself.
+ * Runs one sidecar for each instance of a service on this host. Each instance has its own member,
+ * with its own slots, health check and state. The first instance uses the agent's own member.
  */
 export class SidecarGroup {
   private readonly first: Cluster
@@ -14,7 +14,10 @@ export class SidecarGroup {
   private readonly sidecars: Sidecar[] = []
   private isLeaving = false
 
-  /** `options`: those of the first member. */
+  /**
+   * `options` are the options of the `first` member. `lost` is called if any other member closes
+   * unexpectedly.
+   */
   constructor(first: Cluster, options: ClusterOptions, lost: () => void) {
     this.first = first
     this.lost = lost
@@ -22,15 +25,17 @@ export class SidecarGroup {
   }
 
   /**
-   * Joins for each copy, and begins to answer. `urls`: where the further ones listen.
-   * @throws GyreError as `joinCluster` and `Sidecar.start`
+   * Starts a member and a sidecar for each instance. `urls` lists the instances other than the
+   * first.
+   * @throws GyreError if `joinCluster` or `Sidecar.start` fails
    */
   async start(service: ServiceSettings, urls: readonly string[], weight: number): Promise<void> {
     const { first } = this
     const { signal: stopping } = this.options
     this.sidecars.push(await Sidecar.start({ cluster: first, stopping }, { ...service, weight }))
     const { ip } = splitEndpoint(parseEndpoint(this.options.bind ?? first.self.endpoint))
-    // Clients ask the first; the others listen for members only.
+    // Only the first sidecar serves clients. The others listen on a free port for forwarded
+    // requests.
     const own = { ...service, weight, listen: endpointOf(ip, 0), address: undefined }
     for (const url of urls) {
       const cluster = await this.join(ip)
@@ -38,17 +43,17 @@ export class SidecarGroup {
     }
   }
 
-  /** Where clients ask. */
+  /** The address on which client requests are accepted. */
   get endpoint(): string {
     return this.sidecars[0].endpoint
   }
 
-  /** Changes all of them. @throws GyreError as `Sidecar.setTraits` */
+  /** Applies a change to all members of the group. @throws GyreError `BAD_OPTION` */
   setTraits(change: OwnTraitsChange): void {
     for (const one of this.sidecars) one.setTraits(change)
   }
 
-  /** Has all members but the first hand off their slots, and end. */
+  /** Makes every member except the first hand off its slots and leave. */
   async leave(): Promise<void> {
     this.isLeaving = true
     await Promise.all(this.others.map((one) => one.leave()))

@@ -2,13 +2,13 @@ import { hash32String } from '../base/hash.js'
 import type { ClusterStatus, Trouble } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
-/** The part of a member's answer that is kept. */
+/** The part of a member's status that is needed to compare it with other members. */
 export interface StatusSummary {
   readonly id: string
-  /** A hash of what it sees. */
+  /** A hash of the member's view of the membership. */
   readonly seen: number
   readonly troubles: readonly (Trouble & { readonly isFault: boolean })[]
-  /** Slots that it owns, by ring. */
+  /** For each ring, the total number of slots and the number that the member owns. */
   readonly owned: readonly { readonly name: string; readonly slots: number; readonly own: number }[]
 }
 
@@ -25,20 +25,24 @@ export function summaryOf(status: ClusterStatus): StatusSummary {
 
 const MAX_LISTED_IDS = 3
 
-/** Ids as people count, the first of many. */
+/** Lists the first few ids in natural order, followed by a count of the rest. */
 export function abbreviateIds(ids: readonly string[]): string {
   const more = ids.length > MAX_LISTED_IDS ? ` and ${ids.length - MAX_LISTED_IDS} more` : ''
   return `${ids.toSorted(ID_ORDER.compare).slice(0, MAX_LISTED_IDS).join(', ')}${more}`
 }
 
-/** Troubles, each with what to do, and with the members that tell it if not all do. */
+/**
+ * Formats each distinct problem as one line with advice. If only some members report a problem, the
+ * line names them.
+ */
 export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'>[]): string[] {
   const reporters = new Map<string, string[]>()
   const first = new Map<string, StatusSummary['troubles'][number]>()
   for (const { id, troubles } of all) {
     for (const trouble of troubles) {
       const { code, ring, members, isFault, message } = trouble
-      // Sentences of faults say who is meant by "this member".
+      // Include a network fault's message in the key, because its wording depends on which member
+      // reports it.
       const key = JSON.stringify([code, ring, members, isFault && message])
       reporters.set(key, [...(reporters.get(key) ?? []), id])
       if (!first.has(key)) first.set(key, trouble)
@@ -48,15 +52,16 @@ export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'
     const by = reporters.get(key) as string[]
     const since = sinceMs < 1_000 ? '' : ` (${formatDuration(sinceMs)})`
     const isOfSelf = !isFault && by.length === 1 && members.length === 1 && by[0] === members[0]
-    // Those messages end with what to do.
+    // The message of a network fault already ends with advice.
     const advice = isFault ? '' : `; ${help}`
     return `${by.length < all.length && !isOfSelf ? `${abbreviateIds(by)}: ` : ''}${message}${since}${advice}`
   })
 }
 
-/** A member's view, as text: equal texts are equal views. */
+/** Serialises a member's view of the membership, so that equal views produce equal strings. */
 function serialiseView({ members }: ClusterStatus): string {
-  // Who came later never knew those that are gone.
+  // Ignore members that are faulty or have left, because a member that joined later has never seen
+  // them.
   const present = members.filter(({ state }) => state !== 'left' && state !== 'faulty')
   return JSON.stringify(present.map(({ id, state }) => [id, state]).toSorted())
 }

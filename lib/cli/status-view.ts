@@ -11,10 +11,10 @@ import {
 import { UNAUTHENTICATED_WARNING } from './key-files.js'
 import { abbreviateIds, ID_ORDER } from './status-summary.js'
 
-/** Where lines are shown; 0: without a bound. */
+/** The size and capabilities of the screen. A width or height of 0 means that it is unlimited. */
 interface Screen extends Pick<Terminal, 'columns' | 'hasColours'> {
   readonly rows: number
-  /** Members that are above the window. */
+  /** The scroll position, as the number of members that are hidden above the window. */
   readonly above?: number
 }
 
@@ -27,13 +27,13 @@ const COLOURS = {
 } as const
 type Colour = keyof typeof COLOURS
 
-/** Says why live members have no work. */
+/** The explanation shown for live members whose weight is 0. */
 const IDLE =
   "weight is 0, so no slots are assigned; the member was drained (undo with 'gyre weight 1') or its service is unhealthy"
 
 /**
- * Lines for people: what is wrong, rings, and members with their slots. In a window that is too low for all,
- * some members are shown, those first that need a look.
+ * Renders a status as lines that show the problems, the rings and a table of members. Members that
+ * need attention come first, and the table is cut off if the screen is too short.
  */
 export function renderStatus(
   { id, cluster, phase, alone, members, rings, open }: ClusterStatus,
@@ -68,7 +68,7 @@ export function renderStatus(
   return [...head, paint('bold', names), ...shown, paint('dim', place)]
 }
 
-/** Breaks a line between words, where it is wider than the terminal. */
+/** Wraps a line at word boundaries so that it fits the terminal's width. */
 export function wrapText(text: string, columns: number): string[] {
   const lines = ['']
   for (const word of text.split(' ')) {
@@ -81,10 +81,13 @@ export function wrapText(text: string, columns: number): string[] {
   return lines
 }
 
-/** Time for which a member counts as new. */
+/** A member is listed as new for this long after its last state change. */
 const NEW_MS = 300_000
 
-/** Puts those first that are ill, then drained, then new ones. Who has left comes last. */
+/**
+ * Sorts unhealthy members first, followed by drained, new and other live members, and finally those
+ * that have left.
+ */
 function byUrgency(one: MemberStatus, other: MemberStatus): number {
   return urgencyOf(other) - urgencyOf(one) || ID_ORDER.compare(one.id, other.id)
 }
@@ -109,21 +112,27 @@ function stateLabel({ state, degraded, weight, accusers }: MemberStatus): string
   return `${state}${why}${degraded ? ', slow' : ''}${isDrained ? ', drained' : ''}`
 }
 
-/** The last round trip; of one that is gone it would say nothing. */
+/**
+ * Formats a member's latest round-trip time. It is omitted for members that are faulty or have
+ * left.
+ */
 function roundTripLabel({ state, rttMs }: MemberStatus): string {
   return rttMs === undefined || state === 'faulty' || state === 'left' ? '' : `${rttMs} ms`
 }
 
-/** Column of the members' table. */
+/** A column of the member table. */
 interface Column {
   readonly head: string
   cell(member: MemberStatus): string
 }
 
-/** More rings than this have no column: `gyre ring NAME` shows each. */
+/** Maximum number of rings that get a column. Use `gyre ring NAME` to see the others. */
 const MAX_RING_COLUMNS = 6
 
-/** Slots of a ring that each member owns and, if others are due to it: `12→16`. */
+/**
+ * Creates a column that shows how many slots of a ring each member owns. If the target differs,
+ * both are shown, as in `12→16`.
+ */
 function ringColumn({ name, shares }: RingStatus): Column {
   const byId = new Map(shares.map((share) => [share.id, share]))
   return {
@@ -136,7 +145,7 @@ function ringColumn({ name, shares }: RingStatus): Column {
   }
 }
 
-/** The members as a table, with as many columns as the terminal has room for. */
+/** Renders the member table with as many columns as fit the terminal. */
 function memberTable(
   members: readonly MemberStatus[],
   rings: readonly RingStatus[],
@@ -147,7 +156,8 @@ function memberTable(
     { head: 'state', cell: stateLabel },
     { head: 'since', cell: ({ sinceMs }) => formatDuration(sinceMs) },
   ]
-  // The first ones matter most.
+  // These columns are ordered by importance, and are dropped from the end if the terminal is
+  // narrow.
   const optional: Column[] = [
     ...rings.slice(0, MAX_RING_COLUMNS).map(ringColumn),
     { head: 'weight', cell: ({ weight }) => `${weight}` },
@@ -165,9 +175,11 @@ function memberTable(
   return table(rowsOf(count), width)
 }
 
-/** Names are cut to this width before a column is left out. */
+/** Member ids are shortened to this width before any column is dropped. */
 const NAME_WIDTH = 24
-/** Lines for rings in a window; those that are settled are counted. */
+/**
+ * Maximum number of lines for rings on a screen of limited height. Unsettled rings are shown first.
+ */
 const MAX_RING_LINES = 3
 
 function ringLines(rings: readonly RingStatus[], rows: number): string[] {

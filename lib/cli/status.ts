@@ -23,7 +23,7 @@ does not affect the exit code.`
 
 const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 
-/** `gyre status`. Resolves with the exit code: 1 if something is wrong. */
+/** Runs `gyre status`. Resolves with exit code 1 if the cluster has a problem. */
 export async function status(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
@@ -39,7 +39,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   )
   let doubled = doubleOwnershipNotes(all)
   if (doubled.length > 0) {
-    // A slot that has moved between two answers was counted twice.
+    // Check again, because a slot that moved between two members' responses is counted twice.
     await sleep(RECHECK_DELAY_MS)
     doubled = doubleOwnershipNotes((await fetchStatuses(member, options, true, summaryOf)).all)
   }
@@ -50,7 +50,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   return isWrong || notes.length > 0 ? 1 : 0
 }
 
-/** Troubles with which all work is done, and none twice. */
+/** Problems that do not affect the exit code, because no work is lost or duplicated. */
 const HARMLESS: readonly Trouble['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS', 'SLOW']
 
 function isFailure({ code }: Trouble): boolean {
@@ -59,7 +59,7 @@ function isFailure({ code }: Trouble): boolean {
 
 const RECHECK_DELAY_MS = 1_000
 
-/** Rings whose members own more slots together than there are. */
+/** Reports each ring whose members together claim more slots than the ring has. */
 function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
   const rings = new Map<string, number>()
   for (const { name, slots, own } of all.flatMap(({ owned }) => owned)) {
@@ -69,7 +69,10 @@ function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
   return doubled.map(([name, more]) => `${more} slots of ring "${name}" have two owners`)
 }
 
-/** Faults that only the answers of several members show, for people. `silent`: those that gave none. */
+/**
+ * Reports the members whose view differs from the first member's, and the `silent` members that did
+ * not respond.
+ */
 export function disagreementNotes(
   all: readonly Pick<StatusSummary, 'id' | 'seen'>[],
   silent: readonly string[],

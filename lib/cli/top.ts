@@ -26,10 +26,10 @@ Keyboard shortcuts:
   q, Ctrl-C             Quit.`
 
 const REFRESH_MS = 1_000
-/** Time-out for the answer of a member. */
+/** Time after which the member is shown as not responding. */
 const RESPONSE_TIMEOUT_MS = 3_000
 
-/** Members by which a key moves the window; a page: as many as are shown. */
+/** The number of rows by which each key scrolls the member table. */
 const STEPS: Readonly<Record<string, number>> = {
   j: 1,
   '\u001b[B': 1,
@@ -43,7 +43,7 @@ const STEPS: Readonly<Record<string, number>> = {
   '\u001b[H': -Infinity,
 }
 
-/** `gyre top`. Resolves with the exit code. */
+/** Runs `gyre top` and resolves with the exit code. */
 export async function top(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, MEMBER_FLAGS)
   const member = new MemberClient(addressFrom(values), RESPONSE_TIMEOUT_MS)
@@ -76,7 +76,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     else for (const line of lines()) terminal.out(line)
   }
   const release = terminal.keys?.((key) => {
-    // Ctrl-C is a key here.
+    // In raw mode, Ctrl-C arrives as a key press instead of a signal.
     if (key === 'q' || key === '\u0003') return over.abort()
     isHelp = key === '?' && !isHelp
     above = Math.max(0, Math.min((last?.told.members.length ?? 1) - 1, above + (STEPS[key] ?? 0)))
@@ -94,7 +94,10 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
   return 0
 }
 
-/** Says that the member which was asked gives no answer, and whom to ask instead. */
+/**
+ * Returns the warning for a member that has stopped responding, and suggests another member to
+ * watch.
+ */
 export function noResponseNote({ id, members }: ClusterStatus, silentMs: number): string {
   const other = members.find((one) => one.state === 'alive' && one.id !== id)
   const advice =

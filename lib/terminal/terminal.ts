@@ -1,42 +1,43 @@
-/** Hears of a key: a letter, or an escape sequence. */
+/** Receives a key press, as either a character or an escape sequence. */
 type KeyListener = (key: string) => void
 
-/** Terminal of a command: where it writes, and how it is told to end. */
+/** A command's access to its output, the keyboard and shutdown signals. */
 export interface Terminal {
   out(line: string): void
   err(line: string): void
-  /** Replaces the lines that were drawn last. Only on a terminal, where `columns` is above 0. */
+  /** Replaces the previously drawn lines. Call this only if `columns` is greater than 0. */
   redraw(lines: readonly string[]): void
-  /** The width of the terminal; 0 without one. */
+  /** The width of the terminal, or 0 if the output is not a terminal. */
   readonly columns: number
-  /** The height of the terminal; 0 or undefined: without one. */
+  /** The height of the terminal. It is 0 or undefined if the output is not a terminal. */
   readonly rows?: number
-  /** Whether lines may have colours: on a terminal that has some, without `NO_COLOR`. */
+  /** Whether the output is a terminal that supports colours and `NO_COLOR` is not set. */
   readonly hasColours?: boolean
   /**
-   * Calls back with each key that is pressed, until the returned function is called. Ctrl-C is one of them
-   * meanwhile. Undefined: there is no keyboard.
+   * Calls the listener for each key press, including Ctrl-C, until the returned function is called.
+   * This property is undefined if there is no keyboard.
    */
   readonly keys?: ((pressed: KeyListener) => () => void) | undefined
   /**
-   * Aborted by SIGINT, SIGTERM, SIGHUP, SIGBREAK or the message `shutdown` of the parent process, or when the
-   * reader of the output has ended.
+   * Aborted on SIGINT, SIGTERM, SIGHUP or SIGBREAK, on a `shutdown` message from the parent
+   * process, or when the output pipe is closed.
    */
   readonly interrupted: AbortSignal
 }
 
 /**
- * A second Ctrl-C within this time, in milliseconds, is the same one: pnpm, for example, passes it on to a
- * process that has got it from the terminal, too.
+ * A second SIGINT within this many milliseconds is treated as a duplicate. For example, pnpm
+ * forwards Ctrl-C to a process that has already received it from the terminal.
  */
 const REPEATED_SIGNAL_MS = 1_000
 
-/** The terminal, or pipe, of this process. */
+/** Creates a `Terminal` for the standard streams of this process. */
 export function processTerminal(host: NodeJS.Process = process): Terminal {
   const { stdin, stdout, stderr } = host
   const interrupt = new AbortController()
   let listens = false
-  // The reader of our output has gone, such as `head` in a pipe: as with Ctrl-C, an agent then leaves first.
+  // Treat a closed pipe, such as when `head` exits, like Ctrl-C, so that an agent leaves
+  // gracefully.
   for (const stream of [stdout, stderr]) stream.on('error', () => interrupt.abort())
   let drawn = 0
   return {
@@ -44,7 +45,8 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
     err: (line) => void stderr.write(`${line}\n`),
     redraw(lines) {
       const up = drawn > 0 ? `\u001b[${drawn}A` : ''
-      // The cursor cannot go up beyond the screen.
+      // Limit the output to one screen, because the cursor cannot move above the top row to redraw
+      // it.
       const shown = lines.slice(0, Math.max(1, (stdout.rows || Infinity) - 1))
       stdout.write(up + shown.map((line) => `\u001b[2K${line}\n`).join('') + '\u001b[0J')
       drawn = shown.length
@@ -64,7 +66,8 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
         : undefined
     },
     get interrupted() {
-      // Commands that never ask end at once, as the system has it.
+      // Install signal handlers lazily, so that commands that never read this property exit on a
+      // signal as usual.
       if (!listens) listen(host, () => interrupt.abort())
       listens = true
       return interrupt.signal
@@ -73,14 +76,15 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
 }
 
 /**
- * Calls `end` for each signal to end. A second one does not kill the process: a host that shuts down sends
- * SIGTERM twice, and an agent that died while it leaves would take the state of its slots along. Only a
- * person who presses Ctrl-C again does that.
+ * Calls `end` for each shutdown signal. A repeated signal does not kill the process, because a host
+ * that shuts down sends SIGTERM twice, and an agent that is killed while leaving loses the state of
+ * its slots. Only a second Ctrl-C forces an exit.
  */
 function listen(host: NodeJS.Process, end: () => void): void {
-  // SIGBREAK: Ctrl-Break on Windows, where a process cannot be sent SIGTERM.
+  // SIGBREAK is Ctrl-Break on Windows, which has no SIGTERM.
   for (const signal of ['SIGTERM', 'SIGHUP', 'SIGBREAK']) host.on(signal, end)
-  // A parent process can say it in place of a signal, as pm2 does with `shutdown_with_message`.
+  // A parent process can send a message instead of a signal, as pm2 does with
+  // `shutdown_with_message`.
   if (host.channel) {
     host.on('message', (message) => void (message === 'shutdown' && end()))
     host.channel.unref()
@@ -91,14 +95,18 @@ function listen(host: NodeJS.Process, end: () => void): void {
     const now = performance.now()
     firstAt ??= now
     if (now - firstAt < REPEATED_SIGNAL_MS) return
-    // Without a listener the system ends the process, with the exit code that shells know.
+    // Raise the signal again without a handler, so that the process exits with the status that
+    // shells expect.
     host.off('SIGINT', interrupt)
     host.kill(host.pid, 'SIGINT')
   }
   host.on('SIGINT', interrupt)
 }
 
-/** A letter, or the escape sequence of an arrow and its like. */
+/**
+ * Matches one key press, which is either an escape sequence (such as an arrow key) or a single
+ * character.
+ */
 const KEY = /\u001b\[[\d;]*[A-Za-z~]|[^]/gu
 
 function listenForKeys(stdin: NodeJS.Process['stdin'], pressed: KeyListener): () => void {

@@ -1,4 +1,4 @@
-/** A span of time as people say it: `12 s`, `12 min`, `3 h`, `2 d`. */
+/** Formats a duration in a suitable unit, such as `12 s`, `12 min`, `3 h` or `2 d`. */
 export function formatDuration(ms: number): string {
   const [unit, size] = DURATION_UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1_000]
   return `${Math.round(ms / size)} ${unit}`
@@ -10,18 +10,21 @@ const DURATION_UNITS = [
   ['min', 60_000],
 ] as const
 
-/** Least width to which names are cut. */
+/** Names are never shortened below this width. */
 const MIN_NAME_WIDTH = 12
-/** Letters that take two columns of a terminal: emoji, and those of China, Japan and Korea. */
+/**
+ * Matches characters that occupy two terminal columns: emoji and Chinese, Japanese and Korean
+ * scripts.
+ */
 const WIDE =
   /[\p{Emoji_Presentation}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}]/u
 
-/** Columns of a terminal that a text takes. */
+/** Returns the number of terminal columns that a string occupies. */
 export function widthOf(text: string): number {
   return [...text].reduce((sum, letter) => sum + (WIDE.test(letter) ? 2 : 1), 0)
 }
 
-/** The beginning of a text, as far as it fits into `width` columns. */
+/** Returns the longest prefix of a string that fits into `width` columns. */
 export function truncateToWidth(text: string, width: number): string {
   let room = width
   const letters = [...text]
@@ -29,7 +32,7 @@ export function truncateToWidth(text: string, width: number): string {
   return end < 0 ? text : letters.slice(0, end).join('')
 }
 
-/** Leaves out the middle of a name that is too long: the ends tell names of pods apart. */
+/** Shortens a name by removing its middle, because pod names differ at the end. */
 function truncateMiddle(name: string, width: number): string {
   if (widthOf(name) <= width) return name
   const end = Math.floor((width - 1) / 2)
@@ -38,20 +41,22 @@ function truncateMiddle(name: string, width: number): string {
   return `${truncateToWidth(name, width - 1 - end)}…${last}`
 }
 
-/** Widths of the columns of a table. */
+/** Returns the width of each column of a table. */
 function columnWidths(rows: readonly (readonly string[])[]): number[] {
   return rows[0].map((_, column) => Math.max(...rows.map((row) => widthOf(row[column]))))
 }
 
-/** The width that a table needs, if names in its first column are cut to `most`. */
+/**
+ * Returns the width that a table needs if its first column is limited to `most` terminal columns.
+ */
 export function tableWidth(rows: readonly (readonly string[])[], most: number): number {
   const [names, ...others] = columnWidths(rows)
   return others.reduce((sum, one) => sum + one + 2, 2 + Math.min(most, names))
 }
 
 /**
- * Rows with columns under each other; the first one is the head. Names in the first column are cut so that
- * lines fit into `width`; 0: into any.
+ * Formats rows as an aligned table whose first row is the header. Names in the first column are
+ * shortened so that each line fits into `width`. A width of 0 means that there is no limit.
  */
 export function table(whole: readonly (readonly string[])[], width: number = 0): string[] {
   const room = width - tableWidth(whole, 0)

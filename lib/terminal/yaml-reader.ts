@@ -2,32 +2,38 @@ import { createRequire } from 'node:module'
 import type * as Yaml from 'yaml'
 import type { Node, Pair, YAMLParseError } from 'yaml'
 
-/** Loaded with the first file that is read: every start of an agent would take longer by it. */
+/**
+ * The YAML parser. It is loaded on first use, because importing it would slow down every start of
+ * an agent.
+ */
 let yaml: typeof Yaml
 
-/** A time in milliseconds, or a range of times. */
+/** A duration or a range of durations, in milliseconds. */
 export type Span = number | readonly [least: number, most: number]
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 
-/** A time with its unit, in milliseconds; undefined: it is not one. */
+/**
+ * Parses a duration with a unit into milliseconds. Returns undefined if the string is not a
+ * duration.
+ */
 function msOf(text: string): number | undefined {
   const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * UNITS[unit]
 }
 
-/** Name of a whole file in messages. */
+/** The name that error messages use for the document's root value. */
 const FILE = 'the file'
 
-/** A value of a YAML file, with its name and position for error messages. */
+/** A value in a YAML file, with its name and position for error messages. */
 export class YamlValue {
   private readonly node: Node | null
   private readonly source: YamlSource
-  /** Name in error messages. */
+  /** The name that error messages use for this value. */
   readonly name: string
   private readonly offset: number
 
-  /** `offset`: where it stands if it is missing. */
+  /** `offset` is the position to report if the value is missing. */
   constructor(node: Node | null, source: YamlSource, name: string, offset: number = 0) {
     this.node = node
     this.name = name
@@ -35,19 +41,19 @@ export class YamlValue {
     this.offset = node?.range?.[0] ?? offset
   }
 
-  /** Throws what was expected, with file, line and column. */
+  /** Throws an "expected X, got Y" error that includes the file, line and column. */
   fail(expected: string): never {
     const got = this.typedNumber ?? JSON.stringify(this.node?.toJSON() ?? null)
     const shown = got.length > 60 ? `${got.slice(0, 57)}…` : got
     return this.refuse(`${this.name}: expected ${expected}, got ${shown}`)
   }
 
-  /** Throws what is wrong, where `fail` cannot say it, with file, line and column. */
+  /** Throws an error with a custom message that includes the file, line and column. */
   refuse(message: string): never {
     return this.source.refuse(this.offset, message)
   }
 
-  /** The keys of a mapping, only these allowed. */
+  /** Returns the entries of a mapping, and rejects any key that is not in `allowed`. */
   fields(...allowed: readonly string[]): Map<string, YamlValue> {
     if (this.node === null && this.name === FILE)
       this.refuse('the file is empty; expected lines of the form KEY: VALUE')
@@ -88,7 +94,10 @@ export class YamlValue {
     return yaml.isSeq(this.node)
   }
 
-  /** Text as it was typed, also where YAML reads a number: `007`, `1.10`, 19 digits. */
+  /**
+   * Returns the value as a string. Numbers such as `007` and `1.10` are returned exactly as they
+   * were written.
+   */
   text(): string {
     const value = this.typedNumber ?? this.scalar()
     if (typeof value !== 'string') return this.fail('a string')
@@ -100,18 +109,18 @@ export class YamlValue {
     )
   }
 
-  /** A number as it was typed; undefined: this is something else. */
+  /** The source text of a number, or undefined if this value is not a number. */
   private get typedNumber(): string | undefined {
     const { node } = this
     return yaml.isScalar(node) && typeof node.value === 'number' ? node.source : undefined
   }
 
-  /** Place for messages: `gyre.yaml:3:7`. */
+  /** The position of the value for error messages, such as `gyre.yaml:3:7`. */
   get place(): string {
     return this.source.placeOf(this.offset)
   }
 
-  /** The value; a number also where it was put in quotes. */
+  /** The scalar value, with a quoted number converted to a number. */
   private get numeral(): unknown {
     const value = this.scalar()
     return typeof value === 'string' && /^\d+(\.\d+)?$/.test(value) ? Number(value) : value
@@ -137,14 +146,14 @@ export class YamlValue {
     return this.fail(`an integer from ${min} to ${max}`)
   }
 
-  /** A time with its unit, in milliseconds. */
+  /** Reads a duration with a unit, such as `2s`, and returns it in milliseconds. */
   ms(min: number = 0, max: number = Infinity): number {
     const ms = msOf(String(this.scalar()))
     if (ms === undefined) return this.fail('a duration with a unit, such as 500ms, 2s or 5m')
     return ms >= min && ms <= max ? ms : this.fail(`a duration from ${min} to ${max} ms`)
   }
 
-  /** A time, or a range of times such as `0.2s..3s`, in milliseconds. */
+  /** Reads a duration, or a range such as `0.2s..3s`, and returns it in milliseconds. */
   span(min: number = 0, max: number = Infinity): Span {
     const parts = String(this.scalar()).split('..')
     if (parts.length !== 2) return this.ms(min, max)
@@ -153,7 +162,7 @@ export class YamlValue {
     return this.fail('an ascending range of durations, such as 200ms..3s')
   }
 
-  /** A whole number, or a range of them such as `2..9`. */
+  /** Reads an integer, or a range of integers such as `2..9`. */
   wholeRange(min: number, max: number): readonly [least: number, most: number] {
     const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(String(this.scalar())) ?? []
     if (first === undefined) {
@@ -165,7 +174,7 @@ export class YamlValue {
     return this.fail(`an ascending range within ${min}..${max}`)
   }
 
-  /** A part of 1, written `0.1` or `10%`. */
+  /** Reads a fraction from 0 to 1, written as `0.1` or `10%`. */
   rate(): number {
     const value = this.scalar()
     const [, percent] = /^(\d+(?:\.\d+)?)%$/.exec(String(value)) ?? []
@@ -179,15 +188,15 @@ export class YamlValue {
   }
 }
 
-/** Position of a value, for error messages. */
+/** The file that a value belongs to. It locates errors and expands variables. */
 interface YamlSource {
   placeOf(offset: number): string
   refuse(offset: number, message: string): never
-  /** Puts in the values of `${NAME}`; `missing` throws. */
+  /** Substitutes each `${NAME}` in a string, and calls `missing` for an undefined variable. */
   expand(text: string, missing: (name: string) => never): string
 }
 
-/** Sentences for the errors of YAML's grammar that people make, by their codes. */
+/** Messages for common YAML syntax errors, by the parser's error code. */
 const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'expected spaces at the start of the line, got a tab',
   BAD_INDENT: 'the indentation does not match the other lines of this block',
@@ -197,7 +206,7 @@ const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
 const QUOTES =
   'expected "KEY: VALUE"; quote any value that contains a bracket, a quote, "#" or ": "'
 const NO_BREAK = 'the line contains a non-breaking space; replace it with a regular space'
-/** The first line with a quote that does not end there. */
+/** Matches the first line that contains an unclosed quote. */
 const OPEN_QUOTE = /^(?:.*?[:[,-] +)?(["'])(?:(?!\1).)*$/m
 
 /** Returns the delimiter that is missing from a quoted string or a flow collection that ends at `offset`. */
@@ -216,7 +225,7 @@ function missingCloser(document: Yaml.Document, offset: number): 'quote' | ']' |
   return closer
 }
 
-/** Says what is wrong with the grammar of a text, and where. */
+/** Returns the position of a syntax error and a message that explains it. */
 function describeSyntaxError(
   text: string,
   { code, pos }: YAMLParseError,
@@ -241,8 +250,9 @@ function describeSyntaxError(
 }
 
 /**
- * Reads a YAML file. `refuse` throws what is wrong with it, here or later. `variables`: the values of
- * `${NAME}` in texts; without it they stay as they are.
+ * Parses a YAML file. `refuse` must throw, and is called for syntax errors and for values that are
+ * later found to be invalid. `variables` resolves `${NAME}` in strings. If it is omitted, no
+ * substitution takes place.
  */
 export function readDocument(
   text: string,

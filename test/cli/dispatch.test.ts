@@ -3,10 +3,10 @@ import { AgentLog } from '../../lib/cli/agent-log.js'
 import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from './terminal.js'
 
-// What `gyre` says without a cluster; the rest is in test/net/command.test.ts.
+// Tests of the `gyre` command that need no cluster. The others are in test/net/command.test.ts.
 
 t.test('gyre', async (t) => {
-  t.test('says what it can do, and its version', async (t) => {
+  t.test('prints its help, the help for one command, and its version', async (t) => {
     for (const [args, expected] of [
       [['help'], /gyre agent/],
       [['--help'], /gyre sim/],
@@ -27,7 +27,7 @@ t.test('gyre', async (t) => {
     }
   })
 
-  t.test('called wrongly it exits with 64 and one clear line', async (t) => {
+  t.test('exits with 64 and prints one line when it is invoked incorrectly', async (t) => {
     for (const [args, message] of [
       [['dance'], /unknown command "dance"/],
       [['help', 'agnet'], /unknown command "agnet"; did you mean/],
@@ -78,13 +78,13 @@ t.test('gyre', async (t) => {
     }
   })
 
-  t.test('without a command it tells what there is to begin with', async (t) => {
+  t.test('suggests how to get started when no command is given', async (t) => {
     const terminal = new FakeTerminal()
     t.equal(await run([], terminal), 0)
     t.match(terminal.lines.join('\n'), /To get started, .*gyre demo[^]*gyre agent/)
   })
 
-  t.test('a fault of its own is not dressed up', async (t) => {
+  t.test('rethrows an unexpected error unchanged', async (t) => {
     const broken = new FakeTerminal()
     broken.out = () => {
       throw new Error('no paper')
@@ -93,7 +93,7 @@ t.test('gyre', async (t) => {
   })
 })
 
-t.test('the log of an agent has one line for the many moves of a ring', async (t) => {
+t.test('the agent log merges the slot moves of a ring into one line', async (t) => {
   const said: object[] = []
   const log = new AgentLog((event) => void said.push(event))
   log.add({ event: 'member', member: 'b', state: 'faulty' })

@@ -8,7 +8,7 @@ import { FakeTerminal } from './terminal.js'
 
 // The service itself is installed and tested in test/net/install.test.ts and projects.test.ts.
 
-/** A package of gyre with what `init` needs of it. */
+/** Creates a minimal gyre package that contains the files that `init` needs. */
 function packageIn(folder: string): string {
   const gyre = join(folder, 'gyre')
   cpSync('examples/new-service', join(gyre, 'examples/new-service'), { recursive: true })
@@ -19,7 +19,7 @@ function packageIn(folder: string): string {
   return gyre
 }
 
-t.test('a service of a published gyre gets it from the registry', async (t) => {
+t.test('a service created by a published gyre installs gyre from the registry', async (t) => {
   const folder = t.testdir()
   const gyre = packageIn(folder)
   writeFileSync(join(gyre, 'dist/published'), '')
@@ -30,7 +30,7 @@ t.test('a service of a published gyre gets it from the registry', async (t) => {
   t.match(readFileSync(join(folder, 'shop/.gitignore'), 'utf8'), /^cluster.key$/m)
 })
 
-t.test('a gyre that npm cannot pack is an error that says why', posix, async (t) => {
+t.test('init reports the reason when npm cannot pack gyre', posix, async (t) => {
   const folder = t.testdir({ bin: {} })
   const gyre = packageIn(folder)
   const { PATH } = process.env

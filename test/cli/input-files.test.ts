@@ -14,9 +14,10 @@ import { fileSeeds } from '../../lib/discovery/file.js'
 import { newKey } from '../../lib/index.js'
 import { find } from '../../sim/command/find.js'
 
-// The files that people write, in all the ways in which editors and shells save them.
+// Tests that user-written files are read correctly in every encoding that editors and shells
+// produce.
 
-/** Ways to save a text. */
+/** The encodings and line endings with which a file may be saved. */
 const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
   'as UTF-8': (text) => Buffer.from(text),
   'with a byte-order mark': (text) => Buffer.from(`\ufeff${text}`),
@@ -32,10 +33,10 @@ const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
 
 const TEXTS = ['id', 'bind', 'zone', 'weight', 'notice']
 
-/** Reads an agent's file. */
+/** Reads the flags from an agent's configuration file. */
 const agentFile = (path: string): unknown => readConfig(path, TEXTS, ['seed']).flags
 
-/** Restores a dump of the state; returns what the member is given. */
+/** Restores a state dump, and returns the values that were sent to the member. */
 async function restored(path: string): Promise<unknown> {
   const given: Record<string, string> = {}
   const page = {
@@ -56,7 +57,7 @@ async function seedsIn(path: string): Promise<unknown> {
 
 const TOKEN = 'a-token-of-some-length'
 
-/** Whether a member with this file lets the holder of a token act. */
+/** Returns whether an admin server with this token file accepts the token. */
 function accepts(tokenFile: string, token: string): boolean {
   const request = { headers: { authorization: `Bearer ${token}` } } as IncomingMessage
   return new OperatorActions({} as never, () => {}, tokenFile).isAllowed(request)
@@ -65,7 +66,7 @@ function accepts(tokenFile: string, token: string): boolean {
 const key = newKey()
 const SERVICE = 'service: { url: http://127.0.0.1:1, key: session'
 
-/** Files that are right: their kind, reader and text, and what is read. */
+/** Valid files, each with its kind, its reader, its content and the expected result. */
 const RIGHT: readonly (readonly [string, (path: string) => unknown, string, unknown])[] = [
   [
     'an agent',
@@ -98,7 +99,7 @@ const RIGHT: readonly (readonly [string, (path: string) => unknown, string, unkn
   ['a state', restored, '{"a":{"x":{"text":"köln"}}}', { 'set?of=x': 'köln' }],
 ]
 
-t.test('a file is read alike, however it was saved', async (t) => {
+t.test('a file is read identically in every encoding', async (t) => {
   const path = join(t.testdir(), 'saved.yaml')
   for (const [kind, read, text, expected] of RIGHT) {
     for (const [how, save] of Object.entries(SAVED)) {
@@ -108,16 +109,16 @@ t.test('a file is read alike, however it was saved', async (t) => {
   }
 })
 
-t.test('a value that has the sign of wrong letters itself is restored', async (t) => {
+t.test('a value that really contains the Unicode replacement character is restored', async (t) => {
   const path = join(t.testdir(), 'state.json')
   writeFileSync(path, '{"a":{"x":{"text":"\ufffd"}}}')
   t.same(await restored(path), { 'set?of=x': '\ufffd' })
 })
 
-t.test('an id is the text that was typed, whatever number it looks like', async (t) => {
+t.test('an id that looks like a number is preserved exactly as written', async (t) => {
   const path = join(t.testdir(), 'gyre.yaml')
   process.env.GYRE_TEST_NAME = 'web'
-  // Shells have it, and do not pass it on.
+  // Shells define HOSTNAME but do not export it.
   const { HOSTNAME } = process.env
   delete process.env.HOSTNAME
   t.teardown(() => {
@@ -151,7 +152,7 @@ t.test('an id is the text that was typed, whatever number it looks like', async 
   t.same(agentFile(path), { weight: '5', notice: '5' }, 'a number has many forms')
 })
 
-t.test('the example beside a service has a place of its own for each copy', async (t) => {
+t.test('the sidecar example gives each instance its own addresses', async (t) => {
   process.env.N = '4'
   t.teardown(() => delete process.env.N)
   const lists = ['seed', 'profile']
@@ -162,7 +163,7 @@ t.test('the example beside a service has a place of its own for each copy', asyn
   }
 })
 
-t.test('a file that cannot be read rightly is refused, with place and cause', async (t) => {
+t.test('an invalid file is rejected with the position and cause of the error', async (t) => {
   const path = join(t.testdir(), 'saved.yaml')
   const latin = (text: string): Buffer => Buffer.from(text, 'latin1')
   for (const [read, text, message] of [
@@ -227,13 +228,16 @@ t.test('a file that cannot be read rightly is refused, with place and cause', as
   }
 })
 
-t.test('--env gives the values of a file, and is refused where it can give none', async (t) => {
-  const file = join(t.testdir({ 'gyre.yaml': 'ring: jobs:${N}' }), 'gyre.yaml')
-  for (const [flags, message] of [
-    [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*"a=b"/],
-    [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got "N"/],
-    [['--env', 'N=1'], /--env can be used only together with --config/],
-  ] as const) {
-    await t.rejects(agent(flags, new FakeTerminal()), { message })
-  }
-})
+t.test(
+  '--env supplies variables to a configuration file, and is rejected if malformed or without --config',
+  async (t) => {
+    const file = join(t.testdir({ 'gyre.yaml': 'ring: jobs:${N}' }), 'gyre.yaml')
+    for (const [flags, message] of [
+      [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*"a=b"/],
+      [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got "N"/],
+      [['--env', 'N=1'], /--env can be used only together with --config/],
+    ] as const) {
+      await t.rejects(agent(flags, new FakeTerminal()), { message })
+    }
+  },
+)

@@ -13,7 +13,7 @@ import {
   widthOf,
 } from '../../lib/terminal/index.js'
 
-t.test('the terminal of this process writes, draws over itself, and hears signals', async (t) => {
+t.test('the process terminal writes, redraws and handles signals', async (t) => {
   const written: string[] = []
   const stdout = {
     write: (text: string) => void written.push(`out ${text}`),
@@ -91,7 +91,7 @@ t.test('the terminal of this process writes, draws over itself, and hears signal
   t.equal(processTerminal(piped as unknown as NodeJS.Process).columns, 0)
 })
 
-t.test('a member of the demo is a process that reports and can be ended', async (t) => {
+t.test('a demo member is a child process that sends reports and can be stopped', async (t) => {
   const reports: string[] = []
   const options = { id: 'x', seeds: ['127.0.0.1:1'], slots: 64, profile: 'local' as const }
   const main = new URL('../../dist/lib/cli/main.js', import.meta.url)
@@ -116,7 +116,7 @@ t.test('a member of the demo is a process that reports and can be ended', async 
   await other.gone
 })
 
-t.test('keys are read one by one from a keyboard, and colours need a terminal', async (t) => {
+t.test('key presses are read individually, and colours require a terminal', async (t) => {
   const calls: string[] = []
   let type = (_typed: string): void => {}
   const note = (name: string) => (value?: unknown) => {
@@ -159,7 +159,7 @@ t.test('keys are read one by one from a keyboard, and colours need a terminal', 
   t.equal(terminalOf({ stdout: { ...stream, hasColors: () => false } }).hasColours, false)
 })
 
-t.test('tables count the columns that letters take', async (t) => {
+t.test('tables account for the display width of characters', async (t) => {
   t.equal(widthOf('a世🎉'), 5)
   t.same([truncateToWidth('a世界', 4), truncateToWidth('a世界', 5)], ['a世', 'a世界'])
   const rows = [
@@ -169,7 +169,7 @@ t.test('tables count the columns that letters take', async (t) => {
   t.same(table(rows, 20), ['  id             x', '  世界世…界世界  1'])
 })
 
-t.test('a line is cut to the width of the terminal, colours not counted', async (t) => {
+t.test('truncating a line to the terminal width ignores colour codes', async (t) => {
   t.equal(truncate('abcdef', 4), 'abcd')
   t.equal(truncate('ab\u001b[31mcdef\u001b[39m', 3), 'ab\u001b[31mc\u001b[39m')
   t.equal(truncate('🎉🎉🎉', 2), '🎉🎉')
@@ -195,7 +195,7 @@ t.test('gyre explain prints what docs/operations/troubleshooting.md shows', asyn
   t.equal(lines.join('\n'), shown)
 })
 
-t.test('gyre explain begins with the reason, and has the last events', async (t) => {
+t.test('gyre explain prints the reason first, followed by the latest events', async (t) => {
   const known = {
     id: 'a',
     incarnation: 1,
@@ -225,7 +225,7 @@ t.test('gyre explain begins with the reason, and has the last events', async (t)
   t.equal(lines.at(-1), '  12 min ago  declared faulty')
 })
 
-t.test("a system's error has its code, and words", async (t) => {
+t.test('a system error is described by its code and its meaning', async (t) => {
   t.equal(describeSystemError({ code: 'EISDIR' }), 'EISDIR, the path is a directory')
   t.equal(describeSystemError({ code: 'EODD' }), 'EODD')
   t.equal(describeSystemError(new Error('odd')), 'odd')

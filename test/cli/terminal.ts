@@ -1,6 +1,6 @@
 import type { Terminal } from '../../lib/terminal/index.js'
 
-/** A terminal that remembers. */
+/** A terminal that records its output. */
 export class FakeTerminal implements Terminal {
   readonly lines: string[] = []
   readonly errors: string[] = []
@@ -8,7 +8,7 @@ export class FakeTerminal implements Terminal {
   readonly columns: number
   readonly rows: number
   readonly hasColours = false
-  /** Presses a key; set once a command reads keys. */
+  /** Simulates a key press. It is defined only while a command is reading keys. */
   press: ((key: string) => void) | undefined
   private readonly controller = new AbortController()
   readonly interrupted: AbortSignal = this.controller.signal
@@ -35,12 +35,12 @@ export class FakeTerminal implements Terminal {
     this.screens.push([...lines])
   }
 
-  /** Ctrl-C. */
+  /** Simulates Ctrl-C. */
   interrupt(): void {
     this.controller.abort()
   }
 
-  /** The JSON lines of one event. */
+  /** Parses the output as JSON lines, and returns those with the given event name. */
   events(event: string): Record<string, unknown>[] {
     const all = this.lines.map((line) => JSON.parse(line) as Record<string, unknown>)
     return all.filter((one) => one.event === event)

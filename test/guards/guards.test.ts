@@ -5,9 +5,9 @@ import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { objectGuard, redisGuard, sqlGuard } from '../../lib/adapters/guards.js'
 
-// Guards of stores; those of databases are in test/net/guards.test.ts.
+// Tests of the object store guard. The database guards are tested in test/net/guards.test.ts.
 
-t.test('what is no token, table or number is refused', async (t) => {
+t.test('invalid tokens, table names and attempt counts are rejected', async (t) => {
   const nobody = (): Promise<never> => Promise.reject(new Error('not to be asked'))
   const wrong = ['', '-1', '1.5', 'abc', '9223372036854775808', '12345678901234567890', 5 as never]
   for (const token of wrong) {
@@ -24,14 +24,14 @@ t.test('what is no token, table or number is refused', async (t) => {
   }
 })
 
-/** An object with a version of its own for each write, as Azure and GCS have them. */
+/** A stored object that gets a new version on every write, as in Azure and GCS. */
 interface StoredObject {
   readonly body: string
   readonly version: number
   readonly token: string | undefined
 }
 
-/** A store over HTTP that checks conditions on PUT. */
+/** Starts an HTTP object store that supports conditional PUT. */
 async function startStore(t: Test, before: (request: IncomingMessage) => number | undefined) {
   const objects = new Map<string, StoredObject>()
   const answer = (response: ServerResponse, status: number, held?: StoredObject): void => {
@@ -64,8 +64,8 @@ async function startStore(t: Test, before: (request: IncomingMessage) => number 
   return { url, objects }
 }
 
-t.test('objects over HTTP', async (t) => {
-  t.test('who comes under a lower token writes nothing', async (t) => {
+t.test('the object guard', async (t) => {
+  t.test('rejects a write with a lower token', async (t) => {
     const { url, objects } = await startStore(t, () => undefined)
     const guard = objectGuard()
     t.equal(
@@ -81,11 +81,11 @@ t.test('objects over HTTP', async (t) => {
     t.match(objects.get('/a'), { body: 'two', version: 2, token: '100' })
   })
 
-  t.test('nor does it slip in between', async (t) => {
+  t.test('rejects a stale write that races with a newer one', async (t) => {
     const steps = new EventEmitter()
     const sent: string[] = []
     const { url, objects } = await startStore(t, ({ method }) => void sent.push(method as string))
-    // The old owner has looked, and stands still; then it writes.
+    // The previous owner pauses between its HEAD and its PUT.
     const slow = async (to: string, init: RequestInit): Promise<Response> => {
       if (init.method === 'PUT') {
         const going = once(steps, 'go')
@@ -106,9 +106,9 @@ t.test('objects over HTTP', async (t) => {
     t.same(sent.slice(-2), ['PUT', 'HEAD'], 'it looked again')
   })
 
-  t.test('an object that is deleted in between is written anew', async (t) => {
+  t.test('recreates an object that is deleted between HEAD and PUT', async (t) => {
     const { url, objects } = await startStore(t, ({ method }) => {
-      // So does S3, which finds no object to compare.
+      // S3 also returns 404 in this case, because there is no object to compare.
       return method === 'PUT' && objects.delete('/a') ? 404 : undefined
     })
     objects.set('/a', { body: 'old', version: 1, token: '4' })
@@ -116,7 +116,7 @@ t.test('objects over HTTP', async (t) => {
     t.match(objects.get('/a'), { body: 'new', token: '5' })
   })
 
-  t.test('many at once: the highest token is the last', async (t) => {
+  t.test('keeps the write with the highest token among concurrent writes', async (t) => {
     const { url, objects } = await startStore(t, () => undefined)
     const guard = objectGuard({ tries: 100 })
     const tokens = Array.from({ length: 20 }, (_, i) => String(1 + ((i * 7) % 20)))
@@ -124,7 +124,7 @@ t.test('objects over HTTP', async (t) => {
     t.match(objects.get('/b'), { body: '20', token: '20' })
   })
 
-  t.test('a store that says no is told as it is; one that is unfit, too', async (t) => {
+  t.test('returns error responses unchanged, and rejects an unsuitable store', async (t) => {
     const answers: (number | undefined)[] = [403]
     const { url, objects } = await startStore(t, () => answers.shift())
     const guard = objectGuard({ tries: 2 })

@@ -1,11 +1,11 @@
 import t from 'tap'
 import { AgentOnlyPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
 
-// Which requests of clients an agent refuses, since only it may ask for these paths.
+// Tests which client requests the agent rejects because their paths are reserved for it.
 
 const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'], '/slots/healthz')
 
-t.test('an inner path is known in each spelling that some framework takes for it', async (t) => {
+t.test('a reserved path is recognised in every spelling that a framework may accept', async (t) => {
   const spelt = [
     ['plainly', '/slots/acquire'],
     ['with a query', '/slots/release?slot=7&token=1'],
@@ -42,7 +42,7 @@ t.test('an inner path is known in each spelling that some framework takes for it
   for (const [how, target] of spelt) t.ok(inner.has(target), `${how}: ${target}`)
 })
 
-t.test('all other paths are open', async (t) => {
+t.test('all other paths are allowed', async (t) => {
   const open = [
     '/',
     '*',

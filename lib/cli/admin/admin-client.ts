@@ -2,10 +2,13 @@ import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js'
 import { UsageError, readText } from '../../terminal/index.js'
 
-/** Where `gyre agent --observe 127.0.0.1:9700` serves its page. */
+/**
+ * The admin server that commands contact by default, as started by `gyre agent --observe
+ * 127.0.0.1:9700`.
+ */
 export const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
-/** Flags that name the member to ask: two names of one thing, in all commands. */
+/** The two equivalent flags that select the member to contact. */
 export const ADDRESS_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
 
 export const ADDRESS_HELP: string = `\
@@ -13,7 +16,9 @@ export const ADDRESS_HELP: string = `\
                         environment variable, or ${DEFAULT_ADMIN_URL}).
   --at HOST:PORT        Alias for --member.`
 
-/** The address of the member to ask. @throws UsageError */
+/**
+ * Returns the member's address from the flags, the environment or the default. @throws UsageError
+ */
 export function addressFrom(flags: { readonly member?: string; readonly at?: string }): string {
   const { member, at } = flags
   if (member !== undefined && at !== undefined) {
@@ -22,21 +27,21 @@ export function addressFrom(flags: { readonly member?: string; readonly at?: str
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
 }
 
-/** Puts loopback in front of a port that has no host, or `localhost`. */
+/** Rewrites `:PORT` and `localhost:PORT` to `127.0.0.1:PORT`. */
 export function withHost(place: string): string {
   return place.replace(/^(localhost)?(?=:\d+\/?$)/i, '127.0.0.1')
 }
 
-/** An answer: data, or text. */
+/** A response body. `isData` is true if it was parsed from JSON, and false if it is plain text. */
 interface ParsedResponse {
   readonly isData: boolean
   readonly answer: unknown
 }
 
-/** Pattern of a server-sent event; lines with a colon first only keep the connection open. */
+/** Matches one server-sent event. Keep-alive comments, which start with a colon, do not match. */
 const EVENT = /^event: (.*)\ndata: (.*)\n/gm
 
-/** Time-out of an answer: longer than the calls that the member makes for it. */
+/** Default request timeout. It is longer than any call that the member makes to serve a request. */
 const DEFAULT_TIMEOUT_MS = 15_000
 
 interface AdminClientOptions {
@@ -45,13 +50,15 @@ interface AdminClientOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** The page that a member serves with `--observe`, as commands ask it. */
+/** HTTP client for the admin server that a member starts with `--observe`. */
 export class AdminClient {
   private readonly url: URL
   private readonly headers: Readonly<Record<string, string>>
   private readonly timeoutMs: number
 
-  /** `tokenFile`: needed by what acts. @throws UsageError */
+  /**
+   * `tokenFile` is required for actions. @throws UsageError if the URL or the token file is invalid
+   */
   constructor({ url, tokenFile, timeoutMs: answerMs = DEFAULT_TIMEOUT_MS }: AdminClientOptions) {
     this.timeoutMs = answerMs
     const full = /^https?:\/\//i.test(url) ? url : `http://${withHost(url)}`
@@ -64,37 +71,43 @@ export class AdminClient {
       tokenFile === undefined ? {} : { authorization: `Bearer ${readHeaderValue(tokenFile)}` }
   }
 
-  /** Whether others on the way can read what is sent: neither this host nor HTTPS is asked. */
+  /** Whether requests cross the network in plaintext, that is, over plain HTTP to another host. */
   get isPlaintextRemote(): boolean {
     const { protocol, host, hostname } = this.url
     return protocol === 'http:' && hostname !== 'localhost' && !isLoopback(host)
   }
 
-  /** The host and port that are asked. */
+  /** The host and port of the admin server. */
   get host(): string {
     return this.url.host
   }
 
-  /** The data that it shows at a path. @throws GyreError */
+  /** Fetches the JSON data at a path. @throws GyreError */
   async get(path: string): Promise<unknown> {
     const response = await this.request(path, {})
     if (response.isData) return response.answer
     throw new GyreError('UNREACHABLE', `${this.url.href} is not a gyre admin server`)
   }
 
-  /** The metrics, as text. @throws GyreError */
+  /** Fetches the metrics in the Prometheus text format. @throws GyreError */
   async metrics(): Promise<string> {
     return String((await this.request('metrics', {})).answer)
   }
 
-  /** Has the member do something. `operator`: what it needs of the operator. @throws GyreError */
+  /**
+   * Runs an action on the member. `operator` is the operator's signature or secret. @throws
+   * GyreError
+   */
   async act(action: string, body: string | Uint8Array = '', operator?: string): Promise<unknown> {
     const headers: Record<string, string> =
       operator === undefined ? {} : { 'gyre-operator': operator }
     return (await this.request(`actions/${action}`, { method: 'POST', body, headers })).answer
   }
 
-  /** Calls back with each event at a path, until the signal. @throws GyreError if the member goes */
+  /**
+   * Calls `onEvent` for each server-sent event until the signal aborts. @throws GyreError if the
+   * stream closes first
+   */
   async events(
     path: string,
     signal: AbortSignal,
@@ -117,7 +130,7 @@ export class AdminClient {
         rest = text.slice(end)
       }
     }
-    // However it ends.
+    // A read error is treated the same as the end of the stream.
     await read().catch(() => {})
     if (!signal.aborted)
       throw new GyreError(
@@ -134,7 +147,7 @@ export class AdminClient {
 
   private async fetch(path: string, init: RequestInit): Promise<Response> {
     const headers = { ...this.headers, ...(init.headers as Record<string, string>) }
-    // No other host is to get the token, or the state.
+    // Never follow a redirect, because it could send the token or state values to another host.
     const asked = fetch(new URL(path, this.url), { ...init, headers, redirect: 'error' })
     const answer = await asked.catch((cause: unknown) => {
       throw this.unreachable(cause)
@@ -148,7 +161,7 @@ export class AdminClient {
   }
 
   private unreachable(error: unknown): GyreError {
-    // `fetch` says why only there.
+    // `fetch` reports the underlying network error only in `cause`.
     const { cause = error } = error as { readonly cause?: unknown }
     const advice = 'start the member with --observe, or choose another member with --member'
     const message = `cannot reach an admin server at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
@@ -156,7 +169,9 @@ export class AdminClient {
   }
 }
 
-/** Content of a file, as a header can carry it. @throws UsageError */
+/**
+ * Reads a file that contains one line of ASCII, for use as an HTTP header value. @throws UsageError
+ */
 export function readHeaderValue(file: string): string {
   const text = readText(file).trim()
   if (/^[ -~]+$/.test(text)) return text

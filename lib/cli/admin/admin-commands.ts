@@ -21,35 +21,40 @@ import {
   readHeaderValue,
 } from './admin-client.js'
 
-/** Input of a command: its arguments by name, and its flags. */
+/** A command's named positional arguments and its flags. */
 export interface CommandInput {
   readonly args: Readonly<Record<string, string>>
   readonly flags: Readonly<Record<string, string | readonly string[] | boolean | undefined>>
 }
 
-/** A command that asks one member over the page that it serves (`--observe`). */
+/** A command that calls a member's admin server. */
 export interface AdminCommand {
-  /** Names of its arguments: those in brackets may be missing. */
+  /** Names of the positional arguments, separated by spaces. Optional arguments are in brackets. */
   readonly usage: string
   readonly summary: string
   readonly flags?: Flags
-  /** Lines of the help about the flags. */
+  /** The lines of the help text that describe the command's own flags. */
   readonly flagHelp?: readonly string[]
-  /** Advice to those who give fewer arguments, at least one. */
+  /** Returns a hint for a user who has supplied some, but not all, of the required arguments. */
   readonly advice?: (...given: readonly string[]) => string
-  /** Whether its JSON is kept in files: Windows' shells spoil letters outside ASCII on the way there. */
+  /**
+   * Whether the JSON output is meant to be saved to a file. Non-ASCII characters are then escaped,
+   * because Windows shells corrupt them when redirecting output.
+   */
   readonly isSaved?: boolean
-  /** Asks the member; returns what it says, or lines. */
+  /** Calls the admin server, and resolves with either data or text. */
   run(admin: AdminClient, given: CommandInput): Promise<unknown>
-  /** Whether the answer says that nothing was reached: the command then ends with 1. */
+  /** Returns whether the result is a failure, in which case the command exits with code 1. */
   isFailure?(answer: never): boolean
-  /** The answer for people, where it is data and no text. */
+  /**
+   * Formats the result as human-readable lines. Required if the result is data rather than text.
+   */
   lines?(answer: never): readonly string[]
 }
 
 const REPEATABLE = { type: 'string', multiple: true } as const
 
-/** The commands, by name. */
+/** The admin commands, by name. */
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   ring: {
     usage: 'NAME',
@@ -264,8 +269,9 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
 }
 
 /**
- * The operator's signature that a member has left, so that its secret stays here. Members of the first
- * release take nothing but the secret: they get it with `isSent`.
+ * Signs a statement that a member has left, so that the operator's secret never leaves this
+ * machine. Members that run the first release accept only the secret itself, which is returned
+ * instead if `isSent` is true.
  * @throws UsageError
  */
 async function signLeave(
@@ -288,7 +294,9 @@ async function signLeave(
   return Buffer.from(proof).toString('base64')
 }
 
-/** A name as part of an address. @throws UsageError for those that would lead elsewhere */
+/**
+ * URL-encodes a name. @throws UsageError for `.` and `..`, which would resolve to a different path
+ */
 export function encodeSegment(name: string): string {
   if (name !== '.' && name !== '..') return encodeURIComponent(name)
   throw new UsageError(
@@ -296,7 +304,9 @@ export function encodeSegment(name: string): string {
   )
 }
 
-/** The entries that `gyre state --json` has printed for a member. @throws UsageError */
+/**
+ * Reads one member's entries from a file that `gyre state --json` has produced. @throws UsageError
+ */
 function readSavedState(
   file: string,
   id: string,
@@ -357,14 +367,14 @@ export const COMMON_HELP: string = `\
                         cluster that uses signed identities.
   --json                Print JSON instead of text.`
 
-/** The help of one of these commands. */
+/** Returns the help text of an admin command. */
 export function helpOf(name: string): string {
   const { usage: takes, summary: says, flagHelp: flagsSay = [] } = ADMIN_COMMANDS[name]
   const own = flagsSay.map((line) => `  ${line}\n`).join('')
   return `gyre ${name}${takes && ` ${takes}`} — ${says}\n\n${own}${COMMON_HELP}`
 }
 
-/** Runs one of the commands that ask a member over its page. Resolves with the exit code. */
+/** Runs an admin command and resolves with the exit code. */
 export async function runAdminCommand(
   name: string,
   args: readonly string[],
@@ -382,7 +392,7 @@ export async function runAdminCommand(
     )
   }
   const result = await command.run(admin, given)
-  // Shows a GYRE_PAGE that is still set from earlier work.
+  // Name the host, so that the user notices if GYRE_PAGE still points to another member.
   const answer = result === 'done' && !values.json ? `done on ${admin.host}` : result
   const lines = values.json ? [jsonOf(command, answer)] : linesOf(command, answer)
   for (const line of lines) terminal.out(line)
@@ -395,14 +405,19 @@ function jsonOf({ isSaved = false }: AdminCommand, answer: unknown): string {
   return text.replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-/** A text of several lines is a document, such as the metrics. */
+/**
+ * Formats a result for the terminal. A text result, such as the metrics, is printed line by line.
+ */
 function linesOf(command: AdminCommand, answer: unknown): readonly string[] {
   if (typeof answer === 'string') return answer.split('\n').map(printable)
   const lines = command.lines as (answer: unknown) => readonly string[]
   return lines(answer).map(printable)
 }
 
-/** Gives positional arguments the names that the help has for them. @throws UsageError */
+/**
+ * Maps positional arguments to their names in the usage string. @throws UsageError if their number
+ * is wrong
+ */
 function nameArguments(
   name: string,
   { usage: takes, advice }: AdminCommand,

@@ -3,25 +3,34 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
 import { withHost, AdminClient } from './admin-client.js'
 
-/** The member that a command asks: over its own port, or over the page that it serves. */
+/**
+ * Queries a member on its cluster port or through its admin server, whichever the address points
+ * to.
+ */
 export class MemberClient {
   readonly admin: AdminClient
   private readonly address: string
   private useAdminServer: boolean
 
-  /** @throws UsageError */
+  /** @throws UsageError if the address is malformed */
   constructor(address: string, timeoutMs?: number) {
     this.address = address
     this.admin = new AdminClient({ url: address, timeoutMs })
     this.useAdminServer = /^https?:/i.test(address)
   }
 
-  /** Whether it answers over its page. An address does not tell that: the first question does. */
+  /**
+   * Whether the address belongs to an admin server. For a plain `HOST:PORT`, this is known only
+   * after the first request.
+   */
   get isAdminServer(): boolean {
     return this.useAdminServer
   }
 
-  /** The address of its own port. @throws GyreError `UNREACHABLE`, `BAD_ENDPOINT` */
+  /**
+   * Resolves with the address of the member's cluster port. @throws GyreError `UNREACHABLE`,
+   * `BAD_ENDPOINT`
+   */
   async endpoint(): Promise<Endpoint> {
     if (this.useAdminServer) {
       const { id, members } = await this.read<ClusterStatus>('status', 'members')
@@ -35,9 +44,9 @@ export class MemberClient {
   }
 
   /**
-   * Asks over its own port. If no member is there, its page is asked for `path`, whose answer has the list
-   * `field`.
-   * @throws GyreError as `direct`, `UNREACHABLE`
+   * Calls `direct` with the member's cluster port. If no member responds there, fetches `path` from
+   * the admin server instead. A valid response must contain an array in `field`.
+   * @throws GyreError `UNREACHABLE`, or any error from `direct`
    */
   async ask<T>(
     direct: (member: Endpoint) => Promise<T>,
@@ -50,14 +59,21 @@ export class MemberClient {
     })
   }
 
-  /** Acts over its own port, which its page can name. @throws GyreError as `direct`, `UNREACHABLE` */
+  /**
+   * Calls `direct` with the member's cluster port, looking the port up on the admin server if
+   * necessary.
+   * @throws GyreError `UNREACHABLE`, or any error from `direct`
+   */
   async act(direct: (member: Endpoint) => Promise<void>): Promise<void> {
     return direct(await this.endpoint()).catch((error: unknown) => {
       return this.fallBackToAdminServer(error, async () => direct(await this.endpoint()))
     })
   }
 
-  /** Tries the page after an error of the port; if that has none, the first error counts. */
+  /**
+   * Retries with the address treated as an admin server. If that also fails, throws the original
+   * error.
+   */
   private async fallBackToAdminServer<T>(error: unknown, next: () => Promise<T>): Promise<T> {
     if (this.useAdminServer || (error as GyreError).code !== 'SEED_UNREACHED') throw error
     this.useAdminServer = true

@@ -10,7 +10,7 @@ export const MONITOR_HELP: string = `gyre monitor — print cluster events as th
                         100 per second).
 ${COMMON_HELP}`
 
-/** `gyre monitor`. Resolves with the exit code. */
+/** Runs `gyre monitor` and resolves with the exit code. */
 export async function monitor(args: readonly string[], terminal: Terminal): Promise<number> {
   const flags = { ...COMMON_FLAGS, packets: { type: 'boolean', default: false } } as const
   const values = parseFlags(args, flags)
@@ -27,7 +27,10 @@ export async function monitor(args: readonly string[], terminal: Terminal): Prom
   return 0
 }
 
-/** A packet in one line: `→ 10.0.0.5:7946 ping 17 of api-2, 48 bytes; api-3 suspect (12)`. */
+/**
+ * Formats a packet as one line, such as `→ 10.0.0.5:7946 ping 17 of api-2, 48 bytes; api-3 suspect
+ * (12)`.
+ */
 function packetLine(packet: SeenPacket): string {
   const { sent, peer, kind, sequence, target, about, bytes, news, skipped } = packet
   const words = [sent ? '→' : '←', peer, kind, sequence, target && `of ${target}`, about]

@@ -1,33 +1,35 @@
 /**
- * A process that waits for longer misses its turn to answer, and others may declare it faulty. In a demo at a
- * load of 26 on two processors the longest wait was this long, and no member was declared faulty.
+ * Shortest wait for a CPU that can cause a healthy member to be declared faulty. In a demo at a
+ * load average of 26 on two cores, waits reached this length without causing a false positive.
  */
 const MIN_STARVATION_MS = 1_000
-/** How long a wait has consequences: a suspicion that it began may last so long. */
+/** How long after a wait its effects can last, because it may have started a suspicion. */
 const AFTERMATH_MS = 10_000
-/** Far more than a demo has, which lasts minutes. The oldest are forgotten first. */
+/**
+ * Maximum number of recorded periods, far more than a demo produces. The oldest are dropped first.
+ */
 const MAX_PERIODS = 1_000
 
-/** Time for which a process waited for a CPU, in milliseconds by one clock. */
+/** A period during which a process waited for a CPU, in Unix milliseconds. */
 interface StarvedPeriod {
   readonly from: number
   readonly to: number
 }
 
-/** Remembers when processes of the demo got no CPU. */
+/** Records the periods during which the demo's processes were starved of CPU time. */
 export class CpuStarvationLog {
   private spans: StarvedPeriod[] = []
-  /** The longest time that a process got no CPU. */
+  /** The longest time that any process has waited for a CPU. */
   longestMs = 0
 
-  /** Notes that a process has waited for `ms`, until `to`. */
+  /** Records that a process waited for `ms` milliseconds, ending at time `to`. */
   add(to: number, ms: number): void {
     this.longestMs = Math.max(this.longestMs, ms)
     if (ms >= MIN_STARVATION_MS)
       this.spans = [...this.spans.slice(1 - MAX_PERIODS), { from: to - ms, to }]
   }
 
-  /** Whether what was wrong at this time can come from a lack of CPU. */
+  /** Returns whether CPU starvation could have caused a failure at the given time. */
   explains(at: number): boolean {
     return this.spans.some(({ from, to }) => from <= at && at <= to + AFTERMATH_MS)
   }

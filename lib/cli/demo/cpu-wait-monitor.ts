@@ -1,7 +1,7 @@
-/** Interval at which a process checks how late its own timer is. */
+/** Interval of the timer whose lateness is measured. */
 const SAMPLE_INTERVAL_MS = 50
 
-/** The time that has passed, and the processor time that all threads of the process have used. */
+/** Returns the elapsed time and the CPU time that all threads of this process have used. */
 type Clocks = () => readonly [nowMs: number, usedMs: number]
 
 const processClocks: Clocks = () => {
@@ -10,8 +10,8 @@ const processClocks: Clocks = () => {
 }
 
 /**
- * Measures how long this process waits for a processor. A timer that is late has waited, unless the process
- * itself has worked meanwhile: then the fault is ours and not the machine's.
+ * Measures how long this process waits for a CPU, based on how late a timer fires. CPU time that
+ * the process used itself is subtracted, because that delay is not caused by a busy machine.
  */
 export class CpuWaitMonitor {
   private readonly timer: NodeJS.Timeout
@@ -26,7 +26,7 @@ export class CpuWaitMonitor {
     this.timer.unref()
   }
 
-  /** The longest wait since the last call, in whole milliseconds. */
+  /** Returns the longest wait since the previous call, rounded to milliseconds. */
   take(): number {
     this.sample()
     const waitedMs = this.longestMs
@@ -46,10 +46,13 @@ export class CpuWaitMonitor {
   }
 }
 
-/** For how long `cpuShare` works. */
+/** Duration of the busy loop in `cpuShare`. */
 const SHARE_MS = 100
 
-/** The share of a processor that this process gets when it wants a whole one, in 0…1. */
+/**
+ * Measures the fraction of a CPU core, from 0 to 1, that this process gets while it runs a busy
+ * loop.
+ */
 export function cpuShare(): number {
   const [thenMs, thenUsedMs] = processClocks()
   while (performance.now() - thenMs < SHARE_MS);

@@ -21,19 +21,22 @@ const COLOURS = {
 
 const BAR_WIDTH = 24
 
-/** Shows the demo: as a table that is drawn again and again or, without a terminal, line by line. */
+/**
+ * Displays the demo's progress, as a live table on a terminal or as plain lines when output is
+ * redirected.
+ */
 export class DemoDisplay {
   private readonly terminal: Terminal
   private readonly messages: string[] = []
   private readonly isJson: boolean
 
-  /** `isJson`: the output is for programs, and news go to the other stream. */
+  /** If `isJson` is true, progress messages go to stderr so that stdout contains only JSON. */
   constructor(terminal: Terminal, isJson: boolean) {
     this.terminal = terminal
     this.isJson = isJson
   }
 
-  /** Shows a line of news. */
+  /** Displays a progress message. */
   log(line: string): void {
     this.messages.push(line)
     if (this.isJson) this.terminal.err(line)
@@ -61,7 +64,9 @@ export class DemoDisplay {
 
 const ESCAPE = new RegExp('(\u001b\\[[0-9;]*m)')
 
-/** Cuts a line to the width; escape sequences are kept and do not count. */
+/**
+ * Truncates a line to `width` characters. Colour escape sequences are preserved and do not count.
+ */
 export function truncate(line: string, width: number): string {
   let left = width
   const parts = line.split(ESCAPE)

@@ -7,23 +7,28 @@ import type { DemoReport, MemberHandle, SpawnMember } from './member-process.js'
 import type { Row, DemoDisplay } from './demo-display.js'
 import type { ProfileName } from '../../core/index.js'
 
-/** Ownership is settled once it has not changed for this long. */
+/** Ownership is considered settled once it has not changed for this long. */
 const QUIET_MS = 400
 const DRAW_MS = 100
 const MAX_FAILURE_TIMES = 1_000
-/** By how much a wait is prolonged at a time, while processes get no CPU. */
+/**
+ * Amount by which a timeout is extended each time it expires while processes are starved of CPU.
+ */
 const EXTRA_MS = 5_000
 
-/** From this many slots a member on, every member owns at least one. */
+/** With at least this many slots per member, every member is expected to own at least one slot. */
 const MIN_SLOTS_PER_MEMBER = 16
 
-/** Members that start at one time. */
+/** Maximum number of member processes that start concurrently. */
 const MAX_CONCURRENT_STARTS = 2 * availableParallelism()
 
-/** The demo was interrupted, by Ctrl-C or SIGTERM. */
+/** Thrown when the demo is interrupted by Ctrl-C or SIGTERM. */
 export class DemoInterruptedError extends Error {}
 
-/** The demo in acts: start, kill, leave, join, end. */
+/**
+ * Runs the steps of the demo: start the cluster, kill a member, let one leave, add one, and shut
+ * down.
+ */
 export class DemoRunner {
   private readonly deps: DemoRunnerDeps
   private readonly options: DemoOptions
@@ -32,9 +37,9 @@ export class DemoRunner {
   private readonly dead = new Set<string>()
   private readonly problems: string[] = []
   private readonly busy = new CpuStarvationLog()
-  /** When something went wrong. At most `MISHAPS_MAX`: later ones would say nothing new. */
+  /** The times at which checks failed. Only the first `MAX_FAILURE_TIMES` are recorded. */
   private readonly failureTimes: number[] = []
-  /** How much longer all waits together may take because processes got no CPU. */
+  /** The remaining budget for extending timeouts because of CPU starvation. */
   private extraMs: number
   private falseFaulty = 0
   private doublyOwned = 0
@@ -99,7 +104,7 @@ export class DemoRunner {
     await this.until('the first member is ready', () => first.readyAt > 0)
     while (this.members.length < this.options.nodes) {
       this.add([first.endpoint])
-      // Each start takes a processor for half a second: all at once would take it from each other.
+      // Start members in batches, because each start needs about half a second of CPU time.
       const areReady = (): boolean => this.members.every(({ readyAt }) => readyAt > 0)
       if (this.members.length % MAX_CONCURRENT_STARTS === 0)
         await this.until('the members are ready', areReady)
@@ -165,7 +170,7 @@ export class DemoRunner {
     return { settledMs }
   }
 
-  /** Has all members leave, and kills those that have not done so after 10 seconds. */
+  /** Asks all members to leave, and kills any that are still running after 10 seconds. */
   private async end(): Promise<void> {
     for (const member of this.members) member.handle.leave()
     const allGone = Promise.all(this.members.map((member) => member.handle.gone))
@@ -248,7 +253,8 @@ export class DemoRunner {
     await this.until(what, () => {
       const liveMembers = this.liveMembers()
       const loads = this.ledger.loads()
-      // A newcomer first gets ready for its slots. With few slots, some members may have none.
+      // A new member must prepare before it receives slots, so wait until each member owns one.
+      // Skip this check if there are too few slots to guarantee that.
       const share = this.options.slots >= MIN_SLOTS_PER_MEMBER * liveMembers.length ? 1 : 0
       const agreed = liveMembers.every(({ id, live }) => {
         return live === liveMembers.length && (loads.get(id) ?? 0) >= share
@@ -261,8 +267,8 @@ export class DemoRunner {
   }
 
   /**
-   * Waits until `holds` is true, up to `stepTimeoutMs`, or longer while processes get no CPU; then notes `what` as
-   * a problem, and goes on.
+   * Waits until `holds` returns true. After `stepTimeoutMs`, records `what` as a problem and
+   * returns. The timeout is extended while processes are starved of CPU.
    */
   private async until(what: string, holds: () => boolean): Promise<void> {
     const since = unixNow()
@@ -283,7 +289,7 @@ export class DemoRunner {
     }
   }
 
-  /** Notes that something was wrong at a time. */
+  /** Records the time at which a check failed. */
   private recordFailure(at: number): void {
     if (this.failureTimes.length < MAX_FAILURE_TIMES) this.failureTimes.push(at)
   }
@@ -305,31 +311,36 @@ function round(ms: number): number {
   return Math.round(ms * 10) / 10
 }
 
-/** The demo's result, as `--json` prints it. Times in milliseconds. */
+/** The demo's result, as printed by `--json`. All times are in milliseconds. */
 export interface Outcome {
   readonly nodes: number
   readonly profile: ProfileName
   readonly kill: {
-    /** From the kill to the first survivor that says faulty. */
+    /** Time from the kill until the first survivor declared the killed member faulty. */
     readonly firstFaultyMs: number
-    /** To the last one. */
+    /** Time from the kill until all survivors had declared the killed member faulty. */
     readonly allFaultyMs: number
-    /** Until every slot has an owner again. */
+    /** Time from the kill until every slot had an owner again. */
     readonly allOwnedMs: number
-    /** Times that a healthy member was called faulty, in the whole demo. */
+    /** Number of times that a healthy member was declared faulty during the whole demo. */
     readonly falseFaulty: number
   }
-  /** `unownedMs`: the longest time that a slot had no owner. */
+  /** `unownedMs` is the longest time that a slot had no owner during the graceful leave. */
   readonly leave: { readonly unownedMs: number }
-  /** From when the new member was ready until every slot had exactly one owner. */
+  /**
+   * `settledMs` is the time from when the new member was ready until every slot had exactly one
+   * owner.
+   */
   readonly join: { readonly settledMs: number }
-  /** Slots that still had more than one owner at the end of an act. */
+  /** Number of slots that still had more than one owner at the end of a step. */
   readonly doubleOwnedSlots: number
-  /** The longest time that a process of the demo wanted to work and got no CPU. */
+  /** The longest time that any of the demo's processes waited for a CPU. */
   readonly cpuWaitMs: number
-  /** Faults, in sentences; left out if all went well. */
+  /** A description of each failed check. Omitted if all checks passed. */
   readonly problems?: readonly string[]
-  /** All that went wrong did so while processes got no CPU: the demo has shown nothing. Left out if not. */
+  /**
+   * Present if every failure coincided with CPU starvation, which makes the result inconclusive.
+   */
   readonly tooBusy?: true
   readonly ok: boolean
 }
@@ -340,19 +351,22 @@ interface DemoRunnerDeps {
   readonly interrupted: AbortSignal
 }
 
-/** The cluster that the demo runs: its members, the slots of its ring, and the profile. */
+/** The settings of a demo run. */
 interface DemoOptions {
   readonly nodes: number
   readonly slots: number
   readonly profile: ProfileName
-  /** Whether the first member serves a page, and the demo goes on until it is interrupted. */
+  /**
+   * Whether the first member serves the status page and the demo keeps running until it is
+   * interrupted.
+   */
   readonly observe: boolean
-  /** How long to wait for each thing that has to happen, and the pause between two acts, in milliseconds. */
+  /** How long to wait for each expected event, in milliseconds. */
   readonly stepTimeoutMs: number
   readonly pauseMs: number
 }
 
-/** A member of the demo, and what its reports have told. */
+/** A member of the demo cluster, with the state that it has reported. */
 interface DemoMember {
   readonly id: string
   readonly handle: MemberHandle
@@ -361,6 +375,6 @@ interface DemoMember {
   endpoint: string
   live: number
   done: number
-  /** When it saw other members become faulty, by their ids. */
+  /** The time at which this member saw each other member become faulty, by member id. */
   readonly faultySeen: Map<string, number>
 }

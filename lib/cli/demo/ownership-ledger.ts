@@ -1,26 +1,27 @@
 /** A member's report of slots that it gained and lost. */
 interface LedgerEntry {
-  /** Unix time in milliseconds; all members run on one machine, and so by one clock. */
+  /** Unix time in milliseconds. All members run on one machine, so they share a clock. */
   readonly t: number
   readonly member: string
   readonly gained: readonly number[]
   readonly lost: readonly number[] | 'all'
 }
 
-/** How long slots had no owner, in a stretch of time. */
+/** Describes how long slots had no owner during a period. */
 export interface OwnershipGaps {
   /** The longest time that any slot had no owner. */
   readonly unownedMs: number
   /**
-   * Milliseconds from the beginning of the stretch until every slot had an owner
-   * again; 0 if all always had one.
+   * Milliseconds from the start of the period until every slot had an owner again, or 0 if there
+   * was no gap.
    */
   readonly allOwnedMs: number
 }
 
 /**
- * Collects the members' reports of the slots that they gained and lost, and judges them afterwards.
- * They are sorted by time first, since reports of several processes do not arrive in order.
+ * Collects the members' reports of gained and lost slots, and replays them to find gaps and double
+ * ownership. Reports are sorted by time first, because those from different processes can arrive
+ * out of order.
  */
 export class OwnershipLedger {
   private readonly entries: LedgerEntry[] = []
@@ -34,22 +35,22 @@ export class OwnershipLedger {
     this.entries.push(entry)
   }
 
-  /** Owners of each slot now. */
+  /** Returns the current owners of each slot. */
   owners(): Set<string>[] {
     return this.replay(() => {})
   }
 
-  /** Slots with more than one owner now. */
+  /** Returns the number of slots that currently have more than one owner. */
   doublyOwned(): number {
     return this.owners().filter((owners) => owners.size > 1).length
   }
 
-  /** Whether each slot has exactly one owner. */
+  /** Returns whether each slot has exactly one owner. */
   settled(): boolean {
     return this.owners().every((owners) => owners.size === 1)
   }
 
-  /** How many slots each member owns now. */
+  /** Returns the number of slots that each member currently owns. */
   loads(): Map<string, number> {
     const loads = new Map<string, number>()
     for (const owners of this.owners()) {
@@ -58,7 +59,7 @@ export class OwnershipLedger {
     return loads
   }
 
-  /** Judges the time from `since` until now. */
+  /** Measures the gaps in ownership from `since` until now. */
   gapsSince(since: number): OwnershipGaps {
     const emptySince = new Map<number, number>()
     let unownedMs = 0
