@@ -2,7 +2,7 @@ import { GyreError } from '../../lib/base/error.js'
 import type { ClusterRing, ClusterRingOptions, SlotContext } from '../../lib/cluster/index.js'
 import { History } from '../histories/history.js'
 import { COUNTER, unexplained } from '../histories/linearizable.js'
-import { simulate, type SimulatedWorld } from '../simulate/simulate.js'
+import { simulate, type SimulatedWorld } from '../simulate/simulated-world.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import * as E from './experiment.js'
 

@@ -1,6 +1,6 @@
 import type { Fault } from '../plans/plan.js'
 import type { SimulateOptions } from './simulate-options.js'
-import type { SimulatedWorld } from './simulate.js'
+import type { SimulatedWorld } from './simulated-world.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {

@@ -1,5 +1,5 @@
 import type { ClusterRingOptions } from '../../lib/cluster/index.js'
-import type { SimulatedWorld } from './simulate.js'
+import type { SimulatedWorld } from './simulated-world.js'
 import type { SimulatedNode } from './simulated-node.js'
 import type { Simulation } from './simulation.js'
 import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-code-faults.js'
