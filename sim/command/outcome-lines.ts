@@ -1,5 +1,5 @@
 import { printable } from '../../lib/base/printable.js'
-import type { RunEventRecorder } from '../report/message-recorder.js'
+import type { RunEventRecorder } from '../report/run-event-recorder.js'
 import { summaryOf } from '../report/summary.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'

@@ -1,7 +1,6 @@
 import { prepareOutputs, writeAll } from '../report/outputs.js'
 import { perform } from '../runs/perform.js'
-import { shrink } from '../runs/shrink.js'
-import { decodeToken, encodeToken } from '../runs/token.js'
+import { type Token, decodeToken } from '../runs/token.js'
 import { comparesRuns, withTwins } from '../runs/twins.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
@@ -10,7 +9,8 @@ import { printOutcome } from './run-command.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
-function tokenFrom(text: string | undefined) {
+/** Decodes the token argument of a command. Throws a `USAGE` error if it is missing or invalid. */
+export function tokenFrom(text: string | undefined): Token {
   if (text === undefined) {
     throw new SimError(
       'USAGE',
@@ -47,35 +47,4 @@ export async function replayCommand(
     terminal.out(same ? `  the same check failed: ${check}` : `  ${check} did not fail`)
   }
   return exitCodeOf(outcome)
-}
-
-/**
- * Implements `gyre sim shrink`, which reduces a failing run to a smaller one that fails the same
- * check.
- */
-export async function shrinkCommand(
-  text: string | undefined,
-  flags: SimFlags,
-  terminal: Terminal,
-): Promise<number> {
-  const { plan, seed, check, expect } = tokenFrom(text)
-  if (check === '')
-    throw new SimError('USAGE', 'cannot shrink this run, because no check failed in it')
-  const small = await shrink(plan, seed, check, expect)
-  const outcome = await perform(small.plan, seed, { expect })
-  const { hash } = outcome
-  const token = encodeToken({ plan: small.plan, seed, check, hash, ...(expect && { expect }) })
-  const { faults, nodes, durationMs } = small.plan
-  const failed = outcome.violations.some((violation) => violation.check === check)
-  if (flags.json) {
-    terminal.out(JSON.stringify({ check, failed, plan: small.plan, runs: small.runs, token }))
-  } else {
-    terminal.out(
-      `${check}: ${plan.faults.length} → ${faults.length} faults, ${plan.nodes} → ${nodes} nodes,`,
-    )
-    terminal.out(`  ${plan.durationMs} → ${durationMs} ms, in ${small.runs} runs`)
-    for (const fault of faults) terminal.out(`  ${JSON.stringify(fault)}`)
-    terminal.out(`  to reproduce: gyre sim replay ${token}`)
-  }
-  return failed ? exitCodeOf(outcome) : EXIT.unknown
 }

@@ -1,7 +1,7 @@
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import type { Experiment, Row } from '../experiments/index.js'
 import { prepareOutputs, writeAll } from '../report/outputs.js'
-import type { RunEventRecorder } from '../report/message-recorder.js'
+import type { RunEventRecorder } from '../report/run-event-recorder.js'
 import type { Outcome } from '../runs/outcome.js'
 import { perform } from '../runs/perform.js'
 import { withTwins } from '../runs/twins.js'

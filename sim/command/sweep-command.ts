@@ -39,13 +39,13 @@ export async function sweepCommand(
   const { module } = target.planFor(first)
   // A user's module may keep state in module variables, so each of its runs gets a fresh thread.
   // The built-in simulations have no such state.
-  const apart = module !== undefined && !USER_CODE_SWEEPS.has(module)
+  const isolated = module !== undefined && !USER_CODE_SWEEPS.has(module)
   const swept: RunSummary[] = []
   // Measure the CPU time of the whole process, because a worker thread cannot measure only its own.
   const before = process.cpuUsage()
   const progress = createProgressBar(ours.length, terminal, flags)
   const stop = terminal.interrupted
-  const options = { jobs: Math.min(jobs, ours.length), wallMs: wallMsOf(flags), stop, apart }
+  const options = { jobs: Math.min(jobs, ours.length), wallMs: wallMsOf(flags), stop, isolated }
   await runJobs(jobsOf(target, ours), options, (one) => {
     swept.push(one)
     progress(swept)

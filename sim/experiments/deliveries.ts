@@ -1,5 +1,5 @@
 import type { Cluster } from '../../lib/cluster/index.js'
-import { simulate } from '../simulate/simulated-world.js'
+import { simulate } from '../simulate/simulate.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import * as E from './experiment.js'
 

@@ -1,6 +1,6 @@
 import type { Violation } from '../checks/index.js'
 import type { Outcome } from '../runs/outcome.js'
-import { escapeXml } from './exports.js'
+import { escapeXml } from './escape-xml.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
 import { tableOf } from './table.js'
 

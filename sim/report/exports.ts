@@ -2,6 +2,7 @@ import { STATE_NAMES } from '../../lib/core/index.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
+import { escapeXml } from './escape-xml.js'
 
 /** One test case in a JUnit XML report. */
 export interface TestCase {
@@ -173,19 +174,4 @@ function writeIpHeaders(file: DataView, at: number, total: number, from: string,
 function address(endpoint: string): number {
   const parts = endpoint.split(':')[0].split('.').map(Number)
   return parts.reduce((word, part) => word * 256 + part, 0)
-}
-
-/**
- * Matches characters that are invalid in XML, and bidirectional controls that could disguise the
- * surrounding text.
- */
-const CONTROLS = /[^\P{Cc}\t\n]|[\p{Cs}\u202a-\u202e\u2066-\u2069\ufffe\uffff]/gu
-
-/** Escapes text for XML or HTML. Control characters are replaced by visible `\uXXXX` sequences. */
-export function escapeXml(text: string): string {
-  const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
-  const plain = text.replaceAll(CONTROLS, (one) => {
-    return `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`
-  })
-  return plain.replaceAll(/[&<>"]/g, (sign) => entities[sign])
 }

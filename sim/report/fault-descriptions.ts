@@ -2,7 +2,7 @@ import type { Outcome } from '../runs/outcome.js'
 import { others, type Fault, type FaultKind, type Plan } from '../plans/plan.js'
 import { FAULTS } from '../scenarios/faults.js'
 import { withDefaults } from '../scenarios/fault-spec.js'
-import type { FaultSpan } from './message-recorder.js'
+import type { FaultSpan } from './run-event-recorder.js'
 
 /**
  * Maximum number of sentences about faults. If more would be needed, the faults are only counted by

@@ -1,6 +1,7 @@
 import * as core from '../../lib/core/index.js'
-import type { Datagram, Observer } from '../world/observer.js'
-import { isGone, type MeasuredWorld } from '../runs/measures.js'
+import type { Datagram } from '../world/observer.js'
+import { type MeasuredWorld } from '../runs/measures.js'
+import { RunEventRecorder } from './run-event-recorder.js'
 
 /**
  * Number of recent datagrams that are always retained. Older ones are discarded in batches to limit
@@ -20,126 +21,6 @@ export interface Message {
   arrivedAt: number
   /** The payload. It is recorded only for packet captures. */
   readonly bytes?: Uint8Array
-}
-
-/** The time span in which a fault was active. */
-export interface FaultSpan {
-  readonly name: string
-  readonly nodes: readonly number[]
-  readonly fromMs: number
-  untilMs: number
-  /**
-   * The target nodes that were running just before the fault. `ended` lists the nodes whose
-   * processes the fault terminated.
-   */
-  readonly up: readonly number[]
-  readonly ended: number[]
-}
-
-/** Records that `observer` changed its view of member `subject` from state `from` to state `to`. */
-export interface StateChange {
-  readonly atMs: number
-  readonly observer: number
-  readonly subject: number
-  readonly from: core.Standing
-  readonly to: core.Standing
-}
-
-/** A false positive: `observer` declared `subject` faulty although it was running. */
-export interface FalseDeath {
-  readonly atMs: number
-  readonly observer: number
-  readonly subject: number
-  /** When the observer corrected its view, or when either process exited. */
-  untilMs: number
-}
-
-/**
- * Records the events of a run for its summary: faults, process starts and exits, and changes in the
- * members' views.
- */
-export class RunEventRecorder implements Observer {
-  readonly world: MeasuredWorld
-  readonly faultSpans: FaultSpan[] = []
-  readonly stateChanges: StateChange[] = []
-  /** The times at which processes started or exited. */
-  readonly processEvents: { readonly atMs: number; readonly node: number; readonly up: boolean }[] =
-    []
-  readonly falseDeaths: FalseDeath[] = []
-  /**
-   * The pairs in which an observer currently considers a running member faulty, keyed by `observer
-   * × nodes + subject`. The value is undefined if the member really had died and has since
-   * restarted.
-   */
-  readonly heldFaulty: Map<number, FalseDeath | undefined> = new Map<
-    number,
-    FalseDeath | undefined
-  >()
-  /** The most recent time at which an entry was removed from `heldFaulty`. */
-  lastCorrectedMs = 0
-
-  constructor(world: MeasuredWorld) {
-    this.world = world
-  }
-
-  changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
-    const { world, heldFaulty: wronged } = this
-    if (from === to) return
-    const atMs = world.now
-    this.stateChanges.push({ atMs, observer, subject, from, to })
-    if (observer === subject || subject >= world.nodes) return
-    const pair = observer * world.nodes + subject
-    if (to !== core.FAULTY) this.markCorrected([pair])
-    else if (!isGone(world, observer, subject)) {
-      const falseDeath = { atMs, observer, subject, untilMs: Infinity }
-      this.falseDeaths.push(falseDeath)
-      wronged.set(pair, falseDeath)
-    }
-  }
-
-  booted(node: number): void {
-    const { world, heldFaulty: wronged } = this
-    this.processEvents.push({ atMs: world.now, node, up: true })
-    for (const other of world.running()) {
-      if (world.standing(other, node) === core.FAULTY)
-        wronged.set(other * world.nodes + node, undefined)
-    }
-  }
-
-  ended(node: number): void {
-    const { nodes, now } = this.world
-    this.processEvents.push({ atMs: now, node, up: false })
-    const fault = this.faultSpans.at(-1)
-    if (fault?.fromMs === now) fault.ended.push(node)
-    const isAbout = (pair: number): boolean => {
-      return Math.floor(pair / nodes) === node || pair % nodes === node
-    }
-    this.markCorrected([...this.heldFaulty.keys()].filter(isAbout))
-  }
-
-  fault(name: string, nodes: readonly number[], begins: boolean): void {
-    const atMs = this.world.now
-    if (begins) {
-      const up = nodes.filter((node) => this.world.up(node))
-      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
-    } else {
-      const open = (band: FaultSpan): boolean => {
-        return band.name === name && band.untilMs === Infinity && band.nodes === nodes
-      }
-      const band = this.faultSpans.find(open) as FaultSpan
-      band.untilMs = atMs
-    }
-  }
-
-  private markCorrected(pairs: readonly number[]): void {
-    const { heldFaulty: wronged, world } = this
-    for (const pair of pairs.filter((one) => wronged.has(one))) {
-      const falseDeath = wronged.get(pair)
-      if (falseDeath !== undefined) falseDeath.untilMs = world.now
-      wronged.delete(pair)
-      this.lastCorrectedMs = world.now
-    }
-  }
 }
 
 /**

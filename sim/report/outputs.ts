@@ -6,7 +6,8 @@ import type { MeasuredWorld } from '../runs/measures.js'
 import type { SweepEvaluation, SweepReport } from '../runs/sweep.js'
 import { csv, junit, pcap, perfetto, shiviz } from './exports.js'
 import { runPage, type ScenarioInfo, type ComparedRun } from './run-page.js'
-import { RunEventRecorder, MessageRecorder } from './message-recorder.js'
+import { MessageRecorder } from './message-recorder.js'
+import { RunEventRecorder } from './run-event-recorder.js'
 import { sweepCsv, sweepJunit, sweepPage } from './sweep-page.js'
 
 /** The paths of the files to write after a run. Each key is the name of a command-line flag. */

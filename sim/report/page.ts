@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import type { Outcome } from '../runs/outcome.js'
-import { escapeXml } from './exports.js'
+import { escapeXml } from './escape-xml.js'
 import { STYLE } from './style.js'
 
 /** Maximum number of findings listed for each failed check. */

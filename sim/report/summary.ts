@@ -8,7 +8,7 @@ import {
   sidesOf,
   type AppliedFault,
 } from './fault-descriptions.js'
-import type { RunEventRecorder, FalseDeath } from './message-recorder.js'
+import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 
 /** The kinds of fault that pause a process temporarily. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])

@@ -7,7 +7,8 @@ import {
   type SweepEvaluation,
   type SweepReport,
 } from '../runs/sweep.js'
-import { suite, escapeXml, type TestCase } from './exports.js'
+import { suite, type TestCase } from './exports.js'
+import { escapeXml } from './escape-xml.js'
 import { commandOf, pageOf } from './page.js'
 
 /**

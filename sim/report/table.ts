@@ -1,4 +1,4 @@
-import { escapeXml } from './exports.js'
+import { escapeXml } from './escape-xml.js'
 
 /** Renders an HTML table that scrolls horizontally on narrow screens. */
 export function tableOf(

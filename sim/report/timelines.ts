@@ -1,6 +1,6 @@
 import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/core/index.js'
 import type { Outcome } from '../runs/outcome.js'
-import { escapeXml } from './exports.js'
+import { escapeXml } from './escape-xml.js'
 import { formatNodeList, appliedFaults, type AppliedFault } from './fault-descriptions.js'
 import type { MessageRecorder } from './message-recorder.js'
 

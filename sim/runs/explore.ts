@@ -11,6 +11,7 @@ const DATAGRAMS = 16
 const MOMENTS_MS = [300, 600, 900] as const
 const STALL_FOR_MS = 900
 
+/** The result of `explore`: how many runs were executed, and the first one that failed. */
 export interface Explored {
   readonly runs: number
   /** The first run that failed, if any. No run with fewer faults fails. */

@@ -25,6 +25,7 @@ import { separationCheck } from '../checks/separation-check.js'
 import { problemsAfterPrelude, steadyStateConditions } from './steady-state.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
+/** Options for `run`. */
 export interface RunOptions {
   /** Creates additional observers for the run's simulated world. */
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
@@ -83,6 +84,7 @@ export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome
   }
 }
 
+/** Executes one plan: sets up the world and its checks, injects the faults, and builds the outcome. */
 class ScenarioRunner {
   private readonly plan: Plan
   private readonly seed: number

@@ -111,7 +111,12 @@ class PlanShrinker {
   private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
     const found: Violation[] = []
     const { seed, expect = {} } = this
-    const options = { jobs: 1, wallMs: Infinity, stop: new AbortController().signal, apart: true }
+    const options = {
+      jobs: 1,
+      wallMs: Infinity,
+      stop: new AbortController().signal,
+      isolated: true,
+    }
     await runJobs([{ plan, seed, expect }], options, ({ first }) => {
       if (first !== undefined) found.push(first)
     })

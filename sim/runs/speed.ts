@@ -1,7 +1,6 @@
-import { draw } from '../network/draw.js'
-import { TimingWheel } from '../time/timing-wheel.js'
 import { World } from '../world/world.js'
 import { SafetyCheckRunner } from '../checks/index.js'
+import { cpuSeconds, AveragingBenchmark } from './averaging-benchmark.js'
 
 /** A benchmark workload for the simulator, with limits on its speed and memory use. */
 export interface Workload {
@@ -35,6 +34,7 @@ export const WORKLOADS: readonly Workload[] = [
   { name: '100000', nodes: 100_000, crashes: 1, seconds: 60, least: 0.04, megabytes: 1_000 },
 ]
 
+/** The measured speed and memory use of one workload. */
 export interface Speed {
   readonly name: string
   /** Virtual seconds per CPU second. */
@@ -49,17 +49,11 @@ export interface Speed {
   readonly violations: number
 }
 
-const CYCLE_US = 1_000_000
 /**
  * The machine's speed is sampled this many times during a workload, for `CYCLES` cycles each time.
  */
 const CALIBRATIONS = 10
 const CYCLES = 10
-
-function cpuSeconds(): number {
-  const { user, system } = process.cpuUsage()
-  return (user + system) / 1e6
-}
 
 /**
  * Runs a workload with the safety checks enabled and measures its speed. A reference benchmark is
@@ -86,47 +80,4 @@ export function speedOf(workload: Workload): Speed {
   const eventsPerSecond = world.events / cpu
   const relative = (1e6 * rate) / machine.speed
   return { name, rate, relative, eventsPerSecond, megabytes, violations }
-}
-
-/**
- * Benchmarks the bare event queue with the averaging protocol that is used to measure the PeerSim
- * simulator. In each cycle, every node sends a message to one random node.
- */
-export class AveragingBenchmark {
-  private readonly wheel = new TimingWheel()
-  private readonly values: Float64Array
-  private state = 1
-  private untilUs = 0
-  private events = 0
-  /** Total CPU time used by `run`, in seconds. */
-  cpu = 0
-
-  constructor(nodes: number = 10_000) {
-    this.values = Float64Array.from({ length: nodes }, (_, i) => i)
-    for (let i = 0; i < nodes; i++)
-      this.wheel.push(Math.floor(draw(1, 0, i, 0, 0) * CYCLE_US), 0, i)
-  }
-
-  /** Average number of events processed per CPU second. */
-  get speed(): number {
-    return this.events / this.cpu
-  }
-
-  run(cycles: number): this {
-    const { wheel, values } = this
-    const before = cpuSeconds()
-    this.untilUs += cycles * CYCLE_US
-    while (wheel.next(this.untilUs)) {
-      this.events++
-      const { value: node, time, kind } = wheel
-      if (kind === 0) {
-        this.state = (Math.imul(this.state, 1_103_515_245) + 12_345) | 0
-        wheel.push(time + 500 + ((this.state >>> 16) & 511), 1, (this.state >>> 1) % values.length)
-        wheel.push(time + CYCLE_US, 0, node)
-        values[node] /= 2
-      } else values[node] += 1
-    }
-    this.cpu += cpuSeconds() - before
-    return this
-  }
 }

@@ -20,7 +20,7 @@ export interface PoolOptions {
    * Whether each run gets a fresh thread, so that variables in a user's modules cannot carry over
    * between runs.
    */
-  readonly apart: boolean
+  readonly isolated: boolean
 }
 
 /**
@@ -38,8 +38,8 @@ export async function runJobs(
   options: PoolOptions,
   done: (swept: RunSummary) => void,
 ): Promise<void> {
-  const { jobs, wallMs, stop, apart } = options
-  if (jobs === 1 && wallMs === Infinity && !apart) {
+  const { jobs, wallMs, stop, isolated } = options
+  if (jobs === 1 && wallMs === Infinity && !isolated) {
     for (const { plan, seed, expect } of sweepJobs) {
       if (stop.aborted) return
       done(await sweepOne(plan, seed, expect))
@@ -58,7 +58,7 @@ export async function runJobs(
  */
 async function runWorker(
   queue: Iterator<SweepJob>,
-  { wallMs, stop, apart }: PoolOptions,
+  { wallMs, stop, isolated }: PoolOptions,
   done: (swept: RunSummary) => void,
 ): Promise<void> {
   for (let hasMoreWork = true; hasMoreWork;) {
@@ -91,7 +91,7 @@ async function runWorker(
         if (message === 'begins') return endAfter(running as SweepJob, wallMs)
         running = undefined
         if (message !== 'ready') done(message)
-        if (message !== 'ready' && apart) end(true)
+        if (message !== 'ready' && isolated) end(true)
         else next()
       })
       worker.on('error', reject)

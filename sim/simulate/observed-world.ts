@@ -26,6 +26,7 @@ interface RunningEngine {
  * its node index, which is also its member index in every member table.
  */
 export abstract class ObservedWorld extends SimulationKernel implements CheckedWorld {
+  /** Always false, because the nodes of a user's simulation join one by one. */
   readonly startedTogether = false
   /** @internal */
   readonly directory: Directory = new Directory(true)
@@ -78,33 +79,40 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
     if (running !== undefined) this.noteChange(running.engine, index, member, from, to)
   }
 
+  /** Whether a node is currently running a cluster member. */
   up(index: number): boolean {
     return this.engines[index] !== undefined
   }
 
+  /** Returns the indexes of the nodes that are currently running a cluster member. */
   running(): number[] {
     const indexes = Array.from({ length: this.nodes }, (_, i) => i)
     return indexes.filter((index) => this.up(index))
   }
 
+  /** Returns the SWIM engine of a node. The node must be running a cluster member. */
   engine(index: number): SwimNode {
     return (this.engines[index] as RunningEngine).engine
   }
 
+  /** Returns the protocol options of a node, or the defaults if the node is not running a member. */
   protocolOf(index: number): ProtocolOptions {
     return this.engines[index]?.protocol ?? protocolOptions()
   }
 
+  /** Returns the state of node `subject` in the member table of node `observer`. */
   standing(observer: number, subject: number): Standing {
     const { table } = this.engine(observer)
     const member = subject as MemberIndex
     return table.has(member) ? stateOf(table.word(member)) : ABSENT
   }
 
+  /** Returns the member id of a node. */
   id(index: number): string {
     return this.directory.id(index as MemberIndex)
   }
 
+  /** Returns the name of the cluster that a node has joined. */
   clusterOf(index: number): string {
     return this.clusters[index] as string
   }
@@ -119,6 +127,7 @@ export abstract class ObservedWorld extends SimulationKernel implements CheckedW
     return 0
   }
 
+  /** Returns the simulated gossip address of a node. */
   endpointOf(index: number): Endpoint {
     return endpointAt(index)
   }

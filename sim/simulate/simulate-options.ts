@@ -5,6 +5,7 @@ import type { Fault, FaultKind } from '../plans/plan.js'
 import { DISTURBING_KINDS, LINK_KINDS, type Swarm } from '../scenarios/swarm.js'
 import type { SimulatedNode } from './simulated-node.js'
 
+/** Options for `simulate` and `simulation`. */
 export interface SimulateOptions {
   /**
    * Seed for all randomness in the simulation. The same seed always produces the same run.

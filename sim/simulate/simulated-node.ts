@@ -15,6 +15,7 @@ import type { WebHandler } from './simulated-http.js'
  * `setTimeout`, `Date.now` and `fetch`.
  */
 export class SimulatedNode {
+  /** The node's index in the world, starting at 0. */
   readonly index: number
   private readonly world: UserProcessWorld
 
@@ -29,6 +30,7 @@ export class SimulatedNode {
     return this.instance.name
   }
 
+  /** The node's simulated gossip address, such as `10.0.0.1:7946`. Other nodes can use it as a seed. */
   get endpoint(): Endpoint {
     return this.instance.endpoint
   }

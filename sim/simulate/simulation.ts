@@ -4,7 +4,9 @@ import type { SimulatedWorld } from './simulated-world.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {
+  /** The options of the simulation, as for `simulate`. */
   readonly options: SimulateOptions
+  /** The test function, which receives the simulated world. */
   readonly main: (world: SimulatedWorld) => Promise<unknown>
   /**
    * Returns the faults for a seed. If this function is given, it replaces the `faults` and `swarm`

@@ -12,7 +12,8 @@ import type { UserProcess } from './user-process.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
 import { findRetainedState } from './retained-state.js'
-import { RingStateLedger, RingCallbackMonitor } from './ring-callback-monitor.js'
+import { RingCallbackMonitor } from './ring-callback-monitor.js'
+import { RingStateLedger } from './ring-state-ledger.js'
 
 /** Extra time that the checks allow for messages and retries, in addition to `drainMs`. */
 const SLACK_MS = 1_000

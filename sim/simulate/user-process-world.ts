@@ -73,9 +73,9 @@ export abstract class UserProcessWorld extends ObservedWorld {
     this.rings = new OwnershipMonitor(this, (...found) => this.checks?.report(...found))
     for (let i = 0; i < this.nodes; i++) {
       const machine = new SimulatedMachine()
-      const joins = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
-      const before = { machine, drawn: 0, joins, whereabouts: this.addresses }
-      this.guests.push(new UserProcess(i, this, this.guests, before))
+      const joinCluster = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
+      const node = { machine, drawCount: 0, joinCluster, addressTable: this.addresses }
+      this.guests.push(new UserProcess(i, this, this.guests, node))
       this.disks.push(new Map())
       this.disksAtLastStart.push(new Map())
     }

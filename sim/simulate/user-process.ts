@@ -20,6 +20,9 @@ import { SimulatedHttp } from './simulated-http.js'
 
 const PURPOSE = 0x67756573
 
+/** The state of a node that carries over from one process instance to the next. */
+type NodeState = Pick<UserProcess, 'machine' | 'drawCount' | 'joinCluster' | 'addressTable'>
+
 /**
  * One process instance in a user's simulation, from its start until it exits. It provides the
  * virtual clock, timers, random numbers and transport that the cluster and the user's code use
@@ -47,26 +50,26 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   private readonly guests: readonly UserProcess[]
   private receiver: Receiver | undefined
   /** Implements `joinCluster` for code that runs in this process. */
-  readonly joins: (options: ClusterOptions) => Promise<Cluster>
+  readonly joinCluster: (options: ClusterOptions) => Promise<Cluster>
   /** Maps network addresses to node indexes. */
-  readonly whereabouts: AddressTable
+  readonly addressTable: AddressTable
   /** Number of random values drawn so far. A restarted process continues the same sequence. */
-  drawn: number
+  drawCount: number
 
   constructor(
     index: number,
     fabric: SimulationKernel,
     guests: readonly UserProcess[],
-    before: Pick<UserProcess, 'machine' | 'drawn' | 'joins' | 'whereabouts'>,
+    node: NodeState,
   ) {
     this.index = index
     this.endpoint = endpointAt(index)
     this.fabric = fabric
     this.guests = guests
-    this.machine = before.machine
-    this.drawn = before.drawn
-    this.joins = before.joins
-    this.whereabouts = before.whereabouts
+    this.machine = node.machine
+    this.drawCount = node.drawCount
+    this.joinCluster = node.joinCluster
+    this.addressTable = node.addressTable
     this.http = new SimulatedHttp(this, fabric, (host) => this.processWithHost(host)?.http)
   }
 
@@ -92,7 +95,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   // The following methods implement `Runtime` and `ProcessContext`.
 
   join(options: ClusterOptions): Promise<Cluster> {
-    return this.alive ? this.joins(options) : NEVER
+    return this.alive ? this.joinCluster(options) : NEVER
   }
 
   now(): number {
@@ -125,7 +128,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   }
 
   random(): number {
-    const part = draw(this.fabric.seed, PURPOSE, this.index, 0, ++this.drawn)
+    const part = draw(this.fabric.seed, PURPOSE, this.index, 0, ++this.drawCount)
     return Math.floor(part * 4_294_967_296) | 0
   }
 
@@ -147,7 +150,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   }
 
   connect(to: Endpoint, timeoutMs: number): Promise<Stream> {
-    const hidden = this.whereabouts.hiddenAt(to)
+    const hidden = this.addressTable.hiddenAt(to)
     const target = hidden < 0 ? this.peerAt(to) : unreachableHost(hidden)
     if (target === undefined) return Promise.reject(new Error(`no node has the endpoint ${to}`))
     return VirtualStream.open(this, target, this.fabric, timeoutMs, () => {
@@ -220,7 +223,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   }
 
   private peerAt(endpoint: Endpoint): UserProcess | undefined {
-    return this.guests[this.whereabouts.indexOf(endpoint)]
+    return this.guests[this.addressTable.indexOf(endpoint)]
   }
 
   /** Finds a process by its host name, such as `node-2`, or by its IP address. */

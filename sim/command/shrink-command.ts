@@ -1,0 +1,40 @@
+import { perform } from '../runs/perform.js'
+import { shrink } from '../runs/shrink.js'
+import { encodeToken } from '../runs/token.js'
+import { SimError } from '../plans/sim-error.js'
+import type { SimFlags } from './flags.js'
+import { exitCodeOf } from './outcome-lines.js'
+import type { Terminal } from '../../lib/terminal/index.js'
+import { EXIT } from './exit-codes.js'
+import { tokenFrom } from './replay-command.js'
+
+/**
+ * Implements `gyre sim shrink`, which reduces a failing run to a smaller one that fails the same
+ * check.
+ */
+export async function shrinkCommand(
+  text: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+): Promise<number> {
+  const { plan, seed, check, expect } = tokenFrom(text)
+  if (check === '')
+    throw new SimError('USAGE', 'cannot shrink this run, because no check failed in it')
+  const small = await shrink(plan, seed, check, expect)
+  const outcome = await perform(small.plan, seed, { expect })
+  const { hash } = outcome
+  const token = encodeToken({ plan: small.plan, seed, check, hash, ...(expect && { expect }) })
+  const { faults, nodes, durationMs } = small.plan
+  const failed = outcome.violations.some((violation) => violation.check === check)
+  if (flags.json) {
+    terminal.out(JSON.stringify({ check, failed, plan: small.plan, runs: small.runs, token }))
+  } else {
+    terminal.out(
+      `${check}: ${plan.faults.length} → ${faults.length} faults, ${plan.nodes} → ${nodes} nodes,`,
+    )
+    terminal.out(`  ${plan.durationMs} → ${durationMs} ms, in ${small.runs} runs`)
+    for (const fault of faults) terminal.out(`  ${JSON.stringify(fault)}`)
+    terminal.out(`  to reproduce: gyre sim replay ${token}`)
+  }
+  return failed ? exitCodeOf(outcome) : EXIT.unknown
+}
