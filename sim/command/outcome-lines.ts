@@ -17,7 +17,7 @@ export function exitCodeOf({ verdict }: Pick<Outcome, 'verdict'>): number {
  * Formats the result of a run for the terminal. If the run's events were recorded, the output
  * includes a prose summary.
  */
-export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): string[] {
+export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): string[] {
   const { plan, seed, virtualMs, events, hash, figures, violations, met } = outcome
   const { name, nodes, profile } = plan
   const faults = plan.faults.length === 1 ? '1 fault' : `${plan.faults.length} faults`
@@ -26,7 +26,9 @@ export function outcomeLines(outcome: Outcome, course?: RunEventRecorder): strin
     ...(outcome.preludeMs === undefined
       ? []
       : [`  The prelude ends at ${outcome.preludeMs / 1_000} s.`]),
-    ...(course === undefined ? [] : summaryOf(outcome, course)).map((sentence) => `  ${sentence}`),
+    ...(recorder === undefined ? [] : summaryOf(outcome, recorder)).map(
+      (sentence) => `  ${sentence}`,
+    ),
     ...Object.keys(figures).map((figure) => {
       return `  ${figure.padEnd(14)} ${formatMeasured(outcome, figure)}`
     }),

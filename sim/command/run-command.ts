@@ -51,10 +51,10 @@ export function printOutcome(
   outcome: Outcome,
   flags: SimFlags,
   terminal: Terminal,
-  course: RunEventRecorder | undefined,
+  recorder: RunEventRecorder | undefined,
 ): void {
   if (flags.json) terminal.out(JSON.stringify(outcomeJson(outcome)))
-  else if (!flags.quiet) for (const line of outcomeLines(outcome, course)) terminal.out(line)
+  else if (!flags.quiet) for (const line of outcomeLines(outcome, recorder)) terminal.out(line)
 }
 
 /**

@@ -98,16 +98,16 @@ class MessagingWorkload {
 }
 
 async function runWorkload(seed: number): Promise<MessagingWorkload> {
-  let post: MessagingWorkload | undefined
+  let workload: MessagingWorkload | undefined
   const program = (node: SimulatedNode): Promise<void> =>
-    (post as MessagingWorkload).runProcess(node)
+    (workload as MessagingWorkload).runProcess(node)
   const doubled = { kind: 'duplicate', atMs: 0, forMs: SEND_UNTIL_MS, with: { rate: 0.3 } } as const
   const options = { nodes: NODES, seed, program, faults: [doubled], swarm: { faults: 5 } }
   await simulate({ ...options, durationMs: SEND_UNTIL_MS }, async (world) => {
-    post = new MessagingWorkload(() => world.now)
+    workload = new MessagingWorkload(() => world.now)
     await world.sleep(SEND_UNTIL_MS + REPAIR_WAIT_MS)
   })
-  return post as MessagingWorkload
+  return workload as MessagingWorkload
 }
 
 export const deliveries: E.Experiment = {
@@ -118,10 +118,10 @@ export const deliveries: E.Experiment = {
   takes: { runs: 30 },
   tiny: { runs: 1 },
   async measure({ runs }) {
-    const posts: MessagingWorkload[] = []
-    for (let seed = 1; seed <= runs; seed++) posts.push(await runWorkload(seed))
+    const workloads: MessagingWorkload[] = []
+    for (let seed = 1; seed <= runs; seed++) workloads.push(await runWorkload(seed))
     const rows = Object.keys(SEND_METHODS).flatMap((way) => {
-      const handled = posts.map((post) => post.handled(way))
+      const handled = workloads.map((workload) => workload.handled(way))
       const sum = (of: (one: { all: number; twice: number }) => number): number =>
         handled.reduce((total, one) => total + of(one), 0)
       const twice = sum((one) => one.twice)
@@ -132,7 +132,7 @@ export const deliveries: E.Experiment = {
           : E.atMost(`${way}: handled twice`, 0, twice),
       ]
     })
-    const missed = posts.reduce((sum, one) => sum + one.missed, 0) / runs
+    const missed = workloads.reduce((sum, one) => sum + one.missed, 0) / runs
     return [...rows, E.ungated('broadcasts that a running member missed, %', missed)]
   },
 }

@@ -13,8 +13,8 @@ const LOSS = [0, 0.1, 0.3]
  * had declared the process faulty.
  */
 function killDetectionTimes(nodes: number, kills: number, loss: number, seed: number): number[] {
-  const watched = new DetectionRecorder({ nodes, seed, network: { loss } })
-  const { world } = watched
+  const recorder = new DetectionRecorder({ nodes, seed, network: { loss } })
+  const { world } = recorder
   const times: number[] = []
   world.run(3_000)
   for (let turn = 0; turn < kills; turn++) {
@@ -22,8 +22,8 @@ function killDetectionTimes(nodes: number, kills: number, loss: number, seed: nu
     const at = world.now
     world.kill(subject)
     world.run(PERIOD_MS)
-    times.push(watched.fullyFaulty(subject, at, nodes - 1))
-    watched.forget(subject)
+    times.push(recorder.fullyFaulty(subject, at, nodes - 1))
+    recorder.forget(subject)
     world.boot(subject, (subject + 1) % nodes)
     world.run(3_000)
   }
@@ -41,8 +41,8 @@ function falseDeathsWithFirewalls(
   seed: number,
   pauseMs = 0,
 ): number {
-  const watched = new DetectionRecorder({ nodes, seed, network: { loss } })
-  const { world } = watched
+  const recorder = new DetectionRecorder({ nodes, seed, network: { loss } })
+  const { world } = recorder
   for (let turn = 0; turn < minutes * 12; turn++) {
     world.refuse(turn % nodes)
     if (pauseMs > 0) world.stall(turn % nodes, pauseMs)
@@ -50,7 +50,7 @@ function falseDeathsWithFirewalls(
     world.admit(turn % nodes)
     world.run(500)
   }
-  return watched.falseDeaths
+  return recorder.falseDeaths
 }
 
 /**
@@ -58,8 +58,8 @@ function falseDeathsWithFirewalls(
  * declared faulty.
  */
 function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): number {
-  const watched = new DetectionRecorder({ nodes, seed })
-  const { world } = watched
+  const recorder = new DetectionRecorder({ nodes, seed })
+  const { world } = recorder
   let deaths = 0
   for (let turn = 0; turn < turns; turn++) {
     const subject = turn % nodes
@@ -68,9 +68,9 @@ function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): nu
     world.boot(subject, (subject + 1) % nodes)
     // Wait before counting, because rumours about the killed process may still be arriving.
     world.run(3_000)
-    const before = watched.falseDeaths
+    const before = recorder.falseDeaths
     world.run(3_000)
-    deaths += watched.falseDeaths - before
+    deaths += recorder.falseDeaths - before
   }
   return deaths
 }

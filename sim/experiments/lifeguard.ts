@@ -40,13 +40,13 @@ export function crashLatency(
 ): { first: number[]; full: number[] } {
   const [first, full]: [number[], number[]] = [[], []]
   for (let run = 0; first.length < crashes; run++) {
-    const watched = new DetectionRecorder({
+    const recorder = new DetectionRecorder({
       nodes,
       seed: seed + 104_729 * run,
       profile: name,
       protocol,
     })
-    const { world } = watched
+    const { world } = recorder
     const each = Math.min(MAX_CRASHES_PER_WORLD, Math.max(1, nodes >> 5))
     world.run(2_000)
     for (let victim = 0; victim < each && first.length < crashes; victim++) {
@@ -54,10 +54,10 @@ export function crashLatency(
       const atMs = world.time / 1_000
       death(world, victim)
       const observers = nodes - victim - 1
-      const known = (): boolean => watched.fullyFaulty(victim, atMs, observers) >= 0
+      const known = (): boolean => recorder.fullyFaulty(victim, atMs, observers) >= 0
       world.runUntil(known, 120_000)
-      first.push(watched.firstFaulty(victim, atMs))
-      full.push(watched.fullyFaulty(victim, atMs, observers))
+      first.push(recorder.firstFaulty(victim, atMs))
+      full.push(recorder.fullyFaulty(victim, atMs, observers))
     }
   }
   return { first, full }
@@ -127,8 +127,8 @@ function runWithAnomalies(
   protocol: Protocol,
   seed: number,
 ): AnomalyTotals {
-  const watched = new DetectionRecorder({ nodes, seed, profile, protocol })
-  const { world, anomalous } = watched
+  const recorder = new DetectionRecorder({ nodes, seed, profile, protocol })
+  const { world, anomalous } = recorder
   const stride = Math.floor(nodes / blocked)
   for (let i = 0; i < blocked; i++) anomalous.add(i * stride)
   world.run(2_000)
@@ -140,9 +140,9 @@ function runWithAnomalies(
     free()
     world.run(spans.freeMs)
   }
-  const { falseDeaths, falseDeathsSeenByHealthy } = watched
-  const datagrams = watched.total('datagramsSent')
-  return { falseDeaths, falseDeathsSeenByHealthy, datagrams, bytes: watched.total('bytesSent') }
+  const { falseDeaths, falseDeathsSeenByHealthy } = recorder
+  const datagrams = recorder.total('datagramsSent')
+  return { falseDeaths, falseDeathsSeenByHealthy, datagrams, bytes: recorder.total('bytesSent') }
 }
 
 /**

@@ -65,9 +65,9 @@ export const lossMatrix: E.Experiment = {
       .flatMap((nodes) => {
         return [0.01, 0.05, 0.1, 0.2, 0.3, 0.4].flatMap((loss) => {
           const rate = (profile: core.ProfileName): number => {
-            const watched = new DetectionRecorder({ nodes, seed, profile, network: { loss } })
-            watched.world.run(minutes * 60_000)
-            return watched.falseDeaths / nodes / (minutes / 60)
+            const recorder = new DetectionRecorder({ nodes, seed, profile, network: { loss } })
+            recorder.world.run(minutes * 60_000)
+            return recorder.falseDeaths / nodes / (minutes / 60)
           }
           const [stock, lan] = [rate(reference), rate('lan')]
           const what = `n ${nodes}, loss ${100 * loss} %`

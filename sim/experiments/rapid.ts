@@ -62,15 +62,15 @@ export const crash: E.Experiment = {
 }
 
 function crashAtOnce(nodes: number, crashes: number, seed: number) {
-  const watched = new DetectionRecorder({ nodes, seed })
-  const { world } = watched
+  const recorder = new DetectionRecorder({ nodes, seed })
+  const { world } = recorder
   world.run(5_000)
   for (let i = 0; i < crashes; i++) world.crash(i)
   const left = nodes - crashes
   const all = (): boolean => world.running().every((i) => world.engine(i).liveCount === left)
   for (let at = 0; at < 600 && !all(); at++) world.run(100)
   const seconds = E.onlyIf(all(), world.now / 1_000 - 5)
-  return { world, seconds, falseDeaths: watched.falseDeaths }
+  return { world, seconds, falseDeaths: recorder.falseDeaths }
 }
 
 export const bandwidth: E.Experiment = {
@@ -127,8 +127,8 @@ export const flipFlop: E.Experiment = {
   takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
   tiny: { nodes: 40, faulty: 1, minutes: 8, settling: 5 },
   measure({ nodes, faulty, minutes, settling }, seed) {
-    const watched = new DetectionRecorder({ nodes, seed })
-    const { world, anomalous } = watched
+    const recorder = new DetectionRecorder({ nodes, seed })
+    const { world, anomalous } = recorder
     for (let i = 0; i < faulty; i++) anomalous.add(i * 7)
     const swings: number[] = []
     const observer = nodes - 1
@@ -149,7 +149,7 @@ export const flipFlop: E.Experiment = {
     const late = swings.filter((at) => at >= settling * 60_000).length
     const each = late / faulty / ((minutes - settling) / 5)
     return [
-      E.atMost('healthy members removed', 0, watched.falseDeathsSeenByHealthy),
+      E.atMost('healthy members removed', 0, recorder.falseDeathsSeenByHealthy),
       E.atMost('view changes per faulty member per 5 minutes, after settling', 1, each),
     ]
   },

@@ -161,8 +161,8 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
   const [pings, suspects]: [number[], number[]] = [[], []]
   const nodes = 100
   for (let crash = 0; crash < crashes; crash++) {
-    const watched = new DetectionRecorder({ nodes, seed: seed + 7_919 * crash, profile: name })
-    const { world } = watched
+    const recorder = new DetectionRecorder({ nodes, seed: seed + 7_919 * crash, profile: name })
+    const { world } = recorder
     const { periodMs } = world.protocol
     const atMs = periodMs + Math.round((periodMs * crash) / crashes)
     let pingedMs = NaN
@@ -173,9 +173,9 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
       }
       world.observe({ sent })
     })
-    world.runUntil(() => watched.firstSuspect(0, atMs) >= 0, periodMs * 60)
+    world.runUntil(() => recorder.firstSuspect(0, atMs) >= 0, periodMs * 60)
     pings.push((pingedMs - atMs) / periodMs)
-    suspects.push((watched.firstSuspect(0, atMs) * 1_000) / periodMs)
+    suspects.push((recorder.firstSuspect(0, atMs) * 1_000) / periodMs)
   }
   return { pings, suspects }
 }
@@ -191,7 +191,7 @@ export const falsePositive: E.Experiment = {
     return [0.01, 0.05, 0.1].flatMap((loss) =>
       [0, 1, 3].map((relays) => {
         const nodes = 32
-        const watched = new DetectionRecorder({
+        const recorder = new DetectionRecorder({
           nodes,
           seed,
           profile,
@@ -200,8 +200,8 @@ export const falsePositive: E.Experiment = {
           // timeout makes it unlikely that a refutation arrives during a probe and cancels it.
           protocol: { relays, suspicionMult: 100, probeTimeoutMs: 25 },
         })
-        watched.world.run((watched.world.protocol.periodMs * probes) / nodes)
-        const measured = watched.total('probesFailed') / watched.total('probes')
+        recorder.world.run((recorder.world.protocol.periodMs * probes) / nodes)
+        const measured = recorder.total('probesFailed') / recorder.total('probes')
         const q = 1 - loss
         const expected = (1 - q ** 2) * (1 - q ** 4) ** relays
         const sigma = Math.sqrt((expected * (1 - expected)) / probes)

@@ -47,19 +47,19 @@ function falseDeathsByPartitions(
   minutes: number,
   seed: number,
 ): number {
-  const watched = new DetectionRecorder({ ...world, seed })
+  const recorder = new DetectionRecorder({ ...world, seed })
   const { nodes } = world
   const turns = Math.max(2, (minutes * 60_000) / AFTER_CUT_MS)
   for (let turn = 0; turn < turns; turn++) {
     const some = Array.from({ length: turn % 2 === 0 ? 1 : nodes >> 1 }, (_, i) => {
       return (turn * 7 + i) % nodes
     })
-    const heal = watched.world.network.add(partition([some, others(nodes, some)]))
-    watched.world.run(cutMs)
+    const heal = recorder.world.network.add(partition([some, others(nodes, some)]))
+    recorder.world.run(cutMs)
     heal()
-    watched.world.run(AFTER_CUT_MS + turn * 37)
+    recorder.world.run(AFTER_CUT_MS + turn * 37)
   }
-  return watched.falseDeaths
+  return recorder.falseDeaths
 }
 
 /**
@@ -72,12 +72,12 @@ function falseDeathsByPauses(
   minutes: number,
   seed: number,
 ): number {
-  const watched = new DetectionRecorder({ ...world, seed })
+  const recorder = new DetectionRecorder({ ...world, seed })
   for (let turn = 0; turn < (minutes * 60_000) / EVERY_MS; turn++) {
-    watched.world.stall((turn * 7) % world.nodes, pauseMs)
-    watched.world.run(EVERY_MS)
+    recorder.world.stall((turn * 7) % world.nodes, pauseMs)
+    recorder.world.run(EVERY_MS)
   }
-  return watched.falseDeaths
+  return recorder.falseDeaths
 }
 
 /**

@@ -87,7 +87,7 @@ export function shiviz({ messages, world }: MessageRecorder): string {
  * for every period in which it considered a peer suspect or faulty.
  */
 export function perfetto(
-  { stateChanges: shifts, faultSpans: bands, processEvents: lives, world }: MessageRecorder,
+  { stateChanges, faultSpans, processEvents, world }: MessageRecorder,
   endMs: number,
 ): string {
   const events: object[] = []
@@ -102,18 +102,18 @@ export function perfetto(
     const { name, fromMs, pid, tid } = slice
     events.push({ ph: 'X', name, pid, tid, ts: fromMs * 1_000, dur: (atMs - fromMs) * 1_000 })
   }
-  for (const { atMs, observer, subject, to } of shifts) {
+  for (const { atMs, observer, subject, to } of stateChanges) {
     const key = `${observer} ${subject}`
     close(key, atMs)
     const name = `node-${subject} ${STATE_NAMES[to]}`
     if (to === 1 || to === 2) open.set(key, { name, fromMs: atMs, pid: observer, tid: subject })
   }
   for (const key of open.keys()) close(key, endMs)
-  for (const { name, fromMs, untilMs } of bands) {
+  for (const { name, fromMs, untilMs } of faultSpans) {
     const dur = (Math.min(untilMs, endMs) - fromMs) * 1_000
     events.push({ ph: 'X', name, pid: world.nodes, tid: 0, ts: fromMs * 1_000, dur })
   }
-  for (const { atMs, node, up } of lives) {
+  for (const { atMs, node, up } of processEvents) {
     events.push({
       ph: 'i',
       s: 'p',

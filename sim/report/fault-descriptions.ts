@@ -12,7 +12,7 @@ const MAX_FAULT_SENTENCES = 4
 
 /** A fault from the plan, paired with the time span in which it was active. */
 export interface AppliedFault {
-  readonly band: FaultSpan
+  readonly faultSpan: FaultSpan
   readonly fault: Fault
 }
 
@@ -80,15 +80,15 @@ const DIRECTIONS: Readonly<Record<string, string>> = {
  * time.
  */
 export function appliedFaults(
-  bands: readonly FaultSpan[],
+  faultSpans: readonly FaultSpan[],
   { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,
 ): AppliedFault[] {
   const left = [...plan.faults]
-  return bands.map((band) => {
+  return faultSpans.map((faultSpan) => {
     const at = left.findIndex(({ kind, atMs }) => {
-      return kind === band.name && Math.abs(preludeMs + atMs - band.fromMs) < 1
+      return kind === faultSpan.name && Math.abs(preludeMs + atMs - faultSpan.fromMs) < 1
     })
-    return { band, fault: left.splice(at, 1)[0] }
+    return { faultSpan, fault: left.splice(at, 1)[0] }
   })
 }
 
@@ -117,7 +117,7 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
   // separate, because each one replaces the previous list.
   const groups = new Map<string, AppliedFault[]>()
   for (const one of played) {
-    const apart = one.fault.kind === 'voters' ? one.band.nodes : []
+    const apart = one.fault.kind === 'voters' ? one.faultSpan.nodes : []
     const key = phrase(one.fault, apart, plan)
     groups.set(key, [...(groups.get(key) ?? []), one])
   }
@@ -140,11 +140,11 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
  * Returns the nodes that a fault actually affected. For example, a kill has no effect on a node
  * that is already down.
  */
-function affectedNodes({ band, fault: { kind } }: AppliedFault): readonly number[] {
-  if (kind === 'crash' || kind === 'kill' || kind === 'power') return band.ended
-  if (kind === 'join') return band.nodes.filter((node) => !band.up.includes(node))
+function affectedNodes({ faultSpan, fault: { kind } }: AppliedFault): readonly number[] {
+  if (kind === 'crash' || kind === 'kill' || kind === 'power') return faultSpan.ended
+  if (kind === 'join') return faultSpan.nodes.filter((node) => !faultSpan.up.includes(node))
   const starts = kind === 'restart' || kind === 'port' || kind === 'takeover'
-  return starts || kind === 'voters' ? band.nodes : band.up
+  return starts || kind === 'voters' ? faultSpan.nodes : faultSpan.up
 }
 
 /** Fills in a fault's sentence template for the given nodes. */
@@ -215,15 +215,15 @@ export function formatNodeList(nodes: readonly number[]): string {
  * its start time.
  */
 function span(played: readonly AppliedFault[], endMs: number): readonly [from: number, to: number] {
-  const ends = played.map(({ band, fault }) => {
-    return FAULTS[fault.kind].lasts ? Math.min(band.untilMs, endMs) : band.fromMs
+  const ends = played.map(({ faultSpan, fault }) => {
+    return FAULTS[fault.kind].lasts ? Math.min(faultSpan.untilMs, endMs) : faultSpan.fromMs
   })
-  return [Math.min(...played.map(({ band }) => band.fromMs)), Math.max(...ends)]
+  return [Math.min(...played.map(({ faultSpan }) => faultSpan.fromMs)), Math.max(...ends)]
 }
 
 function describeTiming(group: readonly AppliedFault[], endMs: number): string {
   const [from, to] = span(group, endMs).map(formatDuration)
-  const begins = new Set(group.map(({ band }) => band.fromMs))
+  const begins = new Set(group.map(({ faultSpan }) => faultSpan.fromMs))
   const { lasts } = FAULTS[group[0].fault.kind]
   if (begins.size === 1) return lasts ? `from ${from} to ${to}` : `at ${from}`
   const all = group.flatMap(affectedNodes)

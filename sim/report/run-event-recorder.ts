@@ -63,7 +63,7 @@ export class RunEventRecorder implements Observer {
   }
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
-    const { world, heldFaulty: wronged } = this
+    const { world, heldFaulty } = this
     if (from === to) return
     const atMs = world.now
     this.stateChanges.push({ atMs, observer, subject, from, to })
@@ -73,16 +73,16 @@ export class RunEventRecorder implements Observer {
     else if (!isGone(world, observer, subject)) {
       const falseDeath = { atMs, observer, subject, untilMs: Infinity }
       this.falseDeaths.push(falseDeath)
-      wronged.set(pair, falseDeath)
+      heldFaulty.set(pair, falseDeath)
     }
   }
 
   booted(node: number): void {
-    const { world, heldFaulty: wronged } = this
+    const { world, heldFaulty } = this
     this.processEvents.push({ atMs: world.now, node, up: true })
     for (const other of world.running()) {
       if (world.standing(other, node) === core.FAULTY)
-        wronged.set(other * world.nodes + node, undefined)
+        heldFaulty.set(other * world.nodes + node, undefined)
     }
   }
 
@@ -103,20 +103,22 @@ export class RunEventRecorder implements Observer {
       const up = nodes.filter((node) => this.world.up(node))
       this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
     } else {
-      const open = (band: FaultSpan): boolean => {
-        return band.name === name && band.untilMs === Infinity && band.nodes === nodes
+      const open = (faultSpan: FaultSpan): boolean => {
+        return (
+          faultSpan.name === name && faultSpan.untilMs === Infinity && faultSpan.nodes === nodes
+        )
       }
-      const band = this.faultSpans.find(open) as FaultSpan
-      band.untilMs = atMs
+      const faultSpan = this.faultSpans.find(open) as FaultSpan
+      faultSpan.untilMs = atMs
     }
   }
 
   private markCorrected(pairs: readonly number[]): void {
-    const { heldFaulty: wronged, world } = this
-    for (const pair of pairs.filter((one) => wronged.has(one))) {
-      const falseDeath = wronged.get(pair)
+    const { heldFaulty, world } = this
+    for (const pair of pairs.filter((one) => heldFaulty.has(one))) {
+      const falseDeath = heldFaulty.get(pair)
       if (falseDeath !== undefined) falseDeath.untilMs = world.now
-      wronged.delete(pair)
+      heldFaulty.delete(pair)
       this.lastCorrectedMs = world.now
     }
   }

@@ -57,13 +57,8 @@ function describeFalseDeaths(
   events: RunEventRecorder,
   played: readonly AppliedFault[],
 ): string[] {
-  const {
-    falseDeaths: wrongs,
-    heldFaulty: wronged,
-    processEvents: lives,
-    lastCorrectedMs: rightedMs,
-  } = events
-  if (wrongs.length === 0) {
+  const { falseDeaths, heldFaulty, processEvents, lastCorrectedMs } = events
+  if (falseDeaths.length === 0) {
     const isQuiet = measures.falseSuspects === 0
     return [
       isQuiet
@@ -71,35 +66,38 @@ function describeFalseDeaths(
         : 'Some running members are suspected, but none is declared dead.',
     ]
   }
-  const cuts = causesOf(wrongs, played, (one, falseDeath) =>
+  const cuts = causesOf(falseDeaths, played, (one, falseDeath) =>
     isPartitioned(one, falseDeath, plan.nodes),
   )
-  const causes = cuts ?? causesOf(wrongs, played, isPaused)
-  const after = causes && range(wrongs.map(({ atMs }, i) => atMs - causes[i].band.fromMs))
-  const [are, run, its] = subjectPhrases(wrongs, plan.nodes)
+  const causes = cuts ?? causesOf(falseDeaths, played, isPaused)
+  const after = causes && range(falseDeaths.map(({ atMs }, i) => atMs - causes[i].faultSpan.fromMs))
+  const [are, run, its] = subjectPhrases(falseDeaths, plan.nodes)
   const first =
     cuts !== undefined
-      ? `${describePartitions(wrongs, cuts, played, plan.nodes)} after ${after}.`
+      ? `${describePartitions(falseDeaths, cuts, played, plan.nodes)} after ${after}.`
       : causes !== undefined
         ? sentence(`${are} declared dead ${after} after ${its} pause begins`)
         : sentence(
-            `${are} declared dead although ${run}, first at ${formatDuration(wrongs[0].atMs)}`,
+            `${are} declared dead although ${run}, first at ${formatDuration(falseDeaths[0].atMs)}`,
           )
-  if (wronged.size > 0) {
-    const left = [...wronged.keys()].map((pair) => ({ subject: pair % plan.nodes }))
+  if (heldFaulty.size > 0) {
+    const left = [...heldFaulty.keys()].map((pair) => ({ subject: pair % plan.nodes }))
     return [
       first,
       `At the end of the run, ${subjectPhrases(left, plan.nodes)[0]} still declared dead.`,
     ]
   }
   if (causes === undefined) {
-    return [first, `From ${formatDuration(rightedMs)} onwards, no running member is declared dead.`]
+    return [
+      first,
+      `From ${formatDuration(lastCorrectedMs)} onwards, no running member is declared dead.`,
+    ]
   }
   const then =
-    lives.length === 0
+    processEvents.length === 0
       ? 'all members see each other again'
       : 'no running member is considered dead any longer'
-  return [first, `${describeRecovery(wrongs, causes)}, ${then}.`]
+  return [first, `${describeRecovery(falseDeaths, causes)}, ${then}.`]
 }
 
 /**
@@ -120,7 +118,9 @@ function describeRecovery(
   falseDeaths: readonly FalseDeath[],
   causes: readonly AppliedFault[],
 ): string {
-  const late = falseDeaths.map(({ untilMs }, i) => Math.max(0, untilMs - causes[i].band.untilMs))
+  const late = falseDeaths.map(({ untilMs }, i) =>
+    Math.max(0, untilMs - causes[i].faultSpan.untilMs),
+  )
   const isPause = PAUSES.has(causes[0].fault.kind)
   const goesOn =
     new Set(falseDeaths.map(({ subject }) => subject)).size > 1 ? 'they resume' : 'it resumes'
@@ -165,7 +165,7 @@ function causesOf(
 ): readonly AppliedFault[] | undefined {
   const causes = falseDeaths.map((falseDeath) => {
     return played.findLast((one) => {
-      const { fromMs, untilMs } = one.band
+      const { fromMs, untilMs } = one.faultSpan
       return (
         fromMs <= falseDeath.atMs && falseDeath.atMs <= untilMs + LATE_MS && fits(one, falseDeath)
       )
@@ -193,13 +193,14 @@ function isPaused({ fault: { kind, nodes = [] } }: AppliedFault, { subject }: Fa
 /** Describes how long slots had no owner or two owners. */
 function describeOwnership(
   { plan, figures, violations }: Outcome,
-  { faultSpans: bands }: RunEventRecorder,
+  { faultSpans }: RunEventRecorder,
 ): string[] {
   const { unownedMaxMs: none, dualMaxMs, inFlightMaxMs: moved } = figures
   if (none === undefined) return []
   // In `majority` and `lease` mode, a paused owner's lease expires, so it is not counted as a
   // second owner. The exception is a `freeze` fault, which also stops the owner's clocks.
-  const isSure = plan.ring?.mode !== 'available' && bands.every(({ name }) => name !== 'freeze')
+  const isSure =
+    plan.ring?.mode !== 'available' && faultSpans.every(({ name }) => name !== 'freeze')
   const two = isSure && violations.every(({ check }) => check !== 'R8') ? 0 : dualMaxMs
   if (none + two === 0) {
     const moves = moved > 0 ? `, except during handoffs of up to ${formatDuration(moved)}` : ''

@@ -20,13 +20,13 @@ interface Bar {
 /** Renders a timeline that shows when each fault was active. */
 export function faultTimeline(
   { plan, preludeMs, virtualMs }: Outcome,
-  { faultSpans: bands }: MessageRecorder,
+  { faultSpans }: MessageRecorder,
 ): string {
-  if (bands.length === 0) return '<p>No faults.</p>'
+  if (faultSpans.length === 0) return '<p>No faults.</p>'
   // Repeated faults of the same kind on the same targets share one row.
   const bars = new Map<string, Bar[]>()
-  for (const one of appliedFaults(bands, { plan, preludeMs })) {
-    const { name: kind, fromMs, untilMs } = one.band
+  for (const one of appliedFaults(faultSpans, { plan, preludeMs })) {
+    const { name: kind, fromMs, untilMs } = one.faultSpan
     const end = Math.min(untilMs, virtualMs)
     const name = `${kind} ${targetLabel(one)}`
     const says = `${name}: ${seconds(fromMs)} to ${seconds(end)}`
@@ -51,13 +51,13 @@ function targetLabel({ fault: { nodes = [], groups, from, to } }: AppliedFault):
  */
 export function stateTimeline(
   { plan, virtualMs }: Outcome,
-  { stateChanges: shifts }: MessageRecorder,
+  { stateChanges }: MessageRecorder,
 ): string {
   const count = Math.min(plan.nodes, MAX_ROWS)
   const others = Math.max(1, plan.nodes - 1)
   const rows = Array.from({ length: count }, (_, subject) => {
     const bars = [SUSPECT, FAULTY].flatMap((state) => {
-      return spansInState(state, subject, shifts, virtualMs).map(
+      return spansInState(state, subject, stateChanges, virtualMs).map(
         ({ fromMs, untilMs, holders }): Bar => {
           const when = `${seconds(fromMs)} to ${seconds(untilMs)}`
           const held = state === FAULTY ? 'declared dead' : 'suspected'
@@ -87,7 +87,7 @@ interface StateSpan {
 function spansInState(
   state: number,
   subject: number,
-  shifts: MessageRecorder['stateChanges'],
+  stateChanges: MessageRecorder['stateChanges'],
   endMs: number,
 ): StateSpan[] {
   const holders = new Set<number>()
@@ -97,7 +97,7 @@ function spansInState(
     if (holders.size > 0 && untilMs > fromMs) spans.push({ fromMs, untilMs, holders: holders.size })
     fromMs = untilMs
   }
-  for (const { subject: of, observer, to, atMs } of shifts) {
+  for (const { subject: of, observer, to, atMs } of stateChanges) {
     if (of !== subject || observer === subject) continue
     if ((to === state) === holders.has(observer)) continue
     close(atMs)

@@ -32,9 +32,9 @@ export class CallbackFaultInjector {
   begin(fault: ResolvedFault): () => void {
     const active: ActiveFault = { fault, resumes: [] }
     this.active.add(active)
-    const guest = this.current()
-    guest.when(() => {
-      for (const { groups, replace } of this.registrations.get(guest) ?? []) {
+    const instance = this.current()
+    instance.when(() => {
+      for (const { groups, replace } of this.registrations.get(instance) ?? []) {
         if (this.pick(groups, ['twice'], [active]) !== undefined) replace()
       }
     })
@@ -74,12 +74,12 @@ export class CallbackFaultInjector {
 
   /** Registers a callback, possibly late, and lets later faults replace the registration. */
   register(groups: readonly string[], add: () => Remover): Remover {
-    const guest = this.current()
+    const instance = this.current()
     const late = this.pick(groups, ['late'])
     let isAdded = late === undefined
     let remove = isAdded
       ? add()
-      : guest.after(late!.active.fault.number('ms'), () => {
+      : instance.after(late!.active.fault.number('ms'), () => {
           isAdded = true
           remove = add()
         })
@@ -93,8 +93,8 @@ export class CallbackFaultInjector {
       removeOld()
     }
     const registration = { groups, replace }
-    const all = this.registrations.get(guest) ?? new Set()
-    this.registrations.set(guest, all.add(registration))
+    const all = this.registrations.get(instance) ?? new Set()
+    this.registrations.set(instance, all.add(registration))
     return () => {
       all.delete(registration)
       remove()
@@ -120,11 +120,11 @@ export class CallbackFaultInjector {
   }
 
   private wait(how: string, { fault, resumes }: ActiveFault): Promise<void> {
-    const guest = this.current()
+    const instance = this.current()
     return new Promise((resolve) => {
-      if (how === 'slow') guest.after(fault.number('ms'), resolve)
+      if (how === 'slow') instance.after(fault.number('ms'), resolve)
       else if ([...this.active].some((one) => one.fault === fault)) {
-        resumes.push(() => guest.when(resolve))
+        resumes.push(() => instance.when(resolve))
       } else resolve()
     })
   }

@@ -11,46 +11,42 @@ export const TRUSTED_LISTENERS: WeakSet<object> = new WeakSet()
  * Makes the listeners and handlers that a program registers on a cluster subject to injected
  * faults.
  */
-export function injectIntoCluster(cluster: Cluster, misbehaviour: CallbackFaultInjector): void {
-  injectIntoListeners(cluster, misbehaviour)
-  injectIntoHandlers(cluster, 'handle', misbehaviour)
+export function injectIntoCluster(cluster: Cluster, injector: CallbackFaultInjector): void {
+  injectIntoListeners(cluster, injector)
+  injectIntoHandlers(cluster, 'handle', injector)
 }
 
 /** Makes the listeners, handlers, hooks and workers of a ring subject to injected faults. */
-export function injectIntoRing(ring: ClusterRing, misbehaviour: CallbackFaultInjector): void {
-  injectIntoListeners(ring, misbehaviour)
-  injectIntoHandlers(ring, 'handle', misbehaviour)
+export function injectIntoRing(ring: ClusterRing, injector: CallbackFaultInjector): void {
+  injectIntoListeners(ring, injector)
+  injectIntoHandlers(ring, 'handle', injector)
   intercept(ring, 'carry', (carry, carrier) => {
-    const faulty = wrapCarrier(carrier, (hook, call) => misbehaviour.call(hook, call))
-    return misbehaviour.register(CARRIER_HOOKS, () => carry(faulty))
+    const faulty = wrapCarrier(carrier, (hook, call) => injector.call(hook, call))
+    return injector.register(CARRIER_HOOKS, () => carry(faulty))
   })
   intercept(ring, 'finalize', (finalize, hook) => {
-    const faulty = faultyCallback('finalize', hook, misbehaviour)
-    return misbehaviour.register(['finalize'], () => finalize(faulty))
+    const faulty = faultyCallback('finalize', hook, injector)
+    return injector.register(['finalize'], () => finalize(faulty))
   })
   intercept(ring, 'each', (each, worker) => {
     const slowToStop: AnyFunction = async (own) => {
       await worker(own)
-      await misbehaviour.stop()
+      await injector.stop()
     }
-    const faulty = faultyCallback('workers', slowToStop, misbehaviour)
-    return misbehaviour.register(['workers'], () => each(faulty))
+    const faulty = faultyCallback('workers', slowToStop, injector)
+    return injector.register(['workers'], () => each(faulty))
   })
   for (const method of ['run', 'runSlot']) {
     intercept(ring, method, (run, key, work, ...rest) => {
-      return run(key, faultyCallback('runs', work, misbehaviour), ...rest)
+      return run(key, faultyCallback('runs', work, injector), ...rest)
     })
   }
 }
 
-function injectIntoHandlers(
-  target: object,
-  method: string,
-  misbehaviour: CallbackFaultInjector,
-): void {
+function injectIntoHandlers(target: object, method: string, injector: CallbackFaultInjector): void {
   intercept(target, method, (add, name, handler, ...rest) => {
-    const faulty = faultyCallback('handlers', handler, misbehaviour)
-    return misbehaviour.register(['handlers'], () => add(name, faulty, ...rest))
+    const faulty = faultyCallback('handlers', handler, injector)
+    return injector.register(['handlers'], () => add(name, faulty, ...rest))
   })
 }
 
@@ -58,11 +54,11 @@ function injectIntoHandlers(
  * Wraps listeners when gyre looks them up to emit an event. Wrapping them at registration would
  * break `off` and `once`, which rely on the listener's identity.
  */
-function injectIntoListeners(emitter: object, misbehaviour: CallbackFaultInjector): void {
+function injectIntoListeners(emitter: object, injector: CallbackFaultInjector): void {
   intercept(emitter, 'rawListeners', (rawListeners: EventEmitter['rawListeners'], event) => {
     return (rawListeners(event) as AnyFunction[]).map((listener) => {
       if (TRUSTED_LISTENERS.has(listener)) return listener
-      return faultyCallback('listeners', listener.bind(emitter), misbehaviour)
+      return faultyCallback('listeners', listener.bind(emitter), injector)
     })
   })
 }
@@ -70,7 +66,7 @@ function injectIntoListeners(emitter: object, misbehaviour: CallbackFaultInjecto
 function faultyCallback(
   group: string,
   real: AnyFunction,
-  misbehaviour: CallbackFaultInjector,
+  injector: CallbackFaultInjector,
 ): AnyFunction {
-  return (...args) => misbehaviour.call(group, () => real(...args))
+  return (...args) => injector.call(group, () => real(...args))
 }

@@ -22,7 +22,7 @@ interface WatchedWorker {
  * ring's public methods.
  */
 export class RingCallbackMonitor {
-  readonly guest: UserProcess
+  readonly instance: UserProcess
   readonly ledger: RingStateLedger
   /** Whether the member has started to leave the ring gracefully. */
   isLeaving = false
@@ -43,21 +43,21 @@ export class RingCallbackMonitor {
   private readonly firstAttemptMs = new Map<number, number>()
   private readonly runningHooks = new Set<string>()
 
-  constructor(guest: UserProcess, ledger: RingStateLedger, report: Report) {
-    this.guest = guest
+  constructor(instance: UserProcess, ledger: RingStateLedger, report: Report) {
+    this.instance = instance
     this.ledger = ledger
     this.report = report
     this.withoutCarrierMs = this.nowMs
   }
 
   private get nowMs(): number {
-    return this.guest.virtualMs
+    return this.instance.virtualMs
   }
 
   acquired(slots: readonly number[], reason: Reason): void {
     for (const slot of slots) {
       const kept = reason === 'kept' ? this.tenures.get(slot) : undefined
-      const tenure = kept ?? { index: this.guest.index, reason, fromMs: this.nowMs }
+      const tenure = kept ?? { index: this.instance.index, reason, fromMs: this.nowMs }
       this.tenures.set(slot, tenure)
       this.firstAttemptMs.delete(slot)
       this.ledger.slot(slot).begin(tenure, this.nowMs)
@@ -74,7 +74,7 @@ export class RingCallbackMonitor {
    */
   closed(): void {
     for (const tenure of this.tenures.values()) {
-      tenure.isShutDown ??= tenure.endedMs === undefined && this.isLeaving && this.guest.alive
+      tenure.isShutDown ??= tenure.endedMs === undefined && this.isLeaving && this.instance.alive
     }
     this.released([...this.tenures.keys()])
   }
@@ -108,7 +108,12 @@ export class RingCallbackMonitor {
   }
 
   fail(check: string, slot: number, what: string): void {
-    this.report(check, this.guest.index, -1, `slot ${slot} of ring "${this.ledger.name}": ${what}`)
+    this.report(
+      check,
+      this.instance.index,
+      -1,
+      `slot ${slot} of ring "${this.ledger.name}": ${what}`,
+    )
   }
 
   /**
@@ -166,7 +171,7 @@ export class RingCallbackMonitor {
   }
 
   private hook(hook: string, call: Call, { slot }: SlotContext, state?: Uint8Array): unknown {
-    const { ledger, guest } = this
+    const { ledger, instance } = this
     const [record, tenure, running] = [ledger.slot(slot), this.tenure(slot), `${hook} ${slot}`]
     if (this.runningHooks.has(running)) {
       this.fail('R24', slot, `${hook} was called while its previous call was still running`)
@@ -179,7 +184,7 @@ export class RingCallbackMonitor {
     let isOverdue = false
     // While a hook is close to or over its `drainMs` limit, losing this slot's state does not count
     // as avoidable.
-    const cancel = guest.after(firstMs + 0.9 * ledger.drainMs - startMs, () => {
+    const cancel = instance.after(firstMs + 0.9 * ledger.drainMs - startMs, () => {
       isOverdue = true
       record.hookFailedMs = Infinity
     })

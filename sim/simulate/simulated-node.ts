@@ -75,7 +75,7 @@ export class SimulatedNode {
    * const cluster = await node.join()
    */
   join(options: ClusterOptions = {}): Promise<Cluster> {
-    if (this.instance !== this.world.guest(this.index) || this.isCallerExited) return NEVER
+    if (this.instance !== this.world.processAt(this.index) || this.isCallerExited) return NEVER
     return this.world.join(this.index, options)
   }
 
@@ -151,7 +151,7 @@ export class SimulatedNode {
    * even if that instance has exited. Any other caller gets the node's current instance.
    */
   private get instance(): UserProcess {
-    const present = this.world.guest(this.index)
+    const present = this.world.processAt(this.index)
     const own = currentContext()
     return own !== present && own?.name === present.name ? (own as UserProcess) : present
   }

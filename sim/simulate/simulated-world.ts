@@ -115,7 +115,7 @@ export class SimulatedWorld extends UserProcessWorld {
     random(): number
   } {
     this.check(index)
-    return this.guest(index)
+    return this.processAt(index)
   }
 
   /**
@@ -130,7 +130,7 @@ export class SimulatedWorld extends UserProcessWorld {
    */
   async joinAll(options: ClusterOptions = {}): Promise<Cluster[]> {
     const first = await this.join(0, options)
-    const others = this.guests.slice(1).map(({ index }) => this.join(index, options))
+    const others = this.instances.slice(1).map(({ index }) => this.join(index, options))
     const all = [first, ...(await Promise.all(others))]
     const know = (): boolean => all.every(({ members }) => members.length >= all.length)
     await this.until(know, JOIN_TIMEOUT_MS)
@@ -209,7 +209,7 @@ export class SimulatedWorld extends UserProcessWorld {
     const endMs = this.now + slotChecks.verdictMs + LEAK_MS
     for (;;) {
       await this.sleep(slotChecks.verdictMs)
-      const leak = slotChecks.findLeak(this.guests)
+      const leak = slotChecks.findLeak(this.instances)
       if (leak === undefined && slotChecks.isQuiet) return
       if (this.now < endMs) continue
       if (leak !== undefined) this.checks?.report('R23', leak.index, -1, leak.what)
@@ -316,7 +316,7 @@ export class SimulatedWorld extends UserProcessWorld {
    * simulation.
    */
   over(): void {
-    for (const guest of this.guests) guest.alive = false
+    for (const instance of this.instances) instance.alive = false
   }
 
   /** @internal Fails the simulation with this error. Only the first error is kept. */
@@ -340,10 +340,10 @@ export class SimulatedWorld extends UserProcessWorld {
   private readonly testContext: ProcessContext = {
     name: 'the test',
     now: () => this.now,
-    wallMs: () => this.guests[0].wallMs(),
+    wallMs: () => this.instances[0].wallMs(),
     after: (ms, callback) => this.after(Math.round(1_000 * Math.max(0, ms)), callback),
-    random: () => this.guests[0].random(),
-    fetch: (input, init) => this.guests[0].fetch(input, init),
+    random: () => this.instances[0].random(),
+    fetch: (input, init) => this.instances[0].fetch(input, init),
     join: async () => {
       const inside = 'the program option or world.node(0).run()'
       throw new SimError(
@@ -374,7 +374,7 @@ export class SimulatedWorld extends UserProcessWorld {
   }
 
   protected begin(index: number): void {
-    const instance = this.guests[index]
+    const instance = this.instances[index]
     const { program } = this.options
     const node = this.processes[index]
     runIn(instance, async () => program?.(node)).catch((error) => {
@@ -398,7 +398,7 @@ export class SimulatedWorld extends UserProcessWorld {
 
   /** Describes each member's view of the cluster, for the error message of a failed test. */
   private describe(): string {
-    const lines = this.guests.slice(0, 16).map(({ index, name, alive, cluster }) => {
+    const lines = this.instances.slice(0, 16).map(({ index, name, alive, cluster }) => {
       if (!alive) return `  ${name} has exited`
       if (cluster === undefined) return `  ${name} has not joined`
       const seen = cluster.members.map(({ id, state }) =>

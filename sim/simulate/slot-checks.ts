@@ -19,7 +19,7 @@ import { RingStateLedger } from './ring-state-ledger.js'
 const SLACK_MS = 1_000
 
 interface RingMember {
-  readonly watched: RingCallbackMonitor
+  readonly monitor: RingCallbackMonitor
   readonly driver: OwnershipDriver
   ring?: ClusterRing
 }
@@ -53,27 +53,27 @@ export class SlotChecks {
   }
 
   /** Wraps the factory of a process's ownership drivers, in order to see which slots it owns. */
-  driverOf(guest: UserProcess, create: OwnershipDriverFactory): OwnershipDriverFactory {
+  driverOf(instance: UserProcess, create: OwnershipDriverFactory): OwnershipDriverFactory {
     return (surroundings, options) => {
       const { name, settings } = options
-      const key = `${this.world.clusterOf(guest.index)} ${options.wireName}`
+      const key = `${this.world.clusterOf(instance.index)} ${options.wireName}`
       const ledger = this.ledgers.get(key) ?? new RingStateLedger(name, settings.drainMs)
       this.ledgers.set(key, ledger)
-      const watched = new RingCallbackMonitor(guest, ledger, this.report)
+      const monitor = new RingCallbackMonitor(instance, ledger, this.report)
       const { work } = surroundings
       const watching: Partial<SlotWork> = {
         acquired: (slots, term, from, reason, ownedBefore) => {
-          watched.acquired(slots, reason)
+          monitor.acquired(slots, reason)
           work.acquired(slots, term, from, reason, ownedBefore)
         },
         released: (held, ...rest) => {
-          watched.released(held.map(({ slot }) => slot))
+          monitor.released(held.map(({ slot }) => slot))
           work.released(held, ...rest)
         },
       }
       const both = Object.assign(Object.create(work) as SlotWork, watching)
       const driver = create({ ...surroundings, work: both }, options)
-      const member = { watched, driver }
+      const member = { monitor, driver }
       this.members.add(member)
       intercept(driver, 'close', (close, silent) => {
         this.remove(member)
@@ -84,39 +84,39 @@ export class SlotChecks {
   }
 
   /** Listens to a cluster's `fault` events, and tracks its graceful shutdown. */
-  watchCluster(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
+  watchCluster(instance: UserProcess, cluster: Cluster, leaveMs: number): void {
     const rings = new Map<string, RingCallbackMonitor>()
     const onFault = (fault: GyreError): void => {
       const { ring = '', slots = [] } = fault as { ring?: string; slots?: readonly number[] }
-      for (const { watched } of this.membersOf(guest)) rings.set(watched.ledger.name, watched)
+      for (const { monitor } of this.membersOf(instance)) rings.set(monitor.ledger.name, monitor)
       rings.get(ring)?.recordFault(fault.code, slots)
     }
     TRUSTED_LISTENERS.add(onFault)
     cluster.on('fault', onFault)
     intercept(cluster, 'leave', (leave) => {
-      for (const { watched } of this.membersOf(guest)) {
-        rings.set(watched.ledger.name, watched)
-        watched.isLeaving = true
+      for (const { monitor } of this.membersOf(instance)) {
+        rings.set(monitor.ledger.name, monitor)
+        monitor.isLeaving = true
       }
-      guest.after(leaveMs - 1, () => {
-        if (this.membersOf(guest).length > 0) this.disturb()
+      instance.after(leaveMs - 1, () => {
+        if (this.membersOf(instance).length > 0) this.disturb()
       })
       return leave()
     })
   }
 
   /** Observes the callbacks of a ring that a process has just opened. */
-  watchRing(guest: UserProcess, ring: ClusterRing): void {
-    for (const member of this.membersOf(guest)) {
-      if (member.watched.ledger.name !== ring.name) continue
+  watchRing(instance: UserProcess, ring: ClusterRing): void {
+    for (const member of this.membersOf(instance)) {
+      if (member.monitor.ledger.name !== ring.name) continue
       member.ring = ring
-      member.watched.watch(ring)
+      member.monitor.watch(ring)
     }
   }
 
   /** Records that a process has exited. */
-  exited(guest: UserProcess): void {
-    for (const member of this.membersOf(guest)) this.remove(member)
+  exited(instance: UserProcess): void {
+    for (const member of this.membersOf(instance)) this.remove(member)
   }
 
   /** Checks that no slot state has been lost and that every open slot runs its workers. */
@@ -127,14 +127,14 @@ export class SlotChecks {
       if (!this.canTransferState(ledger)) this.disturb()
       const quietSinceMs = this.world.now - graceMs(ledger)
       const isQuiet = Math.max(ledger.hookMs, stalledMs) <= quietSinceMs
-      for (const { watched, driver } of members) {
+      for (const { monitor, driver } of members) {
         const { ownership } = driver
         const isOpen = (slot: number): boolean => {
           const held = ownership.heldSlots.get(slot)
           if (held === undefined || ownership.destination(slot) !== undefined) return false
-          return ownership.check(watched.guest.now(), slot, held.term) && !watched.isLeaving
+          return ownership.check(monitor.instance.now(), slot, held.term) && !monitor.isLeaving
         }
-        watched.checkProgress(isOpen, isQuiet ? quietSinceMs : -1)
+        monitor.checkProgress(isOpen, isQuiet ? quietSinceMs : -1)
       }
       if (isQuiet) this.checkConservation(ledger, quietSinceMs)
     }
@@ -161,11 +161,11 @@ export class SlotChecks {
    * Returns the first resource that an idle cluster should have released, or undefined if nothing
    * has leaked.
    */
-  findLeak(guests: readonly UserProcess[]): { index: number; what: string } | undefined {
+  findLeak(instances: readonly UserProcess[]): { index: number; what: string } | undefined {
     const members = [...this.members]
-    const isWorking = members.some(({ watched }) => watched.runningWork > 0)
-    for (const { watched, ring } of members) {
-      const { guest, ledger, pendingCalls } = watched
+    const isWorking = members.some(({ monitor }) => monitor.runningWork > 0)
+    for (const { monitor, ring } of members) {
+      const { instance, ledger, pendingCalls } = monitor
       const path = ring && findRetainedState(ring, ledger.packed)
       const stranded = [...ledger.slots].find(([, slot]) => slot.isInTransit)
       const what = [
@@ -173,9 +173,9 @@ export class SlotChecks {
         stranded && `the state of slot ${stranded[0]} was released but never acquired`,
         pendingCalls > 0 && !isWorking && `${pendingCalls} runs or requests are still queued`,
       ].find(Boolean)
-      if (what) return { index: guest.index, what: `ring "${ledger.name}": ${what}` }
+      if (what) return { index: instance.index, what: `ring "${ledger.name}": ${what}` }
     }
-    for (const { index, alive, cluster, ends } of guests) {
+    for (const { index, alive, cluster, ends } of instances) {
       // Each peer needs up to four connections: one for requests and one for crash detection, in
       // each direction. Two more are allowed for syncs in progress.
       const allowed = cluster?.closed === false ? 4 * (cluster.members.length - 1) + 2 : 0
@@ -206,9 +206,9 @@ export class SlotChecks {
     const gone = this.votersGone.get(ledger) ?? new Set()
     this.votersGone.set(ledger, gone)
     let hasSuccessor = false
-    for (const { watched, ring } of this.membersIn(ledger)) {
-      const { guest, isLeaving, withoutCarrierMs } = watched
-      const { id, weight } = (guest.cluster as Cluster).self
+    for (const { monitor, ring } of this.membersIn(ledger)) {
+      const { instance, isLeaving, withoutCarrierMs } = monitor
+      const { id, weight } = (instance.cluster as Cluster).self
       if (isLeaving && ring?.voters.includes(id)) gone.add(id)
       if (gone.size > 0 && 2 * gone.size >= (ring as ClusterRing).voters.length) return false
       if (this.world.now - withoutCarrierMs > ledger.drainMs / 2) return false
@@ -218,20 +218,20 @@ export class SlotChecks {
   }
 
   private remove(member: RingMember): void {
-    const { isLeaving, guest, ledger } = member.watched
+    const { isLeaving, instance, ledger } = member.monitor
     // Check here as well, because a member can start and finish leaving between two periodic
     // checks.
-    if (!isLeaving || !guest.alive || !this.canTransferState(ledger)) this.disturb()
-    member.watched.closed()
+    if (!isLeaving || !instance.alive || !this.canTransferState(ledger)) this.disturb()
+    member.monitor.closed()
     this.members.delete(member)
   }
 
   private membersIn(ledger: RingStateLedger): RingMember[] {
-    return [...this.members].filter(({ watched }) => watched.ledger === ledger)
+    return [...this.members].filter(({ monitor }) => monitor.ledger === ledger)
   }
 
-  private membersOf(guest: UserProcess): RingMember[] {
-    return [...this.members].filter(({ watched }) => watched.guest === guest)
+  private membersOf(instance: UserProcess): RingMember[] {
+    return [...this.members].filter(({ monitor }) => monitor.instance === instance)
   }
 }
 

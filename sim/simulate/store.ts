@@ -129,16 +129,16 @@ export class Store {
    * timeout.
    */
   private call<T>(act: () => T): Promise<T> {
-    const { client: guest } = this
-    if (!guest.alive) return NEVER
+    const { client: instance } = this
+    if (!instance.alive) return NEVER
     return new Promise((resolve, reject) => {
       const late = (): void =>
         reject(new Error(`the simulated store did not respond within ${TIMEOUT_MS} ms`))
-      const cancel = guest.after(TIMEOUT_MS, late)
+      const cancel = instance.after(TIMEOUT_MS, late)
       this.transmit(() => {
         const answer = outcomeOf(act)
         this.transmit(() => {
-          guest.when(() => {
+          instance.when(() => {
             cancel()
             if ('error' in answer) reject(answer.error as Error)
             else resolve(answer.value)

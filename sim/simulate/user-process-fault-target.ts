@@ -44,7 +44,7 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
   }
 
   up(index: number): boolean {
-    return this.world.guest(index).alive
+    return this.world.processAt(index).alive
   }
 
   peersOf(): readonly number[] {
@@ -74,11 +74,11 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
   }
 
   refuse(index: number): void {
-    this.world.guest(index).refuse()
+    this.world.processAt(index).refuse()
   }
 
   admit(index: number): void {
-    this.world.guest(index).refuses = false
+    this.world.processAt(index).refuses = false
   }
 
   hide(index: number): void {
@@ -97,7 +97,7 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
    * Makes the node hand off its slots and leave the cluster gracefully, and schedules its restart.
    */
   withdraw(index: number): void {
-    void this.world.guest(index).cluster?.leave()
+    void this.world.processAt(index).cluster?.leave()
     this.scheduleRestart(index)
   }
 
@@ -118,19 +118,19 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
   }
 
   slow(index: number, ms: number): void {
-    this.world.guest(index).machine.slowUs = Math.round(ms * 1_000)
+    this.world.processAt(index).machine.slowUs = Math.round(ms * 1_000)
   }
 
   limitCpu(index: number, share: number): void {
-    this.world.cpu.limit(index, this.world.guest(index).machine, share)
+    this.world.cpu.limit(index, this.world.processAt(index).machine, share)
   }
 
   jitter(index: number, ms: number): void {
-    this.world.guest(index).machine.jitterUs = Math.round(ms * 1_000)
+    this.world.processAt(index).machine.jitterUs = Math.round(ms * 1_000)
   }
 
   drift(index: number, ppm: number): void {
-    this.world.guest(index).machine.clock.drift(this.world.time, ppm)
+    this.world.processAt(index).machine.clock.drift(this.world.time, ppm)
   }
 
   stepClock(index: number, seconds: number): void {
@@ -142,12 +142,12 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
   }
 
   weight(index: number, fault: ResolvedFault): () => void {
-    const guest = this.world.guest(index)
-    const { cluster } = guest
+    const instance = this.world.processAt(index)
+    const { cluster } = instance
     if (cluster === undefined) return () => {}
     const usual = cluster.self.weight
     const setWeight = (weight: number): void => {
-      guest.when(() => {
+      instance.when(() => {
         if (cluster.phase !== 'leaving' && !cluster.closed) cluster.setTraits({ weight })
       })
     }
@@ -160,9 +160,9 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
    */
   private scheduleRestart(index: number): void {
     const { world } = this
-    const instance = world.guest(index)
+    const instance = world.processAt(index)
     world.at(world.now + RESTART_MS, () => {
-      if (world.guest(index) === instance) world.start(index, 'kept')
+      if (world.processAt(index) === instance) world.start(index, 'kept')
     })
   }
 }

@@ -55,7 +55,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
   protected slotChecks: SlotChecks | undefined
   protected readonly rings: OwnershipMonitor
   protected checks: SafetyCheckRunner | undefined
-  protected readonly guests: UserProcess[] = []
+  protected readonly instances: UserProcess[] = []
   private readonly profile: ProfileName | undefined
   private readonly storeData = new SharedStoreData()
   private readonly disks: Disk[] = []
@@ -75,7 +75,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
       const machine = new SimulatedMachine()
       const joinCluster = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
       const node = { machine, drawCount: 0, joinCluster, addressTable: this.addresses }
-      this.guests.push(new UserProcess(i, this, this.guests, node))
+      this.instances.push(new UserProcess(i, this, this.instances, node))
       this.disks.push(new Map())
       this.disksAtLastStart.push(new Map())
     }
@@ -92,11 +92,18 @@ export abstract class UserProcessWorld extends ObservedWorld {
    */
   async join(index: number, options: ClusterOptions = {}): Promise<Cluster> {
     this.check(index)
-    if (!this.guests[index].alive) this.guests[index] = this.guests[index].nextInstance()
-    const guest = this.guests[index]
-    const seeds = this.guests.filter((other) => other !== guest).map(({ endpoint }) => endpoint)
-    const own = { id: guest.name, cluster: 'gyre', seeds: seeds.slice(0, 3), logger: SILENT_LOGGER }
-    const given = { profile: this.profile, ...own, ...options, bind: guest.endpoint }
+    if (!this.instances[index].alive) this.instances[index] = this.instances[index].nextInstance()
+    const instance = this.instances[index]
+    const seeds = this.instances
+      .filter((other) => other !== instance)
+      .map(({ endpoint }) => endpoint)
+    const own = {
+      id: instance.name,
+      cluster: 'gyre',
+      seeds: seeds.slice(0, 3),
+      logger: SILENT_LOGGER,
+    }
+    const given = { profile: this.profile, ...own, ...options, bind: instance.endpoint }
     const isKnown = this.registerIdentity(index, given.id, given.cluster)
     // The safety checks identify members by id, so they are disabled once an id becomes ambiguous.
     if (!isKnown) this.checks = undefined
@@ -105,15 +112,15 @@ export abstract class UserProcessWorld extends ObservedWorld {
     }
     const driverOf = this.rings.driverFactoryOf(index)
     const surroundings = {
-      runtime: guest,
-      bind: async () => guest,
+      runtime: instance,
+      bind: async () => instance,
       engineOf,
-      ownershipDriverOf: this.slotChecks?.driverOf(guest, driverOf) ?? driverOf,
+      ownershipDriverOf: this.slotChecks?.driverOf(instance, driverOf) ?? driverOf,
     }
-    guest.cluster = await runIn(guest, () => joinIn(surroundings, given))
-    if (this.checks !== undefined) this.rings.watch(index, guest.cluster)
-    this.wrapCallbacks(guest, guest.cluster, options.leaveMs ?? LEAVE_MS)
-    return guest.cluster
+    instance.cluster = await runIn(instance, () => joinIn(surroundings, given))
+    if (this.checks !== undefined) this.rings.watch(index, instance.cluster)
+    this.wrapCallbacks(instance, instance.cluster, options.leaveMs ?? LEAVE_MS)
+    return instance.cluster
   }
 
   /**
@@ -154,8 +161,8 @@ export abstract class UserProcessWorld extends ObservedWorld {
    */
   start(index: number, memory: Memory = 'kept'): void {
     this.check(index)
-    if (this.guests[index].alive) this.kill(index)
-    this.guests[index] = this.guests[index].nextInstance()
+    if (this.instances[index].alive) this.kill(index)
+    this.instances[index] = this.instances[index].nextInstance()
     const disk = this.disks[index]
     const found = memory === 'stale' ? [...this.disksAtLastStart[index]] : []
     if (memory === 'stale' || memory === 'lost') disk.clear()
@@ -174,7 +181,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
   stall(index: number, ms: number): void {
     this.check(index)
     this.slotChecks?.disturb()
-    const { machine } = this.guests[index]
+    const { machine } = this.instances[index]
     machine.frozenUntil = Math.max(machine.frozenUntil, this.time + Math.round(ms * 1_000))
     this.truth.stalledUntil[index] = machine.frozenUntil
     this.thawAt(machine.frozenUntil, index)
@@ -189,7 +196,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
    */
   stepClock(index: number, seconds: number): void {
     this.check(index)
-    this.guests[index].machine.clock.wallOffsetSeconds += seconds
+    this.instances[index].machine.clock.wallOffsetSeconds += seconds
   }
 
   /**
@@ -201,7 +208,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
    */
   suspend(index: number, ms: number): void {
     this.stall(index, ms)
-    this.guests[index].machine.clock.suspend(this.time, 1_000 * ms)
+    this.instances[index].machine.clock.suspend(this.time, 1_000 * ms)
   }
 
   /**
@@ -213,7 +220,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
    */
   freeze(index: number, ms: number): void {
     this.stall(index, ms)
-    this.guests[index].machine.clock.freeze(this.time, 1_000 * ms)
+    this.instances[index].machine.clock.freeze(this.time, 1_000 * ms)
     this.truth.frozen(index)
   }
 
@@ -231,20 +238,20 @@ export abstract class UserProcessWorld extends ObservedWorld {
   }
 
   /** @internal Returns the most recent process instance of a node. */
-  guest(index: number): UserProcess {
-    return this.guests[index]
+  processAt(index: number): UserProcess {
+    return this.instances[index]
   }
 
   /**
    * @internal Returns a process instance's client for the shared store, creating it on first use.
    */
-  storeOf(guest: UserProcess): Store {
-    return (guest.store ??= new Store(guest, this.storeData, this.storeTrouble))
+  storeOf(instance: UserProcess): Store {
+    return (instance.store ??= new Store(instance, this.storeData, this.storeTrouble))
   }
 
   /** Returns the time on a node's monotonic clock, in milliseconds. */
   clockOf(index: number): number {
-    return this.guests[index].now()
+    return this.instances[index].now()
   }
 
   /** @internal */
@@ -257,8 +264,8 @@ export abstract class UserProcessWorld extends ObservedWorld {
    * joins.
    */
   protected enableCallbackFaults(): void {
-    for (const { index } of this.guests) {
-      this.callbackFaults.push(new CallbackFaultInjector(() => this.guests[index]))
+    for (const { index } of this.instances) {
+      this.callbackFaults.push(new CallbackFaultInjector(() => this.instances[index]))
     }
   }
 
@@ -269,12 +276,12 @@ export abstract class UserProcessWorld extends ObservedWorld {
     const { source, target, bytes, length } = this.open(place)
     this.trace.datagram(this.time, source, target, bytes, length)
     const from = this.addresses.sourceOf(source, this.endpointOf(source))
-    this.guests[target].deliver(from, bytes.subarray(0, length))
+    this.instances[target].deliver(from, bytes.subarray(0, length))
     this.release(place)
   }
 
   protected wake(index: number): void {
-    const { machine } = this.guests[index]
+    const { machine } = this.instances[index]
     if (machine.frozenUntil <= this.time && !machine.catchUp(this.time)) {
       this.thawAt(machine.frozenUntil, index)
     }
@@ -290,7 +297,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
    * the real network are dropped, so that production code runs unchanged.
    */
   private joinAs(index: number, { seeds = [], ...given }: ClusterOptions): Promise<Cluster> {
-    const known = seeds.filter((seed) => this.guests.some(({ endpoint }) => endpoint === seed))
+    const known = seeds.filter((seed) => this.instances.some(({ endpoint }) => endpoint === seed))
     const all = { ...given, ...(known.length > 0 && { seeds: known }) }
     const own = Object.entries(all).filter(([name, value]) => {
       return value !== undefined && !REAL_NETWORK_OPTIONS.has(name)
@@ -302,25 +309,25 @@ export abstract class UserProcessWorld extends ObservedWorld {
    * Wraps the user's callbacks. The checks wrap the injected faults, so they see each callback as
    * gyre does.
    */
-  private wrapCallbacks(guest: UserProcess, cluster: Cluster, leaveMs: number): void {
-    const misbehaviour: CallbackFaultInjector | undefined = this.callbackFaults[guest.index]
-    this.slotChecks?.watchCluster(guest, cluster, leaveMs)
-    if (misbehaviour !== undefined) injectIntoCluster(cluster, misbehaviour)
+  private wrapCallbacks(instance: UserProcess, cluster: Cluster, leaveMs: number): void {
+    const injector: CallbackFaultInjector | undefined = this.callbackFaults[instance.index]
+    this.slotChecks?.watchCluster(instance, cluster, leaveMs)
+    if (injector !== undefined) injectIntoCluster(cluster, injector)
     const wrapped = new WeakSet<ClusterRing>()
     intercept(cluster, 'ring', (open, ...args) => {
       const ring: ClusterRing = open(...args)
       if (wrapped.has(ring)) return ring
       wrapped.add(ring)
-      this.slotChecks?.watchRing(guest, ring)
-      if (misbehaviour !== undefined) injectIntoRing(ring, misbehaviour)
+      this.slotChecks?.watchRing(instance, ring)
+      if (injector !== undefined) injectIntoRing(ring, injector)
       return ring
     })
   }
 
   private end(index: number, hostIsGone: boolean): void {
     this.check(index)
-    this.guests[index].end(hostIsGone)
-    this.slotChecks?.exited(this.guests[index])
+    this.instances[index].end(hostIsGone)
+    this.slotChecks?.exited(this.instances[index])
     // Copy the disk, so that leftover code from the exited process cannot change what the next
     // process reads.
     this.disks[index] = new Map(this.disks[index])

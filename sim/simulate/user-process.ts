@@ -47,7 +47,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   store: Store | undefined
   private readonly fabric: SimulationKernel
   /** The current process instance of every node, by node index. */
-  private readonly guests: readonly UserProcess[]
+  private readonly instances: readonly UserProcess[]
   private receiver: Receiver | undefined
   /** Implements `joinCluster` for code that runs in this process. */
   readonly joinCluster: (options: ClusterOptions) => Promise<Cluster>
@@ -59,13 +59,13 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   constructor(
     index: number,
     fabric: SimulationKernel,
-    guests: readonly UserProcess[],
+    instances: readonly UserProcess[],
     node: NodeState,
   ) {
     this.index = index
     this.endpoint = endpointAt(index)
     this.fabric = fabric
-    this.guests = guests
+    this.instances = instances
     this.machine = node.machine
     this.drawCount = node.drawCount
     this.joinCluster = node.joinCluster
@@ -219,16 +219,16 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
 
   /** Creates the process instance that replaces this one after a restart. */
   nextInstance(): UserProcess {
-    return new UserProcess(this.index, this.fabric, this.guests, this)
+    return new UserProcess(this.index, this.fabric, this.instances, this)
   }
 
   private peerAt(endpoint: Endpoint): UserProcess | undefined {
-    return this.guests[this.addressTable.indexOf(endpoint)]
+    return this.instances[this.addressTable.indexOf(endpoint)]
   }
 
   /** Finds a process by its host name, such as `node-2`, or by its IP address. */
   private processWithHost(host: string): UserProcess | undefined {
-    return this.guests.find(({ name, endpoint }) => [name, hostOf(endpoint)].includes(host))
+    return this.instances.find(({ name, endpoint }) => [name, hostOf(endpoint)].includes(host))
   }
 }
 

@@ -309,7 +309,7 @@ t.test('A channel', async (t) => {
         ]
         const refusals: string[] = []
         for (const channelOpen of opens) {
-          const stream = await world.guest(0).connect(b.self.endpoint, 1_000)
+          const stream = await world.processAt(0).connect(b.self.endpoint, 1_000)
           stream.send(encodeStream({ channelOpen }))
           const reply = await stream.receive(1_000)
           const message = reply && decodeStream(reply)

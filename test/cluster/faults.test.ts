@@ -29,7 +29,7 @@ function among(
 
 /** Has no datagram reach or leave a node while `isClosed`. */
 function withoutDatagrams(world: World, index: number, isClosed: () => boolean): void {
-  const guest = world.guest(index)
+  const guest = world.processAt(index)
   const send = guest.send.bind(guest)
   const deliver = guest.deliver.bind(guest)
   Object.assign(guest, {
@@ -40,7 +40,7 @@ function withoutDatagrams(world: World, index: number, isClosed: () => boolean):
 
 /** Has streams from one node to others not open. */
 function withoutStreams(world: World, index: number, isClosedTo: (to: Endpoint) => boolean): void {
-  const guest = world.guest(index)
+  const guest = world.processAt(index)
   const connect = guest.connect.bind(guest)
   guest.connect = (to, timeoutMs) => {
     return isClosedTo(to) ? Promise.reject(new Error('no way')) : connect(to, timeoutMs)
@@ -95,7 +95,7 @@ t.test('a broken link is named at both ends, with the member that calls go over'
   await among(
     4,
     (world) => {
-      const [one, other] = [world.guest(0).endpoint, world.guest(1).endpoint]
+      const [one, other] = [world.processAt(0).endpoint, world.processAt(1).endpoint]
       withoutStreams(world, 0, (to) => isBroken && to === other)
       withoutStreams(world, 1, (to) => isBroken && to === one)
     },
@@ -148,7 +148,7 @@ t.test('a member whose TCP port is closed later notices it by itself', async (t)
   await among(
     4,
     (world) => {
-      const own = world.guest(3).endpoint
+      const own = world.processAt(3).endpoint
       for (const i of [0, 1, 2]) withoutStreams(world, i, (to) => isClosed && to === own)
       withoutStreams(world, 3, () => isClosed)
     },
@@ -264,7 +264,7 @@ t.test('members of an older version do not tell their clocks', async (t) => {
     const clusters = await world.joinAll()
     const [one] = clusters
     const silence = (index: number): void => {
-      Object.assign(world.guest(index), { epochSeconds: () => 0 })
+      Object.assign(world.processAt(index), { epochSeconds: () => 0 })
     }
     world.stepClock(0, 3_600)
     await world.until(() => one.faults.length > 0, 20_000)
@@ -299,7 +299,7 @@ t.test('an address that the machine has lost is a fault, where it has got anothe
   await among(
     2,
     (world) => {
-      const guest = world.guest(1)
+      const guest = world.processAt(1)
       const [ip] = guest.endpoint.split(':')
       addresses = [ip]
       Object.assign(guest, { addresses: () => addresses })

@@ -12,7 +12,7 @@ type World = Parameters<Parameters<typeof simulate>[1]>[0]
 function helpers(world: World) {
   const faults: string[] = []
   const join = async (index: number, id: string, seeds: number[], options: ClusterOptions = {}) => {
-    const endpoints = seeds.map((seed) => world.guest(seed).endpoint)
+    const endpoints = seeds.map((seed) => world.processAt(seed).endpoint)
     const cluster = await world.join(index, { id, seeds: endpoints, ...options })
     cluster.on('fault', ({ code }) => void faults.push(code))
     return cluster
@@ -109,7 +109,7 @@ t.test('a member without UDP survives a restart of its TCP proxy', async (t) => 
     world.rule({ judge: (packet) => (isBlocked(packet) ? 2 : 0) })
     for (let restart = 0; restart < 5; restart++) {
       await world.sleep(10_000)
-      const guest = world.guest(0)
+      const guest = world.processAt(0)
       guest.refuses = true
       for (const end of guest.ends) {
         end.kill()

@@ -246,7 +246,7 @@ t.test('two clusters that meet through a wrong seed are told so, once', async (t
   await simulate({ nodes: 6, profile: 'lan' }, async (world) => {
     const faults: string[] = []
     const join = async (index: number, ...seeds: readonly number[]): Promise<Cluster> => {
-      const endpoints = seeds.map((one) => world.guest(one).endpoint)
+      const endpoints = seeds.map((one) => world.processAt(one).endpoint)
       const cluster = await world.join(index, { seeds: endpoints })
       cluster.on('fault', ({ code, message }) => void faults.push(`${index} ${code} ${message}`))
       return cluster

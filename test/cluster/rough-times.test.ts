@@ -53,7 +53,7 @@ t.test('calls go on after 2³² of them', async (t) => {
 
 t.test('a member whose clock was ahead in an earlier run is heard', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
-    const { clock } = world.guest(2).machine
+    const { clock } = world.processAt(2).machine
     clock.wallOffsetSeconds = 3_600
     const all = await world.joinAll()
     const got: string[] = []

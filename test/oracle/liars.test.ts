@@ -22,7 +22,7 @@ const LEDGER = { mode: 'majority', slots: 16, voters: HEALTHY.map((i) => `node-$
 const label = labelOf('gyre') >>> 0
 
 const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
-  return (world as unknown as { guest(index: number): UserProcess }).guest(index)
+  return (world as unknown as { processAt(index: number): UserProcess }).processAt(index)
 }
 
 /** The honest members, together with a record of any harm that they suffered. */

@@ -57,7 +57,7 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
     async play({ begin, say, join, world }) {
       begin()
       say('c starts, with a as its seed')
-      await join(2, { seeds: [world.guest(0).endpoint] })
+      await join(2, { seeds: [world.processAt(0).endpoint] })
       await world.sleep(400)
     },
   },
@@ -78,7 +78,7 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
       await world.sleep(5_000)
       begin()
       say('c starts again, with a as its seed')
-      await join(2, { seeds: [world.guest(0).endpoint] })
+      await join(2, { seeds: [world.processAt(0).endpoint] })
       await world.sleep(300)
     },
   },
@@ -125,7 +125,7 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
       driver.loop.input((now) => driver.node.learn(now, records))
       begin()
       say('b joins over a, which knows 2,500 others')
-      await join(1, { seeds: [world.guest(0).endpoint] })
+      await join(1, { seeds: [world.processAt(0).endpoint] })
       say('b is a member')
     },
   },

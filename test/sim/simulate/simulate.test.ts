@@ -93,28 +93,28 @@ t.test('streams retransmit, time out, and are refused', async (t) => {
     await world.until(() => sees(clusters, 4), 60_000)
     for (const end of rules) end()
     t.ok(heard.includes('s') && heard.includes('d'))
-    const [zero, one] = [world.guest(0), world.guest(1)]
+    const [zero, one] = [world.processAt(0), world.processAt(1)]
     await t.rejects(zero.connect('9.9.9.9:1' as never, 100), { message: /no node has/ })
     await t.rejects(zero.connect('10.0.9.9:7946' as never, 100), { message: /no node has/ })
     await clusters[1].close()
     await t.rejects(zero.connect(one.endpoint, 5_000), { message: /refused/ })
     const heal = world.partition([[0], [3]])
-    await t.rejects(zero.connect(world.guest(3).endpoint, 500), { message: /timed out/ })
+    await t.rejects(zero.connect(world.processAt(3).endpoint, 500), { message: /timed out/ })
     const cut = world.partition([[0], [2]])
     world.kill(2)
-    await t.rejects(zero.connect(world.guest(2).endpoint, 500), { message: /timed out/ })
+    await t.rejects(zero.connect(world.processAt(2).endpoint, 500), { message: /timed out/ })
     heal()
     cut()
-    await t.rejects(zero.connect(world.guest(2).endpoint, 500), { message: /refused/ })
+    await t.rejects(zero.connect(world.processAt(2).endpoint, 500), { message: /refused/ })
     zero.send('9.9.9.9:1' as never, new Uint8Array(1), 1)
     // Nobody answers a stream that says nothing: its own patience ends it.
-    const stream = await zero.connect(world.guest(3).endpoint, 5_000)
+    const stream = await zero.connect(world.processAt(3).endpoint, 5_000)
     t.equal(await stream.receive(100), undefined)
     stream.send(new Uint8Array([1]))
     t.equal(await stream.receive(20_000), undefined, 'the other side closed')
     t.equal(await stream.receive(1), undefined)
     stream.close()
-    const cutOff = await zero.connect(world.guest(3).endpoint, 5_000)
+    const cutOff = await zero.connect(world.processAt(3).endpoint, 5_000)
     world.partition([[0], [3]])
     cutOff.send(new Uint8Array([1]))
     await world.sleep(90_000)
@@ -235,7 +235,7 @@ t.test('Two clusters of one name', async (t) => {
       t.ok(slot >= 0)
       const label = (labelOf('gyre') ^ genesis(other)) >>> 0
       const packet = gyre.Packet.encode({ label, from: Buffer.from('node-1') }).finish()
-      world.guest(1).send(one.self.endpoint, packet, packet.length)
+      world.processAt(1).send(one.self.endpoint, packet, packet.length)
       await world.sleep(10)
       t.equal(one.stats.droppedLabel, before + 1)
       const lax = await world.join(4, { seeds: [] })
@@ -248,7 +248,7 @@ t.test('Two clusters of one name', async (t) => {
 
   t.test('a process whose seeds do not answer founds none, and joins when they do', async (t) => {
     await simulate({ nodes: 3 }, async (world) => {
-      const seeds = [world.guest(0).endpoint]
+      const seeds = [world.processAt(0).endpoint]
       const early = await world.join(1, { ...foreign, seeds })
       const second = await world.join(2, { ...foreign, seeds: [...seeds, early.self.endpoint] })
       t.same([genesis(early), genesis(second)], [0, 0])
@@ -365,7 +365,7 @@ t.test(
   'a stream that is not answered while its process stands still ends all the same',
   async (t) => {
     await simulate({ nodes: 2, checks: false }, async (world) => {
-      const [one, other] = [world.guest(0), world.guest(1)]
+      const [one, other] = [world.processAt(0), world.processAt(1)]
       world.crash(1)
       const connecting = one.connect(other.endpoint, 1_000)
       world.stall(0, 3_000)

@@ -124,7 +124,7 @@ t.test('R23 finds a run that stays in the queue', async (t) => {
 
 t.test('R23 finds connections that stay open', async (t) => {
   const leaking = run(async (world, [, second]) => {
-    const guest = world.guest(1)
+    const guest = world.processAt(1)
     await second.leave()
     // The peer closes a connection that stays silent, so this one is registered without a peer.
     guest.ends.add({} as never)
