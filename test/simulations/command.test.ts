@@ -13,7 +13,7 @@ const dir = mkdtempSync(join(tmpdir(), 'gyre-sim-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
 const file = (name: string): string => join(dir, name)
 
-t.test('list shows every scenario with its source and what it expects', async (t) => {
+t.test('list shows every scenario with its source and expected result', async (t) => {
   const { code, out } = await call(['list'])
   t.equal(code, 0)
   t.match(out.join('\n'), /crash[^]*SWIM, DSN 2002[^]*lifeguard-latency[^]*12.40[^]*no-refute/)
@@ -28,7 +28,7 @@ t.test('list shows every scenario with its source and what it expects', async (t
   for (const name of names) t.ok(json.checks[name], `${name} is explained`)
 })
 
-t.test('run tells what came of it', async (t) => {
+t.test('run prints the result of a scenario or an experiment', async (t) => {
   const plain = await call([
     'run',
     'crash',
@@ -82,7 +82,7 @@ t.test('run tells what came of it', async (t) => {
   t.match(failing.out.join('\n'), /OUTSIDE[^]*1 of 1 results are outside/)
 })
 
-t.test('a failure prints the line that has it again', async (t) => {
+t.test('a failed run prints a token that can be replayed and shrunk', async (t) => {
   const failed = await call(['run', 'swarm', '--seed', '2', '--plant', 'no-refute'])
   t.equal(failed.code, 1)
   const token = /gyre sim replay (\S+)/.exec(failed.out.join('\n'))?.[1] ?? ''
@@ -112,7 +112,7 @@ t.test('a failure prints the line that has it again', async (t) => {
   t.equal((await call(['shrink', other.encodeToken({ ...innocent, hash })])).code, 2)
 })
 
-t.test('exit codes tell what failed', async (t) => {
+t.test('the exit code indicates the kind of failure', async (t) => {
   const chance = await call([
     'run',
     'swarm',
@@ -151,43 +151,49 @@ t.test('exit codes tell what failed', async (t) => {
   t.match(weak, { code: 2, out: [/2 of 2/, /required situation never occurred: two accusers/] })
 })
 
-t.test('a sweep is the same on one thread and on all, and shows how far it is', async (t) => {
-  const args = ['sweep', 'swarm', '--seeds', '1..4', '--set', 'durationMs=10000']
-  const one = await call([...args, '--jobs', '1', '--json'])
-  const before = process.cpuUsage()
-  const two = await call([...args, '--json'])
-  const { user, system } = process.cpuUsage(before)
-  const { cpuSeconds } = JSON.parse(two.out[0]) as { cpuSeconds: number }
-  t.ok(cpuSeconds > 0 && cpuSeconds <= (user + system) / 1e6, 'the time of no thread counts twice')
-  const hashes = ({ out }: typeof one): string[] => {
-    return (JSON.parse(out[0]).runs as { hash: string }[]).map(({ hash }) => hash)
-  }
-  t.equal(hashes(one).length, 4)
-  t.same(hashes(two), hashes(one))
-  const passes = await call([
-    'sweep',
-    'crash',
-    '--seeds',
-    '1..1',
-    '--set',
-    'nodes=4',
-    '--jobs',
-    '1',
-  ])
-  t.equal(passes.code, 0)
-  const drawn = await call([...args, '--jobs', '1'], { columns: 60 })
-  t.match(drawn.drawn.at(-1), /█+.*4\/4 .*runs\/s/)
-  const planted = await call([...args, '--jobs', '1', '--plant', 'believes-its-accusers'])
-  t.equal(planted.code, 1)
-  const stop = new AbortController()
-  stop.abort()
-  for (const jobs of ['1', '2']) {
-    const stopped = await call([...args, '--jobs', jobs], { signal: stop.signal })
-    t.match(stopped, { code: 130, out: [/0 of 4 runs/] })
-  }
-})
+t.test(
+  'a sweep gives the same results on any number of threads, and shows its progress',
+  async (t) => {
+    const args = ['sweep', 'swarm', '--seeds', '1..4', '--set', 'durationMs=10000']
+    const one = await call([...args, '--jobs', '1', '--json'])
+    const before = process.cpuUsage()
+    const two = await call([...args, '--json'])
+    const { user, system } = process.cpuUsage(before)
+    const { cpuSeconds } = JSON.parse(two.out[0]) as { cpuSeconds: number }
+    t.ok(
+      cpuSeconds > 0 && cpuSeconds <= (user + system) / 1e6,
+      'the time of no thread counts twice',
+    )
+    const hashes = ({ out }: typeof one): string[] => {
+      return (JSON.parse(out[0]).runs as { hash: string }[]).map(({ hash }) => hash)
+    }
+    t.equal(hashes(one).length, 4)
+    t.same(hashes(two), hashes(one))
+    const passes = await call([
+      'sweep',
+      'crash',
+      '--seeds',
+      '1..1',
+      '--set',
+      'nodes=4',
+      '--jobs',
+      '1',
+    ])
+    t.equal(passes.code, 0)
+    const drawn = await call([...args, '--jobs', '1'], { columns: 60 })
+    t.match(drawn.drawn.at(-1), /█+.*4\/4 .*runs\/s/)
+    const planted = await call([...args, '--jobs', '1', '--plant', 'believes-its-accusers'])
+    t.equal(planted.code, 1)
+    const stop = new AbortController()
+    stop.abort()
+    for (const jobs of ['1', '2']) {
+      const stopped = await call([...args, '--jobs', jobs], { signal: stop.signal })
+      t.match(stopped, { code: 130, out: [/0 of 4 runs/] })
+    }
+  },
+)
 
-t.test('explore', async (t) => {
+t.test('explore reports its coverage and finds minimal counterexamples', async (t) => {
   const few = ['explore', '--depth', '1', '--states', '500']
   const calm = await call(few.with(2, '0'))
   t.equal(calm.code, 0)
@@ -208,14 +214,14 @@ t.test('explore', async (t) => {
   t.match(all.join('\n'), /9 states, 9 moves: search complete/)
 })
 
-t.test('bench tells each workload against its gate', async (t) => {
+t.test('bench compares each workload with its limits', async (t) => {
   const out: string[] = []
   const terminal = { out: (line: string) => void out.push(line) }
   const short = { ...WORKLOADS[0], name: 'short', seconds: 20 }
   bench([short], { only: 'short', json: false }, terminal)
   t.match(out, [/virtual seconds per CPU second/, /averaging/])
   t.ok(new AveragingBenchmark(100).run(2).speed > 0)
-  // Two workloads, each in a process of its own.
+  // With two workloads, each one runs in its own process.
   const two = [WORKLOADS[1], { ...WORKLOADS[1] }]
   bench(two, { only: '1000', json: true }, terminal)
   const { results } = JSON.parse(out[2])
@@ -228,7 +234,7 @@ t.test('bench tells each workload against its gate', async (t) => {
   t.same([benchExitCode(true), benchExitCode(false)], [0, 5])
 })
 
-t.test('what is called wrongly is one line with the remedy', async (t) => {
+t.test('invalid usage prints a one-line error and exits with code 64', async (t) => {
   writeFileSync(file('bad.yaml'), 'nodes: many')
   writeFileSync(file('ring.yaml'), 'ring: { mode: majority, stopAfter: 20s, takeAfter: 1s }')
   for (const [args, message] of [
@@ -297,7 +303,7 @@ t.test('what is called wrongly is one line with the remedy', async (t) => {
   })
 })
 
-t.test('every file that a run can write', async (t) => {
+t.test('run writes every kind of output file', async (t) => {
   const names = ['report', 'result', 'junit', 'csv', 'shiviz', 'perfetto', 'pcap']
   const flags = names.flatMap((name) => [`--${name}`, file(name)])
   const failed = await call([
@@ -363,7 +369,7 @@ t.test('every file that a run can write', async (t) => {
   t.match(read('calm'), /No process died\./)
 })
 
-t.test('a bug of gyre’s own is told as such', async (t) => {
+t.test('an unexpected exception is reported as a bug in gyre', async (t) => {
   const { encodeToken } = await import('../../sim/runs/token.js')
   const plan = { ...EMPTY_PLAN, faults: undefined } as unknown as typeof EMPTY_PLAN
   const token = encodeToken({ plan, seed: 1, check: 'S1', hash: '' })

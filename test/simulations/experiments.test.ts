@@ -9,8 +9,8 @@ import {
 } from '../../sim/experiments/experiment.js'
 import { EXPERIMENTS, PLANTS } from '../../sim/index.js'
 
-// All of them are shrunk in test/long/controls.test.ts.
-t.test('each planted bug is found in a small sweep, by its own check, and shrinks', async (t) => {
+// Only a sample of the bugs is shrunk here. test/long/controls.test.ts shrinks all of them.
+t.test('a small sweep detects each injected bug with the intended check', async (t) => {
   const controls = EXPERIMENTS.find(({ name }) => name === 'negative-controls')!
   const rows = await controls.measure({ ...controls.takes, shrinkEach: 60 }, 1)
   for (const { what, measured, gate, ok } of rows) t.ok(ok, `${what}: ${measured}, ${gate}`)
@@ -19,7 +19,7 @@ t.test('each planted bug is found in a small sweep, by its own check, and shrink
   t.match(missed, { measured: 'missed', ok: false })
 })
 
-t.test('every experiment comes out as it should, tiny', async (t) => {
+t.test('every experiment passes with its reduced parameters', async (t) => {
   for (const { name, takes, tiny, measure } of EXPERIMENTS) {
     if (name === 'negative-controls') continue
     t.ok(
@@ -34,7 +34,7 @@ t.test('every experiment comes out as it should, tiny', async (t) => {
   }
 })
 
-t.test('gates are what they say', async (t) => {
+t.test('result rows pass or fail according to their limits', async (t) => {
   t.match(within('a', 2, 2.05, 0.03), { ok: true, gate: '± 3.000 %', measured: '2.050' })
   t.notOk(within('a', 2, 2.07, 0.03).ok)
   t.notOk(near('a', 0, 0.01, 0.005).ok)

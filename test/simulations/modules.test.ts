@@ -7,7 +7,7 @@ import { modulePlan, simulationOf } from '../../sim/runs/module-run.js'
 import { sweepAfterLoading } from '../../sim/runs/sweep.js'
 import { call } from './terminal.js'
 
-// Users' simulations in files, and sweeps over several machines.
+// Tests simulations that are loaded from users' files, and sweeps that are sharded across machines.
 
 const dir = mkdtempSync(join(tmpdir(), 'gyre-modules-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
@@ -43,13 +43,14 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
     thrown.out.join('\n'),
     /FAILED test: the simulation code does not throw\n.*at 0\.02 s: a text/,
   )
-  // In this thread the test's own listeners would take the error.
+  // Remove the test runner's listeners, which would otherwise treat the rejection as a test
+  // failure.
   const listeners = process.listeners('unhandledRejection')
   process.removeAllListeners('unhandledRejection')
   const stray = await call(['run', module('endless'), '--seed', '5'])
   for (const listener of listeners) process.on('unhandledRejection', listener)
   t.match(stray.out.join('\n'), /FAILED test[^]*at [\d.]+ s: stray/)
-  // In one thread, which seed 6 ends.
+  // Use a single worker thread, which seed 6 terminates.
   const inOne = ['--jobs', '1', '--wall', '60s']
   const lost = await call(['sweep', module('endless'), '--seeds', '5..7', ...inOne])
   t.equal(lost.code, 1)
@@ -58,7 +59,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   t.match(lost.out.join('\n'), /seed 6, at .*: the simulation terminated its worker thread/)
 })
 
-t.test('a run of a sweep begins once its simulation is loaded', async (t) => {
+t.test('a run in a sweep starts only after its simulation has been loaded', async (t) => {
   const path = module('lost-update')
   const users = modulePlan(path, await simulationOf(path), 1)
   const ours = { ...EMPTY_PLAN, nodes: 2, durationMs: 1_000 }
@@ -76,14 +77,14 @@ t.test('a run of a sweep begins once its simulation is loaded', async (t) => {
   await t.rejects(gone, { code: 'USAGE' })
 })
 
-t.test('nothing lasts from one run of a sweep to the next', async (t) => {
+t.test('module state does not carry over between the runs of a sweep', async (t) => {
   const swept = await call(['sweep', module('remembers'), '--seeds', '1..4', '--jobs', '1'])
   t.match(swept, { code: 0 }, swept.out.join('\n'))
   const waits = await call(['run', module('remembers'), '--seed', '9'])
   t.match(waits.out.join('\n'), /FAILED test[^]*at 0\.01 s: until: the condition was still false/)
 })
 
-t.test('what is no simulation is refused', async (t) => {
+t.test('invalid simulation files and flags are rejected', async (t) => {
   const refused: [string[], RegExp][] = [
     [['run', module('none')], /expected 'export default simulation/],
     [['run', 'rules.js'], /expected 'export default simulation/],
@@ -105,7 +106,7 @@ t.test('what is no simulation is refused', async (t) => {
   for (const [args, message] of refused) t.match(await call(args), { code: 64, err: [message] })
 })
 
-t.test('a run that never ends is ended, and named', async (t) => {
+t.test('a run that hangs is terminated and reported', async (t) => {
   const one = await call(['run', module('endless'), '--seed', '2', '--wall', '1s'])
   t.match(one, { code: 3, err: [/timed out after 1 s \(--wall\): run .*endless.sim.js --seed 2/] })
   const fine = await call(['run', 'crash', '--wall=60s'])
@@ -127,7 +128,7 @@ t.test('a run that never ends is ended, and named', async (t) => {
   t.equal((await ended).code, 130)
 })
 
-t.test('shards of a sweep, merged, are the whole sweep', async (t) => {
+t.test('merging all shards gives the same result as an unsharded sweep', async (t) => {
   const sweep = ['sweep', 'kill', '--seeds', '1..6', '--jobs', '1']
   const shard = async (of: string, ...more: string[]): Promise<number> => {
     const result = ['--shard', of, '--result', file(`${of.replace('/', '-')}.json`)]
@@ -151,7 +152,7 @@ t.test('shards of a sweep, merged, are the whole sweep', async (t) => {
   t.match(mixed.err, [/expected kill, seeds 1..6, in 2 shards, got .* shard 1\/3/])
 })
 
-t.test('a sweep above its budget fails, and says by how much', async (t) => {
+t.test('a sweep that exceeds its budget fails and prints the measured values', async (t) => {
   const strict = 'nodes: 4\nfor: 2s\nexpect: { bytes: 1 }'
   writeFileSync(file('strict.yaml'), strict)
   const many = await call(['sweep', file('strict.yaml'), '--seeds', '1..12', '--jobs', '1'])

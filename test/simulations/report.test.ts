@@ -23,26 +23,29 @@ function recorded(plan: Partial<Plan>, kept?: number) {
   return { outcome, recorder: recorder as MessageRecorder }
 }
 
-t.test('a report of a run without faults, and of a check that names no member', async (t) => {
-  const { outcome, recorder } = recorded({}, 10)
-  t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
-  const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
-  t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
-  t.notMatch(calm, /What failed|Messages before the failure/)
-  const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
-  const nobody = { ...early, observer: -1 }
-  const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
-  const other = { figures: { more: 1 } }
-  const report = runPage(failed, recorder, { other })
-  t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
-  t.match(report, /sim replay[^]*without faults[^]*had received no recent messages/)
-  const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
-  const all = runPage({ ...failed, violations: many }, recorder, {})
-  t.match(all, /so 9 [^]*and 2 more<[^]*not tied to a specific node/)
-  t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
-})
+t.test(
+  'the report handles a run without faults, and a violation that names no member',
+  async (t) => {
+    const { outcome, recorder } = recorded({}, 10)
+    t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
+    const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
+    t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
+    t.notMatch(calm, /What failed|Messages before the failure/)
+    const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
+    const nobody = { ...early, observer: -1 }
+    const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
+    const other = { figures: { more: 1 } }
+    const report = runPage(failed, recorder, { other })
+    t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
+    t.match(report, /sim replay[^]*without faults[^]*had received no recent messages/)
+    const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
+    const all = runPage({ ...failed, violations: many }, recorder, {})
+    t.match(all, /so 9 [^]*and 2 more<[^]*not tied to a specific node/)
+    t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
+  },
+)
 
-t.test('deaths that no member declared, and false deaths', async (t) => {
+t.test('the report mentions undetected deaths and false deaths', async (t) => {
   const alone = recorded({ nodes: 2, faults: [{ kind: 'crash', atMs: 4_900, nodes: [0, 1] }] })
   t.match(
     runPage(alone.outcome, alone.recorder, {}),
@@ -58,43 +61,46 @@ t.test('deaths that no member declared, and false deaths', async (t) => {
   t.equal(formatNodeList([5, 0, 2, 1]), '0–2, 5')
 })
 
-t.test('what led to a violation is drawn, with kinds where there is room', async (t) => {
-  const steps = Array.from({ length: 9 }, (_, i) => ({ kind: 'step', atMs: 10 * i, nodes: [0] }))
-  const { outcome, recorder } = recorded({ nodes: 3, faults: steps as never })
-  const at = (atMs: number, subject: number) => {
-    const violations = [{ check: 'R8', atMs, observer: 1, subject, what: 'so' }]
-    const { figures } = outcome
-    const expect = { bytes: 0, falseDeaths: 0 }
-    return runPage(
-      { ...outcome, violations, expect, figures: { ...figures, healMs: -1 } },
-      recorder,
-      {},
-    )
-  }
-  t.match(
-    at(700, 2),
-    /Messages that preceded R8 at node 1 about node 2[^]*name subject[^]*class="kind"/,
-  )
-  t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
-  t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
-  t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'the same again has one row')
-  const links = Array.from({ length: 70 }, (_, i) => {
-    return {
-      kind: 'loss',
-      atMs: 10 * i,
-      from: [i % 12],
-      to: [Math.floor(i / 12)],
-      with: { rate: 0 },
+t.test(
+  'the report draws the messages before a violation, and labels them if there are few',
+  async (t) => {
+    const steps = Array.from({ length: 9 }, (_, i) => ({ kind: 'step', atMs: 10 * i, nodes: [0] }))
+    const { outcome, recorder } = recorded({ nodes: 3, faults: steps as never })
+    const at = (atMs: number, subject: number) => {
+      const violations = [{ check: 'R8', atMs, observer: 1, subject, what: 'so' }]
+      const { figures } = outcome
+      const expect = { bytes: 0, falseDeaths: 0 }
+      return runPage(
+        { ...outcome, violations, expect, figures: { ...figures, healMs: -1 } },
+        recorder,
+        {},
+      )
     }
-  })
-  const busy = recorded({ nodes: 12, faults: links as never })
-  const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
-  const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
-  t.match(late, /Showing the first 64 of 70[^]*Messages that preceded S1 at node 1"/)
-  t.notMatch(late, /class="kind"/)
-})
+    t.match(
+      at(700, 2),
+      /Messages that preceded R8 at node 1 about node 2[^]*name subject[^]*class="kind"/,
+    )
+    t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
+    t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
+    t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'the same again has one row')
+    const links = Array.from({ length: 70 }, (_, i) => {
+      return {
+        kind: 'loss',
+        atMs: 10 * i,
+        from: [i % 12],
+        to: [Math.floor(i / 12)],
+        with: { rate: 0 },
+      }
+    })
+    const busy = recorded({ nodes: 12, faults: links as never })
+    const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
+    const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
+    t.match(late, /Showing the first 64 of 70[^]*Messages that preceded S1 at node 1"/)
+    t.notMatch(late, /class="kind"/)
+  },
+)
 
-t.test('a curve has no more points for a longer run', async (t) => {
+t.test('a time series stays bounded in size during a long run', async (t) => {
   const curve = new TimeSeries()
   for (let second = 1; second <= 100_000; second++) curve.add(second, second % 2)
   t.ok(curve.points.length < 2_048 && curve.points.length > 1_000)
@@ -105,13 +111,14 @@ t.test('a curve has no more points for a longer run', async (t) => {
 const CHROMIUM = '/usr/bin/chromium'
 
 t.test(
-  'the report opens in a browser, from 360 pixels up, and can be walked by keyboard',
+  'the report fits a 360-pixel browser window, and supports keyboard navigation',
   { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
   async (t) => {
     const report = file('browser.html')
     const args = ['run', 'swarm', '--seed', '1', '--plant', 'no-refute', '--quiet']
     await call([...args, '--report', report])
-    // A script of the test's own in a page around it, which says what it finds in the report.
+    // Embed the report in a wrapper page, whose script inspects it and writes the results to the
+    // title.
     const probe = (width: number): string => `<!doctype html><iframe width="${width}" height="900"
       srcdoc="${readFileSync(report, 'utf8').replaceAll('&', '&amp;').replaceAll('"', '&quot;')}"
       onload="const d = this.contentDocument

@@ -8,7 +8,7 @@ import type { SweepReport, RunSummary } from '../../sim/runs/sweep.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 
-// The files about a whole sweep, and the commands by which reports repeat their runs.
+// Tests the output files of a sweep, and the replay commands in reports.
 
 const dir = mkdtempSync(join(tmpdir(), 'gyre-sweeps-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
@@ -17,7 +17,7 @@ const read = (name: string): string => readFileSync(file(name), 'utf8')
 
 const FILES = ['report', 'junit', 'csv'].flatMap((name) => [`--${name}`, file(name)])
 
-t.test('a sweep writes a page, JUnit and CSV over all seeds, and so does merge', async (t) => {
+t.test('sweep and merge write the same HTML, JUnit and CSV files', async (t) => {
   const text = `name: '<b>mine</b> & "yours"'
 nodes: 3
 for: 4s
@@ -73,61 +73,70 @@ sometimes: [two accusers]`
   t.same(['report', 'junit', 'csv'].map(read), [page, junit, csv])
 })
 
-t.test('a sweep that is well says so; one that was interrupted does not', async (t) => {
-  const sweep = ['sweep', 'kill', '--seeds', '1..2', '--set', 'nodes=3', '--jobs', '1', ...FILES]
-  t.equal((await call([...sweep, '--set', 'protocol.relays=1'])).code, 0)
-  t.match(read('report'), /<h1 class="pass">kill, seeds 1\.\.2: pass[^]*2 runs, none failed\./)
-  t.notMatch(read('report'), 'What failed')
-  t.match(read('junit'), /failures="0"/)
-  const stopped = await call(sweep, { signal: AbortSignal.abort() })
-  t.equal(stopped.code, 130)
-  t.match(
-    read('report'),
-    /seeds 1\.\.2: failed[^]*The sweep was interrupted, so 2 runs are missing\./,
-  )
-  t.match(
-    read('junit'),
-    /kill completes all runs"><failure message="interrupted: 2 of 2 runs are missing"/,
-  )
-})
+t.test(
+  'the report of a successful sweep passes, and that of an interrupted sweep fails',
+  async (t) => {
+    const sweep = ['sweep', 'kill', '--seeds', '1..2', '--set', 'nodes=3', '--jobs', '1', ...FILES]
+    t.equal((await call([...sweep, '--set', 'protocol.relays=1'])).code, 0)
+    t.match(read('report'), /<h1 class="pass">kill, seeds 1\.\.2: pass[^]*2 runs, none failed\./)
+    t.notMatch(read('report'), 'What failed')
+    t.match(read('junit'), /failures="0"/)
+    const stopped = await call(sweep, { signal: AbortSignal.abort() })
+    t.equal(stopped.code, 130)
+    t.match(
+      read('report'),
+      /seeds 1\.\.2: failed[^]*The sweep was interrupted, so 2 runs are missing\./,
+    )
+    t.match(
+      read('junit'),
+      /kill completes all runs"><failure message="interrupted: 2 of 2 runs are missing"/,
+    )
+  },
+)
 
-t.test('a page has fifty of many failed runs, and figures that are spread', async (t) => {
-  const first = { check: 'S8', atMs: 3_400, observer: 1, subject: 2, what: 'so' }
-  const swept = (seed: number, more: Partial<RunSummary>): RunSummary => {
-    const nothing = { verdict: 'pass', hash: '', virtualMs: 1_000, events: 1, met: [] } as const
-    return { seed, ...nothing, figures: { bytes: seed, moves: 3, healMs: 0 }, ...more }
-  }
-  const failed = Array.from({ length: 60 }, (_, i) => {
-    return swept(i, {
-      verdict: 'safety',
-      first,
-      token: 'gyre3.x',
-      figures: { restMs: -1, bytes: 250 },
+t.test(
+  'the report lists at most fifty failed runs, and shows the distribution of each figure',
+  async (t) => {
+    const first = { check: 'S8', atMs: 3_400, observer: 1, subject: 2, what: 'so' }
+    const swept = (seed: number, more: Partial<RunSummary>): RunSummary => {
+      const nothing = { verdict: 'pass', hash: '', virtualMs: 1_000, events: 1, met: [] } as const
+      return { seed, ...nothing, figures: { bytes: seed, moves: 3, healMs: 0 }, ...more }
+    }
+    const failed = Array.from({ length: 60 }, (_, i) => {
+      return swept(i, {
+        verdict: 'safety',
+        first,
+        token: 'gyre3.x',
+        figures: { restMs: -1, bytes: 250 },
+      })
     })
-  })
-  const runs = [...failed, swept(100, {}), swept(300, {}), swept(200, {})]
-  const plain = { scenario: 'x', seeds: '0..62', shard: '1/1', cpuSeconds: 1, interrupted: false }
-  const report: SweepReport = {
-    ...plain,
-    sometimes: [],
-    met: ['refuted in time'],
-    budget: {},
-    runs,
-  }
-  const judged = { unmet: [], spent: [], wanted: 63 }
-  const page = sweepPage(report, judged)
-  t.match(page, /S8<\/b> in 60 runs: [^]*seed 0, at 3.4 s, node 1 about node 2: so[^]*and 10 more/)
-  t.match(page, /median 250 per node per second, maximum 300 per node per second \(seed 300\)/)
-  const rests = { ...report, runs: [...failed, swept(9, { figures: { restMs: 2_000 } })] }
-  t.match(sweepPage(rests, judged), /restMs[^]*not reached in 60 of 61 runs, always 2 s/)
-  t.match(page, /always 3 times[^]*Situations covered[^]*refuted in time/)
-  const one = sweepPage({ ...report, runs: failed.slice(0, 1) }, judged)
-  t.match(one, /S8<\/b> in 1 run: [^]*always 250 per node per second/)
-  t.match(sweepCsv(report), /\n100,pass,,0,,100,3\n/)
-  t.match(sweepJunit(report, judged), /tests="63" failures="60" time="63"/)
-})
+    const runs = [...failed, swept(100, {}), swept(300, {}), swept(200, {})]
+    const plain = { scenario: 'x', seeds: '0..62', shard: '1/1', cpuSeconds: 1, interrupted: false }
+    const report: SweepReport = {
+      ...plain,
+      sometimes: [],
+      met: ['refuted in time'],
+      budget: {},
+      runs,
+    }
+    const judged = { unmet: [], spent: [], wanted: 63 }
+    const page = sweepPage(report, judged)
+    t.match(
+      page,
+      /S8<\/b> in 60 runs: [^]*seed 0, at 3.4 s, node 1 about node 2: so[^]*and 10 more/,
+    )
+    t.match(page, /median 250 per node per second, maximum 300 per node per second \(seed 300\)/)
+    const rests = { ...report, runs: [...failed, swept(9, { figures: { restMs: 2_000 } })] }
+    t.match(sweepPage(rests, judged), /restMs[^]*not reached in 60 of 61 runs, always 2 s/)
+    t.match(page, /always 3 times[^]*Situations covered[^]*refuted in time/)
+    const one = sweepPage({ ...report, runs: failed.slice(0, 1) }, judged)
+    t.match(one, /S8<\/b> in 1 run: [^]*always 250 per node per second/)
+    t.match(sweepCsv(report), /\n100,pass,,0,,100,3\n/)
+    t.match(sweepJunit(report, judged), /tests="63" failures="60" time="63"/)
+  },
+)
 
-t.test('what others have written stays text in XML', async (t) => {
+t.test('control characters and markup in error messages are escaped', async (t) => {
   const what = 'a \u001B[31mred\u0000 word,\ta <tab> \uD800 & \u202E more\nlines'
   writeFileSync(
     file('says.sim.js'),
@@ -143,7 +152,7 @@ export default simulation({ nodes: 2 }, async () => { throw new Error(${JSON.str
   t.match(run.out.join('\n'), String.raw`a \u001b[31mred`)
 })
 
-t.test('the same run again is that very run', async (t) => {
+t.test('the replay command in a report reproduces the same run', async (t) => {
   writeFileSync(file('two-racks.yaml'), 'name: racks\nnodes: 4\nfor: 5s\nexpect: { bytes: 1e9 }')
   for (const run of [
     ['kill', '--set', 'nodes=5', '--set', 'network.loss=0.2', '--seed', '4'],
@@ -162,7 +171,7 @@ t.test('the same run again is that very run', async (t) => {
   const passed = /gyre sim replay (\S+?)</.exec(read('report'))?.[1] ?? ''
   t.match((await call(['replay', passed])).out.at(-1), /^ {2}pass$/)
   t.match(await call(['shrink', passed]), { code: 64, err: [/no check failed in it/] })
-  // A check that compares runs can fail only beside others.
+  // Replaying a differential check such as S24 must also execute the comparison runs.
   const twins = encodeToken({ ...decodeToken(passed), check: 'S24' })
   t.match((await call(['replay', twins])).out.at(-1), /S24 did not fail/)
 })

@@ -5,7 +5,7 @@ import { USER_CODE_SWEEPS } from '../../sim/simulate/user-code-sweeps.js'
 import { rounds } from '../base/rounds.js'
 import { call } from './terminal.js'
 
-// This is the short form of the sweeps. `npm run test:soak` runs 2,000 seeds of each.
+// This test runs only a few seeds. `npm run test:soak` runs 2,000 seeds of each simulation.
 
 for (const [name, simulation] of USER_CODE_SWEEPS) {
   t.test(`${name} conserves state, makes progress and leaks nothing`, async (t) => {

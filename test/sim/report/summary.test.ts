@@ -8,7 +8,7 @@ import { summaryOf } from '../../../sim/report/summary.js'
 import { ruleOf } from '../../../sim/runs/failures.js'
 import type { MeasuredWorld } from '../../../sim/runs/measures.js'
 
-/** What is said of a real run. */
+/** Runs a plan and returns its prose summary. */
 function told(plan: Partial<Plan>): string {
   let course: RunEventRecorder | undefined
   const whole = { ...EMPTY_PLAN, nodes: 4, durationMs: 20_000, ...plan }
@@ -19,7 +19,7 @@ function told(plan: Partial<Plan>): string {
 interface Happened {
   readonly plan?: Partial<Plan>
   readonly faults?: readonly Fault[]
-  /** Wrong verdicts: when, by whom, about whom, until when. */
+  /** False deaths, each as [time, observer, subject, time of correction]. */
   readonly wrongs?: readonly (readonly [number, number, number, number])[]
   readonly held?: readonly number[]
   readonly lives?: number
@@ -29,7 +29,7 @@ interface Happened {
   readonly failed?: string
 }
 
-/** What is said of a run of 8 nodes in which this has happened. */
+/** Returns the summary of a hand-built run with 8 nodes and the given events. */
 function said(happened: Happened): string[] {
   const { plan, faults = [], wrongs = [], held = [], lives = 0, deaths = [] } = happened
   const { suspects = 0, figures = {}, failed } = happened
@@ -55,7 +55,7 @@ function said(happened: Happened): string[] {
   return summaryOf(outcome, course)
 }
 
-t.test('a partition is told as it went', async (t) => {
+t.test('the summary describes a partition and the recovery from it', async (t) => {
   const cut = {
     kind: 'partition',
     atMs: 2_000,
@@ -80,7 +80,7 @@ t.test('a partition is told as it went', async (t) => {
   )
 })
 
-t.test('processes that end, come back, or never fail', async (t) => {
+t.test('the summary describes kills, rejoins and runs without faults', async (t) => {
   t.match(
     told({}),
     /^The cluster runs for \d+ s without faults\. No running member is suspected\.$/,
@@ -103,7 +103,7 @@ t.test('processes that end, come back, or never fail', async (t) => {
   t.match(joins, /^Nodes 1–3 join at 1 s\. No running member is suspected\.$/)
 })
 
-t.test('each kind of fault in words', async (t) => {
+t.test('the summary has a sentence for each kind of fault', async (t) => {
   const first = (fault: Partial<Fault>, plan: Partial<Plan> = {}): string => {
     return said({ plan, faults: [{ kind: 'stall', atMs: 1_000, forMs: 500, ...fault }] })[0]
   }
@@ -153,7 +153,7 @@ t.test('each kind of fault in words', async (t) => {
   t.equal(lossy[0], '1 % of all datagrams are lost until 9 s.')
 })
 
-t.test('several faults are told together, and many by their number', async (t) => {
+t.test('similar faults share one sentence, and many faults are only counted', async (t) => {
   const at = (atMs: number, kind: Fault['kind'], ...nodes: number[]): Fault => ({
     kind,
     atMs,
@@ -177,7 +177,7 @@ t.test('several faults are told together, and many by their number', async (t) =
   )
 })
 
-t.test('who was declared dead, and until when', async (t) => {
+t.test('the summary states which members were declared dead, and for how long', async (t) => {
   const cut = (atMs: number, groups: number[][]): Fault => {
     return { kind: 'partition', atMs, forMs: 10_000, groups }
   }
@@ -247,7 +247,7 @@ t.test('who was declared dead, and until when', async (t) => {
   )
 })
 
-t.test('deaths that some, or none, have noticed', async (t) => {
+t.test('the summary states how many deaths were detected', async (t) => {
   const module = { module: 'mine.js' }
   const deaths = [
     { node: 3, seenMs: [2_000, 300] },
@@ -263,7 +263,7 @@ t.test('deaths that some, or none, have noticed', async (t) => {
   )
 })
 
-t.test('slots without an owner, or with two', async (t) => {
+t.test('the summary states how long slots had no owner or two owners', async (t) => {
   const slots = (mode: string, figures: Partial<Record<string, number>>, more: Happened = {}) => {
     const spans = { unownedMaxMs: 0, dualMaxMs: 0, inFlightMaxMs: 0, ...figures }
     return said({ plan: { ring: { mode } as never }, figures: spans as never, ...more }).at(-1)
@@ -286,14 +286,17 @@ t.test('slots without an owner, or with two', async (t) => {
   t.equal(slots('lease', { dualMaxMs: 3_000 }, { faults: frozen }), two)
 })
 
-t.test('in a large world the course of a run is kept only for files', async (t) => {
-  const world = (nodes: number) => new World({ nodes }) as MeasuredWorld
-  const kept = (nodes: number, files: OutputFiles) =>
-    prepareOutputs(files).observers?.(world(nodes)).length
-  t.same([kept(9, {}), kept(1_001, {}), kept(1_001, { report: 'x' })], [1, 0, 1])
-})
+t.test(
+  'the events of a large cluster are recorded only if an output file needs them',
+  async (t) => {
+    const world = (nodes: number) => new World({ nodes }) as MeasuredWorld
+    const kept = (nodes: number, files: OutputFiles) =>
+      prepareOutputs(files).observers?.(world(nodes)).length
+    t.same([kept(9, {}), kept(1_001, {}), kept(1_001, { report: 'x' })], [1, 0, 1])
+  },
+)
 
-t.test('findings of a check are told once, with their rule', async (t) => {
+t.test('repeated findings of a check are printed once, under its rule', async (t) => {
   const one = { check: 'S8', atMs: 3_400, observer: 1, subject: 1, what: 'so' }
   const others = Array.from({ length: 5 }, (_, i) => ({ ...one, subject: 2, what: `so ${i}` }))
   const outcome = {
@@ -312,7 +315,7 @@ t.test('findings of a check are told once, with their rule', async (t) => {
   t.equal(ruleOf('of another build'), 'of another build')
 })
 
-t.test('figures have units', async (t) => {
+t.test('figures are formatted with their units', async (t) => {
   t.equal(formatFigure('healMs', 12_000), '12 s')
   t.equal(formatFigure('healMs', 340), '340 ms')
   t.equal(formatFigure('healMs', 0), '0 s')

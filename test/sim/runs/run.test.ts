@@ -16,7 +16,7 @@ import {
 import t from 'tap'
 import { rounds } from '../../base/rounds.js'
 
-t.test('gyre comes through a quick sweep of any faults at any time', async (t) => {
+t.test('gyre passes a short sweep of random faults', async (t) => {
   const met = new Set<string>()
   for (let seed = 1; seed <= rounds(40, 5); seed++) {
     const outcome = run(bugSearchPlan(seed), seed)
@@ -26,21 +26,24 @@ t.test('gyre comes through a quick sweep of any faults at any time', async (t) =
   t.ok(met.size > 15, [...met].join(', '))
 })
 
-t.test('the same run in other ways is the same run', async (t) => {
-  for (let seed = 1; seed <= rounds(8, 1); seed++) {
-    t.same(compareTwins(run(bugSearchPlan(seed), seed)).violations, [], `seed ${seed}`)
-  }
-  const steps = scenario({ name: 'steps' }).at(1_000, 'step', { nodes: 'all' }).build()
-  const twins = compareTwins(run(planOf(steps, 1), 1))
-  t.same([twins.violations, twins.runs], [[], 5])
-  const mixed = scenario({ name: 'mixed' })
-    .at(1_000, 'step', { nodes: [1] })
-    .at(2_000, 'loss')
-  t.same(compareTwins(run(planOf(mixed.build(), 1), 1)).violations, [])
-})
+t.test(
+  'changing the scheduler, table layout, wall clocks or ids does not change a run',
+  async (t) => {
+    for (let seed = 1; seed <= rounds(8, 1); seed++) {
+      t.same(compareTwins(run(bugSearchPlan(seed), seed)).violations, [], `seed ${seed}`)
+    }
+    const steps = scenario({ name: 'steps' }).at(1_000, 'step', { nodes: 'all' }).build()
+    const twins = compareTwins(run(planOf(steps, 1), 1))
+    t.same([twins.violations, twins.runs], [[], 5])
+    const mixed = scenario({ name: 'mixed' })
+      .at(1_000, 'step', { nodes: [1] })
+      .at(2_000, 'loss')
+    t.same(compareTwins(run(planOf(mixed.build(), 1), 1)).violations, [])
+  },
+)
 
 t.test(
-  'a member that nobody reaches at its address can be the only link between two others',
+  'a member with a wrong advertised address can be the only link between two others',
   async (t) => {
     const hidden = readScenario(
       `
@@ -60,7 +63,7 @@ timeline:
   },
 )
 
-t.test('odd plans', async (t) => {
+t.test('unusual plans run to completion with the expected verdict', async (t) => {
   const verdict = (plan: Partial<Plan>): string => run({ ...EMPTY_PLAN, ...plan }, 1).verdict
   const everybody = [0, 1, 2, 3]
   const gone: Plan['faults'] = [
@@ -108,7 +111,7 @@ t.test('odd plans', async (t) => {
   t.ok(violations.some(({ check }) => check === 'L6'))
 })
 
-t.test('Gates', async (t) => {
+t.test('Limits on figures', async (t) => {
   const broken = (yaml: string): (string | undefined)[] => {
     const { plan, figures, violations } = runOf(yaml)
     t.equal(plan.name, 'x')
@@ -120,7 +123,7 @@ t.test('Gates', async (t) => {
     return violations.map(({ what }) => /\w+/.exec(what)?.[0])
   }
 
-  t.test('fail where members need long to find each other after a partition', async (t) => {
+  t.test('are violated when members recover slowly from a partition', async (t) => {
     const slow = `
 nodes: 4
 for: 70s # long after all have found each other
@@ -130,7 +133,7 @@ expect: { healMs: 5s }`
     t.same(broken(slow), ['healMs'])
   })
 
-  t.test('fail where a ring is opened, and no member owns a slot', async (t) => {
+  t.test('are violated when the slots of a new ring stay unowned', async (t) => {
     const apart = `
 nodes: 4
 for: 20s
@@ -147,7 +150,7 @@ function runOf(yaml: string): Outcome {
   return run(planOf(one, 1), 1, { expect: one.expect })
 }
 
-t.test('a token is the run in one word', async (t) => {
+t.test('a replay token survives encoding, and invalid tokens are rejected', async (t) => {
   const token = { plan: bugSearchPlan(3), seed: 3, check: 'S5', hash: 'abc' }
   t.same(decodeToken(encodeToken(token)), JSON.parse(JSON.stringify(token)))
   t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a replay token/ })
@@ -160,13 +163,13 @@ t.test('a token is the run in one word', async (t) => {
   t.throws(() => decodeToken('gyre3.AAAA'), { message: /damaged/ })
 })
 
-t.test('exploring goes from no fault to more, and finds the shortest', async (t) => {
+t.test('explore tries fewer faults first, and finds a minimal counterexample', async (t) => {
   t.same(explore(1, undefined), { runs: 94 })
   const { failed } = explore(2, 'no-refute')
   t.equal(failed?.plan.faults.length, 1)
 })
 
-t.test('a run with a partition shrinks to less nodes and faults', async (t) => {
+t.test('a run with a partition shrinks to fewer nodes and faults', async (t) => {
   const groups = [[0], [1, 2, 3, 4, 5, 6, 7]]
   const faults: Plan['faults'] = [
     { kind: 'partition', atMs: 2_000, forMs: 20_000, groups },
@@ -178,7 +181,7 @@ t.test('a run with a partition shrinks to less nodes and faults', async (t) => {
   t.ok(small.nodes < 8, `${small.nodes} nodes`)
 })
 
-t.test('what is wrong with the network ends with the phase of faults', async (t) => {
+t.test('network faults end when the fault phase ends', async (t) => {
   const cut = { kind: 'partition', atMs: 2_000, groups: [[0], [1, 2]] } as const
   const ended = [12_000, undefined].map((forMs) => {
     const plan: Plan = { ...EMPTY_PLAN, nodes: 3, durationMs: 12_000, faults: [{ ...cut, forMs }] }
@@ -189,7 +192,7 @@ t.test('what is wrong with the network ends with the phase of faults', async (t)
   t.ok(one.healMs > 0, 'and takes a while')
 })
 
-t.test('nobody can know of the pause of a member that is left alone', async (t) => {
+t.test('no hang detection time is reported when the paused member has no peers', async (t) => {
   const faults: Plan['faults'] = [
     { kind: 'kill', atMs: 1_000, nodes: [0] },
     { kind: 'stall', atMs: 5_000, forMs: 5_000, nodes: [1] },

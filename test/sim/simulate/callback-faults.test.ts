@@ -70,13 +70,13 @@ t.test('a late registration takes effect after the delay, unless it was removed'
   })
 })
 
-t.test('twice registers the callbacks again', async (t) => {
+t.test('the "twice" fault registers callbacks a second time', async (t) => {
   let starts = 0
   const prepare = (ring: ClusterRing): void => void ring.each(() => void starts++)
   await during(misbehave({ how: 'twice' }), async () => t.equal(starts, 2), prepare)
 })
 
-t.test('twice leaves a registration alone that is still delayed', async (t) => {
+t.test('the "twice" fault skips a registration that is still delayed', async (t) => {
   const faults: Fault[] = [
     { kind: 'misbehave', atMs: 0, nodes: [0], with: { how: 'late', ms: 20_000 } },
     { kind: 'misbehave', atMs: 15_000, nodes: [0], with: { how: 'twice' } },
@@ -92,7 +92,7 @@ t.test('twice leaves a registration alone that is still delayed', async (t) => {
   })
 })
 
-t.test('weight changes the weight of a member for a while', async (t) => {
+t.test('the "weight" fault changes the weight of a member temporarily', async (t) => {
   await during({ kind: 'weight', with: { weight: 3 } }, async (_, world, cluster) => {
     t.equal(cluster.self.weight, 3)
     await world.sleep(2_000)

@@ -3,36 +3,43 @@ import t from 'tap'
 import { joinCluster } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 
-t.test('joinCluster joins the simulated cluster, in the code of a process', async (t) => {
-  const seen: number[] = []
-  const program = async (): Promise<void> => {
-    // Addresses of the real network: there is none of them here.
-    const there = {
-      bind: '127.0.0.1:7001',
-      advertise: '203.0.113.9:7001',
-      networks: ['10.1.0.0/16'],
+t.test(
+  'joinCluster joins the simulated cluster when it is called inside a simulated process',
+  async (t) => {
+    const seen: number[] = []
+    const program = async (): Promise<void> => {
+      // These addresses refer to the real network, so the simulation must ignore them.
+      const there = {
+        bind: '127.0.0.1:7001',
+        advertise: '203.0.113.9:7001',
+        networks: ['10.1.0.0/16'],
+      }
+      const cluster = await joinCluster({ ...there, id: undefined, seeds: ['127.0.0.1:7002'] })
+      cluster.on('member', () => (seen[Number(cluster.id.at(-1))] = cluster.members.length))
     }
-    const cluster = await joinCluster({ ...there, id: undefined, seeds: ['127.0.0.1:7002'] })
-    cluster.on('member', () => (seen[Number(cluster.id.at(-1))] = cluster.members.length))
-  }
-  await simulate({ nodes: 3, seed: 1, program }, async (world) => {
-    await world.until(() => seen.join() === '3,3,3', 10_000)
-    world.kill(2)
-    await world.until(() => seen.join() === '2,2,3', 10_000)
-    const seeds = [world.node(0).endpoint]
-    world.start(2)
-    const again = await world.node(2).run(() => joinCluster({ seeds, id: 'again' }))
-    await world.until(() => again.members.length === 3, 10_000)
-    const late = world.node(2).run(async () => {
-      await Promise.resolve()
-      return joinCluster()
+    await simulate({ nodes: 3, seed: 1, program }, async (world) => {
+      await world.until(() => seen.join() === '3,3,3', 10_000)
+      world.kill(2)
+      await world.until(() => seen.join() === '2,2,3', 10_000)
+      const seeds = [world.node(0).endpoint]
+      world.start(2)
+      const again = await world.node(2).run(() => joinCluster({ seeds, id: 'again' }))
+      await world.until(() => again.members.length === 3, 10_000)
+      const late = world.node(2).run(async () => {
+        await Promise.resolve()
+        return joinCluster()
+      })
+      world.kill(2)
+      t.equal(
+        await Promise.race([late, world.sleep(5_000)]),
+        undefined,
+        'a dead process never joins',
+      )
     })
-    world.kill(2)
-    t.equal(await Promise.race([late, world.sleep(5_000)]), undefined, 'a dead process never joins')
-  })
-})
+  },
+)
 
-t.test('a process joins nothing once its simulation is over', async (t) => {
+t.test('a process cannot join a cluster after its simulation has finished', async (t) => {
   let late: Promise<unknown> = Promise.resolve()
   const program = (): void => {
     late = new Promise((resolve) => process.nextTick(() => process.nextTick(resolve))).then(
@@ -51,7 +58,7 @@ t.test('a process joins nothing once its simulation is over', async (t) => {
   t.equal(await Promise.race([late, soon()]), 'nothing')
 })
 
-t.test('other code of the program joins the real network meanwhile', async (t) => {
+t.test('code outside the simulation still joins on the real network', async (t) => {
   const real = new Promise((resolve) => setImmediate(resolve)).then(() => joinCluster())
   await simulate({ nodes: 1 }, async () => {
     const cluster = await real
@@ -60,15 +67,18 @@ t.test('other code of the program joins the real network meanwhile', async (t) =
   })
 })
 
-t.test('joinCluster in the test itself says what to call', async (t) => {
-  const joined = simulate({ nodes: 1 }, () => joinCluster())
-  await t.rejects(joined, {
-    code: 'USAGE',
-    message: /^joinCluster was called outside .*world\.joinAll/,
-  })
-})
+t.test(
+  'calling joinCluster from the test function throws an error that suggests world.joinAll',
+  async (t) => {
+    const joined = simulate({ nodes: 1 }, () => joinCluster())
+    await t.rejects(joined, {
+      code: 'USAGE',
+      message: /^joinCluster was called outside .*world\.joinAll/,
+    })
+  },
+)
 
-t.test('a failed assertion tells what the members saw', async (t) => {
+t.test('a failed assertion includes each member’s view of the cluster', async (t) => {
   const failed = simulate({ nodes: 3, seed: 5 }, async (world) => {
     const rings = (await world.joinAll()).map((one) => one.ring('jobs', { slots: 8 }))
     await Promise.all(rings.map((ring) => ring.settled()))
@@ -93,28 +103,31 @@ t.test('a failed assertion tells what the members saw', async (t) => {
   t.match(stack, message)
 })
 
-t.test('other errors keep their message, and come once with what members saw', async (t) => {
-  const thrown = async (error: unknown): Promise<unknown> => {
-    const main = async (): Promise<never> => {
-      throw error
+t.test(
+  'other errors keep their message, and the views are added to their stack once',
+  async (t) => {
+    const thrown = async (error: unknown): Promise<unknown> => {
+      const main = async (): Promise<never> => {
+        throw error
+      }
+      return simulate({ nodes: 1 }, main).catch((what) => what)
     }
-    return simulate({ nodes: 1 }, main).catch((what) => what)
-  }
-  const error = new TypeError('no money')
-  t.equal(await thrown(error), error)
-  const { message, stack } = error
-  t.equal(message, 'no money')
-  t.match(stack, /no money\nat 0 ms, seed 1:\n {2}node-0 has not joined/)
-  await thrown(error)
-  t.equal(error.stack, stack)
-  const bare = Object.assign(new Error('bare'), { stack: undefined })
-  t.equal(await thrown(bare), bare)
-  const frozen = Object.freeze(new Error('frozen'))
-  t.equal(await thrown(frozen), frozen)
-  t.equal(await thrown('text'), 'text')
-})
+    const error = new TypeError('no money')
+    t.equal(await thrown(error), error)
+    const { message, stack } = error
+    t.equal(message, 'no money')
+    t.match(stack, /no money\nat 0 ms, seed 1:\n {2}node-0 has not joined/)
+    await thrown(error)
+    t.equal(error.stack, stack)
+    const bare = Object.assign(new Error('bare'), { stack: undefined })
+    t.equal(await thrown(bare), bare)
+    const frozen = Object.freeze(new Error('frozen'))
+    t.equal(await thrown(frozen), frozen)
+    t.equal(await thrown('text'), 'text')
+  },
+)
 
-t.test('a partition with a wrong shape says the right one', async (t) => {
+t.test('partition rejects a malformed argument and shows the expected form', async (t) => {
   const cut = simulate({ nodes: 3 }, async (world) => world.partition([0] as never))
   await t.rejects(cut, { code: 'USAGE', message: /\[\[0\], \[1, 2\]\]/ })
 })

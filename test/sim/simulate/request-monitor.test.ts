@@ -8,7 +8,7 @@ import {
   type SimulatedWorld,
 } from '../../../sim/index.js'
 
-t.test('requests that reach no handler in a whole network fail the simulation', async (t) => {
+t.test('requests that reach no handler on a healthy network fail the simulation', async (t) => {
   const program = async (node: SimulatedNode): Promise<void> => {
     const ring = (await node.join()).ring('jobs', { slots: 16 })
     ring.handle('ask', () => Uint8Array.of(node.index))
@@ -27,7 +27,8 @@ t.test('requests that reach no handler in a whole network fail the simulation', 
     return [...new Set((await Promise.all(codes)) as string[])]
   }
   t.same(await simulate({ nodes: 3, program }, asked), ['answered'])
-  // A network that loses streams, and calls itself whole. There the first member has all slots, and answers itself.
+  // This rule drops all TCP traffic without reporting a partition, so the checks consider the
+  // network healthy. The first member owns every slot, so the requests are sent from the second.
   const lossy = simulate({ nodes: 3, program }, async (world) => {
     await world.sleep(5_000)
     world.rule({ judge: ({ stream }) => (stream ? DROP : PASS), cuts: () => false })
@@ -36,7 +37,7 @@ t.test('requests that reach no handler in a whole network fail the simulation', 
   await t.rejects(lossy, { code: 'UNSAFE', message: /^R19 / })
 })
 
-t.test('where no host is, nothing runs', async (t) => {
+t.test('an address without a host neither responds nor runs callbacks', async (t) => {
   const side = unreachableHost(3)
   side.when(() => t.fail('nobody is there'))
   t.equal(side.answers, 'nothing')

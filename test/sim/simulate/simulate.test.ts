@@ -11,7 +11,7 @@ const sees = (clusters: readonly Cluster[], count: number): boolean => {
   return clusters.every(({ members }) => members.length === count)
 }
 
-t.test('real clusters join, split, heal, die and come back, in virtual time', async (t) => {
+t.test('real clusters join, partition, heal, crash and rejoin in virtual time', async (t) => {
   const once = (): Promise<{ now: number; hash: string; split: number[]; events: string[] }> => {
     return simulate({ nodes: 5, seed: 7 }, async (world) => {
       const clusters = await world.joinAll()
@@ -40,7 +40,7 @@ t.test('real clusters join, split, heal, die and come back, in virtual time', as
   t.same(await once(), first, 'the same seed, the same run')
 })
 
-t.test('rings move with the members, and handlers run on virtual time', async (t) => {
+t.test('slots move when membership changes, and timers run in virtual time', async (t) => {
   await simulate({ nodes: 3, profile: 'local', network: { loss: 0.02 } }, async (world) => {
     const clusters = await world.joinAll({ cluster: 'jobs' })
     await world.until(() => sees(clusters, 3), 10_000)
@@ -59,7 +59,7 @@ t.test('rings move with the members, and handlers run on virtual time', async (t
   })
 })
 
-t.test('a stalled process does nothing, and takes up what waited', async (t) => {
+t.test('a stalled process runs nothing, and catches up when it resumes', async (t) => {
   await simulate({ nodes: 3, seed: 2 }, async (world) => {
     const clusters = await world.joinAll()
     await world.until(() => sees(clusters, 3), 10_000)
@@ -77,7 +77,7 @@ t.test('a stalled process does nothing, and takes up what waited', async (t) => 
   })
 })
 
-t.test('streams retransmit, time out, and are refused', async (t) => {
+t.test('simulated connections retransmit, time out and can be refused', async (t) => {
   await simulate({ nodes: 4, seed: 3 }, async (world) => {
     const heard: string[] = []
     const rules = [world.lose(0.3), world.cut([3], [0])]
@@ -107,7 +107,7 @@ t.test('streams retransmit, time out, and are refused', async (t) => {
     cut()
     await t.rejects(zero.connect(world.processAt(2).endpoint, 500), { message: /refused/ })
     zero.send('9.9.9.9:1' as never, new Uint8Array(1), 1)
-    // Nobody answers a stream that says nothing: its own patience ends it.
+    // The peer does not respond on a connection that sends nothing, so `receive` times out.
     const stream = await zero.connect(world.processAt(3).endpoint, 5_000)
     t.equal(await stream.receive(100), undefined)
     stream.send(new Uint8Array([1]))
@@ -124,7 +124,7 @@ t.test('streams retransmit, time out, and are refused', async (t) => {
   })
 })
 
-t.test('what goes wrong in a test is told to the test', async (t) => {
+t.test('errors and invalid usage in a test reject the simulation', async (t) => {
   const rejects = (main: (world: SimulatedWorld) => Promise<unknown>, message: RegExp) => {
     return t.rejects(simulate({ nodes: 2, limitMs: 60_000 }, main), { message })
   }
@@ -139,7 +139,7 @@ t.test('what goes wrong in a test is told to the test', async (t) => {
   )
 })
 
-t.test('a sealed cluster changes its key under a partition, the same way each time', async (t) => {
+t.test('key rotation during a partition behaves the same way in every run', async (t) => {
   const keys = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)]
   const story = (): Promise<string[]> =>
     simulate({ nodes: 5, seed: 4 }, async (world) => {
@@ -164,7 +164,7 @@ t.test('a sealed cluster changes its key under a partition, the same way each ti
   t.same(await story(), first)
 })
 
-t.test('a joiner of a large cluster is told of it page by page', async (t) => {
+t.test('a member that joins a large cluster receives the member list in pages', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const first = await world.join(0, { seeds: [] })
     const { driver } = partsOf(first)
@@ -186,7 +186,7 @@ t.test('a joiner of a large cluster is told of it page by page', async (t) => {
   })
 })
 
-t.test('Two clusters of one name', async (t) => {
+t.test('Two clusters with the same name', async (t) => {
   const foreign = { protocol: { foreignGenesis: 'refuse' as const } }
   const seedOf = (cluster: Cluster): string[] => [cluster.self.endpoint]
   const genesis = (cluster: Cluster): number => {
@@ -194,7 +194,7 @@ t.test('Two clusters of one name', async (t) => {
     return driver.node.genesis
   }
 
-  t.test('merge where they meet', async (t) => {
+  t.test('merge when a member contacts both', async (t) => {
     await simulate({ nodes: 3 }, async (world) => {
       const one = await world.join(0, { seeds: [] })
       const other = await world.join(1, { seeds: [] })
@@ -205,7 +205,7 @@ t.test('Two clusters of one name', async (t) => {
     })
   })
 
-  t.test('never do if they refuse each other, also on the same addresses', async (t) => {
+  t.test('stay separate if they are configured to reject a foreign cluster id', async (t) => {
     await simulate({ nodes: 5 }, async (world) => {
       const one = await world.join(0, { ...foreign, seeds: [] })
       const other = await world.join(1, { ...foreign, seeds: [] })
@@ -225,12 +225,13 @@ t.test('Two clusters of one name', async (t) => {
         code: 'JOIN_REFUSED',
         message: /FOREIGN_GENESIS/,
       })
-      // Whoever answers does so of the same mind.
+      // A sync request without a cluster id is accepted, but the response carries an id that the
+      // other cluster sees as foreign.
       const merging = { ...driver.node.syncOffer(false), genesis: 0 }
       t.equal(ours.node.syncAnswer(0, merging).refusal, '')
       const told = { ...ours.node.syncAnswer(0, merging), genesis: genesis(one) }
       t.ok(driver.node.isForeign(told.genesis))
-      // A datagram of the other cluster is none of ours.
+      // A datagram from the other cluster is dropped because its label does not match.
       const slot = driver.node.table.findId('node-3')
       t.ok(slot >= 0)
       const label = (labelOf('gyre') ^ genesis(other)) >>> 0
@@ -246,22 +247,25 @@ t.test('Two clusters of one name', async (t) => {
     })
   })
 
-  t.test('a process whose seeds do not answer founds none, and joins when they do', async (t) => {
-    await simulate({ nodes: 3 }, async (world) => {
-      const seeds = [world.processAt(0).endpoint]
-      const early = await world.join(1, { ...foreign, seeds })
-      const second = await world.join(2, { ...foreign, seeds: [...seeds, early.self.endpoint] })
-      t.same([genesis(early), genesis(second)], [0, 0])
-      await world.sleep(5_000)
-      const founder = await world.join(0, { ...foreign, seeds: [] })
-      await world.until(() => sees([founder, early, second], 3), 60_000)
-      t.equal(genesis(early), genesis(founder))
-      t.equal(genesis(second), genesis(founder))
-    })
-  })
+  t.test(
+    'a member with unreachable seeds does not found a cluster, and joins once they respond',
+    async (t) => {
+      await simulate({ nodes: 3 }, async (world) => {
+        const seeds = [world.processAt(0).endpoint]
+        const early = await world.join(1, { ...foreign, seeds })
+        const second = await world.join(2, { ...foreign, seeds: [...seeds, early.self.endpoint] })
+        t.same([genesis(early), genesis(second)], [0, 0])
+        await world.sleep(5_000)
+        const founder = await world.join(0, { ...foreign, seeds: [] })
+        await world.until(() => sees([founder, early, second], 3), 60_000)
+        t.equal(genesis(early), genesis(founder))
+        t.equal(genesis(second), genesis(founder))
+      })
+    },
+  )
 })
 
-t.test('the safety checks look on', async (t) => {
+t.test('The safety checks', async (t) => {
   const cutOff = async (world: SimulatedWorld): Promise<number> => {
     await world.joinAll()
     await world.sleep(5_000)
@@ -272,7 +276,7 @@ t.test('the safety checks look on', async (t) => {
     return world.now
   }
 
-  t.test('and a bug of the engine fails a user’s test by the name of its check', async (t) => {
+  t.test('fail a user’s test with the name of the check when the engine has a bug', async (t) => {
     const unplant = injectBug('no-refute')
     t.teardown(unplant)
     await t.rejects(simulate({ nodes: 4, seed: 3 }, cutOff), {
@@ -283,7 +287,7 @@ t.test('the safety checks look on', async (t) => {
     t.ok(await simulate({ nodes: 4, seed: 3, checks: false }, cutOff), 'unless they are off')
   })
 
-  t.test('at whatever members are called, in sealed clusters too', async (t) => {
+  t.test('work with custom member ids and in encrypted clusters', async (t) => {
     const unplant = injectBug('verdict-without-suspicion')
     t.teardown(unplant)
     const keys = [Buffer.alloc(32, 1)]
@@ -297,7 +301,7 @@ t.test('the safety checks look on', async (t) => {
     await t.rejects(named, { code: 'UNSAFE', message: /^S\d+ .* ms, [xyz] about [xyz]: / })
   })
 
-  t.test('and are over once members cannot be told apart', async () => {
+  t.test('are disabled once member ids become ambiguous', async () => {
     await simulate({ nodes: 3 }, async (world) => {
       await world.join(0)
       await world.join(1, { id: 'node-0', seeds: [] })
@@ -312,7 +316,7 @@ t.test('the safety checks look on', async (t) => {
     })
   })
 
-  t.test('also once the test itself is through', async (t) => {
+  t.test('run once more after the test function has finished', async (t) => {
     const world = new SimulatedWorld({ nodes: 2 })
     t.same(world.violations(true), [])
     t.equal(world.indexOf('10.9.9.9:7946' as Endpoint), -1)
@@ -332,14 +336,14 @@ t.test('the safety checks look on', async (t) => {
       const clusters = await one.joinAll()
       await one.sleep(2_000)
       const { driver } = partsOf(clusters[0])
-      // The events do not say so.
+      // Corrupt the member table without emitting an event, which only the final check can detect.
       driver.node.table.setWord(1 as MemberIndex, driver.node.table.word(1 as MemberIndex) | 2)
     })
     await t.rejects(lying, { code: 'UNSAFE', message: /^S15/ })
   })
 })
 
-t.test('requests follow redirects, as with Node', async (t) => {
+t.test('simulated fetch follows redirects like fetch in Node.js', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     world.node(0).serve(async (request) => {
       const { pathname: path } = new URL(request.url)
@@ -361,16 +365,13 @@ t.test('requests follow redirects, as with Node', async (t) => {
   })
 })
 
-t.test(
-  'a stream that is not answered while its process stands still ends all the same',
-  async (t) => {
-    await simulate({ nodes: 2, checks: false }, async (world) => {
-      const [one, other] = [world.processAt(0), world.processAt(1)]
-      world.crash(1)
-      const connecting = one.connect(other.endpoint, 1_000)
-      world.stall(0, 3_000)
-      await t.rejects(connecting, { message: 'connection timed out' })
-      t.equal(world.now, 3_000)
-    })
-  },
-)
+t.test('a connection attempt times out after its paused process resumes', async (t) => {
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const [one, other] = [world.processAt(0), world.processAt(1)]
+    world.crash(1)
+    const connecting = one.connect(other.endpoint, 1_000)
+    world.stall(0, 3_000)
+    await t.rejects(connecting, { message: 'connection timed out' })
+    t.equal(world.now, 3_000)
+  })
+})

@@ -15,7 +15,10 @@ const CARRIER: StateTransferHooks = {
   acquire: () => {},
 }
 
-/** Runs a change on members that all have a carrier, and names the slots reported as lost. */
+/**
+ * Applies a change to members that all have state transfer hooks, and describes which slots were
+ * reported as lost.
+ */
 function lostBy(
   change: (world: SimulatedWorld, clusters: Cluster[], removers: (() => void)[]) => unknown,
   options: Partial<SimulateOptions> & { ring?: ClusterRingOptions } = {},
@@ -62,17 +65,20 @@ t.test('a network rule excuses a loss, and a short delay causes none', async (t)
   t.equal(await lostBy(cutAndKill), 'last member')
 })
 
-t.test('a state that is packed without a successful acquire must still arrive', async (t) => {
-  const ledger = new SlotStateLedger()
-  const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
-  ledger.begin(tenure, 0)
-  ledger.pack(tenure, 10)(Buffer.from('cart'))
-  ledger.end(tenure, 15)
-  ledger.begin({ index: 1, reason: 'moved', fromMs: 15 }, 15)
-  t.match(ledger.losses(20), [{ isReported: false }])
-})
+t.test(
+  'a state that is released without an earlier successful acquire must still arrive',
+  async (t) => {
+    const ledger = new SlotStateLedger()
+    const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
+    ledger.begin(tenure, 0)
+    ledger.pack(tenure, 10)(Buffer.from('cart'))
+    ledger.end(tenure, 15)
+    ledger.begin({ index: 1, reason: 'moved', fromMs: 15 }, 15)
+    t.match(ledger.losses(20), [{ isReported: false }])
+  },
+)
 
-t.test('a finalize hook that succeeds at shutdown replaces the report', async (t) => {
+t.test('no loss is reported if a finalize hook succeeds at shutdown', async (t) => {
   const saves = (ring: ClusterRing): StateTransferHooks => {
     ring.finalize(() => {})
     return CARRIER
@@ -95,7 +101,7 @@ t.test('a hook that throws or exceeds drainMs may lose its slot', async (t) => {
   }
 })
 
-t.test('a successor without a carrier may lose state', async (t) => {
+t.test('a successor without state transfer hooks may lose state', async (t) => {
   const lost = await lostBy(async (world, clusters, [removeFirst]) => {
     removeFirst()
     await world.sleep(1_000)
@@ -104,17 +110,17 @@ t.test('a successor without a carrier may lose state', async (t) => {
   t.equal(lost, 'last member')
 })
 
-t.test('a leave that takes leaveMs may lose state', async (t) => {
+t.test('a leave that exceeds leaveMs may lose state', async (t) => {
   const given = { how: 'slow', callbacks: 'release', ms: 150 }
   const faults = [{ kind: 'misbehave', atMs: 0, nodes: [1], with: given }] as const
   t.equal(await lostBy(leaveLast, { faults }, undefined, 100), 'last member')
 })
 
-t.test('half of the voters leaving may lose state', async (t) => {
+t.test('state may be lost when half of the voters leave', async (t) => {
   await t.resolves(lostBy(leaveLast, { ring: { mode: 'majority', voters: ['node-0', 'node-1'] } }))
 })
 
-t.test('a slot that stays is opened again with its packed state', async (t) => {
+t.test('a slot whose handoff is cancelled must be reopened with its released state', async (t) => {
   const lossesAfter = (digest: string | undefined): string[] => {
     const ledger = new SlotStateLedger()
     const tenure: Tenure = { index: 0, reason: 'join', fromMs: 0 }
@@ -139,7 +145,7 @@ t.test('a second acquire overwrites the state that its owner holds', async (t) =
   t.match(ledger.losses(20), [{ isReported: false, isAvoidable: true }])
 })
 
-t.test('a cold start beside an unknown owner needs no report', async (t) => {
+t.test('a new owner that never knew the previous owner need not report a loss', async (t) => {
   const ledger = new SlotStateLedger()
   const first: Tenure = { index: 0, reason: 'join', fromMs: 0 }
   ledger.begin(first, 0)

@@ -3,7 +3,8 @@ import type { StateTransferHooks, Cluster } from '../../../lib/cluster/index.js'
 import { ClusterRing } from '../../../lib/cluster/rings/cluster-ring.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../../sim/index.js'
 
-// Each check is shown to fail by a bug that is planted in ClusterRing, below the wrappers of the checks.
+// Each test injects a bug into ClusterRing, underneath the checks' wrappers, to show that a check
+// can fail.
 
 const RING = { slots: 8, drainMs: 200 }
 
@@ -21,7 +22,7 @@ function plant<Name extends 'carry' | 'each' | 'run'>(
   t.teardown(() => void (methods[name] = real))
 }
 
-/** Plants a bug in the way in which gyre calls the hooks of a carrier. */
+/** Injects a bug into the way gyre calls the state transfer hooks. */
 function plantInCarrier(
   t: Test,
   bug: (real: StateTransferHooks, ring: ClusterRing) => object,
@@ -38,7 +39,7 @@ function open(cluster: Cluster): ClusterRing {
   return ring
 }
 
-/** Starts two members, applies a change, and lets all checks reach their verdicts. */
+/** Starts two members, applies a change, and waits for the final result of all slot checks. */
 function run(
   change: (world: SimulatedWorld, clusters: Cluster[]) => unknown,
   options: Partial<SimulateOptions> = {},
@@ -103,7 +104,7 @@ t.test('R23 finds a state that is kept after its transfer', async (t) => {
   await t.rejects(run(leave), { message: /^R23 .*retained in ring\.kept\[\]/ })
 })
 
-t.test('R23 finds a state that stays packed without a handoff', async (t) => {
+t.test('R23 finds a state that is released without a handoff', async (t) => {
   plantInCarrier(t, (real) => ({
     acquire: (...args: Parameters<StateTransferHooks['acquire']>) => {
       real.acquire(...args)

@@ -2,11 +2,12 @@ import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { REGISTER, simulate, unexplained, type SimulateOptions } from '../../../sim/index.js'
 
-// What a test of a service says, and how it could pass, or fail, for no reason.
+// Covers mistakes in users' tests that could otherwise make a test pass or fail for the wrong
+// reason.
 
 const idle = async (): Promise<void> => {}
 
-t.test('a misspelt fault, or one that concerns nothing, is refused', async (t) => {
+t.test('a misspelt fault, or a fault without a valid target, is rejected', async (t) => {
   const wrong: [Record<string, unknown>, RegExp][] = [
     [{ network: { los: 0.3 } }, /network: unknown option "los"; did you mean loss\?/],
     [{ network: { loss: 50 } }, /network\.loss: expected a fraction from 0 to 1, got 50/],
@@ -35,7 +36,7 @@ t.test('a misspelt fault, or one that concerns nothing, is refused', async (t) =
   })
 })
 
-t.test('a condition may be a promise, and needs a time', async (t) => {
+t.test('until accepts an async condition, and requires a timeout', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     await t.rejects(
       world.until(async () => false, 100),
@@ -50,7 +51,7 @@ t.test('a condition may be a promise, and needs a time', async (t) => {
   })
 })
 
-t.test('all faults are over when the world is healed', async (t) => {
+t.test('all faults have ended when healed() resolves', async (t) => {
   const faults = [{ kind: 'partition', atMs: 5_000, forMs: 60_000, groups: [[0], [1, 2]] }] as const
   await simulate({ nodes: 3, faults, durationMs: 10_000 }, async (world) => {
     const all = await world.joinAll()
@@ -60,12 +61,12 @@ t.test('all faults are over when the world is healed', async (t) => {
   })
 })
 
-t.test('a test may read a file before anything happens', async (t) => {
+t.test('a test can wait for a real file read while no virtual event is pending', async (t) => {
   const text = await simulate({ nodes: 1 }, () => readFile('package.json', 'utf8'))
   t.match(text, /"name": "gyre"/)
 })
 
-t.test('clusters that only share the name of a ring share no owners', async (t) => {
+t.test('separate clusters that use the same ring name are checked independently', async (t) => {
   await simulate({ nodes: 4 }, async (world) => {
     const rings = await Promise.all(
       [0, 1, 2, 3].map(async (i) => {
@@ -83,7 +84,7 @@ t.test('clusters that only share the name of a ring share no owners', async (t) 
   })
 })
 
-t.test('a read that finds nothing after a write has no order', async (t) => {
+t.test('a read that returns nothing after a completed write is not linearizable', async (t) => {
   const history = [
     { client: 1, key: 'x', input: { write: 1 }, output: undefined, begin: 0, end: 1 },
     { client: 2, key: 'x', input: 'read', output: undefined, begin: 2, end: 3 },

@@ -20,11 +20,11 @@ import {
 import { injectBug } from '../../../sim/plants/index.js'
 import { virtualGlobals } from '../../../sim/simulate/virtual-globals.js'
 
-// What the code of a simulated process sees: its own time, timers, requests and disk.
+// Tests the environment of a simulated process: its clock, timers, HTTP requests and disk.
 
 const only: SimulateOptions = { nodes: 1 }
 
-t.test('globals stay in the simulation, and are put back', async (t) => {
+t.test('globals use virtual time inside a simulation, and are restored afterwards', async (t) => {
   const real = { setTimeout, Date, now: performance.now, random: Math.random, fetch }
   const told = await simulate({ nodes: 2, seed: 3 }, async (world) => {
     const began = Date.now()
@@ -47,7 +47,7 @@ t.test('globals stay in the simulation, and are put back', async (t) => {
   t.same({ setTimeout, Date, now: performance.now, random: Math.random, fetch }, real)
 })
 
-t.test('other code of the program keeps the real ones meanwhile', async (t) => {
+t.test('code outside the simulation keeps the real globals while it runs', async (t) => {
   const putBack = virtualGlobals()
   const inner = virtualGlobals()
   const began = performance.now()
@@ -99,7 +99,7 @@ t.test('timers can be cleared, refreshed and repeated', async (t) => {
   })
 })
 
-t.test('a real socket is an error that names it', async (t) => {
+t.test('using a real socket throws an error that names the call', async (t) => {
   await simulate(only, async (world) => {
     t.throws(() => connect(80, '127.0.0.1'), {
       code: 'USAGE',
@@ -111,7 +111,7 @@ t.test('a real socket is an error that names it', async (t) => {
   })
 })
 
-t.test('a process that has ended runs no further line; one that stands still waits', async (t) => {
+t.test('a crashed process runs no more code, and a paused process resumes later', async (t) => {
   const lines: string[] = []
   const program = async (node: SimulatedNode): Promise<void> => {
     for (let i = 0; ; i++) {
@@ -138,7 +138,7 @@ t.test('a process that has ended runs no further line; one that stands still wai
   })
 })
 
-t.test('what would take real time, or be random, is simulated too', async (t) => {
+t.test('promise timers, hrtime and random bytes are simulated too', async (t) => {
   const once = (): Promise<unknown[]> =>
     simulate({ nodes: 2, seed: 9 }, async (world) => {
       await scheduler.wait(1_000)
@@ -169,7 +169,7 @@ t.test('what would take real time, or be random, is simulated too', async (t) =>
   putBack()
 })
 
-t.test('a process that ended while it waited for something real changes nothing', async (t) => {
+t.test('a process that is killed during real I/O has no further effects', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const node = world.node(1)
     const clusters = await world.joinAll()
@@ -195,21 +195,24 @@ t.test('a process that ended while it waited for something real changes nothing'
   })
 })
 
-t.test('what may not be called is an error, and a handler that throws answers 500', async (t) => {
-  await simulate({ nodes: 2 }, async (world) => {
-    t.throws(() => process.exit(1), { code: 'USAGE', message: /the test called process.exit/ })
-    await t.rejects(
-      simulate(only, async () => {}),
-      { message: /inside another simulation/ },
-    )
-    world.node(0).serve(() => Promise.reject(new Error('mine')))
-    const answer = await fetch('http://node-0/')
-    t.equal(answer.status, 500)
-    t.equal(await answer.text(), 'Error: mine')
-  })
-})
+t.test(
+  'process.exit and nested simulations throw, and a failing HTTP handler responds with 500',
+  async (t) => {
+    await simulate({ nodes: 2 }, async (world) => {
+      t.throws(() => process.exit(1), { code: 'USAGE', message: /the test called process.exit/ })
+      await t.rejects(
+        simulate(only, async () => {}),
+        { message: /inside another simulation/ },
+      )
+      world.node(0).serve(() => Promise.reject(new Error('mine')))
+      const answer = await fetch('http://node-0/')
+      t.equal(answer.status, 500)
+      t.equal(await answer.text(), 'Error: mine')
+    })
+  },
+)
 
-t.test('a leave soon after a crash is checked too', async () => {
+t.test('a graceful leave shortly after a crash passes the safety checks', async () => {
   await simulate({ nodes: 3 }, async (world) => {
     const clusters = await world.joinAll()
     world.crash(0)
@@ -219,7 +222,7 @@ t.test('a leave soon after a crash is checked too', async () => {
   })
 })
 
-t.test('code that outlives its process does not act for the next one', async (t) => {
+t.test('code that outlives its process cannot set timers for the restarted process', async (t) => {
   const fired: string[] = []
   const { options, main } = simulation({ nodes: 1, swarm: { faults: 1 } }, async (world) => {
     let go = (): void => {}
@@ -240,7 +243,7 @@ t.test('code that outlives its process does not act for the next one', async (t)
   t.same(fired, ['of the living'])
 })
 
-t.test('processes talk over HTTP', async (t) => {
+t.test('simulated processes can send HTTP requests to each other', async (t) => {
   await simulate({ nodes: 3, network: { loss: 0.05 } }, async (world) => {
     const [a, b] = [world.node(0), world.node(1)]
     b.serve(async (request) => {
@@ -278,7 +281,7 @@ t.test('processes talk over HTTP', async (t) => {
   })
 })
 
-t.test('a store that all reach, slowly, or not at all', async (t) => {
+t.test('the store is shared by all nodes, and can be slow or unreachable', async (t) => {
   const faults = [
     { kind: 'store', atMs: 10_000, forMs: 5_000, nodes: [0], with: { how: 'slow', ms: 1_000 } },
     { kind: 'store', atMs: 20_000, forMs: 10_000 },
@@ -302,7 +305,7 @@ t.test('a store that all reach, slowly, or not at all', async (t) => {
   })
 })
 
-t.test('a program begins again with what is on its disk', async (t) => {
+t.test('a restarted program sees the disk contents that the restart specifies', async (t) => {
   const found: string[] = []
   const program = ({ index, disk }: SimulatedNode): void => {
     found.push(`${index}: ${String(disk.get('lives') ?? 0)}`)
@@ -323,7 +326,7 @@ t.test('a program begins again with what is on its disk', async (t) => {
   )
 })
 
-t.test('faults of every kind befall the processes of a user', async (t) => {
+t.test('every kind of process fault can be injected into a user simulation', async (t) => {
   const kinds = ['crash', 'kill', 'leave', 'withdraw', 'restart', 'refuse', 'power'] as const
   const clocks = [
     'stall',
@@ -361,7 +364,7 @@ t.test('faults of every kind befall the processes of a user', async (t) => {
   )
 })
 
-t.test('what was waited for in vain is told with what each member sees', async (t) => {
+t.test('a timeout error includes each member’s view of the cluster', async (t) => {
   const waits = simulate({ nodes: 3, limitMs: 30_000, seed: 5 }, async (world) => {
     const clusters = await world.joinAll()
     clusters[0].ring('jobs', { slots: 16 })
@@ -376,7 +379,7 @@ t.test('what was waited for in vain is told with what each member sees', async (
   await t.rejects(never, { message: /still waiting at 1000 ms[^]*node-0 has not joined/ })
 })
 
-t.test('a ring that breaks its promise fails the simulation', async (t) => {
+t.test('a ring that violates its ownership guarantee fails the simulation', async (t) => {
   t.teardown(injectBug('votes-for-all'))
   const cutOff = simulate({ nodes: 3, seed: 1 }, async (world) => {
     const voters = ['node-0', 'node-1', 'node-2']
@@ -396,7 +399,7 @@ t.test('a ring that breaks its promise fails the simulation', async (t) => {
   await t.rejects(cutOff, { code: 'UNSAFE', message: /^R\d+ \(.+\) at \d+ ms, node-/ })
 })
 
-t.test('timers of the test itself stay in the simulation, with their context', async (t) => {
+t.test('timers set by the test use virtual time and keep their async context', async (t) => {
   const store = new AsyncLocalStorage<string>()
   await simulate({ nodes: 1 }, async (world) => {
     world.node(0).serve(({ url }) => {

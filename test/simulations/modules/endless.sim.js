@@ -1,13 +1,13 @@
-// Never returns for seed 2: only ending its thread helps. Fails with a text, not an error, for seed 4; with an
-// error that nobody awaits for seed 5; ends its thread for seed 6.
+// A simulation that fails differently for each seed. Seed 2 hangs, seed 4 rejects with a string,
+// seed 5 causes an unhandled rejection, and seed 6 terminates its thread.
 import { AsyncResource } from 'node:async_hooks'
 import { simulation } from 'gyre/sim'
 
-// Not as code of the simulation, where it would be an error.
+// Bind the call to the outer context, because `process.exit` throws inside a simulation.
 const exit = AsyncResource.bind(() => process.exit(0))
 
 export default simulation({ nodes: 1 }, async (world) => {
-  // Hangs, but leaves the processor to others.
+  // Block forever without using CPU time.
   while (world.seed === 2) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000)
   await world.sleep(10)
   if (world.seed === 5) void Promise.reject(new Error('stray'))

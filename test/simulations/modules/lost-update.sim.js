@@ -1,4 +1,4 @@
-// A counter with a bug: who adds reads first and writes later, and others may write in between.
+// A counter with a lost-update bug: another node can write between one node's read and its write.
 import { simulation } from 'gyre/sim'
 
 export default simulation({ nodes: 4, swarm: { faults: 3 }, durationMs: 30_000 }, async (world) => {

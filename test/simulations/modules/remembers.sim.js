@@ -1,4 +1,4 @@
-// A simulation whose variables must be new in each run.
+// A simulation that fails if its module state survives from an earlier run.
 import { simulation } from '../../../dist/sim/index.js'
 
 let runs = 0
