@@ -38,21 +38,21 @@ export class IntegerMap<T extends {}> {
 
   /** Removes an entry. Returns false if the key was not in the map. */
   delete(key: number): boolean {
-    const { keyAt: numbersAt, valueAt: things } = this
-    const mask = things.length - 1
+    const { keyAt, valueAt } = this
+    const mask = valueAt.length - 1
     let free = this.findBucket(key)
-    if (numbersAt[free] === FREE) return false
+    if (keyAt[free] === FREE) return false
     // Shift the following entries back to fill the gap, but never move an entry before its home
     // bucket.
-    for (let at = (free + 1) & mask; numbersAt[at] !== FREE; at = (at + 1) & mask) {
-      const isBetween = ((at - this.homeBucket(numbersAt[at])) & mask) < ((at - free) & mask)
+    for (let at = (free + 1) & mask; keyAt[at] !== FREE; at = (at + 1) & mask) {
+      const isBetween = ((at - this.homeBucket(keyAt[at])) & mask) < ((at - free) & mask)
       if (isBetween) continue
-      numbersAt[free] = numbersAt[at]
-      things[free] = things[at]
+      keyAt[free] = keyAt[at]
+      valueAt[free] = valueAt[at]
       free = at
     }
-    numbersAt[free] = FREE
-    things[free] = undefined
+    keyAt[free] = FREE
+    valueAt[free] = undefined
     this.count--
     return true
   }
@@ -66,10 +66,10 @@ export class IntegerMap<T extends {}> {
    * Returns the bucket that contains the key, or the free bucket where the key would be inserted.
    */
   private findBucket(key: number): number {
-    const { keyAt: numbersAt } = this
-    const mask = numbersAt.length - 1
+    const { keyAt } = this
+    const mask = keyAt.length - 1
     let at = this.homeBucket(key)
-    while (numbersAt[at] !== key && numbersAt[at] !== FREE) at = (at + 1) & mask
+    while (keyAt[at] !== key && keyAt[at] !== FREE) at = (at + 1) & mask
     return at
   }
 
@@ -88,12 +88,12 @@ export class IntegerMap<T extends {}> {
   }
 
   private grow(): void {
-    const { keyAt: numbersAt, valueAt: things } = this
-    this.keyAt = filledArray(2 * things.length, FREE)
-    this.valueAt = filledArray(2 * things.length, undefined)
+    const { keyAt, valueAt } = this
+    this.keyAt = filledArray(2 * valueAt.length, FREE)
+    this.valueAt = filledArray(2 * valueAt.length, undefined)
     this.shift--
-    for (const [at, value] of things.entries()) {
-      if (value !== undefined) this.put(numbersAt[at], value)
+    for (const [at, value] of valueAt.entries()) {
+      if (value !== undefined) this.put(keyAt[at], value)
     }
   }
 }

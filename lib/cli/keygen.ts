@@ -1,5 +1,5 @@
 import { type Stats, fstatSync } from 'node:fs'
-import { permissiveMode } from '../base/utf8.js'
+import { permissiveMode } from '../base/text-file.js'
 import { newIdentity, newKey } from '../index.js'
 import { SigningIdentity } from '../encryption/index.js'
 import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'

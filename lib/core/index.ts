@@ -43,7 +43,7 @@ export {
   PROOF_BYTES,
   type RecordAhead,
 } from './membership/signed-records.js'
-export { Rng } from '../base/hash.js'
+export { Rng } from '../base/rng.js'
 export type {
   MemberRecord,
   SyncRefusal,

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { Rng } from '../base/hash.js'
+import { Rng } from '../base/rng.js'
 import { GossipRounds } from './gossip-rounds.js'
 import { GossipScheduler } from './gossip/gossip-scheduler.js'
 import { FROM_SYNC, Membership, type KnownView } from './membership/membership.js'
@@ -566,9 +566,9 @@ export class SwimNode {
    * away.
    */
   warm(): number {
-    const { timers, counters, table, lagMonitor: slowness } = this
+    const { timers, counters, table, lagMonitor } = this
     const times = timers[TIMER.probeStage] < timers[TIMER.superseded] ? 1 : 0
-    const few = this.label ^ counters.bytesReceived ^ table.bound ^ slowness.warm()
+    const few = this.label ^ counters.bytesReceived ^ table.bound ^ lagMonitor.warm()
     return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
   }
 

@@ -3,7 +3,7 @@ import { existsSync, type FSWatcher, realpathSync, watch } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { GyreError, describeSystemError } from '../base/error.js'
-import { decodeTextFile } from '../base/utf8.js'
+import { decodeTextFile } from '../base/text-file.js'
 import type { Discovery, Found } from './discovery.js'
 import { type Host, parseHost, resolveAll, withDefaultPort } from './dns.js'
 

@@ -1,5 +1,5 @@
 import { GyreError, OptionError } from '../base/error.js'
-import { decodeTextFile, permissiveMode } from '../base/utf8.js'
+import { decodeTextFile, permissiveMode } from '../base/text-file.js'
 import { type Stats, chmodSync, readFileSync, statSync } from 'node:fs'
 import {
   readReplaced,

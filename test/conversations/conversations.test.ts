@@ -61,20 +61,20 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
   const heard: unknown[] = []
   rig.node.streamAck = (_now, sequence) => heard.push(sequence)
   rig.node.streamFailed = (_now, sequence, how) => heard.push([sequence, how])
-  rig.node.streamReset = (_now, slot, isFinished) => {
-    return heard.push(isFinished ? [rig.node.table.id(slot)] : rig.node.table.id(slot))
+  rig.node.streamReset = (_now, index, isFinished) => {
+    return heard.push(isFinished ? [rig.node.table.id(index)] : rig.node.table.id(index))
   }
   const conversations = new ConversationManager(
     { node: rig.node, dialer },
     { ...PROFILES.lan, ...protocol },
   )
-  const slotOf = (name: string) => rig.node.table.findId(name)
+  const memberOf = (name: string) => rig.node.table.findId(name)
   const answer = (first: StreamMessage, line: HandLine): Conversation | undefined => {
     const answerer = conversations.createResponder(first, noKeys)
     answerer?.receive(0, first, line)
     return answerer
   }
-  return { rig, dialer, heard, conversations, slotOf, answer }
+  return { rig, dialer, heard, conversations, memberOf, answer }
 }
 
 /**
@@ -103,8 +103,8 @@ function talk(opener: Initiator, answererOf: (first: StreamMessage) => Conversat
 }
 
 t.test('a TCP ping reports its outcome to the engine', async (t) => {
-  const { dialer, heard, conversations, slotOf } = setUp()
-  const ping = (sequence: number): void => conversations.ping(slotOf('b'), sequence)
+  const { dialer, heard, conversations, memberOf } = setUp()
+  const ping = (sequence: number): void => conversations.ping(memberOf('b'), sequence)
   ping(1)
   const answered = dialer.open('b')
   t.match(answered.line.said, [{ ping: { sequence: 1, target: Buffer.from('b') } }])
@@ -121,11 +121,11 @@ t.test('a TCP ping reports its outcome to the engine', async (t) => {
 })
 
 t.test('at most eight TCP pings are in flight at a time', async (t) => {
-  const { dialer, conversations, slotOf } = setUp()
-  for (let i = 0; i < 12; i++) conversations.ping(slotOf('b'), i)
+  const { dialer, conversations, memberOf } = setUp()
+  for (let i = 0; i < 12; i++) conversations.ping(memberOf('b'), i)
   t.equal(dialer.dialled.length, 8)
   dialer.dialled[3].opener.failed(0, EVIDENCE.unheard)
-  for (let i = 0; i < 3; i++) conversations.ping(slotOf('b'), i)
+  for (let i = 0; i < 3; i++) conversations.ping(memberOf('b'), i)
   t.equal(dialer.dialled.length, 9)
 })
 
@@ -144,19 +144,19 @@ t.test('only the addressed member responds', async (t) => {
 })
 
 t.test('only one repair sync runs at a time', async (t) => {
-  const { dialer, conversations, slotOf } = setUp()
-  conversations.repair(slotOf('b'))
-  conversations.repair(slotOf('c'))
+  const { dialer, conversations, memberOf } = setUp()
+  conversations.repair(memberOf('b'))
+  conversations.repair(memberOf('c'))
   t.same(
     dialer.dialled.map(({ to }) => to),
     ['b'],
   )
   dialer.dialled[0].opener.failed(0, EVIDENCE.unheard)
-  conversations.repair(slotOf('c'))
+  conversations.repair(memberOf('c'))
   const { opener, line } = dialer.open('c')
   opener.receive(0, undefined, line)
   t.ok(line.closed)
-  conversations.repair(slotOf('d'))
+  conversations.repair(memberOf('d'))
   t.equal(dialer.dialled.length, 3)
 })
 
@@ -387,20 +387,20 @@ t.test(
 )
 
 t.test('a TCP ping is retried once if the connection closes without an ack', async (t) => {
-  const { dialer, heard, conversations, slotOf } = setUp()
-  conversations.ping(slotOf('b'), 7)
+  const { dialer, heard, conversations, memberOf } = setUp()
+  conversations.ping(memberOf('b'), 7)
   const { opener, line } = dialer.open('b')
   opener.receive(1, undefined, line)
   t.equal(dialer.dialled.length, 2, 'its process may be about to end')
   dialer.dialled[1].opener.failed(2, EVIDENCE.refused)
   t.same(heard, [[7, EVIDENCE.refused]])
-  conversations.ping(slotOf('b'), 8)
+  conversations.ping(memberOf('b'), 8)
   for (let i = 0; i < 2; i++) {
     const again = dialer.open('b')
     again.opener.receive(1, undefined, again.line)
   }
   t.equal(dialer.dialled.length, 4, 'but not for ever')
-  conversations.ping(slotOf('b'), 9)
+  conversations.ping(memberOf('b'), 9)
   const late = dialer.open('b')
   late.opener.receive(late.opener.receiveTimeoutMs, undefined, late.line)
   t.equal(dialer.dialled.length, 5, 'nor after its time-out')

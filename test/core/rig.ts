@@ -81,7 +81,7 @@ export class Rig implements core.Outbox {
   readonly node: core.SwimNode
   sent: Sent[] = []
   changes: Changed[] = []
-  streamPings: { slot: core.MemberIndex; sequence: number }[] = []
+  streamPings: { index: core.MemberIndex; sequence: number }[] = []
   syncs: core.MemberIndex[] = []
   supersededBy: core.Endpoint | undefined
   deadline = Infinity
@@ -172,8 +172,8 @@ export class Rig implements core.Outbox {
   }
 
   standing(name: string): core.Standing {
-    const slot = this.node.table.findId(name)
-    return slot === core.NO_MEMBER ? core.ABSENT : core.stateOf(this.node.table.word(slot))
+    const index = this.node.table.findId(name)
+    return index === core.NO_MEMBER ? core.ABSENT : core.stateOf(this.node.table.word(index))
   }
 
   incarnation(name: string): number {
@@ -193,18 +193,18 @@ export class Rig implements core.Outbox {
     })
   }
 
-  streamPing(slot: core.MemberIndex, sequence: number): void {
-    this.streamPings.push({ slot, sequence })
+  streamPing(index: core.MemberIndex, sequence: number): void {
+    this.streamPings.push({ index, sequence })
     if (this.answering !== 'streams') return
     this.answers.push(() => void (this.deadline = this.node.streamAck(this.now, sequence)))
   }
 
-  sync(slot: core.MemberIndex): void {
-    this.syncs.push(slot)
+  sync(index: core.MemberIndex): void {
+    this.syncs.push(index)
   }
 
-  changed(slot: core.MemberIndex, from: core.Standing, to: core.Standing): void {
-    this.changes.push({ id: this.node.table.id(slot), from, to })
+  changed(index: core.MemberIndex, from: core.Standing, to: core.Standing): void {
+    this.changes.push({ id: this.node.table.id(index), from, to })
   }
 
   superseded(by: core.Endpoint): void {

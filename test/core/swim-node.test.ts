@@ -240,7 +240,7 @@ t.test('joining, leaving and removing members', async (t) => {
     const large = new Rig().start(...'bcdefghijklmnopqrstuvwxyz'.split('')).quiet()
     large.receive('b', { updates: [...dead('c', 10), claim('d', 10, LEFT)] })
     for (let at = large.now; at < 1_000_000; at += 400) large.runTo(at).take()
-    const tries = large.syncs.filter((slot) => slot === large.node.table.findId('c')).length
+    const tries = large.syncs.filter((index) => index === large.node.table.findId('c')).length
     t.ok(tries < 25, `one of 25 tries it about once in 25 intervals of 100, got ${tries}`)
   })
 })

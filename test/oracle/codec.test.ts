@@ -72,14 +72,14 @@ function write({ header, body, updates }: AnyPacket): Uint8Array {
   else if (kind === 'nack') writer.nack(sequence | 0)
   if (kind === 'message') writer.reserve(Buffer.byteLength(target))
   for (const one of updates) {
-    const slot = directory.enterId(one.id)
-    table.add(slot)
-    table.setWord(slot, one.word | 0)
+    const index = directory.enterId(one.id)
+    table.add(index)
+    table.setWord(index, one.word | 0)
     const lengths = { endpointLength: one.endpoint.length, metaLength: one.meta.length }
     const degraded = one.degraded ? 1 : 0
     const address = { endpointOffset: 0, metaOffset: one.endpoint.length, degraded, ...lengths }
-    table.setAddress(slot, 1, address, Uint8Array.of(...one.endpoint, ...one.meta))
-    if (!writer.update(table, slot, one.accuser | 0)) throw new Error('it fits')
+    table.setAddress(index, 1, address, Uint8Array.of(...one.endpoint, ...one.meta))
+    if (!writer.update(table, index, one.accuser | 0)) throw new Error('it fits')
   }
   if (kind === 'message') writer.message(Buffer.from(target), sequence | 0, budgetMs | 0)
   return writer.bytes.slice(0, writer.length)
@@ -303,12 +303,12 @@ t.test('an update that does not fit is omitted entirely', async (t) => {
   const writer = new PacketWriter()
   const directory = new Directory()
   const table = new DenseTable(10, directory)
-  const slots = ['one', 'two', 'three'].map((name) => directory.enterId(name))
-  for (const slot of slots) table.add(slot)
-  for (const slot of slots) table.setWord(slot, (5 << 2) | core.SUSPECT)
+  const indexes = ['one', 'two', 'three'].map((name) => directory.enterId(name))
+  for (const index of indexes) table.add(index)
+  for (const index of indexes) table.setWord(index, (5 << 2) | core.SUSPECT)
   writer.begin({ label: 1, from: 'me', mtuBytes: 60 }, 2, 3)
   t.same(
-    slots.map((slot) => writer.update(table, slot, 7)),
+    indexes.map((index) => writer.update(table, index, 7)),
     [true, true, false],
   )
   const { updates } = gyre.Packet.decode(writer.bytes.subarray(0, writer.length))

@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../../base/error.js'
-import { decodeTextFile, permissiveMode } from '../../base/utf8.js'
+import { decodeTextFile, permissiveMode } from '../../base/text-file.js'
 import type { Cluster, OwnTraitsChange } from '../../index.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 

@@ -1,6 +1,6 @@
 import { readEndpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import type { Rng } from '../../base/hash.js'
+import type { Rng } from '../../base/rng.js'
 import { utf8Read } from '../../base/utf8.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'

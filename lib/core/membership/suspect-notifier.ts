@@ -1,4 +1,4 @@
-import type { Rng } from '../../base/hash.js'
+import type { Rng } from '../../base/rng.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { evidenceOf, indicatesProcessExit } from '../suspicion/evidence.js'

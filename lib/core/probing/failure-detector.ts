@@ -1,4 +1,4 @@
-import type { Rng } from '../../base/hash.js'
+import type { Rng } from '../../base/rng.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { Membership } from '../membership/membership.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
@@ -388,9 +388,12 @@ export class FailureDetector implements ProbeView {
    * only member that can reach both sides of a partial partition.
    */
   private shouldReuseRelay(relays: RelaySelection): boolean {
-    const { preferredRelay: helper, table } = this
-    if (helper === NO_MEMBER || helper === this.target || relays.size === 0) return false
-    return table.has(helper) && isLive(table.word(helper)) && !relays.has(helper)
+    const { preferredRelay, table } = this
+    if (preferredRelay === NO_MEMBER || preferredRelay === this.target || relays.size === 0)
+      return false
+    return (
+      table.has(preferredRelay) && isLive(table.word(preferredRelay)) && !relays.has(preferredRelay)
+    )
   }
 
   /**
@@ -536,10 +539,10 @@ export class FailureDetector implements ProbeView {
       return
     pairing.next(now + waitMs - options.periodMs, this.membership.liveCount)
     this.partner = this.order.next(pairing.partner)
-    const { isSteady: isCalm } = this
-    this.awaitsPartner = isCalm && this.partner === pairing.partner && !pairing.isOurTurn
+    const { isSteady } = this
+    this.awaitsPartner = isSteady && this.partner === pairing.partner && !pairing.isOurTurn
     if (this.awaitsPartner) timers[TIMER.nextProbe] = pairing.at + options.gossipIntervalMs
-    else if (isCalm || pairing.at < now + waitMs) timers[TIMER.nextProbe] = pairing.at
+    else if (isSteady || pairing.at < now + waitMs) timers[TIMER.nextProbe] = pairing.at
   }
 
   /** True if there is no sign that a member has failed or that this process is slow. */

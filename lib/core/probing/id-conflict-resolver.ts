@@ -1,4 +1,4 @@
-import type { Rng } from '../../base/hash.js'
+import type { Rng } from '../../base/rng.js'
 import type { OwnRecord } from '../membership/own-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'

@@ -112,8 +112,8 @@ export class ProbeRelay {
       if (seeks) outbox.streamPing(due.target, due.sequence)
     }
     for (let end = probes.ended(now); end !== undefined; end = probes.ended(now)) {
-      const { target, incarnation, observed: seen } = end
-      const evidence = detector.evidenceOf(seen, target, incarnation)
+      const { target, incarnation, observed } = end
+      const evidence = detector.evidenceOf(observed, target, incarnation)
       if (options.relaysConfirm) membership.confirmUnanswered(now, target, incarnation, evidence)
     }
     this.updateTimer()
@@ -124,8 +124,8 @@ export class ProbeRelay {
     this.ackRequester(this.probes?.answered(sequence))
   }
 
-  streamFailed(sequence: number, seen: Evidence): void {
-    this.probes?.streamFailed(sequence, seen)
+  streamFailed(sequence: number, observed: Evidence): void {
+    this.probes?.streamFailed(sequence, observed)
   }
 
   /**

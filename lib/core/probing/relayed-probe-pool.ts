@@ -63,9 +63,9 @@ export class RelayedProbePool {
   }
 
   /** Records why the TCP connection for a probe could not be established. */
-  streamFailed(sequence: number, seen: Evidence): void {
+  streamFailed(sequence: number, observed: Evidence): void {
     const entry = this.pool.find((relayed) => relayed.sequence === sequence)
-    if (entry !== undefined) entry.observed = seen
+    if (entry !== undefined) entry.observed = observed
   }
 
   /** Returns a probe whose nack is due, if there is one, and marks the nack as sent. */

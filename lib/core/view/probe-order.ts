@@ -1,4 +1,4 @@
-import type { Rng } from '../../base/hash.js'
+import type { Rng } from '../../base/rng.js'
 import { NO_MEMBER, type MemberIndex } from './directory.js'
 import type { MemberTable } from './member-table.js'
 import { Permutation } from './permutation.js'

@@ -8,7 +8,7 @@ import t from 'tap'
 
 const { LEFT, SUSPECT } = core
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test('gossip', async (t) => {
   t.test(
@@ -100,25 +100,25 @@ t.test('the rumour queue behaves like a simple sorted list', async () => {
   const BUDGET = 40
   const step = fc.record({
     what: fc.constantFrom('queue', 'sent', 'drop'),
-    slot: fc.nat(40),
+    index: fc.nat(40),
     sends: fc.constantFrom(0, 1, 30, 31, 32, 38),
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const rumours = new RumourQueue()
-      let naive: { slot: number; sends: number }[] = []
-      for (const { what, slot: n, sends } of steps) {
-        const known = naive.find((one) => one.slot === n)
+      let naive: { index: number; sends: number }[] = []
+      for (const { what, index: n, sends } of steps) {
+        const known = naive.find((one) => one.index === n)
         const rest = naive.filter((one) => one !== known)
-        if (what === 'queue') naive = [{ slot: n, sends }, ...rest]
+        if (what === 'queue') naive = [{ index: n, sends }, ...rest]
         else if (what === 'drop' || known === undefined) naive = rest
         else if (known.sends + 1 === BUDGET) naive = rest
-        else naive = [{ slot: n, sends: known.sends + 1 }, ...rest]
-        if (what === 'queue') rumours.queue(slot(n), 0, sends)
-        else if (what === 'drop') rumours.drop(slot(n))
-        else if (known !== undefined) rumours.recordSend(rumours.find(slot(n)), BUDGET)
+        else naive = [{ index: n, sends: known.sends + 1 }, ...rest]
+        if (what === 'queue') rumours.queue(asIndex(n), 0, sends)
+        else if (what === 'drop') rumours.drop(asIndex(n))
+        else if (known !== undefined) rumours.recordSend(rumours.find(asIndex(n)), BUDGET)
       }
-      const expected = naive.toSorted((a, b) => a.sends - b.sends).map((one) => one.slot)
+      const expected = naive.toSorted((a, b) => a.sends - b.sends).map((one) => one.index)
       const got: number[] = []
       for (let at = rumours.first(); at >= 0; at = rumours.after(at)) got.push(rumours.memberOf(at))
       return JSON.stringify(got) === JSON.stringify(expected)

@@ -65,14 +65,14 @@ t.test('merging updates', async (t) => {
     const rig = new Rig().start('b')
     const moved = { ...alive('b', 11, 'new'), endpoint: bytesOfName('k') }
     rig.receive('c', { updates: [moved] })
-    const slot = rig.node.table.findId('b')
-    t.equal(rig.node.table.endpoint(slot), endpointOfName('k'))
+    const index = rig.node.table.findId('b')
+    t.equal(rig.node.table.endpoint(index), endpointOfName('k'))
     t.same(rig.changes, [{ id: 'b', from: ALIVE, to: ALIVE }])
     rig.receive('c', { updates: [{ ...alive('b', 11), endpoint: bytesOfName('z') }] })
-    t.equal(rig.node.table.endpoint(slot), endpointOfName('z'), 'of two processes the greater')
+    t.equal(rig.node.table.endpoint(index), endpointOfName('z'), 'of two processes the greater')
     rig.receive('c', { updates: [{ ...alive('b', 11), endpoint: bytesOfName('k') }] })
     rig.receive('c', { updates: [{ ...alive('b', 10), endpoint: bytesOfName('y') }] })
-    t.equal(rig.node.table.endpoint(slot), endpointOfName('z'))
+    t.equal(rig.node.table.endpoint(index), endpointOfName('z'))
   })
 
   t.test(
@@ -80,12 +80,12 @@ t.test('merging updates', async (t) => {
     async (t) => {
       const rig = new Rig().start('b')
       rig.receive('c', { updates: [claim('b', 11, SUSPECT, 5)] })
-      const slot = rig.node.table.findId('b')
-      t.equal(rig.node.table.endpoint(slot), endpointOfName('b'))
+      const index = rig.node.table.findId('b')
+      t.equal(rig.node.table.endpoint(index), endpointOfName('b'))
       rig.receive('c', { updates: [{ ...alive('b', 11, 'new'), endpoint: bytesOfName('k') }] })
       t.equal(rig.standing('b'), SUSPECT)
-      t.equal(rig.node.table.endpoint(slot), endpointOfName('k'))
-      t.equal(rig.node.table.meta(slot).length, 3)
+      t.equal(rig.node.table.endpoint(index), endpointOfName('k'))
+      t.equal(rig.node.table.meta(index).length, 3)
     },
   )
 

@@ -11,7 +11,7 @@ const { ALIVE, FAULTY, LEFT, SUSPECT } = core
 
 const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test('probing', async (t) => {
   t.test('one member is pinged per period, and each member once per pass', async (t) => {
@@ -353,19 +353,19 @@ t.test('relayed probes are limited in number, are acknowledged once, and expire'
   const relays = new RelayedProbePool()
   t.equal(relays.nextDeadline, Infinity)
   t.equal(relays.due(0), undefined)
-  t.equal(relays.close(1, slot(1)), undefined)
+  t.equal(relays.close(1, asIndex(1)), undefined)
   for (let i = 1; i <= 128; i++) {
     const relayed = relays.open(0)
     if (relayed === undefined) return t.fail('128 fit')
-    Object.assign(relayed, { sequence: i, target: slot(1), nackAt: i, endsAt: i + 10 })
+    Object.assign(relayed, { sequence: i, target: asIndex(1), nackAt: i, endsAt: i + 10 })
   }
   t.equal(relays.open(0), undefined, 'one more does not')
   t.equal(relays.nextDeadline, 1)
   t.equal(relays.due(1)?.sequence, 1)
   t.equal(relays.due(1), undefined)
-  t.equal(relays.close(5, slot(2)), undefined, 'another member cannot answer')
-  t.equal(relays.close(5, slot(1))?.sequence, 0)
-  t.equal(relays.close(5, slot(1)), undefined, 'nor the same one twice')
+  t.equal(relays.close(5, asIndex(2)), undefined, 'another member cannot answer')
+  t.equal(relays.close(5, asIndex(1))?.sequence, 0)
+  t.equal(relays.close(5, asIndex(1)), undefined, 'nor the same one twice')
   let nacks = 0
   while (relays.due(1_000) !== undefined) nacks++
   t.equal(nacks, 126)

@@ -22,8 +22,8 @@ function amongTheDead(): Rig {
 function refuseUntil(rig: Rig, now: number): void {
   while (rig.now < now) {
     rig.runTo(rig.now + 1)
-    for (const { slot, sequence } of rig.streamPings.splice(0)) {
-      if (rig.node.table.id(slot) === 'b') rig.deadline = rig.node.streamAck(rig.now, sequence)
+    for (const { index, sequence } of rig.streamPings.splice(0)) {
+      if (rig.node.table.id(index) === 'b') rig.deadline = rig.node.streamAck(rig.now, sequence)
       else rig.deadline = rig.node.streamFailed(rig.now, sequence, core.EVIDENCE.refused)
     }
   }

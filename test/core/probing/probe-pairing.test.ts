@@ -1,4 +1,4 @@
-import { Rng } from '../../../lib/base/hash.js'
+import { Rng } from '../../../lib/base/rng.js'
 import { WallClock } from '../../../lib/core/time/wall-clock.js'
 import { Directory, type MemberIndex } from '../../../lib/core/view/directory.js'
 import { DenseTable } from '../../../lib/core/view/dense-table.js'
@@ -8,7 +8,7 @@ import { ViewHash } from '../../../lib/core/view/view-hash.js'
 import * as W from '../../../lib/core/view/status-word.js'
 import t from 'tap'
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test(
   'members with the same membership list compute the same pairs, regardless of their indexes',
@@ -75,11 +75,11 @@ t.test(
     const table = new DenseTable(1_000, directory)
     for (let i = 0; i < 100; i++) {
       table.add(directory.enterId(`m-${i}`))
-      table.setWord(slot(i), W.wordOf(5, W.ALIVE))
+      table.setWord(asIndex(i), W.wordOf(5, W.ALIVE))
     }
-    const turns = new ProbeOrder(table, slot(0), new Rng(9), true)
+    const turns = new ProbeOrder(table, asIndex(0), new Rng(9), true)
     for (let pass = 0; pass < 3; pass++) {
-      const wishes = Array.from({ length: 99 }, (_, i) => slot(i % 3 === 0 ? 7 : i))
+      const wishes = Array.from({ length: 99 }, (_, i) => asIndex(i % 3 === 0 ? 7 : i))
       const served = wishes.map((wish) => turns.next(wish))
       t.equal(served[0], 7)
       t.equal(new Set(served).size, 99)

@@ -6,7 +6,7 @@ import t from 'tap'
 
 const { FAULTY, LEFT, SUSPECT } = core
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test(
   'a flapping member is suspected for longer until it has been stable for a while',
@@ -20,25 +20,25 @@ t.test(
       evidenceNeeded: 3,
     }
     const flaps = new FlapDamper()
-    const least = (now: number): number => flaps.stretch(span, now, slot(1)).minMs
-    flaps.recordSuspicionEnd(0, slot(1))
+    const least = (now: number): number => flaps.stretch(span, now, asIndex(1)).minMs
+    flaps.recordSuspicionEnd(0, asIndex(1))
     t.equal(least(0), 100)
-    flaps.recordReturn(0, slot(1))
+    flaps.recordReturn(0, asIndex(1))
     t.equal(least(1), 100, 'once is no flapping')
-    flaps.recordReturn(1_000, slot(1))
+    flaps.recordReturn(1_000, asIndex(1))
     t.equal(least(1_000), 400)
-    flaps.recordReturn(2_000, slot(1))
+    flaps.recordReturn(2_000, asIndex(1))
     t.equal(least(2_000), 800)
-    t.equal(flaps.stretch(span, 2_000, slot(1)).maxMs, 800)
-    flaps.recordSuspicionEnd(600_000, slot(1))
+    t.equal(flaps.stretch(span, 2_000, asIndex(1)).maxMs, 800)
+    flaps.recordSuspicionEnd(600_000, asIndex(1))
     t.equal(least(1_199_999), 800, 'doubted meanwhile')
     t.equal(least(1_200_000), 100)
-    flaps.recordSuspicionEnd(1_300_000, slot(1))
+    flaps.recordSuspicionEnd(1_300_000, asIndex(1))
     t.equal(least(1_300_000), 100)
-    flaps.recordReturn(1_300_000, slot(1))
+    flaps.recordReturn(1_300_000, asIndex(1))
     t.equal(least(1_300_000), 100, 'it begins anew')
-    flaps.recordReturn(1_300_000, slot(1))
-    flaps.forget(slot(1))
+    flaps.recordReturn(1_300_000, asIndex(1))
+    flaps.forget(asIndex(1))
     t.equal(least(1_300_000), 100)
   },
 )

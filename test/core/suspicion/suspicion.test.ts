@@ -12,7 +12,7 @@ const { ALIVE, FAULTY, SUSPECT, suspicionSpan, watchedBy } = core
 
 const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test('suspicions', async (t) => {
   const n16 = 'bcdefghijklmnop'.split('')
@@ -101,7 +101,7 @@ t.test('evidence', async (t) => {
       rig.runTo(rig.now + 600)
       const pinged = rig.of('ping').map(({ packet }) => text(packet.ping?.target))
       t.ok(pinged.includes('c'))
-      t.ok(rig.streamPings.some(({ slot }) => slot === c))
+      t.ok(rig.streamPings.some(({ index }) => index === c))
       t.equal(rig.node.counters.resets, 1)
     },
   )
@@ -201,8 +201,8 @@ t.test('evidence', async (t) => {
     rig.deadline = rig.node.streamReset(rig.now, c, isFinished)
     while (rig.standing('c') !== SUSPECT && rig.now < from + 5_000) {
       rig.runTo(rig.now + 1)
-      for (const { slot, sequence } of rig.streamPings.splice(0)) {
-        if (slot === c) rig.deadline = rig.node.streamFailed(rig.now, sequence, 1)
+      for (const { index, sequence } of rig.streamPings.splice(0)) {
+        if (index === c) rig.deadline = rig.node.streamFailed(rig.now, sequence, 1)
       }
     }
     const name = rig.node.inside.suspicions.of(c)?.accusers[0] ?? 0
@@ -234,8 +234,8 @@ t.test('evidence', async (t) => {
       rig.take().flatMap(({ packet }) => packet.updates.filter(({ id }) => text(id) === 'c'))
     for (let i = 0; i < 40 && rig.standing('c') !== SUSPECT; i++) {
       rig.runTo(rig.now + 25)
-      for (const { slot, sequence } of rig.streamPings.splice(0)) {
-        if (slot === c)
+      for (const { index, sequence } of rig.streamPings.splice(0)) {
+        if (index === c)
           rig.deadline = rig.node.streamFailed(rig.now, sequence, core.EVIDENCE.refused)
       }
     }
@@ -288,7 +288,7 @@ t.test('evidence', async (t) => {
       const c = rig.node.table.findId('c')
       rig.receive('b', { pingReq: { sequence: 9, target: Buffer.from('c'), budgetMs: 100 } })
       rig.runTo(85)
-      const ping = rig.streamPings.find(({ slot }) => slot === c)
+      const ping = rig.streamPings.find(({ index }) => index === c)
       t.ok(ping)
       rig.node.streamFailed(rig.now, ping?.sequence ?? 0, core.EVIDENCE.refused)
       rig.node.streamFailed(rig.now, 4_711, core.EVIDENCE.refused)
@@ -319,7 +319,7 @@ t.test('evidence', async (t) => {
         return new Rig({ id, endpoint: endpointOfName(id) }).start(...others)
       })
       const watched = rigs.flatMap(({ node }) =>
-        watchedBy(node.table, node.self, 2).map((slot) => node.table.id(slot)),
+        watchedBy(node.table, node.self, 2).map((index) => node.table.id(index)),
       )
       t.same(watched.toSorted(), [...'aabbccddeeff'])
       rigs[0].receive('b', { updates: [...dead('c', 10)] })
@@ -350,7 +350,7 @@ t.test("confirmations shorten a suspicion according to Lifeguard's formula", asy
 t.test('suspicions expire in deadline order, and deadlines only move earlier', async () => {
   const step = fc.record({
     what: fc.constantFrom('start', 'confirm', 'stop'),
-    slot: fc.nat(20),
+    index: fc.nat(20),
     accuser: fc.integer({ min: 1, max: 5 }).map((n) => n << 2),
   })
   fc.assert(
@@ -367,16 +367,16 @@ t.test('suspicions expire in deadline order, and deadlines only move earlier', a
       }
       const deadline = (one: { start: number; accusers: Set<number> }): number =>
         one.start + suspicionTimeoutMs(span, one.accusers.size - 1)
-      steps.forEach(({ what, slot: n, accuser }, now) => {
+      steps.forEach(({ what, index: n, accuser }, now) => {
         const known = naive.get(n)
         if (what === 'start') {
-          suspicions.start(now, slot(n), accuser, span)
+          suspicions.start(now, asIndex(n), accuser, span)
           naive.set(n, { start: now, accusers: new Set([accuser]) })
         } else if (what === 'stop') {
-          suspicions.stop(slot(n))
+          suspicions.stop(asIndex(n))
           naive.delete(n)
         } else {
-          const news = suspicions.confirm(slot(n), accuser)
+          const news = suspicions.confirm(asIndex(n), accuser)
           const due =
             known !== undefined && known.accusers.size <= 3 && !known.accusers.has(accuser)
           if (news !== due) throw new Error('a confirmation is news if its accuser is, up to K')

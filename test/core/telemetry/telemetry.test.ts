@@ -19,7 +19,7 @@ const { SUSPECT } = core
 
 const accuser = (name: string): number => hash32(Buffer.from(name), 0, name.length, 0x67797265) & ~3
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test(
   'an explanation lists the recorded events, and names the members involved if they are known',
@@ -66,9 +66,9 @@ t.test('a histogram has buckets at powers of two', async (t) => {
 
 t.test('a journal retains the most recent events', async (t) => {
   const journal = new Journal(4)
-  for (let i = 0; i < 6; i++) journal.note(i, 0, slot(i % 2), i)
+  for (let i = 0; i < 6; i++) journal.note(i, 0, asIndex(i % 2), i)
   t.same(
-    journal.about(slot(1)).map(({ at, what, detail }) => [at, what, detail]),
+    journal.about(asIndex(1)).map(({ at, what, detail }) => [at, what, detail]),
     [
       [3, 'probed', 3],
       [5, 'probed', 5],
@@ -86,9 +86,9 @@ t.test('a journal retains the most recent events', async (t) => {
     W.ALIVE,
     W.ALIVE,
   ]
-  states.slice(1).forEach((to, i) => all.changed(i, slot(3), states[i], to, 0))
+  states.slice(1).forEach((to, i) => all.changed(i, asIndex(3), states[i], to, 0))
   t.same(
-    all.about(slot(3)).map(({ what }) => what),
+    all.about(asIndex(3)).map(({ what }) => what),
     ['suspected', 'refuted', 'suspected', 'declared faulty', 'came back', 'left', 'came back'],
   )
 })

@@ -1,5 +1,5 @@
 import { readEndpoint } from '../../../lib/base/endpoint.js'
-import { Rng } from '../../../lib/base/hash.js'
+import { Rng } from '../../../lib/base/rng.js'
 import { RumourQueue } from '../../../lib/core/gossip/rumour-queue.js'
 import { labelOf } from '../../../lib/core/packets/wire-constants.js'
 import { Directory, NO_MEMBER, type MemberIndex } from '../../../lib/core/view/directory.js'
@@ -12,7 +12,7 @@ import * as W from '../../../lib/core/view/status-word.js'
 import { endpoint, endpointBytes } from '../rig.js'
 import t from 'tap'
 
-const slot = (n: number): MemberIndex => n as MemberIndex
+const asIndex = (n: number): MemberIndex => n as MemberIndex
 
 t.test('status words are ordered by incarnation and then by state', async (t) => {
   const { ALIVE, SUSPECT, FAULTY, LEFT } = W
@@ -76,7 +76,7 @@ t.test('the probe order visits each live member once per pass', async (t) => {
   const enter = (from: number, to: number): void => {
     for (let i = from; i < to; i++) {
       table.add(directory.enterId(`m-${i}`))
-      table.setWord(slot(i), W.wordOf(5, i % 5 === 4 ? W.FAULTY : W.ALIVE))
+      table.setWord(asIndex(i), W.wordOf(5, i % 5 === 4 ? W.FAULTY : W.ALIVE))
     }
   }
   enter(0, 20)
@@ -84,12 +84,12 @@ t.test('the probe order visits each live member once per pass', async (t) => {
   const pass = (turns: ProbeOrder, length: number): number[] =>
     Array.from({ length }, () => turns.next())
   const live = [0, 1, 2, 3, 5, 6, 8, 10, 11, 12, 13, 15, 16, 17, 18].toSorted()
-  const shuffled = new ProbeOrder(table, slot(7), rng, true)
+  const shuffled = new ProbeOrder(table, asIndex(7), rng, true)
   const [first, second] = [pass(shuffled, 15), pass(shuffled, 15)]
   t.same(first.toSorted(), live)
   t.same(second.toSorted(), live)
   t.not(first.join(), second.join(), 'each pass in an order of its own')
-  const kept = new ProbeOrder(table, slot(7), rng, false)
+  const kept = new ProbeOrder(table, asIndex(7), rng, false)
   const before = pass(kept, 15)
   t.same(before.toSorted(), live)
   t.same(pass(kept, 15), before, 'or in the same one')
@@ -107,16 +107,16 @@ t.test(
       const enter = (count: number): void => {
         for (let i = 0; i < count; i++) {
           table.add(directory.enterId(`m-${directory.bound}`))
-          table.setWord(slot(directory.bound - 1), W.wordOf(5, W.ALIVE))
+          table.setWord(asIndex(directory.bound - 1), W.wordOf(5, W.ALIVE))
         }
       }
       enter(33)
-      const turns = new ProbeOrder(table, slot(0), new Rng(seed), true)
+      const turns = new ProbeOrder(table, asIndex(0), new Rng(seed), true)
       const order = Array.from({ length: 16 }, () => turns.next())
       enter(2)
       order.push(...Array.from({ length: 18 }, () => turns.next()))
       if (new Set(order).size !== 34) t.fail(`seed ${seed}: not all in one pass: ${order}`)
-      places.push(order.indexOf(slot(33)) - 16, order.indexOf(slot(34)) - 16)
+      places.push(order.indexOf(asIndex(33)) - 16, order.indexOf(asIndex(34)) - 16)
     }
     const counts = Array.from(
       { length: 18 },
@@ -135,17 +135,17 @@ t.test(
   async (t) => {
     const directory = new Directory()
     const table = new DenseTable(10_000, directory)
-    const living = new LiveMembers(table, slot(7))
+    const living = new LiveMembers(table, asIndex(7))
     const rng = new Rng(9)
     t.equal(living.sample(3, rng), 0, 'nobody to draw')
     for (let i = 0; i < 40; i++) {
       table.add(directory.enterId(`m-${i}`))
-      table.setWord(slot(i), W.wordOf(5, i < 8 ? W.ALIVE : W.FAULTY))
+      table.setWord(asIndex(i), W.wordOf(5, i < 8 ? W.ALIVE : W.FAULTY))
     }
     living.size = 7
     const counts = Array<number>(7).fill(0)
     for (let i = 0; i < 7_000; i++) {
-      const found = living.sample(3, rng, slot(2))
+      const found = living.sample(3, rng, asIndex(2))
       const picked = [...living.picked.subarray(0, found)]
       if (found !== 3 || new Set(picked).size !== 3) t.fail(`three distinct ones, got ${picked}`)
       for (const one of picked) counts[one]++
@@ -158,11 +158,11 @@ t.test(
     )
     t.equal(living.sample(16, rng), 7, 'never more than there are')
     t.same([...living.picked.subarray(0, 7)].toSorted(), [0, 1, 2, 3, 4, 5, 6])
-    t.equal(living.sample(7, rng, slot(20)), 7, 'whoever is not live need not be excepted')
+    t.equal(living.sample(7, rng, asIndex(20)), 7, 'whoever is not live need not be excepted')
     // If very few members are live, sampling falls back to scanning the whole table.
     for (let i = 40; i < 5_000; i++) {
       table.add(directory.enterId(`m-${i}`))
-      table.setWord(slot(i), W.wordOf(5, W.FAULTY))
+      table.setWord(asIndex(i), W.wordOf(5, W.FAULTY))
     }
     counts.fill(0)
     for (let i = 0; i < 700; i++) {
@@ -181,34 +181,34 @@ t.test(
   async (t) => {
     const rumours = new RumourQueue()
     const order = (): number[] => {
-      const slots: number[] = []
+      const indexes: number[] = []
       for (let at = rumours.first(); at >= 0; at = rumours.after(at))
-        slots.push(rumours.memberOf(at))
-      return slots
+        indexes.push(rumours.memberOf(at))
+      return indexes
     }
     t.same(order(), [])
-    rumours.queue(slot(3), 0)
-    rumours.queue(slot(5), 77)
-    rumours.queue(slot(20), 0)
+    rumours.queue(asIndex(3), 0)
+    rumours.queue(asIndex(5), 77)
+    rumours.queue(asIndex(20), 0)
     t.same(order(), [20, 5, 3])
-    t.equal(rumours.accuserOf(slot(5)), 77)
-    t.equal(rumours.accuserOf(slot(500)), 0)
-    const send = (n: number): void => rumours.recordSend(rumours.find(slot(n)), 3)
+    t.equal(rumours.accuserOf(asIndex(5)), 77)
+    t.equal(rumours.accuserOf(asIndex(500)), 0)
+    const send = (n: number): void => rumours.recordSend(rumours.find(asIndex(n)), 3)
     send(20)
     t.same(order(), [5, 3, 20])
     send(20)
     send(5)
     t.same(order(), [3, 5, 20])
-    t.equal(rumours.sendsOf(slot(20)), 2)
+    t.equal(rumours.sendsOf(asIndex(20)), 2)
     send(20)
     t.same(order(), [3, 5])
-    t.equal(rumours.sendsOf(slot(20)), -1)
-    t.equal(rumours.sendsOf(slot(999)), -1)
-    rumours.queue(slot(5), 0)
+    t.equal(rumours.sendsOf(asIndex(20)), -1)
+    t.equal(rumours.sendsOf(asIndex(999)), -1)
+    rumours.queue(asIndex(5), 0)
     t.same(order(), [5, 3], 'queued again, it starts anew')
-    rumours.drop(slot(3))
-    rumours.drop(slot(3))
-    rumours.drop(slot(999))
+    rumours.drop(asIndex(3))
+    rumours.drop(asIndex(3))
+    rumours.drop(asIndex(999))
     t.same(order(), [5])
     t.equal(rumours.size, 1)
   },
@@ -222,28 +222,28 @@ t.test(
       // Generate short ids, non-ASCII ids, and ids that differ only after their first 20 bytes.
       return ['é-', 'a-long-way-to-go-before-', 'node-'][Math.min(2, i % 7)] + i
     })
-    const slots = new Map(ids.map((id) => [id, directory.enterId(id)]))
+    const indexes = new Map(ids.map((id) => [id, directory.enterId(id)]))
     const find = (id: string): MemberIndex => {
       const bytes = Buffer.from(`--${id}`)
       return directory.find(bytes, 2, bytes.length - 2)
     }
-    t.ok(ids.every((id) => find(id) === slots.get(id)))
+    t.ok(ids.every((id) => find(id) === indexes.get(id)))
     t.equal(find('nobody'), NO_MEMBER)
-    t.equal(directory.enterId(ids[3]), slots.get(ids[3]), 'entered twice')
+    t.equal(directory.enterId(ids[3]), indexes.get(ids[3]), 'entered twice')
     for (const id of ids.filter((_, i) => i % 3 === 0))
-      directory.leave(slots.get(id) as MemberIndex)
-    t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : slots.get(id))))
+      directory.leave(indexes.get(id) as MemberIndex)
+    t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : indexes.get(id))))
     const reused = directory.enterId('newcomer')
-    t.ok(reused < 500, 'a freed slot is used again')
+    t.ok(reused < 500, 'a freed index is reused')
     t.equal(directory.findId('newcomer'), reused)
     for (const id of ids.filter((_, i) => i % 3 === 1))
-      directory.leave(slots.get(id) as MemberIndex)
+      directory.leave(indexes.get(id) as MemberIndex)
     for (let i = 0; i < 300; i++) directory.enterId(`more-${i}`)
     for (const id of ids.filter((_, i) => i % 3 === 2).slice(0, 9)) {
-      directory.leave(slots.get(id) as MemberIndex)
+      directory.leave(indexes.get(id) as MemberIndex)
     }
     for (let i = 300; i < 1_500; i++) if (i !== 700) directory.enterId(`more-${i}`)
-    t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? slots.get(id) : NO_MEMBER)))
+    t.ok(ids.every((id, i) => i < 30 || find(id) === (i % 3 === 2 ? indexes.get(id) : NO_MEMBER)))
     t.equal(directory.findId(''), NO_MEMBER)
     t.equal(directory.findId('x'.repeat(129)), NO_MEMBER)
     t.equal(directory.findId('\ud800'), NO_MEMBER)
@@ -257,9 +257,9 @@ t.test('ids with the same hash are distinguished', async (t) => {
   ]
   for (const [one, other] of pairs) {
     const directory = new Directory()
-    const slot = directory.enterId(one)
+    const index = directory.enterId(one)
     t.equal(directory.findId(other), NO_MEMBER)
-    t.equal(directory.hash(directory.enterId(other)), directory.hash(slot), 'they do collide')
+    t.equal(directory.hash(directory.enterId(other)), directory.hash(index), 'they do collide')
     t.equal(directory.id(directory.findId(one)), one)
     t.equal(directory.id(directory.findId(other)), other)
   }
@@ -355,14 +355,14 @@ t.test('clusters with different names have different labels', async (t) => {
 
 t.test('cached endpoint strings are never mixed up between members', async (t) => {
   const directory = new Directory()
-  const slot = directory.enterId('a')
+  const index = directory.enterId('a')
   const bytes = new Uint8Array(18)
   for (let i = 0; i < 3_000; i++) {
     bytes[0] = i % 3
     bytes[17] = bytes[5] = 1
     const length = i % 2 === 0 ? 6 : 18
-    const text = directory.endpoint(slot, bytes, 0, length)
+    const text = directory.endpoint(index, bytes, 0, length)
     if (text !== readEndpoint(bytes, 0, length)) t.fail(`${i}`)
-    if (text !== directory.endpoint(slot, bytes, 0, length)) t.fail(`${i} again`)
+    if (text !== directory.endpoint(index, bytes, 0, length)) t.fail(`${i} again`)
   }
 })
