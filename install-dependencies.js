@@ -8,7 +8,15 @@
 //
 // This script runs on a fresh clone, so it may import only Node.js modules.
 import { spawnSync } from 'node:child_process'
-import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
 const readJson = (path) => JSON.parse(readFileSync(path, 'utf8'))
@@ -44,6 +52,17 @@ function install(folder) {
   process.exit(status ?? 1)
 }
 
+/** Makes `path` a link to the same path under `folder`. */
+function link(folder, path) {
+  const target = resolve(folder, path)
+  // A correct link is left alone, because another process may be using it.
+  if (existsSync(path) && realpathSync(path) === realpathSync(target)) return
+  rmSync(path, { recursive: true, force: true })
+  mkdirSync(dirname(path), { recursive: true })
+  // On Windows, a junction needs no administrator rights. Other systems ignore the link type.
+  symlinkSync(target, path, 'junction')
+}
+
 function installExtras(folder) {
   const locked = lockedPackages(folder)
   const direct = directDependencies(folder)
@@ -54,12 +73,13 @@ function installExtras(folder) {
   if (!isLinked && isInstalled('.', direct, locked)) return
   const required = Object.keys(locked).filter((path) => path !== '' && !locked[path].optional)
   if (!isInstalled(folder, required, locked)) install(folder)
-  // `npm ci` and `npm install` remove the links, so they are created on every call.
+  // `npm ci` and `npm install` remove the links, so they are checked on every call.
   for (const path of direct) {
-    rmSync(path, { recursive: true, force: true })
-    mkdirSync(dirname(path), { recursive: true })
-    // On Windows, a junction needs no administrator rights. Other systems ignore the type.
-    symlinkSync(resolve(folder, path), path, 'junction')
+    link(folder, path)
+    // Windows cannot link files without administrator rights. Only tests that need Linux run these commands.
+    if (process.platform === 'win32') continue
+    for (const name of Object.keys(locked[path].bin ?? {}))
+      link(folder, `node_modules/.bin/${name}`)
   }
 }
 
