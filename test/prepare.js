@@ -1,6 +1,6 @@
 // Does once what every test process would otherwise do for itself. It builds tap's Test class for the
 // plugins in package.json, and fills the cache of TypeScript files whose types have been stripped.
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { load } from './typescript-hooks.mjs'
@@ -11,8 +11,11 @@ const built = readFileSync(require.resolve('@tapjs/test/test-built'), 'utf8')
 const disabledPlugins = tap.plugin.map((plugin) => plugin.replace('!', ''))
 
 if (disabledPlugins.some((plugin) => built.includes(plugin))) {
-  const { status } = spawnSync('npx', ['tap', 'build'], { stdio: 'inherit', shell: true })
-  process.exitCode = status ?? 1
+  // The build runs in the background while this process fills the cache.
+  const build = spawn(process.execPath, ['node_modules/tap/dist/esm/run.mjs', 'build'], {
+    stdio: 'inherit',
+  })
+  build.on('exit', (status) => (process.exitCode = status ?? 1))
 }
 
 for (const folder of ['lib', 'sim', 'test', 'docs']) {
