@@ -5,7 +5,7 @@ import { connect, type AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import { Registry } from 'prom-client'
 import t, { type Test } from 'tap'
-import type { ClusterEventStream } from '../../lib/adapters/observe/event-stream.js'
+import type { ClusterEventStream } from '../../lib/adapters/observe/cluster-event-stream.js'
 import {
   exportMetrics,
   observe,

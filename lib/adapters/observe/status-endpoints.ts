@@ -3,7 +3,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../../index.js'
-import type { MembershipHistory } from './recent-changes.js'
+import type { MembershipHistory } from './membership-history.js'
 
 /** An HTTP status code and the response content, which is either JSON data or plain text. */
 export type AdminResponse = readonly [status: number, content: unknown]

@@ -1,7 +1,7 @@
 import { clearInterval, setInterval } from 'node:timers'
 import type { ServerResponse } from 'node:http'
 import type { Cluster, Member, RingStatus } from '../../index.js'
-import { MembershipHistory } from './recent-changes.js'
+import { MembershipHistory } from './membership-history.js'
 
 /**
  * Maximum number of concurrent readers. When the limit is reached, a new reader evicts an existing
