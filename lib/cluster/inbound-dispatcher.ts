@@ -6,21 +6,30 @@ import {
   type Standing,
   type MemberIndex,
 } from '../core/index.js'
-import type { LogFields, LogLevel } from '../runtime/index.js'
+import type { EventNotifier, LogFields, LogLevel, Runtime } from '../runtime/index.js'
 import type { Stream } from '../transport/index.js'
 import type { ChannelOpen, KeyChange, PathMessage, Told } from '../conversations/index.js'
 import { decodePosted, decodeUserPacket } from '../wire/index.js'
-import type { DriverListener } from './driver/network-driver.js'
-import type { Shutdown, ShutdownParts } from './shutdown-coordinator.js'
+import type { Driver, DriverListener } from './driver/network-driver.js'
+import type { Shutdown } from './shutdown-coordinator.js'
 import { isLiveMember } from './members/member.js'
 import type { StallRecords } from './members/stall-announcer.js'
 import type { Roster } from './members/member-roster.js'
-import { POST } from './messages/messenger.js'
+import { type Messenger, POST } from './messages/messenger.js'
 import { explain, toldOf } from './diagnostics/explain-member.js'
 import type { ClusterKeys } from './admin/cluster-keys.js'
 import type { NetworkFaults } from './diagnostics/network-diagnosis.js'
 import { answerView, type Judge, VIEW } from './diagnostics/cluster-diagnosis.js'
 import { type ClusterStatus, STATUS, statsOf, statusOf } from './diagnostics/status.js'
+import type { RelayServer } from './connectivity/relay-server.js'
+import type { Paths } from './connectivity/peer-dialer.js'
+import type { Joiner } from './joining/cluster-joiner.js'
+import type { Reachability } from './connectivity/reachability-monitor.js'
+import type { Snapshot } from './joining/snapshot-file.js'
+import type { OperatorLog } from './members/cluster-event-logger.js'
+import type { RingRegistry } from './rings/ring-registry.js'
+import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
+import type { Spreader } from './dissemination/gossip-disseminator.js'
 
 /** Minimum interval between reachability checks. */
 const LOOK_MS = 250
@@ -30,7 +39,23 @@ const UNOPENED_TOLD_MS = 60_000
 const NO_BYTES = new Uint8Array(0)
 
 /** The components to which inbound events are dispatched. */
-export interface InboundParts extends ShutdownParts {
+export interface InboundParts {
+  readonly id: string
+  /** The name of the cluster. */
+  readonly name: string
+  readonly runtime: Runtime
+  readonly driver: Driver
+  readonly joiner: Joiner
+  readonly reachability: Reachability
+  readonly dialer: Pick<Paths, 'fromStandby'>
+  readonly relayServer: RelayServer
+  readonly rings: RingRegistry
+  readonly messenger: Messenger
+  readonly spreader: Spreader
+  readonly inquiry: RingInquiry
+  readonly snapshot: Snapshot | undefined
+  readonly notifier: EventNotifier
+  readonly operatorLog: OperatorLog
   /** The incarnation that this process started with. */
   readonly incarnation: number
   readonly roster: Roster
@@ -157,8 +182,22 @@ export class Inbound implements DriverListener {
 
   status(): ClusterStatus {
     const { driver, messenger, shutdown } = this.parts
+    const { name, runtime, roster, rings, keys, open, networkFaults, reachability } = this.parts
     const stats = statsOf(driver, messenger.counters)
-    const seen = statusOf({ ...this.parts, stats, phase: shutdown.phase, alone: this.alone })
+    const seen = statusOf({
+      name,
+      runtime,
+      driver,
+      roster,
+      rings,
+      keys,
+      open,
+      networkFaults,
+      reachability,
+      stats,
+      phase: shutdown.phase,
+      alone: this.alone,
+    })
     return { ...seen, troubles: this.parts.judge.troubles(seen) }
   }
 
@@ -182,11 +221,11 @@ export class Inbound implements DriverListener {
   }
 
   fromStandby(member: string): Promise<Stream> | undefined {
-    return this.parts.messenger.paths.fromStandby(member)
+    return this.parts.dialer.fromStandby(member)
   }
 
   path(stream: Stream, first: PathMessage): Promise<boolean> {
-    return this.parts.messenger.paths.serve(stream, first)
+    return this.parts.relayServer.serve(stream, first)
   }
 
   keyChange(change: KeyChange): Promise<string> {
@@ -212,7 +251,7 @@ export class Inbound implements DriverListener {
     const { topic, body } = packet.datagram
     if (topic !== '') void messenger.handlers.deliver(topic, body, from, 'send')
     const { ring, reverse } = packet
-    if (reverse) void messenger.paths.answerReverse(from, reverse)
+    if (reverse) void this.parts.relayServer.answerReverse(from, reverse)
     if (ring && !rings.receive(from, ring.name, ring.message, isDetoured))
       messenger.counters.messagesUnhandled++
     spreader.receive(from, packet)

@@ -29,7 +29,7 @@ const SEND_MS = 5_000
 const CLOSE_MS = 5_000
 
 /** The components that are stopped when a member shuts down. */
-export interface ShutdownParts {
+interface ShutdownParts {
   readonly id: string
   /** The name of the cluster. */
   readonly name: string

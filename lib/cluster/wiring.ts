@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events'
-import { incarnationOf, labelOf, leaveText, PROOF_BYTES, WIRE_VERSIONS } from '../core/index.js'
+import { incarnationOf, labelOf, WIRE_VERSIONS } from '../core/index.js'
 import type { WireVersions } from '../core/index.js'
 import { EventNotifier, type Runtime, guardRuntime } from '../runtime/index.js'
 import type { Transport } from '../transport/index.js'
@@ -14,7 +14,9 @@ import { NOTHING, Snapshot, readSnapshot } from './joining/snapshot-file.js'
 import { VoterStateStore } from './joining/voter-state-store.js'
 import { OperatorLog } from './members/cluster-event-logger.js'
 import { Roster } from './members/member-roster.js'
-import { OwnTraits, RingLists, encodeTraits } from './members/traits.js'
+import { OwnTraits } from './members/metadata-publisher.js'
+import { RingLists } from './members/ring-list-cache.js'
+import { encodeTraits } from './members/traits.js'
 import { Messenger } from './messages/messenger.js'
 import { Encounters } from './diagnostics/merge-detector.js'
 import { Judge } from './diagnostics/cluster-diagnosis.js'
@@ -25,8 +27,9 @@ import type { OwnershipDriverFactory } from './rings/driver/ownership-driver.js'
 import { RingRegistry } from './rings/ring-registry.js'
 import { RingInquiry } from './dissemination/ring-list-fetcher.js'
 import { Spreader } from './dissemination/gossip-disseminator.js'
-import { GyreError, badOption } from '../base/error.js'
-import { SigningIdentity, type TrustedKeys } from '../encryption/index.js'
+import { ForceLeave } from './admin/member-evictor.js'
+import { Paths } from './connectivity/peer-dialer.js'
+import { RelayServer } from './connectivity/relay-server.js'
 
 /** The runtime, transport and optional factories from which a member's components are built. */
 export interface ClusterGround {
@@ -71,146 +74,184 @@ export function makeParts(
 
   // The protocol engine and its network driver.
   const meta = encodeTraits(traits)
-  const own = { cluster: name, id, endpoint, meta, identity, past, versions }
-  const driver = new Driver({ transport, runtime, engineOf }, { protocol, ...own })
+  const driver = new Driver(
+    { transport, runtime, engineOf },
+    { protocol, cluster: name, id, endpoint, meta, identity, past, versions },
+  )
   const { node, loop } = driver
   const incarnation = incarnationOf(node.table.word(node.self))
 
   // The member list and this member's own metadata.
   const lists = new RingLists()
   const roster = new Roster({ node, runtime, lists })
-  const ownTraits = new OwnTraits({ loop, lists }, { id, traits })
+  const ownTraits = new OwnTraits(id, traits, loop, lists)
   const operatorLog = new OperatorLog({ runtime, notifier })
-  const on = { id, incarnation, protocol, node, runtime, driver, transport }
-  const base = { ...on, roster, notifier, operatorLog }
 
   // Connectivity, messaging and joining.
-  const messenger = new Messenger({ ...base, label: labelOf(name), tracing: settings.tracing })
-  const spreader = new Spreader({ ...base, messenger })
-  const inquiry = new RingInquiry({ ...base, messenger, lists })
+  const label = labelOf(name)
+  const pingChannel = (peer: string): Promise<boolean> => messenger.pingChannel(peer)
+  const dialer = new Paths({ id, label, runtime, roster, transport, driver, pingChannel })
+  const relayServer = new RelayServer({
+    id,
+    label,
+    runtime,
+    roster,
+    transport,
+    driver,
+    dialer,
+    pingChannel,
+  })
+  const { tracing } = settings
+  const messenger = new Messenger({
+    id,
+    label,
+    node,
+    runtime,
+    roster,
+    driver,
+    dialer,
+    notifier,
+    tracing,
+  })
+  const spreader = new Spreader({
+    id,
+    incarnation,
+    runtime,
+    node,
+    protocol,
+    roster,
+    messenger,
+    notifier,
+  })
+  const inquiry = new RingInquiry({ id, runtime, messenger, roster, lists, driver, notifier })
   const given = settings.discovery
   const expectsOthers = (): boolean => joiner.expectsOthers
-  const encounters = new Encounters({ ...base, messenger, spreader, expectsOthers })
-  const remembered = new RememberedPeers({ given }, past)
+  const encounters = new Encounters({
+    id,
+    node,
+    driver,
+    runtime,
+    roster,
+    notifier,
+    messenger,
+    spreader,
+    expectsOthers,
+  })
+  const remembered = new RememberedPeers(given, past)
   const joiner = new Joiner({
-    ...base,
+    runtime,
+    driver,
+    roster,
+    notifier,
     encounters,
     given,
     remembered,
     discovery: remembered.discovery,
     hasSources: settings.hasSeeds,
   })
-  const reachability = new Reachability({ ...base, messenger, label: labelOf(name) })
+  const reachability = new Reachability({
+    id,
+    label,
+    runtime,
+    driver,
+    roster,
+    transport,
+    dialer,
+    relayServer,
+  })
 
   // Rings and persistence.
   const beginsAt = runtime.now() + settings.aloneMs
   const aloneUntil = (): number => (joiner.expectsOthers ? beginsAt : -Infinity)
   const keep = path ? (): Promise<boolean> => (snapshot as Snapshot).keep() : undefined
   const voterMemories = new VoterStateStore(past.voters, keep)
-  const bounds = { leaveMs: settings.leaveMs, aloneUntil, latestTermMs: past.termMs }
-  const talks = { messenger, reachability, ownershipDriverOf, voterMemories }
-  const rings = new RingRegistry({ ...base, ...bounds, ...talks, cluster: name, traits: ownTraits })
-  const networkFaults = new NetworkFaults({ ...base, messenger, reachability, rings })
-  const file = { cluster: name, past }
-  const snapshot = path ? new Snapshot({ ...base, rings, identity }, { ...file, path }) : undefined
+  const rings = new RingRegistry({
+    id,
+    incarnation,
+    cluster: name,
+    protocol,
+    latestTermMs: past.termMs,
+    leaveMs: settings.leaveMs,
+    aloneUntil,
+    node,
+    runtime,
+    roster,
+    messenger,
+    driver,
+    notifier,
+    operatorLog,
+    ownershipDriverOf,
+    voterMemories,
+    traits: ownTraits,
+    reachability,
+  })
+  const networkFaults = new NetworkFaults({
+    id,
+    runtime,
+    driver,
+    roster,
+    dialer,
+    notifier,
+    messenger,
+    reachability,
+    rings,
+  })
+  const snapshot = path
+    ? new Snapshot({ runtime, roster, rings, identity, notifier }, { cluster: name, past, path })
+    : undefined
 
   // Shutdown, diagnostics and the dispatch of inbound traffic.
-  const talking = { messenger, spreader, inquiry, rings, joiner, reachability }
-  const all = { ...base, ...talking, name, snapshot }
-  const shutdown = new Shutdown(all)
-  const keys = keyring && new ClusterKeys({ ...base, keyring })
+  const shutdown = new Shutdown({
+    id,
+    name,
+    runtime,
+    protocol,
+    driver,
+    joiner,
+    reachability,
+    rings,
+    messenger,
+    roster,
+    spreader,
+    inquiry,
+    snapshot,
+    notifier,
+    operatorLog,
+  })
+  const keys = keyring && new ClusterKeys({ driver, roster, runtime, notifier, keyring })
   const hasSeeds = settings.hasSeeds || past.endpoints.length > 0
-  const judge = new Judge({ ...base, messenger })
+  const judge = new Judge({ runtime, roster, node, messenger })
   const open = isOpen(settings, transport.endpoint)
-  const inboundParts = { ...all, shutdown, keys, open, hasSeeds, networkFaults, judge, met }
+  const inboundParts = {
+    id,
+    name,
+    incarnation,
+    runtime,
+    driver,
+    roster,
+    joiner,
+    reachability,
+    dialer,
+    relayServer,
+    rings,
+    messenger,
+    spreader,
+    inquiry,
+    snapshot,
+    notifier,
+    operatorLog,
+    shutdown,
+    keys,
+    open,
+    hasSeeds,
+    networkFaults,
+    judge,
+    met,
+  }
   const inbound = new Inbound(inboundParts)
   driver.listen(inbound)
 
-  const packets = new PacketWatch(base)
-  const forceLeave = new ForceLeave({ ...base, name, identity })
-  const operators = { packets, forceLeave }
-  return { ...inboundParts, ...operators, settings, versions, traits: ownTraits, inbound }
-}
-
-/** Marks members as having left when they cannot or will not announce it themselves. */
-class ForceLeave {
-  private readonly parts: ForceLeaveParts
-  /** The members that were evicted because their public keys were removed from the trusted list. */
-  private readonly expelled = new Set<string>()
-
-  constructor(parts: ForceLeaveParts) {
-    this.parts = parts
-  }
-
-  /** Marks a faulty member as having left. See `Cluster.forget`. */
-  forget(id: string, given?: string): void {
-    const { name, roster, identity } = this.parts
-    const member = roster.get(id)
-    if (member === undefined) throw new GyreError('UNKNOWN_MEMBER', `${id} is not known`)
-    const { state, incarnation } = member
-    if (state !== 'faulty') throw badOption(`${id}: expected a faulty member, it is ${state}`)
-    this.retire(id, identity && operatorOf(id, identity, leaveText(name, id, incarnation), given))
-  }
-
-  /**
-   * Replaces the trusted public keys and evicts members that are not in the new list. See
-   * `Cluster.trust`.
-   */
-  trust(trusted: TrustedKeys): void {
-    const { expelled } = this
-    const { identity, roster } = this.parts
-    if (identity === undefined) throw badOption('trust: expected a member with an identity')
-    if (typeof trusted !== 'object' || trusted === null || Array.isArray(trusted)) {
-      throw badOption("trust: expected an object with public keys, by the members' ids")
-    }
-    identity.trust(trusted)
-    for (const { id, state } of roster.all().filter((member) => !member.isSelf)) {
-      const isTrusted = identity.isTrusted(id)
-      // A member that is trusted again is removed from the member table, so that the next sync can
-      // add it back.
-      if (isTrusted ? expelled.delete(id) : state !== 'left') this.retire(id)
-      if (!isTrusted) expelled.add(id)
-    }
-  }
-
-  private retire(id: string, operator?: Pick<SigningIdentity, 'prove'>): void {
-    const { loop, node } = this.parts.driver
-    loop.input((now) => node.retire(now, node.table.findId(id), operator))
-  }
-}
-
-interface ForceLeaveParts {
-  /** The name of the cluster. */
-  readonly name: string
-  readonly driver: Pick<Driver, 'node' | 'loop'>
-  readonly roster: Pick<Roster, 'get' | 'all'>
-  readonly identity: SigningIdentity | undefined
-}
-
-/**
- * Returns a signer for a forced departure. With identities, peers accept a departure only if the
- * member itself or the operator has signed it. `given` is either the operator's secret key or the
- * operator's signature of `text`.
- */
-function operatorOf(
-  id: string,
-  identity: SigningIdentity,
-  text: Uint8Array,
-  given: string | undefined,
-): Pick<SigningIdentity, 'prove'> {
-  if (given === undefined) {
-    throw badOption(
-      `${id}: with identities, only it can say that it has left, or the operator's secret`,
-    )
-  }
-  const proof = Buffer.from(given, 'base64')
-  if (proof.length === PROOF_BYTES) {
-    if (identity.isOperators(proof, text)) return { prove: () => proof }
-    throw badOption(
-      `operator: expected a signature of the cluster's operator for ${id} as it is now: sign again`,
-    )
-  }
-  const operator = new SigningIdentity({ secret: given })
-  if (operator.publicKey === identity.operator) return operator
-  throw badOption("operator: expected the secret that belongs to this cluster's option operator")
+  const packets = new PacketWatch({ driver, runtime, notifier })
+  const forceLeave = new ForceLeave({ driver, roster, name, identity })
+  return { ...inboundParts, packets, forceLeave, settings, versions, traits: ownTraits, inbound }
 }

@@ -196,7 +196,7 @@ t.test('A channel', async (t) => {
     }
     const runtime = { ...systemRuntime, now: () => now, after }
     const stream = new HandStream()
-    const channel = new Channel({ stream, runtime }, { peer: 'b' })
+    const channel = new Channel(stream, runtime, 'b')
     const ended = channel.run()
     const forward = (timeoutMs: number, more: object = {}) => {
       const one = {
@@ -248,7 +248,7 @@ t.test('A channel', async (t) => {
 
   t.test('holds back forwarded requests whose bodies have more than 64 MiB', async (t) => {
     const stream = new HandStream()
-    const channel = new Channel({ stream, runtime: systemRuntime }, { peer: 'b' })
+    const channel = new Channel(stream, systemRuntime, 'b')
     void channel.run()
     const forward = (mebibytes: number) => {
       const body = new Uint8Array(mebibytes * 2 ** 20)
@@ -266,7 +266,7 @@ t.test('A channel', async (t) => {
   })
 
   t.test('that has ended takes no more calls', async (t) => {
-    const channel = new Channel({ stream: new HandStream(), runtime: systemRuntime }, { peer: 'b' })
+    const channel = new Channel(new HandStream(), systemRuntime, 'b')
     channel.close()
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 1_000, signal: undefined }
     await t.rejects(channel.call(outgoing), { code: 'UNREACHABLE' })

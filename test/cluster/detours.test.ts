@@ -7,6 +7,7 @@ import { encodeStream, encodeUserPacket } from '../../lib/wire/index.js'
 import { partsOf } from '../base/parts.js'
 import { HandStream, turns } from './hand-stream.js'
 import t from 'tap'
+import { RelayServer } from '../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -15,7 +16,7 @@ t.test('A relay waits until the slower side has taken what it passes on', async 
   const taken = new Promise<void>((resolve) => void (take = resolve))
   const far = Object.assign(new HandStream(), { taken: () => taken })
   const live = ['a', 'b']
-  const paths = new Paths({
+  const deps = {
     id: 'us',
     label: 1,
     runtime: systemRuntime,
@@ -28,9 +29,13 @@ t.test('A relay waits until the slower side has taken what it passes on', async 
     transport: { connect: async () => far, send: () => {} } as never,
     driver: { post: () => {}, serve: () => Promise.resolve() },
     pingChannel: () => Promise.resolve(false),
-  })
+  }
+  const paths = new Paths(deps)
+  const relayServer = new RelayServer({ ...deps, dialer: paths })
   const near = new HandStream()
-  const ended = paths.serve(near, { relayOpen: { label: 1, from: bytes('a'), target: bytes('b') } })
+  const ended = relayServer.serve(near, {
+    relayOpen: { label: 1, from: bytes('a'), target: bytes('b') },
+  })
   await turns()
   near.give(encodeStream({ watching: {} }))
   near.give(encodeStream({ watching: {} }))
@@ -133,7 +138,7 @@ t.test('A member that nothing reaches closes its standby streams when it ends', 
 
 t.test('A channel ignores answers to calls that have ended', async (t) => {
   const stream = new HandStream()
-  const channel = new Channel({ stream, runtime: systemRuntime }, { peer: 'b' })
+  const channel = new Channel(stream, systemRuntime, 'b')
   const running = channel.run()
   const late = { id: 7, reason: 'late', body: bytes('') }
   for (const failure of ['BUSY', 'A_CODE_OF_A_LATER_RELEASE'])

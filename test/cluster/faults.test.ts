@@ -197,7 +197,8 @@ t.test('members of two versions of IP are told so', async (t) => {
       driver: { node: self },
       roster: { live: () => others, since: () => 0 },
       rings: { refusers: [] },
-      messenger: { paths, detoured: (id: string) => (id === 'c' ? 5 : 0) },
+      dialer: paths,
+      messenger: { detoured: (id: string) => (id === 'c' ? 5 : 0) },
       reachability: { reached, clocks: new Map(), isSure: true, doubt: () => {} },
       notifier: {
         fault: ({ message }: Error) => void faults.push(message),

@@ -143,8 +143,8 @@ t.test('a snapshot address that is also a seed, or cannot be verified, is truste
   const [seed, other] = ['10.0.0.1:1', '10.0.0.2:1'].map(parseEndpoint)
   const given = { find: async () => ({ endpoints: [seed], failures: [] }) }
   const past = { incarnation: 1, genesis: 7, endpoints: [seed, other] }
-  const peers = new RememberedPeers({ given }, past)
+  const peers = new RememberedPeers(given, past)
   await peers.discovery.find()
   t.same([peers.expectedAt(seed), peers.expectedAt(other)], [undefined, []])
-  t.equal(new RememberedPeers({ given }, { ...past, genesis: 0 }).expectedAt(other), undefined)
+  t.equal(new RememberedPeers(given, { ...past, genesis: 0 }).expectedAt(other), undefined)
 })

@@ -64,7 +64,7 @@ t.test('With an exhausted budget', async (t) => {
     const [a, b] = await world.joinAll()
     b.handle('echo', ({ body }) => body)
     await world.sleep(10_000)
-    const { messenger, reachability } = partsOf(a)
+    const { messenger, reachability, relayServer } = partsOf(a)
     const { paths } = messenger
     const exhaust = (kind: Parameters<TrafficBudget['take']>[0], id: string): void => {
       while (paths.budget.take(kind, id));
@@ -73,13 +73,13 @@ t.test('With an exhausted budget', async (t) => {
 
     exhaust('serve', b.id)
     const before = a.stats.datagramsSent
-    await paths.answerReverse(b.id, { number: 1 })
+    await relayServer.answerReverse(b.id, { number: 1 })
     const dialBack = {
       label: (paths as never as { parts: { label: number } }).parts.label,
       from: Buffer.from(b.id),
       number: 1,
     }
-    await paths.serve(new HandStream(), { dialBack })
+    await relayServer.serve(new HandStream(), { dialBack })
     t.equal(a.stats.datagramsSent, before, 'a member does not dial back')
 
     exhaust('check', b.id)
@@ -122,9 +122,9 @@ t.test('A slow member that cannot be reached is tried via two relays only', asyn
     const { messenger } = partsOf(caller)
     let relayed = 0
     for (const relay of relays) {
-      const { paths } = partsOf(relay).messenger
-      const serve = paths.serve.bind(paths)
-      paths.serve = (stream, first) => {
+      const { relayServer } = partsOf(relay)
+      const serve = relayServer.serve.bind(relayServer)
+      relayServer.serve = (stream, first) => {
         if ('relayOpen' in first && String(Buffer.from(first.relayOpen.from)) === caller.id)
           relayed++
         return serve(stream, first)

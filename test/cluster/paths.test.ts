@@ -6,6 +6,7 @@ import { simulate, type SimulatedWorld } from '../../sim/index.js'
 import { blockTcp } from '../../sim/network/rules.js'
 import { HandStream, turns } from './hand-stream.js'
 import t from 'tap'
+import { RelayServer } from '../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -205,7 +206,7 @@ t.test(
   async (t) => {
     const connects: string[] = []
     let far = new HandStream()
-    const paths = new Paths({
+    const deps = {
       id: 'us',
       label: 1,
       runtime: systemRuntime,
@@ -221,11 +222,13 @@ t.test(
       },
       driver: { post: () => {}, serve: () => Promise.resolve() },
       pingChannel: () => Promise.resolve(false),
-    })
+    }
+    const paths = new Paths(deps)
+    const relayServer = new RelayServer({ ...deps, dialer: paths })
     const relayed = async (label: number, from: string, target: string): Promise<string> => {
       const stream = new HandStream()
       const open = { label, from: bytes(from), target: bytes(target) }
-      void paths.serve(stream, { relayOpen: open })
+      void relayServer.serve(stream, { relayOpen: open })
       await new Promise(setImmediate)
       const answer = decodeStream(stream.sent[0]) as { relayOpened: { refusal: string } }
       return answer.relayOpened.refusal
@@ -243,12 +246,15 @@ t.test(
     connects.length = 0
     const stream = new HandStream()
     const number = 7
-    t.notOk(await paths.serve(stream, { reversed: { from: bytes('a'), number } }), 'not asked for')
-    await paths.serve(stream, { standby: { label: 1, from: bytes('x') } })
-    await paths.serve(stream, { dialBack: { label: 1, from: bytes('x'), number } })
-    await paths.answerReverse('x', { number })
+    t.notOk(
+      await relayServer.serve(stream, { reversed: { from: bytes('a'), number } }),
+      'not asked for',
+    )
+    await relayServer.serve(stream, { standby: { label: 1, from: bytes('x') } })
+    await relayServer.serve(stream, { dialBack: { label: 1, from: bytes('x'), number } })
+    await relayServer.answerReverse('x', { number })
     t.same([connects, stream.sent], [[], []])
-    const standing = paths.serve(stream, { standby: { label: 1, from: bytes('a') } })
+    const standing = relayServer.serve(stream, { standby: { label: 1, from: bytes('a') } })
     await turns()
     far.give(encodeStream({ ack: { sequence: 1 } }))
     await standing

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PeerTokens } from '../../lib/cluster/messages/handler-registry.js'
+import { PeerTokens } from '../../lib/cluster/messages/peer-tokens.js'
 
 t.test('the last token that a member has told holds until it tells another one', async (t) => {
   const asked: { tell(token: string): void; fail(): void }[] = []
@@ -17,7 +17,7 @@ t.test('the last token that a member has told holds until it tells another one',
   let incarnation = 1
   const live = (): never => [{ id: 'a', isSelf: true }, { id: 'b' }, { id: 'c' }] as never
   const roster = { get: () => ({ incarnation }) as never, live }
-  const tokens = new PeerTokens({ messenger, roster })
+  const tokens = new PeerTokens(messenger, roster)
   await tokens.learnAll()
   t.equal(asked.length, 0, 'nothing needs them')
   const first = tokens.of('b')

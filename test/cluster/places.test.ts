@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { SequencePoint } from '../../lib/cluster/dissemination/ordered-delivery.js'
-import { JoinOffsets } from '../../lib/cluster/dissemination/gossip-disseminator.js'
+import { JoinOffsets } from '../../lib/cluster/dissemination/broadcast-join-offsets.js'
 import type { Runtime } from '../../lib/runtime/index.js'
 
 t.test('a member asks where to go on until its sender knows it', async (t) => {

@@ -1,9 +1,6 @@
 import type { Cluster } from '../../lib/cluster/index.js'
-import {
-  Broadcasts,
-  ReceivedNumbers,
-  SEQUENCE_MAX,
-} from '../../lib/cluster/dissemination/broadcast-buffer.js'
+import { Broadcasts, SEQUENCE_MAX } from '../../lib/cluster/dissemination/broadcast-buffer.js'
+import { ReceivedNumbers } from '../../lib/cluster/dissemination/sequence-deduplicator.js'
 import type { StateChange } from '../../lib/state/index.js'
 import {
   decodeBroadcasts,
@@ -83,17 +80,17 @@ t.test('Broadcasts', async (t) => {
   })
 
   t.test('a bounded number is passed on, and is kept', async (t) => {
-    const one = new Broadcasts({ origin: 'a', run: 1 })
+    const one = new Broadcasts('a', 1)
     for (let i = 0; i < 16; i++) {
       t.notOk(one.busy)
       one.spread(0, one.create('t', bytes(String(i))))
     }
     t.ok(one.busy, 'the next ones go over the tree')
-    const alone = new Broadcasts({ origin: 'c', run: 1 })
+    const alone = new Broadcasts('c', 1)
     for (let i = 0; i < 999; i++) alone.keep(0, alone.create('t', bytes(String(i))))
     t.notOk(alone.waiting, 'there is nobody to send them to')
     t.ok(alone.keeping)
-    const other = new Broadcasts({ origin: 'b', run: 1 })
+    const other = new Broadcasts('b', 1)
     for (let i = 1; i <= 1_100; i++) {
       if (i === 1_000) t.equal(other.pick(100, 9).length, 3)
       other.spread(i, { origin: 'a', run: 1, sequence: i, topic: 't', body: bytes('') })
@@ -140,14 +137,14 @@ t.test('Broadcasts', async (t) => {
   })
 
   t.test('begin a new run after the highest number', async (t) => {
-    const one = new Broadcasts({ origin: 'a', run: 1 })
+    const one = new Broadcasts('a', 1)
     Object.assign(one, { sequence: SEQUENCE_MAX - 1 })
     t.match(one.create('t', bytes('')), { run: 1, sequence: SEQUENCE_MAX })
     t.match(one.create('t', bytes('')), { run: 2, sequence: 1 })
   })
 
   t.test('what was sent most often makes room for what is new', async (t) => {
-    const full = new Broadcasts({ origin: 'b', run: 1 })
+    const full = new Broadcasts('b', 1)
     const broadcast = { origin: 'a', run: 1, topic: 't' }
     full.spread(0, { ...broadcast, sequence: 1, body: new Uint8Array(200) })
     full.spread(0, { ...broadcast, sequence: 2, body: bytes('') })

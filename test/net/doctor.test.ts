@@ -159,7 +159,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
   for (const kind of ['UDP', 'TCP']) {
     t.match(closed, `FAIL   far cannot reach port ${port} of this host over ${kind}`)
   }
-  partsOf(far).messenger.paths.serve = () => Promise.resolve(false)
+  partsOf(far).relayServer.serve = () => Promise.resolve(false)
   t.notMatch(await examine(...args), 'this host', 'a member of an earlier release')
   t.notMatch(await examine('--seed', own), 'this host')
   t.notMatch(await examine('--seed', own, '--bind', '127.0.0.1:0'), 'this host')

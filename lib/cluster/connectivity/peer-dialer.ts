@@ -1,13 +1,6 @@
 import { GyreError } from '../../base/error.js'
-import type {
-  DialBack,
-  PathMessage,
-  RelayOpen,
-  Reverse,
-  Reversed,
-  Standby,
-} from '../../conversations/index.js'
-import { type Endpoint, endpointOf } from '../../core/index.js'
+import type { Reversed } from '../../conversations/index.js'
+import type { Endpoint } from '../../core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
@@ -19,17 +12,12 @@ import { TrafficBudget } from './traffic-budget.js'
 
 /** The timeouts for a direct connection attempt and for a single hop of a fallback path. */
 const OPEN_MS = 5_000
-const HOP_MS = 1_500
-/**
- * The timeout for a connection that a peer has requested. It is shorter than the peer's own
- * timeout, so that the peer learns of a failure.
- */
-const BACK_MS = 1_200
+export const HOP_MS = 1_500
 /**
  * How long a connection attempt runs before the next path is tried in parallel, as in Happy
  * Eyeballs (RFC 8305).
  */
-const HEAD_START_MS = 300
+export const HEAD_START_MS = 300
 /**
  * The interval at which further relays are tried after the first two. It is short because only one
  * relay out of many may work.
@@ -44,27 +32,16 @@ const LATE_GREETING_MS = 1_000
 const BUDGET_POLL_MS = 250
 /** How long a working fallback path is remembered and tried first. */
 const KEPT_MS = 30_000
-/**
- * The limits on relaying: concurrent connections per requesting member, and bytes per millisecond
- * per connection.
- */
-const RELAYED_MAX = 32
-const RELAYED_BYTES_A_MS = 65_536
-/** The duration of a dial-back, and the number of datagrams that are sent during it. */
-const DIAL_MS = 1_500
-const DATAGRAMS = 3
 /** The number of attempts before a member is reported as unreachable over UDP or TCP. */
 const ATTEMPTS = 3
-/** Maximum number of standby connections that this member accepts. */
-const STANDBYS_MAX = 1_024
 
 interface PathsParts {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
   readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
-  readonly transport: Pick<Transport, 'connect' | 'send'>
-  readonly driver: Pick<Driver, 'post' | 'serve'>
+  readonly transport: Pick<Transport, 'connect'>
+  readonly driver: Pick<Driver, 'post'>
   /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
   readonly pingChannel: (id: string) => Promise<boolean>
 }
@@ -144,9 +121,7 @@ export class Paths {
    * Standby connections, by member id. A member that accepts no inbound connections keeps one open
    * so that it can be asked to connect.
    */
-  private readonly standbys = new Map<string, Stream>()
-  /** The number of connections that are being relayed for each member. */
-  private readonly relaying = new Map<string, number>()
+  readonly standbys: Map<string, Stream> = new Map()
   /**
    * The number of failed connection attempts. An increase triggers an early check of whether TCP
    * works at all.
@@ -168,7 +143,7 @@ export class Paths {
 
   constructor(parts: PathsParts) {
     this.parts = parts
-    this.budget = new TrafficBudget(parts)
+    this.budget = new TrafficBudget({ id: parts.id, runtime: parts.runtime, roster: parts.roster })
   }
 
   /**
@@ -379,7 +354,7 @@ export class Paths {
    * Connects to a member without a relay, using its standby connection if it has one and its
    * advertised address otherwise.
    */
-  private async direct(id: string, timeoutMs: number): Promise<Stream> {
+  async direct(id: string, timeoutMs: number): Promise<Stream> {
     const { roster, transport } = this.parts
     return this.fromStandby(id) ?? transport.connect(roster.endpointOf(id) as Endpoint, timeoutMs)
   }
@@ -394,7 +369,8 @@ export class Paths {
     return standby && this.asked(id, ask)
   }
 
-  private reversed(id: string): Promise<Stream> {
+  /** Asks a member, in a datagram, to connect to this member. */
+  reversed(id: string): Promise<Stream> {
     const { driver } = this.parts
     return this.asked(id, (number) => driver.post(id, encodeUserPacket({ reverse: { number } })))
   }
@@ -448,171 +424,21 @@ export class Paths {
   }
 
   /**
-   * Handles an inbound connection that belongs to a fallback path or a dial-back. Resolves with
-   * true if the connection has been handed over and must stay open.
-   */
-  async serve(stream: Stream, first: PathMessage): Promise<boolean> {
-    if ('reversed' in first) return this.take(stream, first.reversed)
-    if ('relayOpen' in first) await this.relay(stream, first.relayOpen)
-    if ('standby' in first) await this.stand(stream, first.standby)
-    if ('dialBack' in first) await this.dialBack(stream, first.dialBack)
-    return false
-  }
-
-  /**
-   * Opens a connection to a member that cannot connect to us, and serves it. Requests over a standby
-   * connection are exempt from the budget, because they are the only path to us and carry probes.
-   */
-  async answerReverse(
-    to: string,
-    { number, failed }: Reverse,
-    isStandby: boolean = false,
-  ): Promise<void> {
-    const { driver, roster, transport } = this.parts
-    // If the number is one that we issued, the datagram is not a request. It is part of a
-    // dial-back, or reports that the peer could not connect.
-    const expected = this.awaited.get(number)
-    if (expected?.from === to) return expected.take(undefined)
-    const endpoint = roster.endpointOf(to)
-    if (endpoint === undefined || failed) return
-    const dial = (): Promise<Stream> => transport.connect(endpoint, BACK_MS)
-    const dialing = isStandby ? dial() : this.budget.spend('serve', to, dial)
-    // Reporting a failure here would make the member conclude that connections are blocked.
-    if (dialing === undefined) return
-    const stream = await dialing.catch(() => void this.failures++)
-    if (stream === undefined) {
-      // The member cannot test our channel to it, and would otherwise conclude that it is cut off.
-      void this.parts.pingChannel(to)
-      return driver.post(to, encodeUserPacket({ reverse: { number, failed: true } }))
-    }
-    stream.send(encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } }))
-    await driver.serve(stream)
-  }
-
-  /**
    * Hands a reversed connection to the caller that requested it. Returns false if no caller is
    * waiting for it.
    */
-  private take(stream: Stream, { from, number }: Reversed): boolean {
+  take(stream: Stream, { from, number }: Reversed): boolean {
     const awaited = this.awaited.get(number)
     if (awaited?.from !== Buffer.from(from).toString()) return false
     awaited.take(stream)
     return true
   }
 
-  /**
-   * Accepts a standby connection from a member that cannot be connected to, and holds it until it
-   * closes.
-   */
-  private async stand(stream: Stream, { label, from }: Standby): Promise<void> {
-    const id = Buffer.from(from).toString()
-    const endpoint = this.parts.roster.endpointOf(id)
-    const isOurs = (label | 0) === this.parts.label && endpoint !== undefined
-    if (!isOurs || this.standbys.size >= STANDBYS_MAX) return
-    // If the member is reachable at its own address, this connection may come from an impostor that
-    // wants to intercept its calls.
-    if (await this.answers(endpoint, id)) return
-    this.standbys.set(id, stream)
-    this.detours++
-    stream.inUse = true
-    // The peer sends nothing more, so this waits until the connection closes.
-    await stream.receive(Infinity)
-    if (this.standbys.get(id) === stream) this.standbys.delete(id)
-  }
-
-  /** Returns whether the given member responds to a TCP ping at the endpoint. */
-  private async answers(endpoint: Endpoint, id: string): Promise<boolean> {
-    const stream = await this.parts.transport.connect(endpoint, HOP_MS).catch(() => undefined)
-    stream?.send(encodeStream({ ping: { sequence: 1, target: Buffer.from(id) } }))
-    const bytes = await stream?.receive(HOP_MS)
-    stream?.close()
-    const message = bytes && decodeStream(bytes)
-    return message !== undefined && 'ack' in message
-  }
-
-  /**
-   * Dials back to a member or an operator's client over UDP and TCP, so that the requester can tell
-   * whether it is reachable.
-   */
-  private async dialBack(stream: Stream, { label, from, number, port }: DialBack): Promise<void> {
-    const { driver, roster, runtime, transport } = this.parts
-    const id = Buffer.from(from).toString()
-    // Never dial an IP address supplied in the message, or a peer could make us connect to
-    // arbitrary hosts.
-    const { peerIp } = stream
-    const isOutside = id === '' && peerIp !== undefined && port
-    const endpoint = isOutside ? endpointOf(peerIp, port) : roster.endpointOf(id)
-    if (endpoint === undefined || (label | 0) !== this.parts.label) return
-    if (!this.budget.take('serve', id)) return
-    const reversed = encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } })
-    const dial = async (): Promise<boolean> => {
-      const back = await transport.connect(endpoint, DIAL_MS)
-      back.send(reversed)
-      // The requester closes the connection as soon as it has read the message.
-      await back.receive(HOP_MS)
-      back.close()
-      return true
-    }
-    const dialled = dial().catch(() => false)
-    for (let i = 0; i < DATAGRAMS; i++) {
-      if (isOutside) transport.send(endpoint, reversed, reversed.length)
-      else driver.post(id, encodeUserPacket({ reverse: { number } }))
-      await sleep(runtime, DIAL_MS / DATAGRAMS)
-    }
-    const streams = await dialled
-    stream.send(encodeStream({ dialedBack: { streams, seconds: runtime.epochSeconds() } }))
-  }
-
-  /**
-   * Connects a member to a target member, and forwards data in both directions until either side
-   * closes.
-   */
-  private async relay(stream: Stream, { label, from, target }: RelayOpen): Promise<void> {
-    const { id, roster, runtime } = this.parts
-    const [asker, to] = [Buffer.from(from).toString(), Buffer.from(target).toString()]
-    const count = this.relaying.get(asker) ?? 0
-    const isOurs = (label | 0) === this.parts.label && roster.isLive(asker)
-    const refusal = !isOurs ? `${asker} is no live member here` : count >= RELAYED_MAX ? 'busy' : ''
-    // Never relay a plaintext connection. The target would see it as coming from this member, and
-    // so from a holder of the key.
-    const isAllowed = refusal === '' && !stream.isClear
-    const canReach = isAllowed && to !== id && to !== asker && roster.isLive(to)
-    this.relaying.set(asker, count + 1)
-    try {
-      const far =
-        canReach &&
-        (await this.budget
-          .spend('serve', to, () => racePaths(runtime, this.hopsTo(to)))
-          ?.catch(() => undefined))
-      const said = refusal || (far ? '' : `${to} cannot be reached`)
-      stream.send(encodeStream({ relayOpened: { refusal: said } }))
-      if (far) await Promise.all([this.pass(stream, far), this.pass(far, stream)])
-    } finally {
-      const left = (this.relaying.get(asker) as number) - 1
-      if (left === 0) this.relaying.delete(asker)
-      else this.relaying.set(asker, left)
-    }
-  }
-
-  /**
-   * Yields the attempts for the second hop of a relayed connection, which never uses another relay.
-   */
-  private *hopsTo(to: string): Generator<PathAttempt> {
-    yield [this.direct(to, HOP_MS), HEAD_START_MS]
-    if (this.parts.roster.get(to)?.relays) yield [this.reversed(to), 0]
-  }
-
-  private async pass(from: Stream, to: Stream): Promise<void> {
-    from.inUse = true
-    for (;;) {
-      const bytes = await from.receive(Infinity)
-      if (bytes === undefined) break
-      to.send(bytes)
-      await to.taken?.()
-      const waitMs = Math.floor(bytes.length / RELAYED_BYTES_A_MS)
-      if (waitMs > 0) await sleep(this.parts.runtime, waitMs)
-    }
-    to.close()
-    from.close()
+  /** Passes a datagram to the caller that is waiting for its number. Returns false if no caller is waiting. */
+  acceptDatagram(from: string, number: number): boolean {
+    const awaited = this.awaited.get(number)
+    if (awaited?.from !== from) return false
+    awaited.take(undefined)
+    return true
   }
 }

@@ -5,6 +5,7 @@ import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Links, Paths, Reached } from './peer-dialer.js'
+import type { RelayServer } from './relay-server.js'
 
 /** The number of peers that are asked to dial back in one check. A routine check asks only one. */
 const ASKED = 2
@@ -60,7 +61,8 @@ interface ReachabilityParts {
   readonly driver: Pick<Driver, 'node'>
   readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly messenger: { readonly paths: Paths }
+  readonly dialer: Paths
+  readonly relayServer: Pick<RelayServer, 'answerReverse'>
 }
 
 /** The largest clock difference between two members that is not reported as clock skew. */
@@ -136,15 +138,15 @@ export class Reachability {
    * Call this after each engine input.
    */
   look(now: number): void {
-    const { driver, messenger } = this.parts
-    const soonerMs = messenger.paths.failures > this.failures ? SOONER_MS : 0
+    const { driver, dialer } = this.parts
+    const soonerMs = dialer.failures > this.failures ? SOONER_MS : 0
     if (now >= this.tryAt - soonerMs && !this.stopped) void this.tryStreams()
     if (this.checking || this.stopped || now < this.dueAt) return
     const { refutations } = driver.node.counters
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
     if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
     // An overloaded member is suspected often, and each suspicion is a reason for another check.
-    if (!messenger.paths.budget.take('check', this.parts.id)) {
+    if (!dialer.budget.take('check', this.parts.id)) {
       this.dueAt = now + CONFIRM_MS
       return
     }
@@ -170,16 +172,16 @@ export class Reachability {
    * advance.
    */
   private async tryStreams(): Promise<void> {
-    const { id: self, messenger, roster, runtime, transport } = this.parts
+    const { id: self, dialer, roster, runtime, transport } = this.parts
     this.tryAt = Infinity
-    this.failures = messenger.paths.failures
+    this.failures = dialer.failures
     const isNeeded = this.isCutOff || roster.get(self)?.rings.length !== 0
     const others = isNeeded ? this.sampleFastFirst().slice(0, LINKS_MAX) : []
     if (others.length > 0) {
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TRIED_MS)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
       const rest = others.filter((id) => roster.isLive(id))
-      this.recordLinks(isOpened ? CONNECTED : await messenger.paths.checkLinks(rest))
+      this.recordLinks(isOpened ? CONNECTED : await dialer.checkLinks(rest))
     } else this.recordLinks(CONNECTED)
     this.tryAt = runtime.now() + TRIED_EVERY_MS - (this.blockedAt < Infinity ? SOONER_MS : 0)
   }
@@ -187,7 +189,7 @@ export class Reachability {
   /** Decides whether this member is cut off, and whether slot state can still be transferred. */
   private recordLinks({ opens, hasWorking, isCalledByAll }: Links): void {
     if (opens === undefined) return
-    const { paths } = this.parts.messenger
+    const { dialer } = this.parts
     const now = this.parts.runtime.now()
     if (!opens) {
       this.reached = { datagrams: true, streams: false }
@@ -195,14 +197,14 @@ export class Reachability {
       this.isFine = false
     } else if (this.blockedAt < Infinity) this.dueAt = 0
     this.blockedAt = opens ? Infinity : Math.min(this.blockedAt, now)
-    paths.cutOffAt = opens || hasWorking ? Infinity : Math.min(paths.cutOffAt, now)
+    dialer.cutOffAt = opens || hasWorking ? Infinity : Math.min(dialer.cutOffAt, now)
     const isOverdue = !isCalledByAll && now - this.blockedAt >= BLOCKED_GRACE_MS
     this.isCutOff = !opens && (this.isCutOff || !hasWorking || isOverdue)
   }
 
   /** Returns the other live members in random order, with the slow ones last. */
   private sampleFastFirst(): string[] {
-    const { budget } = this.parts.messenger.paths
+    const { budget } = this.parts.dialer
     const others = this.parts.roster.sample(Infinity)
     return [
       ...others.filter((id) => !budget.isSlow(id)),
@@ -273,14 +275,14 @@ export class Reachability {
    * if the peer does not respond.
    */
   private async ask(id: string): Promise<DialBackResult | 'closed' | undefined> {
-    const { label, roster, runtime, transport, messenger } = this.parts
+    const { label, roster, runtime, transport, dialer } = this.parts
     const endpoint = roster.endpointOf(id)
     // The peer may have left since it was selected.
-    if (endpoint === undefined || !messenger.paths.budget.take('check', id)) return undefined
+    if (endpoint === undefined || !dialer.budget.take('check', id)) return undefined
     const stream = await transport.connect(endpoint, TRIES_MS).catch(() => undefined)
     if (stream === undefined) return 'closed'
     const reached = { datagrams: false, streams: false }
-    const { number, stopExpecting } = messenger.paths.expect(id, (back) => {
+    const { number, stopExpecting } = dialer.expect(id, (back) => {
       if (back === undefined) reached.datagrams = true
       else reached.streams = true
       back?.close()
@@ -336,7 +338,7 @@ export class Reachability {
       const bytes = await stream.receive(Infinity)
       const message = bytes && decodeStream(bytes)
       if (message === undefined || !('reverse' in message)) return stream.close()
-      void this.parts.messenger.paths.answerReverse(id, message.reverse, true)
+      void this.parts.relayServer.answerReverse(id, message.reverse, true)
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Member } from '../members/member.js'
 import type { Roster } from '../members/member-roster.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
-import type { Reached } from '../connectivity/peer-dialer.js'
+import type { Paths, Reached } from '../connectivity/peer-dialer.js'
 
 /**
  * A network fault as seen by one member, such as a peer that is unreachable or reachable only over
@@ -55,7 +55,11 @@ interface FaultsParts {
   readonly runtime: Runtime
   readonly driver: Pick<Driver, 'node'>
   readonly roster: Pick<Roster, 'live' | 'since' | 'version'>
-  readonly messenger: Pick<Messenger, 'paths' | 'detoured'>
+  readonly messenger: Pick<Messenger, 'detoured'>
+  readonly dialer: Pick<
+    Paths,
+    'budget' | 'detours' | 'examine' | 'hasStandby' | 'isDoubtful' | 'relayTo'
+  >
   readonly reachability: Pick<
     Reachability,
     'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
@@ -135,15 +139,11 @@ export class NetworkFaults {
    * fault takes to appear.
    */
   private isCalm(now: number): boolean {
-    const { driver, messenger, reachability, rings, roster } = this.parts
+    const { driver, dialer, reachability, rings, roster } = this.parts
     const { probesRelayed, probesFailed } = driver.node.counters
     // Each counter only increases, so the sum changes whenever any of them does.
     const signs =
-      roster.version +
-      probesRelayed +
-      probesFailed +
-      messenger.paths.detours +
-      reachability.questions
+      roster.version + probesRelayed + probesFailed + dialer.detours + reachability.questions
     if (signs !== this.signsSeen) this.signsAt = now
     this.signsSeen = signs
     const isClear = this.present.length + this.examined.size + rings.refusers.length === 0
@@ -291,7 +291,7 @@ export class NetworkFaults {
 
   /** Returns the faults for peers that are reachable only over a fallback path. */
   private ofOthers(others: readonly Member[]): NetworkFault[] {
-    const { messenger, reachability } = this.parts
+    const { dialer, reachability } = this.parts
     // A fault of this member's own ports must not be blamed on every peer.
     const own = reachability.reached
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
@@ -299,7 +299,7 @@ export class NetworkFaults {
       // faulty.
       if (state === 'suspect') return this.present.filter((fault) => fault.member === member)
       const { port } = splitEndpoint(endpoint)
-      if (messenger.paths.hasStandby(member)) {
+      if (dialer.hasStandby(member)) {
         const help = `set its advertise, or open its port ${port}`
         const sentence = `${member} is reached by no other member at ${endpoint}: ${help}`
         return [{ code: 'NOT_REACHED', member, sentence }]
@@ -307,7 +307,7 @@ export class NetworkFaults {
       const last = this.examined.get(member)
       const ways = last && last.times > 1 ? last : undefined
       if (ways?.streams === false && own?.streams) {
-        const relay = messenger.paths.relayTo(member)
+        const relay = dialer.relayTo(member)
         const isAside = rings.some(({ hanging }) => hanging)
         const way = isAside ? 'others have its slots' : `calls go over ${relay ?? 'others'}`
         // If UDP fails as well, the link is down and opening a port would not help.
@@ -331,12 +331,13 @@ export class NetworkFaults {
 
   /** Tests the UDP and TCP paths to members that appear to need a fallback path. */
   private async examine(now: number): Promise<void> {
-    const { messenger, reachability, roster } = this.parts
-    const { paths } = messenger
+    const { dialer, messenger, reachability, roster } = this.parts
     const isDoubtful = ({ id, state, isSelf, relays }: Member): boolean => {
       // Skip suspect members, because they have usually exited.
-      if (state !== 'alive' || isSelf || !relays || paths.hasStandby(id)) return false
-      return messenger.detoured(id) >= DETOURED_MIN || paths.isDoubtful(id) || this.examined.has(id)
+      if (state !== 'alive' || isSelf || !relays || dialer.hasStandby(id)) return false
+      return (
+        messenger.detoured(id) >= DETOURED_MIN || dialer.isDoubtful(id) || this.examined.has(id)
+      )
     }
     const live = roster.live()
     const ids = new Set(live.map(({ id }) => id))
@@ -346,14 +347,14 @@ export class NetworkFaults {
       if (last === undefined || last.times === 1 || now >= last.at + EXAMINED_MS) return true
       return !last.datagrams && messenger.detoured(id) === 0
     })
-    const allowed = due.slice(0, AT_ONCE).filter(({ id }) => paths.budget.take('check', id))
+    const allowed = due.slice(0, AT_ONCE).filter(({ id }) => dialer.budget.take('check', id))
     if (allowed.length === 0) return
     this.examining = true
     // This member may be the cause, so have its own reachability checked too.
     reachability.doubt()
     await Promise.all(
       allowed.map(async ({ id }) => {
-        const ways = await paths.examine(id)
+        const ways = await dialer.examine(id)
         const datagrams = ways.datagrams || messenger.detoured(id) === 0
         if (datagrams && ways.streams) this.examined.delete(id)
         else {

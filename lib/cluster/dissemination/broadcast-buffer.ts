@@ -1,6 +1,7 @@
 import { hash32String } from '../../base/hash.js'
 import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
+import { ReceivedNumbers } from './sequence-deduplicator.js'
 
 /**
  * Maximum number of local broadcasts that are gossiped at one time. Further broadcasts use the
@@ -85,7 +86,7 @@ export class Broadcasts {
   private kept: KeptBroadcast[] = []
   private keptBytes = 0
 
-  constructor({ origin, run }: Pick<Broadcast, 'origin' | 'run'>) {
+  constructor(origin: string, run: number) {
     this.origin = origin
     this.run = run
   }
@@ -282,45 +283,4 @@ function hashOf({ origin, run, sequence }: Broadcast): string {
   name.writeInt32BE(hash32String(text, 1), 0)
   name.writeInt32BE(hash32String(text, 2), 4)
   return name.toString('hex')
-}
-
-/**
- * Maximum number of gaps that are tracked. On overflow, the numbers in the oldest gap are treated
- * as received.
- */
-const GAPS_MAX = 1_024
-
-/** An inclusive range of sequence numbers that have not been received. */
-interface Gap {
-  from: number
-  to: number
-}
-
-/**
- * Detects duplicates among the sequence numbers of one sender, which start at 1. Almost all numbers
- * arrive nearly in order, so only the gaps are stored, and a number may arrive arbitrarily late.
- */
-export class ReceivedNumbers {
-  /** The gaps in ascending order. */
-  private readonly gaps: Gap[] = []
-  private newest = 0
-
-  /** Records a sequence number, and returns false if it is a duplicate. */
-  take(number: number): boolean {
-    if (number > this.newest) {
-      if (number > this.newest + 1) this.gaps.push({ from: this.newest + 1, to: number - 1 })
-      if (this.gaps.length > GAPS_MAX) this.gaps.shift()
-      this.newest = number
-      return true
-    }
-    const at = this.gaps.findLastIndex(({ from }) => from <= number)
-    const gap = this.gaps[at]
-    if (gap === undefined || gap.to < number) return false
-    const parts = [
-      { from: gap.from, to: number - 1 },
-      { from: number + 1, to: gap.to },
-    ]
-    this.gaps.splice(at, 1, ...parts.filter(({ from, to }) => from <= to))
-    return true
-  }
 }

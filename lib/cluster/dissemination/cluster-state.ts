@@ -1,23 +1,20 @@
 import { type Codec, decodeWith, json } from '../messages/message.js'
 import type { Spreader } from './gossip-disseminator.js'
 
-interface StateParts {
-  readonly spreader: Spreader
-  readonly shutdown: { checkTalks(): void }
-}
-
 /**
  * Replicated key-value state. Each member writes its own entries and can read the entries of every
  * member. A member can hold up to 64 KiB, with keys of 1 to 256 bytes. Entries are not persisted,
  * so a member starts with none after a restart.
  */
 export class ClusterState {
-  private readonly parts: StateParts
+  private readonly spreader: Spreader
+  private readonly shutdown: { checkTalks(): void }
   private readonly self: string
 
   /** @internal Use `cluster.state`. */
-  constructor(parts: StateParts, { id }: { readonly id: string }) {
-    this.parts = parts
+  constructor(id: string, spreader: Spreader, shutdown: { checkTalks(): void }) {
+    this.spreader = spreader
+    this.shutdown = shutdown
     this.self = id
   }
 
@@ -30,7 +27,7 @@ export class ClusterState {
    * @throws GyreError `STATE_FULL`, `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
    */
   set(key: string, value: Uint8Array): void {
-    this.change(() => this.parts.spreader.states.set(key, value))
+    this.change(() => this.spreader.states.set(key, value))
   }
 
   /**
@@ -38,7 +35,7 @@ export class ClusterState {
    * @throws GyreError `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
    */
   delete(key: string): void {
-    this.change(() => this.parts.spreader.states.delete(key))
+    this.change(() => this.spreader.states.delete(key))
   }
 
   /**
@@ -49,20 +46,20 @@ export class ClusterState {
    * const version = cluster.state.get('version', 'api-2')
    */
   get(key: string, member: string = this.self): Uint8Array | undefined {
-    const value = this.parts.spreader.states.of(member)?.get(key)
+    const value = this.spreader.states.of(member)?.get(key)
     return value && Uint8Array.from(value)
   }
 
   /** Returns a copy of all entries of the given member. */
   of(member: string): ReadonlyMap<string, Uint8Array> {
-    const entries = [...(this.parts.spreader.states.of(member)?.entries() ?? [])]
+    const entries = [...(this.spreader.states.of(member)?.entries() ?? [])]
     return new Map(entries.map(([key, value]) => [key, Uint8Array.from(value)]))
   }
 
   /** Returns the value of a key on every live member that has set it, by member id. */
   holders(key: string): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>()
-    for (const id of this.parts.spreader.liveIds) {
+    for (const id of this.spreader.liveIds) {
       const value = this.get(key, id)
       if (value !== undefined) found.set(id, value)
     }
@@ -79,13 +76,13 @@ export class ClusterState {
    * for (const [member, value] of load.all()) console.log(member, value)
    */
   entry<T>(key: string, codec: Codec<T> = json()): Entry<T> {
-    return new Entry({ state: this }, { key, codec })
+    return new Entry(this, key, codec)
   }
 
   private change(run: () => boolean): void {
-    this.parts.shutdown.checkTalks()
-    const { upto } = this.parts.spreader.states.known(this.self)
-    if (run()) this.parts.spreader.spreadState(upto)
+    this.shutdown.checkTalks()
+    const { upto } = this.spreader.states.known(this.self)
+    if (run()) this.spreader.spreadState(upto)
   }
 }
 
@@ -100,10 +97,7 @@ export class Entry<T> {
   private readonly codec: Codec<T>
 
   /** @internal Use `ClusterState.entry`. */
-  constructor(
-    { state }: { readonly state: ClusterState },
-    { key, codec }: { readonly key: string; readonly codec: Codec<T> },
-  ) {
+  constructor(state: ClusterState, key: string, codec: Codec<T>) {
     this.state = state
     this.key = key
     this.codec = codec

@@ -14,8 +14,10 @@ import { type MessageCounters, checkBody, checkTopic } from '../messages/message
 import type { Messenger } from '../messages/messenger.js'
 import { BroadcastTree } from './broadcast-tree.js'
 import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcast-buffer.js'
-import { StateRumours, StateSync } from './shared-state-sync.js'
-import { OrderedDelivery, type SequencePoint } from './ordered-delivery.js'
+import { StateRumours } from './state-gossip-queue.js'
+import { StateSync } from './shared-state-sync.js'
+import { OrderedDelivery } from './ordered-delivery.js'
+import { JoinOffsets } from './broadcast-join-offsets.js'
 
 /** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000
@@ -78,11 +80,11 @@ export class Spreader {
 
   constructor(parts: SpreaderParts) {
     this.parts = parts
-    const { id, incarnation, runtime, messenger } = parts
+    const { id, incarnation, runtime, roster, messenger } = parts
     this.counters = messenger.counters
-    this.broadcasts = new Broadcasts({ origin: id, run: incarnation })
+    this.broadcasts = new Broadcasts(id, incarnation)
     this.states = new SharedStateStore(id, incarnation)
-    this.rumours = new StateRumours({ states: this.states })
+    this.rumours = new StateRumours(this.states)
     this.jobs = {
       round: new CoalescingTimer(runtime, () => this.round()),
       repair: new CoalescingTimer(runtime, () => this.repair()),
@@ -92,7 +94,7 @@ export class Spreader {
       this.wake()
       return isNew
     }
-    this.catchUp = new StateSync({ ...parts, states: this.states, learn })
+    this.catchUp = new StateSync({ runtime, roster, messenger, states: this.states, learn })
     const handOn = ({ topic, body, origin }: codec.Broadcast): void => {
       void this.parts.messenger.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
     }
@@ -105,7 +107,8 @@ export class Spreader {
     }
     this.inTurn = new OrderedDelivery({ runtime, handOn, ask, skipped })
     this.places = new JoinOffsets({
-      ...parts,
+      runtime,
+      messenger,
       broadcasts: this.broadcasts,
       inTurn: this.inTurn,
       recover: (origin) => this.recover(origin),
@@ -116,7 +119,7 @@ export class Spreader {
       this.wake()
     }
     const missed = (broadcast: codec.Broadcast): void => this.gossip(broadcast)
-    this.tree = new BroadcastTree({ ...parts, takeIn, missed })
+    this.tree = new BroadcastTree({ id, runtime, roster, messenger, takeIn, missed })
     messenger.handlers.addInternal(BROADCASTS, (digest, from) => {
       return this.answerBroadcasts(digest, from)
     })
@@ -389,67 +392,5 @@ export class Spreader {
   private pass({ owner, since }: Facts): void {
     this.untold.delete(owner)
     this.rumours.queue(owner, since)
-  }
-}
-
-/**
- * The internal topic on which a member requests its starting position in a sender's ordered
- * broadcasts.
- */
-const PLACE = 'place'
-/** The request is retried because the sender may not have discovered this member yet. */
-const TRIES = 5
-const AGAIN_MS = 1_000
-
-interface PlacesParts {
-  readonly runtime: Runtime
-  readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
-  readonly broadcasts: Pick<Broadcasts, 'place'>
-  readonly inTurn: Pick<OrderedDelivery, 'waits' | 'enter'>
-  /** Fetches the broadcasts that a sender still retains. Resolves with false if that fails. */
-  readonly recover: (origin: string) => Promise<boolean>
-}
-
-/**
- * Records this member's position in its ordered broadcasts at the time each peer joined or
- * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
- * will never receive.
- */
-export class JoinOffsets {
-  private readonly parts: PlacesParts
-  private readonly places = new Map<string, SequencePoint>()
-
-  constructor(parts: PlacesParts) {
-    this.parts = parts
-    parts.messenger.handlers.addInternal(PLACE, (_body, from) => this.answer(from))
-  }
-
-  /** Records the current position for a member that has joined or rejoined. */
-  note(id: string): void {
-    this.places.set(id, this.parts.broadcasts.place)
-  }
-
-  forget(id: string): void {
-    this.places.delete(id)
-  }
-
-  /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
-  async ask(origin: string): Promise<void> {
-    const { runtime, messenger, inTurn, recover } = this.parts
-    for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {
-      if (tries > 0) await sleep(runtime, AGAIN_MS)
-      const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
-      const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
-      if (place === undefined || !(await recover(origin))) continue
-      // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
-      if (inTurn.waits(origin)) inTurn.enter({ ...place, origin })
-      return
-    }
-  }
-
-  /** Returns the position for a peer, encoded as a broadcast with an empty topic and body. */
-  private answer(from: string): Uint8Array {
-    const place = this.places.get(from)
-    return codec.encodeBroadcasts(place ? [{ ...place, topic: '', body: NO_BYTES }] : [])
   }
 }

@@ -1,6 +1,6 @@
 import { waitAtMost, sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { Driver } from '../driver/network-driver.js'
-import type { RingLists } from '../members/traits.js'
+import type { RingLists } from '../members/ring-list-cache.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 

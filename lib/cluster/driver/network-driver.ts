@@ -22,7 +22,8 @@ import {
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { EngineLoop } from './engine-loop.js'
-import { Lines, Reception, type StreamServices } from './stream-driver.js'
+import { Lines } from './stream-driver.js'
+import { Reception, type StreamServices } from './stream-acceptor.js'
 
 /** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */
 const JOURNAL_NOTES = 16_384

@@ -1,24 +1,12 @@
 import { EVIDENCE, type Endpoint, type Evidence } from '../../core/index.js'
-import {
-  type ChangeKeys,
-  type ChannelOpen,
-  type Conversation,
-  type ConversationManager,
-  type Dialer,
-  type KeyChange,
-  type Connection,
-  MESSAGE_TIMEOUT_MS,
-  type Initiator,
-  type PathMessage,
-  type StreamMessage,
-  type Told,
+import type {
+  Conversation,
+  Dialer,
+  Connection,
+  Initiator,
+  StreamMessage,
 } from '../../conversations/index.js'
-import {
-  type KeyRefusal,
-  isEncryptedFrame,
-  NO_KEYS_REFUSAL,
-  readRefusal,
-} from '../../encryption/index.js'
+import { type KeyRefusal, readRefusal } from '../../encryption/index.js'
 import {
   type Stream,
   StreamRefused,
@@ -81,7 +69,7 @@ export class Lines implements Dialer {
 
   /** Runs the responding side of an exchange that a peer has started with the message `first`. */
   async answer(stream: Stream, answerer: Conversation, first: StreamMessage): Promise<void> {
-    const line = new StreamLine({ stream })
+    const line = new StreamLine(stream)
     this.input((now) => answerer.receive(now, first, line))
     await drive(line, answerer, this.input)
   }
@@ -104,7 +92,7 @@ export function open(
   opener: Initiator,
   input: Input,
 ): Promise<KeyRefusal | undefined> {
-  const line = new StreamLine({ stream })
+  const line = new StreamLine(stream)
   input((now) => opener.begin(now, line))
   return drive(line, opener, input)
 }
@@ -130,7 +118,7 @@ class StreamLine implements Connection {
   readonly stream: Stream
   closed = false
 
-  constructor({ stream }: { readonly stream: Stream }) {
+  constructor(stream: Stream) {
     this.stream = stream
   }
 
@@ -155,72 +143,4 @@ class StreamLine implements Connection {
 function evidenceOf(failure: unknown): Evidence | undefined {
   if (failure instanceof StreamRefused) return EVIDENCE.refused
   return failure instanceof StreamUnanswered ? EVIDENCE.unheard : undefined
-}
-
-/** The services that a member offers over TCP in addition to the membership protocol. */
-export interface StreamServices {
-  /** Serves RPC calls on the connection until it closes. */
-  channel(stream: Stream, open: ChannelOpen): Promise<void>
-  /**
-   * Serves a connection that belongs to a fallback path. Resolves with true if the connection has
-   * been handed over and must stay open.
-   */
-  path(stream: Stream, first: PathMessage): Promise<boolean>
-  /** Explains a member's state to an operator. An empty id refers to this member. */
-  explain(about: string): Told
-  /** Returns a member's status for an operator. An empty id refers to this member. */
-  statusAsJson(of: string): Promise<Uint8Array>
-  /**
-   * Applies a key change from an authenticated peer. Resolves with the reason for a failure, or ''
-   * on success.
-   */
-  keyChange(change: KeyChange): Promise<string>
-}
-
-interface ReceptionParts {
-  readonly loop: EngineLoop
-  readonly lines: Lines
-  readonly conversations: ConversationManager
-  readonly services: StreamServices
-}
-
-/** Accepts inbound connections and dispatches each one according to its first message. */
-export class Reception {
-  constructor(parts: ReceptionParts) {
-    this.parts = parts
-  }
-
-  /**
-   * Serves one connection and then closes it, unless it has been handed to a local caller that
-   * requested it.
-   */
-  async serve(stream: Stream): Promise<void> {
-    const first = await stream.receive(MESSAGE_TIMEOUT_MS)
-    if (first && isEncryptedFrame(first)) stream.send(NO_KEYS_REFUSAL)
-    const message = first && decodeStream(first)
-    if (first && !message && !isEncryptedFrame(first)) this.parts.loop.node.counters.streamsUnread++
-    const isReady = !this.parts.loop.stopped && this.parts.loop.node.started
-    const isTaken = message && isReady && (await this.handle(stream, message))
-    if (!isTaken) stream.close()
-  }
-
-  private readonly parts: ReceptionParts
-  private async handle(stream: Stream, message: StreamMessage): Promise<boolean | void> {
-    const { services } = this.parts
-    if ('relayOpen' in message || 'reversed' in message) return services.path(stream, message)
-    if ('standby' in message || 'dialBack' in message) return services.path(stream, message)
-    if ('channelOpen' in message) return services.channel(stream, message.channelOpen)
-    if ('ask' in message) {
-      const about = Buffer.from(message.ask.about).toString()
-      if (!message.ask.status) return stream.send(encodeStream({ told: services.explain(about) }))
-      return stream.send(encodeStream({ status: { json: await services.statusAsJson(about) } }))
-    }
-    // Plaintext peers are accepted while encryption is being rolled out, but they must not be able
-    // to change our keys.
-    const changeKeys: ChangeKeys = async (change, done) => {
-      done(stream.isClear ? 'this stream is not encrypted' : await services.keyChange(change))
-    }
-    const answerer = this.parts.conversations.createResponder(message, changeKeys)
-    if (answerer !== undefined) await this.parts.lines.answer(stream, answerer, message)
-  }
 }

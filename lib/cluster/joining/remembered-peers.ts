@@ -13,7 +13,7 @@ export class RememberedPeers {
   /** The latest result of the configured discovery source. */
   private seeds: readonly Endpoint[] = []
 
-  constructor({ given }: { readonly given: Discovery }, past: Remembered) {
+  constructor(given: Discovery, past: Remembered) {
     this.past = past
     const find: Discovery['find'] = async () => {
       const found = await given.find()

@@ -3,7 +3,7 @@ import type { VoterMemory } from '../../ownership/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { TrustedKeys } from '../../encryption/index.js'
 import { isLiveMember, isOther, isSameToUsers, memberAt, type Member } from './member.js'
-import type { RingLists } from './traits.js'
+import type { RingLists } from './ring-list-cache.js'
 
 /** The membership information that a member persists across restarts. */
 export interface Remembered {

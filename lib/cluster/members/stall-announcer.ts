@@ -8,7 +8,7 @@ import {
 } from '../../core/index.js'
 import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
-import type { OwnTraits } from './traits.js'
+import type { OwnTraits } from './metadata-publisher.js'
 
 /** The number of suspicions that the heartbeat thread can refute in each stage of a stall. */
 const DENIALS = 4

@@ -241,7 +241,7 @@ export class Channels {
       if (refusal !== '') throw new Error(why)
     })
     const stranded = (channel: Channel): void => this.reroute(id, channel)
-    return new Channel({ stream, runtime, stranded }, { peer: id })
+    return new Channel(stream, runtime, id, stranded)
   }
 
   /** Removes a channel that has closed or failed to open, unless it has already been replaced. */

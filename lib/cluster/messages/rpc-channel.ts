@@ -86,12 +86,8 @@ export interface Outgoing {
   readonly mayResend?: boolean | undefined
 }
 
-interface ChannelParts {
-  readonly stream: Stream
-  readonly runtime: Runtime
-  /** Called once a second while calls with `mayResend` wait on an unresponsive connection. */
-  readonly stranded?: (channel: Channel) => void
-}
+/** Called once a second while calls with `mayResend` wait on an unresponsive connection. */
+type StrandedListener = (channel: Channel) => void
 
 /**
  * Multiplexes concurrent calls to one member over a single connection. Replies may arrive in any
@@ -114,7 +110,7 @@ export class Channel {
   private readonly stream: Stream
   private readonly runtime: Runtime
   private readonly peer: string
-  private readonly stranded: ChannelParts['stranded']
+  private readonly stranded: StrandedListener | undefined
   private readonly waiting = new IntegerMap<PendingCall>()
   private readonly deadlines: DeadlineTimer<PendingCall>
   /** The number of calls in flight, and the total size of their bodies. */
@@ -129,7 +125,7 @@ export class Channel {
   private calls = 0
   private closed = false
 
-  constructor({ stream, runtime, stranded }: ChannelParts, { peer }: { readonly peer: string }) {
+  constructor(stream: Stream, runtime: Runtime, peer: string, stranded?: StrandedListener) {
     this.peer = peer
     this.stranded = stranded
     this.stream = stream

@@ -37,12 +37,6 @@ interface Messages {
   query(topic: string, body: Uint8Array, options?: QueryOptions): AsyncGenerator<Answer>
 }
 
-interface TopicOptions<T, R> {
-  readonly name: string
-  readonly codec: Codec<T>
-  readonly answers: Codec<R>
-}
-
 /**
  * A typed view of one topic, as returned by `Cluster.topic`. `T` is the type of the messages and
  * `R` is the type of the responses. Each method encodes or decodes values, and otherwise behaves
@@ -55,24 +49,26 @@ export class Topic<T, R = T> {
   private readonly answers: Codec<R>
 
   /** @internal Use `Cluster.topic`. */
-  constructor({ cluster }: { readonly cluster: Messages }, options: TopicOptions<T, R>) {
+  constructor(cluster: Messages, name: string, codec: Codec<T>, answers: Codec<R>) {
     this.cluster = cluster
-    this.name = options.name
-    this.codec = options.codec
-    this.answers = options.answers
+    this.name = name
+    this.codec = codec
+    this.answers = answers
   }
 
+  /** Registers the handler for this topic, and returns a function that removes it. */
   handle(handler: (message: TypedMessage<T>) => R | void | Promise<R | void>): () => void {
     return this.cluster.handle(this.name, async (message) => {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
       const { topic, from, kind } = message
-      const returned = handler(new Received({ asked: message }, { topic, from, kind, body }))
+      const returned = handler(new Received(message, { topic, from, kind, body }))
       return takeAnswer(returned, (answer) =>
         answer === undefined ? undefined : this.answers.encode(answer),
       )
     })
   }
 
+  /** Sends a one-way message to one member. See `Cluster.send`. */
   send(to: Member | string, value: T, options: SendOptions = {}): Promise<void> {
     return this.cluster.send(to, this.name, this.codec.encode(value), options)
   }
@@ -87,10 +83,12 @@ export class Topic<T, R = T> {
     return decodeWith(this.answers, answer, `the answer to ${this.name}`)
   }
 
+  /** Sends a message to every live member. See `Cluster.broadcast`. */
   broadcast(value: T, options: BroadcastOptions = {}): Promise<void> {
     return this.cluster.broadcast(this.name, this.codec.encode(value), options)
   }
 
+  /** Queries the live members and yields their decoded responses. See `Cluster.query`. */
   async *query(value: T, options: QueryOptions = {}): AsyncGenerator<TypedAnswer<R>> {
     const answers = this.cluster.query(this.name, this.codec.encode(value), options)
     for await (const { member, body, error } of answers) {

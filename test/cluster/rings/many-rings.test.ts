@@ -1,6 +1,7 @@
 import t from 'tap'
 import { GyreError } from '../../../lib/base/error.js'
-import { RingLists, encodeRings } from '../../../lib/cluster/members/traits.js'
+import { RingLists } from '../../../lib/cluster/members/ring-list-cache.js'
+import { encodeRings } from '../../../lib/cluster/members/traits.js'
 import { RingInquiry } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'

@@ -1,0 +1,88 @@
+import { leaveText, PROOF_BYTES } from '../../core/index.js'
+import type { Driver } from '../driver/network-driver.js'
+import type { Roster } from '../members/member-roster.js'
+import { GyreError, badOption } from '../../base/error.js'
+import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'
+
+interface ForceLeaveParts {
+  /** The name of the cluster. */
+  readonly name: string
+  readonly driver: Pick<Driver, 'node' | 'loop'>
+  readonly roster: Pick<Roster, 'get' | 'all'>
+  readonly identity: SigningIdentity | undefined
+}
+
+/** Marks members as having left when they cannot or will not announce it themselves. */
+export class ForceLeave {
+  private readonly parts: ForceLeaveParts
+  /** The members that were evicted because their public keys were removed from the trusted list. */
+  private readonly expelled = new Set<string>()
+
+  constructor(parts: ForceLeaveParts) {
+    this.parts = parts
+  }
+
+  /** Marks a faulty member as having left. See `Cluster.forget`. */
+  forget(id: string, given?: string): void {
+    const { name, roster, identity } = this.parts
+    const member = roster.get(id)
+    if (member === undefined) throw new GyreError('UNKNOWN_MEMBER', `${id} is not known`)
+    const { state, incarnation } = member
+    if (state !== 'faulty') throw badOption(`${id}: expected a faulty member, it is ${state}`)
+    this.retire(id, identity && operatorOf(id, identity, leaveText(name, id, incarnation), given))
+  }
+
+  /**
+   * Replaces the trusted public keys and evicts members that are not in the new list. See
+   * `Cluster.trust`.
+   */
+  trust(trusted: TrustedKeys): void {
+    const { expelled } = this
+    const { identity, roster } = this.parts
+    if (identity === undefined) throw badOption('trust: expected a member with an identity')
+    if (typeof trusted !== 'object' || trusted === null || Array.isArray(trusted)) {
+      throw badOption("trust: expected an object with public keys, by the members' ids")
+    }
+    identity.trust(trusted)
+    for (const { id, state } of roster.all().filter((member) => !member.isSelf)) {
+      const isTrusted = identity.isTrusted(id)
+      // A member that is trusted again is removed from the member table, so that the next sync can
+      // add it back.
+      if (isTrusted ? expelled.delete(id) : state !== 'left') this.retire(id)
+      if (!isTrusted) expelled.add(id)
+    }
+  }
+
+  private retire(id: string, operator?: Pick<SigningIdentity, 'prove'>): void {
+    const { loop, node } = this.parts.driver
+    loop.input((now) => node.retire(now, node.table.findId(id), operator))
+  }
+}
+
+/**
+ * Returns a signer for a forced departure. With identities, peers accept a departure only if the
+ * member itself or the operator has signed it. `given` is either the operator's secret key or the
+ * operator's signature of `text`.
+ */
+function operatorOf(
+  id: string,
+  identity: SigningIdentity,
+  text: Uint8Array,
+  given: string | undefined,
+): Pick<SigningIdentity, 'prove'> {
+  if (given === undefined) {
+    throw badOption(
+      `${id}: with identities, only it can say that it has left, or the operator's secret`,
+    )
+  }
+  const proof = Buffer.from(given, 'base64')
+  if (proof.length === PROOF_BYTES) {
+    if (identity.isOperators(proof, text)) return { prove: () => proof }
+    throw badOption(
+      `operator: expected a signature of the cluster's operator for ${id} as it is now: sign again`,
+    )
+  }
+  const operator = new SigningIdentity({ secret: given })
+  if (operator.publicKey === identity.operator) return operator
+  throw badOption("operator: expected the secret that belongs to this cluster's option operator")
+}

@@ -1,0 +1,67 @@
+import * as codec from '../../wire/index.js'
+import { type Runtime, sleep } from '../../runtime/index.js'
+import type { Messenger } from '../messages/messenger.js'
+import type { Broadcasts } from './broadcast-buffer.js'
+import type { OrderedDelivery, SequencePoint } from './ordered-delivery.js'
+
+const NO_BYTES = new Uint8Array(0)
+/**
+ * The internal topic on which a member requests its starting position in a sender's ordered
+ * broadcasts.
+ */
+const PLACE = 'place'
+/** The request is retried because the sender may not have discovered this member yet. */
+const TRIES = 5
+const AGAIN_MS = 1_000
+interface PlacesParts {
+  readonly runtime: Runtime
+  readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
+  readonly broadcasts: Pick<Broadcasts, 'place'>
+  readonly inTurn: Pick<OrderedDelivery, 'waits' | 'enter'>
+  /** Fetches the broadcasts that a sender still retains. Resolves with false if that fails. */
+  readonly recover: (origin: string) => Promise<boolean>
+}
+
+/**
+ * Records this member's position in its ordered broadcasts at the time each peer joined or
+ * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
+ * will never receive.
+ */
+export class JoinOffsets {
+  private readonly parts: PlacesParts
+  private readonly places = new Map<string, SequencePoint>()
+
+  constructor(parts: PlacesParts) {
+    this.parts = parts
+    parts.messenger.handlers.addInternal(PLACE, (_body, from) => this.answer(from))
+  }
+
+  /** Records the current position for a member that has joined or rejoined. */
+  note(id: string): void {
+    this.places.set(id, this.parts.broadcasts.place)
+  }
+
+  forget(id: string): void {
+    this.places.delete(id)
+  }
+
+  /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
+  async ask(origin: string): Promise<void> {
+    const { runtime, messenger, inTurn, recover } = this.parts
+    for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {
+      if (tries > 0) await sleep(runtime, AGAIN_MS)
+      const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
+      const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
+      if (place === undefined || !(await recover(origin))) continue
+      // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
+      if (inTurn.waits(origin)) inTurn.enter({ ...place, origin })
+      return
+    }
+  }
+
+  /** Returns the position for a peer, encoded as a broadcast with an empty topic and body. */
+  private answer(from: string): Uint8Array {
+    const place = this.places.get(from)
+    return codec.encodeBroadcasts(place ? [{ ...place, topic: '', body: NO_BYTES }] : [])
+  }
+}

@@ -1,0 +1,39 @@
+/**
+ * Maximum number of gaps that are tracked. On overflow, the numbers in the oldest gap are treated
+ * as received.
+ */
+const GAPS_MAX = 1_024
+/** An inclusive range of sequence numbers that have not been received. */
+interface Gap {
+  from: number
+  to: number
+}
+
+/**
+ * Detects duplicates among the sequence numbers of one sender, which start at 1. Almost all numbers
+ * arrive nearly in order, so only the gaps are stored, and a number may arrive arbitrarily late.
+ */
+export class ReceivedNumbers {
+  /** The gaps in ascending order. */
+  private readonly gaps: Gap[] = []
+  private newest = 0
+
+  /** Records a sequence number, and returns false if it is a duplicate. */
+  take(number: number): boolean {
+    if (number > this.newest) {
+      if (number > this.newest + 1) this.gaps.push({ from: this.newest + 1, to: number - 1 })
+      if (this.gaps.length > GAPS_MAX) this.gaps.shift()
+      this.newest = number
+      return true
+    }
+    const at = this.gaps.findLastIndex(({ from }) => from <= number)
+    const gap = this.gaps[at]
+    if (gap === undefined || gap.to < number) return false
+    const parts = [
+      { from: gap.from, to: number - 1 },
+      { from: number + 1, to: gap.to },
+    ]
+    this.gaps.splice(at, 1, ...parts.filter(({ from, to }) => from <= to))
+    return true
+  }
+}

@@ -1,0 +1,92 @@
+import { checkOptionNames } from '../../base/option-validation.js'
+import type { EngineLoop } from '../driver/engine-loop.js'
+import type { RingLists } from './ring-list-cache.js'
+import {
+  type OwnTraitsChange,
+  type RingPart,
+  TRAIT_NAMES,
+  type Traits,
+  encodeTraits,
+  haveRoom,
+} from './traits.js'
+
+/** Validates changes to this member's metadata and publishes them to the cluster. */
+export class OwnTraits {
+  private readonly loop: EngineLoop
+  private readonly lists: RingLists
+  private readonly id: string
+  private traits: Traits
+  /**
+   * The encoded metadata that was last published. It is kept separately because the caller may
+   * modify its own buffer.
+   */
+  private bytes: Uint8Array
+
+  constructor(id: string, traits: Traits, loop: EngineLoop, lists: RingLists) {
+    this.loop = loop
+    this.lists = lists
+    this.id = id
+    this.traits = traits
+    this.bytes = encodeTraits(traits)
+  }
+
+  /**
+   * Publishes a change that the application has requested.
+   * @throws GyreError `BAD_OPTION`, `META_TOO_OFTEN`
+   */
+  change(traits: OwnTraitsChange): void {
+    checkOptionNames(TRAIT_NAMES, traits)
+    this.publish({ ...this.traits, ...traits, rings: this.traits.rings })
+  }
+
+  /**
+   * Publishes a new list of the rings that this member has joined.
+   * @throws GyreError `BAD_OPTION`, `META_TOO_OFTEN`
+   */
+  changeRings(rings: readonly RingPart[]): void {
+    this.publish({ ...this.traits, rings })
+  }
+
+  /**
+   * Encodes the metadata with the given rings marked as stalled. Returns undefined if the result
+   * would not fit.
+   */
+  hanging(names: readonly string[]): Uint8Array | undefined {
+    if (names.length === 0) return this.bytes
+    const rings = this.traits.rings.map((ring) => {
+      return names.includes(ring.name) ? { ...ring, hanging: true } : ring
+    })
+    if (haveRoom({ ...this.traits, rings })) return encodeTraits({ ...this.traits, rings })
+    return names.length < rings.length ? undefined : encodeTraits({ ...this.traits, rings: [] })
+  }
+
+  private publish(traits: Traits): void {
+    const { loop, lists } = this
+    const last = lists.last(this.id)
+    const { traits: before, bytes: told } = this
+    try {
+      const bytes = this.encode(traits)
+      if (Buffer.compare(bytes, told) === 0) return
+      // Update the fields first, because a listener may change the metadata again before `input`
+      // returns.
+      this.traits = { ...traits, meta: new Uint8Array(traits.meta) }
+      this.bytes = bytes
+      loop.input((now) => loop.node.setMeta(now, bytes))
+    } catch (error) {
+      this.traits = before
+      this.bytes = told
+      lists.keep(this.id, last)
+      throw error
+    }
+  }
+
+  /**
+   * Encodes the metadata with the full ring list if it fits, and with the hash of the list
+   * otherwise.
+   */
+  private encode(traits: Traits): Uint8Array {
+    if (traits.rings.length === 0 || haveRoom(traits)) return encodeTraits(traits)
+    const ringsHash = this.lists.keep(this.id, traits.rings)
+    return encodeTraits({ ...traits, rings: [], ringsHash })
+  }
+}

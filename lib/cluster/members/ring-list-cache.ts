@@ -1,0 +1,77 @@
+import { hash32 } from '../../base/hash.js'
+import { type RingPart, decodeRings, encodeRings } from './traits.js'
+
+const NO_RINGS: readonly RingPart[] = []
+/** The ring list that a member last sent, and its hash. */
+interface RingList {
+  readonly hash: number
+  readonly rings: readonly RingPart[]
+}
+
+/**
+ * Caches the ring lists that are too long for their members' metadata. Such a member announces only
+ * a hash, and its peers fetch the list with `RingListFetcher`.
+ */
+export class RingLists {
+  /** The hash that each member currently announces. */
+  private readonly told = new Map<string, number>()
+  private readonly lists = new Map<string, RingList>()
+
+  /**
+   * Records the hash that a member announces, and returns its cached ring list, which may be
+   * outdated.
+   */
+  of(id: string, hash: number): readonly RingPart[] {
+    this.told.set(id, hash)
+    return this.last(id)
+  }
+
+  /** Returns the ring list that was last received from a member. */
+  last(id: string): readonly RingPart[] {
+    return this.lists.get(id)?.rings ?? NO_RINGS
+  }
+
+  /**
+   * Returns whether a member's ring list is missing or does not match the hash that it announces.
+   */
+  lacks(id: string): boolean {
+    return this.told.has(id) && this.lists.get(id)?.hash !== this.told.get(id)
+  }
+
+  /** Stores a ring list that a member has sent, and returns whether it has changed. */
+  take(id: string, bytes: Uint8Array): boolean {
+    const [rings, hash] = [decodeRings(bytes), hashOf(bytes)]
+    if (rings === undefined || this.lists.get(id)?.hash === hash) return false
+    this.lists.set(id, { hash, rings })
+    return true
+  }
+
+  /** Stores the local member's ring list and returns its hash. */
+  keep(id: string, rings: readonly RingPart[]): number {
+    const hash = hashOf(encodeRings(rings))
+    this.lists.set(id, { hash, rings })
+    return hash
+  }
+
+  /** Returns a member's ring list in encoded form. */
+  bytesOf(id: string): Uint8Array {
+    return encodeRings(this.last(id))
+  }
+
+  /**
+   * Removes the list of a member that has been forgotten, or whose rings fit into its metadata
+   * again.
+   */
+  drop(id: string): void {
+    this.told.delete(id)
+    this.lists.delete(id)
+  }
+}
+
+/**
+ * Hashes an encoded ring list. The result is never 0, because 0 means that there is no separate
+ * list.
+ */
+function hashOf(bytes: Uint8Array): number {
+  return hash32(bytes, 0, bytes.length, 0) >>> 0 || 1
+}
