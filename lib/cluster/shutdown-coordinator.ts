@@ -6,6 +6,7 @@ import {
   type Runtime,
   waitAtMost,
   sleep,
+  waitUntil,
 } from '../runtime/index.js'
 import type { Driver } from './driver/network-driver.js'
 import type { Joiner } from './joining/cluster-joiner.js'
@@ -166,8 +167,8 @@ export class Shutdown {
    */
   private async finishCalls(): Promise<void> {
     const { driver, messenger, runtime } = this.parts
-    const endsAt = runtime.now() + ANSWER_MS
-    while (messenger.answering > 0 && runtime.now() < endsAt && !this.over) await sleep(runtime, 5)
+    const isDone = (): boolean => messenger.answering === 0 || this.over
+    await waitUntil(runtime, isDone, { intervalMs: 5, timeoutMs: ANSWER_MS })
     const { transport } = driver
     if (!this.over && transport.closeStreams) {
       await this.awaitTransport('closeStreams', SEND_MS)

@@ -1,9 +1,10 @@
 import { GyreError } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
-import { CoalescingTimer, sleep, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, sleep, waitUntil, type Runtime } from '../../runtime/index.js'
 import * as codec from '../../wire/index.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
+import { Backoff } from '../../base/backoff.js'
 
 /** The internal topic on which batches of broadcasts are forwarded. */
 const TREE = 'tree'
@@ -40,11 +41,11 @@ const LOST_MS = 30_000
  */
 const AROUND_MS_MIN = 500
 /**
- * The interval and number of polls while waiting to learn about a broadcast's origin, which may
+ * The polling interval and timeout while waiting to learn about a broadcast's origin, which may
  * have just joined.
  */
 const POLL_MS = 100
-const POLLS = 20
+const ORIGIN_WAIT_MS = 2_000
 const HASHES = [0, 0xffffffff] as const
 const NO_BYTES = new Uint8Array(0)
 
@@ -177,8 +178,11 @@ export class BroadcastTree {
     const further = this.divide(broadcasts, part, Math.min(budgetMs, BRANCH_MS))
     // The origin of a broadcast may have joined so recently that it is not in the roster yet.
     const isNew = ({ origin }: codec.Broadcast): boolean => !this.parts.roster.isKnown(origin)
-    for (let looks = 0; looks < POLLS && broadcasts.some(isNew); looks++) {
-      await sleep(this.parts.runtime, POLL_MS)
+    if (broadcasts.some(isNew)) {
+      await waitUntil(this.parts.runtime, () => !broadcasts.some(isNew), {
+        intervalMs: POLL_MS,
+        timeoutMs: ORIGIN_WAIT_MS,
+      })
     }
     for (const broadcast of broadcasts) this.parts.takeIn(broadcast)
     await further
@@ -265,8 +269,9 @@ export class BroadcastTree {
     const isThere = (): boolean => {
       return roster.isLive(id) && roster.seen(id).runAt <= batch.since
     }
+    const backoff = new Backoff(AGAIN_MS, Infinity)
     for (let tries = 0; tries < TRIES; tries++) {
-      await sleep(runtime, AGAIN_MS * 2 ** tries)
+      await sleep(runtime, backoff.next())
       if (!isThere() || (await this.isTaken(id, batch.encoded, BRANCH_MS))) return
     }
     batch.broadcasts.forEach(this.parts.missed)

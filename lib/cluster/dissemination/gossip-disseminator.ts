@@ -6,7 +6,13 @@ import {
   type SwimNode,
   rumourBudget,
 } from '../../core/index.js'
-import { type EventNotifier, CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
+import {
+  type EventNotifier,
+  CoalescingTimer,
+  type Runtime,
+  sleep,
+  waitUntil,
+} from '../../runtime/index.js'
 import { type Facts, SharedStateStore } from '../../state/index.js'
 import { isLiveMember } from '../members/member.js'
 import type { Roster } from '../members/member-roster.js'
@@ -163,10 +169,11 @@ export class Spreader {
   async sent(atMostMs: number): Promise<void> {
     const { runtime, node, protocol } = this.parts
     const { broadcasts, tree } = this
-    const endsAt = runtime.now() + atMostMs
-    while (runtime.now() < endsAt && node.liveCount > 1 && (broadcasts.left > 0 || !tree.idle)) {
-      await sleep(runtime, protocol.gossipIntervalMs)
-    }
+    const isFlushed = (): boolean => node.liveCount <= 1 || (broadcasts.left === 0 && tree.idle)
+    await waitUntil(runtime, isFlushed, {
+      intervalMs: protocol.gossipIntervalMs,
+      timeoutMs: atMostMs,
+    })
   }
 
   /**

@@ -3,6 +3,7 @@ import type { Driver } from '../driver/network-driver.js'
 import type { RingLists } from '../members/ring-list-cache.js'
 import type { Roster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
+import { Backoff } from '../../base/backoff.js'
 
 /** The internal topic on which a member requests a peer's ring list. */
 const RINGS = 'rings'
@@ -61,12 +62,13 @@ export class RingInquiry {
 
   private async ask(id: string): Promise<void> {
     const { messenger, lists, runtime } = this.parts
-    for (let pauseMs = AGAIN_MS; this.lacks(id); pauseMs = Math.min(2 * pauseMs, AGAIN_MS_MAX)) {
+    const backoff = new Backoff(AGAIN_MS, AGAIN_MS_MAX)
+    while (this.lacks(id)) {
       const bytes = await messenger.callInternal(id, RINGS, NO_BYTES).catch(() => undefined)
       // The member may have left while the request was in flight.
       if (bytes !== undefined && this.lacks(id) && lists.take(id, bytes)) this.came(id)
       // The fetched list may be newer or older than the gossiped hash, so retry until they match.
-      if (this.lacks(id)) await sleep(runtime, pauseMs)
+      if (this.lacks(id)) await sleep(runtime, backoff.next())
     }
   }
 

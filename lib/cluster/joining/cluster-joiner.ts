@@ -5,6 +5,7 @@ import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/inde
 import type { Driver } from '../driver/network-driver.js'
 import type { Roster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
+import { Backoff } from '../../base/backoff.js'
 
 /**
  * The number of seeds that are contacted concurrently, and how long to wait for them before also
@@ -42,7 +43,7 @@ export class Joiner {
   /** Whether other members may exist. An empty answer from discovery means that they are not known yet. */
   expectsOthers = false
   private readonly parts: JoinerParts
-  private retryMs = RETRY_MS
+  private readonly backoff = new Backoff(RETRY_MS, RETRY_MS_MAX)
   private trying = false
   private stopped = false
   private cancelRetry: () => void = () => {}
@@ -63,7 +64,9 @@ export class Joiner {
   async joinFirst(retryForMs: number): Promise<boolean> {
     const { runtime, notifier } = this.parts
     const endsAt = runtime.now() + retryForMs
-    for (let waitMs = RETRY_MS; ; waitMs = Math.min(RETRY_MS_MAX, 2 * waitMs)) {
+    const backoff = new Backoff(RETRY_MS, RETRY_MS_MAX)
+    for (;;) {
+      const waitMs = backoff.next()
       try {
         return await this.attempt()
       } catch (rejection) {
@@ -162,7 +165,7 @@ export class Joiner {
   keepTrying(): void {
     if (this.trying || this.stopped) return
     this.trying = true
-    this.retryMs = RETRY_MS
+    this.backoff.reset()
     this.later()
   }
 
@@ -247,8 +250,7 @@ export class Joiner {
   private later(): void {
     // Add jitter so that the members of a starting cluster do not all retry at the same time.
     const spread = 0.5 + (this.parts.runtime.random() >>> 0) / 2 ** 32
-    this.cancelRetry = this.parts.runtime.after(this.retryMs * spread, () => this.retry())
-    this.retryMs = Math.min(RETRY_MS_MAX, this.retryMs * 2)
+    this.cancelRetry = this.parts.runtime.after(this.backoff.next() * spread, () => this.retry())
   }
 
   private async retry(): Promise<void> {
