@@ -2,6 +2,7 @@ import { hash32String } from '../../base/hash.js'
 import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
 import { ReceivedNumbers } from './sequence-deduplicator.js'
+import { TransmitQueue } from './transmit-queue.js'
 
 /**
  * Maximum number of local broadcasts that are gossiped at one time. Further broadcasts use the
@@ -53,7 +54,6 @@ export interface KeptBroadcast {
   readonly since: number
   readonly until: number
   readonly isEarly: boolean
-  sends: number
   /** Whether the broadcast spreads by gossip, which unlike the broadcast tree can miss a member. */
   isGossiped: boolean
   /** The broadcast's identifier in digests, computed on first use. */
@@ -82,7 +82,7 @@ export class Broadcasts {
    * The broadcasts that are still being gossiped, and the broadcasts that are retained for repair,
    * oldest first.
    */
-  private pending: KeptBroadcast[] = []
+  private readonly pending = new TransmitQueue<KeptBroadcast>()
   private kept: KeptBroadcast[] = []
   private keptBytes = 0
 
@@ -93,7 +93,7 @@ export class Broadcasts {
 
   /** Whether any broadcast is waiting to be gossiped. */
   get waiting(): boolean {
-    return this.pending.length > 0
+    return this.pending.size > 0
   }
 
   /** Whether any broadcasts are retained that a peer might be missing. */
@@ -108,7 +108,9 @@ export class Broadcasts {
 
   /** The number of local broadcasts that are still being gossiped. */
   get left(): number {
-    return this.pending.filter(({ broadcast }) => broadcast.origin === this.origin).length
+    let count = 0
+    for (const { broadcast } of this.pending.items()) if (broadcast.origin === this.origin) count++
+    return count
   }
 
   /** The current position in this member's sequence of ordered broadcasts. */
@@ -143,8 +145,8 @@ export class Broadcasts {
     const known = this.kept.findLast((kept) => kept.broadcast === broadcast)
     const kept = known ?? this.keep(now, broadcast, arrival)
     kept.isGossiped = true
-    this.pending.push(kept)
-    if (this.pending.length > PENDING_MAX) this.dropMostSent()
+    this.pending.add(kept)
+    if (this.pending.size > PENDING_MAX) this.pending.dropMostSent()
   }
 
   /** Retains a broadcast for members that missed it or that join soon enough. */
@@ -161,7 +163,6 @@ export class Broadcasts {
       since,
       until: now + KEPT_MS,
       isEarly,
-      sends: 0,
       isGossiped: false,
     }
     this.kept.push(kept)
@@ -209,15 +210,15 @@ export class Broadcasts {
   pick(roomBytes: number, budget: number, isFor: IsFor = () => true): Broadcast[] {
     const picked: Broadcast[] = []
     let room = roomBytes
-    this.pending.sort((one, other) => one.sends - other.sends)
-    for (const kept of this.pending) {
+    const sent: KeptBroadcast[] = []
+    for (const kept of this.pending.leastSentFirst()) {
       if (kept.bytes > room) continue
-      kept.sends++
+      sent.push(kept)
       if (!isFor(kept)) continue
       room -= kept.bytes
       picked.push(kept.broadcast)
     }
-    this.pending = this.pending.filter(({ sends }) => sends < budget)
+    for (const kept of sent) this.pending.recordTransmit(kept, budget)
     return picked
   }
 
@@ -251,14 +252,9 @@ export class Broadcasts {
     return lacking
   }
 
-  private dropMostSent(): void {
-    const most = this.pending.reduce((one, other) => (other.sends > one.sends ? other : one))
-    this.pending.splice(this.pending.indexOf(most), 1)
-  }
-
   /** Removes expired broadcasts, even if they have never been sent. */
   expire(now: number): void {
-    this.pending = this.pending.filter(({ until }) => until > now)
+    for (const kept of this.pending.items()) if (kept.until <= now) this.pending.delete(kept)
     this.drop(this.kept.filter(({ until }) => until <= now))
   }
 

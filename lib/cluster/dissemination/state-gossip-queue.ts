@@ -1,15 +1,11 @@
 import type { Facts, SharedStateStore } from '../../state/index.js'
+import { TransmitQueue } from './transmit-queue.js'
 
 /** The maximum encoding overhead for one member's updates and for each entry, in bytes. */
 const FACTS_BYTES = 30
 const FACT_BYTES = 24
 /** The number of members whose updates may fail to fit before a packet is considered full. */
 const MISFITS_MAX = 4
-interface StateRumour {
-  /** Updates after this version are sent. */
-  since: number
-  sends: number
-}
 
 /**
  * Queues the shared state updates that still have to be gossiped, by owner. Filling a packet
@@ -18,30 +14,27 @@ interface StateRumour {
  */
 export class StateRumours {
   private readonly states: SharedStateStore
-  private readonly rumours = new Map<string, StateRumour>()
-  /** Members by how often their changes have been sent; of those, the longest waiting first. */
-  private readonly told: Set<string>[] = []
+  private readonly owners = new TransmitQueue<string>()
+  /** For each queued owner, the version after which its updates are sent. */
+  private readonly since = new Map<string, number>()
 
   constructor(states: SharedStateStore) {
     this.states = states
   }
 
   get waiting(): boolean {
-    return this.rumours.size > 0
+    return this.owners.size > 0
   }
 
   /** Queues the updates to a member's state after version `since`. */
   queue(owner: string, since: number): void {
-    const known = this.rumours.get(owner)
-    this.drop(owner)
-    this.enter(owner, { since: Math.min(since, known?.since ?? since), sends: 0 })
+    this.since.set(owner, Math.min(since, this.since.get(owner) ?? since))
+    this.owners.add(owner)
   }
 
   drop(owner: string): void {
-    const rumour = this.rumours.get(owner)
-    if (rumour === undefined) return
-    this.told[rumour.sends].delete(owner)
-    this.rumours.delete(owner)
+    this.owners.delete(owner)
+    this.since.delete(owner)
   }
 
   /**
@@ -52,7 +45,7 @@ export class StateRumours {
     const picked: Facts[] = []
     let room = roomBytes
     let misfits = 0
-    for (const owner of this.inTurn()) {
+    for (const owner of this.owners.leastSentFirst()) {
       if (room <= FACTS_BYTES || misfits === MISFITS_MAX) break
       const chosen = this.fitting(owner, room)
       if (chosen === undefined) {
@@ -62,12 +55,10 @@ export class StateRumours {
       room -= bytesOf(chosen)
       picked.push(chosen)
     }
-    for (const { owner } of picked) this.count(owner, budget)
+    for (const { owner } of picked) {
+      if (!this.owners.recordTransmit(owner, budget)) this.since.delete(owner)
+    }
     return picked
-  }
-
-  private *inTurn(): IterableIterator<string> {
-    for (const owners of this.told) yield* owners
   }
 
   /**
@@ -75,22 +66,10 @@ export class StateRumours {
    * if neither fits.
    */
   private fitting(owner: string, room: number): Facts | undefined {
-    const { since } = this.rumours.get(owner) as StateRumour
+    const since = this.since.get(owner) as number
     const facts = this.states.of(owner)?.after(since)
     const named = facts && { ...facts, since: Math.min(facts.since, facts.upto - 1), facts: [] }
     return [facts, named].find((one) => one && bytesOf(one) <= room)
-  }
-
-  private count(owner: string, budget: number): void {
-    const { since, sends } = this.rumours.get(owner) as StateRumour
-    this.drop(owner)
-    if (sends + 1 < budget) this.enter(owner, { since, sends: sends + 1 })
-  }
-
-  private enter(owner: string, rumour: StateRumour): void {
-    while (this.told.length <= rumour.sends) this.told.push(new Set())
-    this.told[rumour.sends].add(owner)
-    this.rumours.set(owner, rumour)
   }
 }
 
