@@ -34,7 +34,7 @@ button { font: inherit; font-size: .85rem; padding: .15rem .6rem; }
 .bad { color: var(--faulty); }
 .figure { display: grid; grid-template-columns: minmax(0, 18rem) minmax(0, 1fr); gap: .2rem 1.5rem;
   padding: .7rem 0; border-bottom: 1px solid var(--line); font-size: .9rem; }
-.figure .hint { font-size: .8rem; overflow-wrap: anywhere; } .figure p { margin: .2rem 0 0; }
+.figure .hint { display: block; font-size: .8rem; overflow-wrap: anywhere; } .figure p { margin: .2rem 0 0; }
 @media (max-width: 40rem) { .figure { grid-template-columns: minmax(0, 1fr); } }
 svg.spread { display: block; width: 100%; height: 3rem; background: var(--lane); }
 svg.spread rect { fill: var(--c0); } svg.spread line { stroke: var(--c2); stroke-width: 2;
