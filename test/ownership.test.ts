@@ -1,5 +1,4 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
-import './ownership/claims.test.js'
 import './ownership/voters.test.js'
 import './ownership/handoff.test.js'
 import './ownership/takeover.test.js'

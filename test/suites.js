@@ -18,7 +18,7 @@ const filesIn = (...folders) => {
 const LARGE_YOUNG_GENERATION = ['--min-semi-space-size=64', '--max-semi-space-size=64']
 
 /** Top-level test files that are too slow for `npm test`. The long suite runs them instead. */
-const SLOW_FILES = ['test/cluster-slow.test.ts', 'test/snippets.test.ts']
+const SLOW_FILES = ['test/cluster-slow.test.ts', 'test/sim-slow.test.ts', 'test/snippets.test.ts']
 
 /** A group for `npm run test:systems`. The long suite runs its files separately, with all rounds. */
 const SIMULATIONS_GROUP = 'test/simulations.test.ts'
@@ -83,6 +83,7 @@ export const SUITES = {
           'test/ownership.test.ts',
           'test/service.test.ts',
           'test/sim.test.ts',
+          'test/sim-slow.test.ts',
           SIMULATIONS_GROUP,
         ],
       },
