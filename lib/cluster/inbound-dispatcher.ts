@@ -10,63 +10,67 @@ import type { EventNotifier, LogFields, LogLevel, Runtime } from '../runtime/ind
 import type { Stream } from '../transport/index.js'
 import type { ChannelOpen, KeyChange, PathMessage, Told } from '../conversations/index.js'
 import { decodePosted, decodeUserPacket } from '../wire/index.js'
-import type { Driver, DriverListener } from './driver/network-driver.js'
-import type { Shutdown } from './shutdown-coordinator.js'
+import type { NetworkDriver, DriverListener } from './driver/network-driver.js'
+import type { ShutdownCoordinator } from './shutdown-coordinator.js'
 import { isLiveMember } from './members/member.js'
-import type { StallRecords } from './members/stall-announcer.js'
-import type { Roster } from './members/member-roster.js'
-import { type Messenger, POST } from './messages/messenger.js'
-import { explain, toldOf } from './diagnostics/explain-member.js'
+import type { StallAnnouncer } from './members/stall-announcer.js'
+import type { MemberRoster } from './members/member-roster.js'
+import { type Messenger, POST_TOPIC } from './messages/messenger.js'
+import { explain, encodeExplanation } from './diagnostics/explain-member.js'
 import type { ClusterKeys } from './admin/cluster-keys.js'
-import type { NetworkFaults } from './diagnostics/network-diagnosis.js'
-import { answerView, type Judge, VIEW } from './diagnostics/cluster-diagnosis.js'
-import { type ClusterStatus, STATUS, statsOf, statusOf } from './diagnostics/status.js'
+import type { NetworkDiagnosis } from './diagnostics/network-diagnosis.js'
+import {
+  handleViewRequest,
+  type ClusterDiagnosis,
+  VIEW_TOPIC,
+} from './diagnostics/cluster-diagnosis.js'
+import { type ClusterStatus, STATUS_TOPIC, statsOf, statusOf } from './diagnostics/status.js'
 import type { RelayServer } from './connectivity/relay-server.js'
-import type { Paths } from './connectivity/peer-dialer.js'
-import type { Joiner } from './joining/cluster-joiner.js'
-import type { Reachability } from './connectivity/reachability-monitor.js'
-import type { Snapshot } from './joining/snapshot-file.js'
-import type { OperatorLog } from './members/cluster-event-logger.js'
+import type { PeerDialer } from './connectivity/peer-dialer.js'
+import type { ClusterJoiner } from './joining/cluster-joiner.js'
+import type { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
+import type { SnapshotFile } from './joining/snapshot-file.js'
+import type { ClusterEventLogger } from './members/cluster-event-logger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
-import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
-import type { Spreader } from './dissemination/gossip-disseminator.js'
+import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
+import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
 
 /** Minimum interval between reachability checks. */
-const LOOK_MS = 250
+const POLL_INTERVAL_MS = 250
 /** Minimum interval between two reports that file descriptors have run out. */
-const UNOPENED_TOLD_MS = 60_000
+const DESCRIPTOR_REPORT_INTERVAL_MS = 60_000
 
 const NO_BYTES = new Uint8Array(0)
 
 /** The components to which inbound events are dispatched. */
-export interface InboundParts {
+export interface InboundDispatcherDeps {
   readonly id: string
   /** The name of the cluster. */
   readonly name: string
   readonly runtime: Runtime
-  readonly driver: Driver
-  readonly joiner: Joiner
-  readonly reachability: Reachability
-  readonly dialer: Pick<Paths, 'fromStandby'>
+  readonly driver: NetworkDriver
+  readonly joiner: ClusterJoiner
+  readonly reachability: ReachabilityMonitor
+  readonly dialer: Pick<PeerDialer, 'fromStandby'>
   readonly relayServer: RelayServer
   readonly rings: RingRegistry
   readonly messenger: Messenger
-  readonly spreader: Spreader
-  readonly inquiry: RingInquiry
-  readonly snapshot: Snapshot | undefined
+  readonly spreader: GossipDisseminator
+  readonly inquiry: RingListFetcher
+  readonly snapshot: SnapshotFile | undefined
   readonly notifier: EventNotifier
-  readonly operatorLog: OperatorLog
+  readonly operatorLog: ClusterEventLogger
   /** The incarnation that this process started with. */
   readonly incarnation: number
-  readonly roster: Roster
-  readonly shutdown: Shutdown
+  readonly roster: MemberRoster
+  readonly shutdown: ShutdownCoordinator
   readonly keys: ClusterKeys | undefined
   /** Whether the options or the snapshot provide any address to join through. */
   readonly hasSeeds: boolean
   /** Whether a process without a key can join over the network. */
   readonly open: boolean
-  readonly networkFaults: NetworkFaults
-  readonly judge: Judge
+  readonly networkFaults: NetworkDiagnosis
+  readonly judge: ClusterDiagnosis
   /** Called when another member is seen for the first time. */
   readonly met: () => void
 }
@@ -74,26 +78,28 @@ export interface InboundParts {
 /**
  * Dispatches the events and messages from the network driver to the components that handle them.
  */
-export class Inbound implements DriverListener {
+export class InboundDispatcher implements DriverListener {
   /**
    * Prepares the announcements that the heartbeat thread sends during a stall. Undefined without
    * that thread.
    */
-  stallRecords: StallRecords | undefined
-  private readonly parts: InboundParts
+  stallRecords: StallAnnouncer | undefined
+  private readonly deps: InboundDispatcherDeps
   private wasAlone = false
-  private lookAt = 0
+  private pollAt = 0
   /**
    * The number of connections that had failed for lack of a file descriptor at the last report, and
    * the time of that report.
    */
   private unopened = { count: 0, toldMs: -Infinity }
 
-  constructor(parts: InboundParts) {
-    this.parts = parts
-    parts.messenger.handlers.addInternal(STATUS, () => this.statusAsJson())
-    parts.messenger.handlers.addInternal(POST, (body, from) => this.posted(from, body))
-    parts.messenger.handlers.addInternal(VIEW, (question) => answerView(parts.roster, question))
+  constructor(deps: InboundDispatcherDeps) {
+    this.deps = deps
+    deps.messenger.handlers.addInternal(STATUS_TOPIC, () => this.statusAsJson())
+    deps.messenger.handlers.addInternal(POST_TOPIC, (body, from) => this.posted(from, body))
+    deps.messenger.handlers.addInternal(VIEW_TOPIC, (question) =>
+      handleViewRequest(deps.roster, question),
+    )
   }
 
   /**
@@ -101,7 +107,7 @@ export class Inbound implements DriverListener {
    * members or a member is faulty.
    */
   get alone(): boolean {
-    const { joiner, roster } = this.parts
+    const { joiner, roster } = this.deps
     const misses = (): boolean => roster.all().some(({ state }) => state === 'faulty')
     return this.isSingle && (joiner.expectsOthers || misses())
   }
@@ -111,32 +117,32 @@ export class Inbound implements DriverListener {
    * currently resolve only to this member.
    */
   private get isSingle(): boolean {
-    const { hasSeeds, driver, shutdown } = this.parts
+    const { hasSeeds, driver, shutdown } = this.deps
     return hasSeeds && driver.node.liveCount === 1 && !shutdown.over
   }
 
-  changed(slot: MemberIndex, from: Standing, to: Standing): void {
-    const { roster, messenger, spreader, snapshot, notifier, operatorLog } = this.parts
+  changed(memberIndex: MemberIndex, from: Standing, to: Standing): void {
+    const { roster, messenger, spreader, snapshot, notifier, operatorLog } = this.deps
     if (to === ABSENT) {
-      const gone = roster.remove(slot)
+      const gone = roster.remove(memberIndex)
       messenger.disconnect(gone.id, false)
       spreader.forget(gone.id)
       notifier.enqueue(() => notifier.emit('forgotten', gone))
       return
     }
     const was = STATE_NAMES[from]
-    const { member, before, isNews } = roster.update(slot, was)
+    const { member, before, isVisibleChange: isNews } = roster.update(memberIndex, was)
     const hasSlowed = member.degraded !== (before?.degraded ?? false)
     notifier.enqueue(() => {
       if (member.state !== was) operatorLog.member(member, was)
       if (hasSlowed) operatorLog.degraded(member)
     })
     const hasJumped = before !== undefined && member.incarnation > before.incarnation + 1
-    if (member.isSelf && hasJumped) spreader.outrun(member.incarnation)
+    if (member.isSelf && hasJumped) spreader.advanceRun(member.incarnation)
     const wasLive = before !== undefined && isLiveMember(before)
     if (isLiveMember(member) && !wasLive) spreader.joined(member.id)
-    if (from === ABSENT) this.parts.met()
-    this.parts.inquiry.follow(member.id)
+    if (from === ABSENT) this.deps.met()
+    this.deps.inquiry.follow(member.id)
     if (!isLiveMember(member)) messenger.disconnect(member.id, member.state === 'left')
     else if (before && before.endpoint !== member.endpoint) messenger.disconnect(member.id, false)
     else if (before && before.incarnation < member.incarnation) messenger.redial(member.id)
@@ -145,44 +151,45 @@ export class Inbound implements DriverListener {
   }
 
   superseded(by: Endpoint): void {
-    this.parts.notifier.enqueue(() => this.parts.shutdown.supersede(by))
+    this.deps.notifier.enqueue(() => this.deps.shutdown.supersede(by))
   }
 
   settled(): void {
-    const { notifier, rings, driver } = this.parts
+    const { notifier, rings, driver } = this.deps
     this.stallRecords?.look()
-    if (driver.loop.latest >= this.lookAt) {
-      this.lookAt = driver.loop.latest + LOOK_MS
-      const now = this.parts.runtime.now()
-      this.parts.reachability.look(now)
-      this.parts.networkFaults.look(now)
+    if (driver.loop.latest >= this.pollAt) {
+      this.pollAt = driver.loop.latest + POLL_INTERVAL_MS
+      const now = this.deps.runtime.now()
+      this.deps.reachability.poll(now)
+      this.deps.networkFaults.poll(now)
     }
     if (!notifier.flush(this.refreshRings)) return
     rings.yieldSlotsIfIsolated()
     this.watchAlone()
-    if (driver.transport.failures.streamsUnopened > this.unopened.count) this.tellUnopened()
+    if (driver.transport.failures.streamsUnopened > this.unopened.count)
+      this.reportDescriptorShortage()
   }
 
-  private readonly refreshRings = (): void => this.parts.rings.refresh()
+  private readonly refreshRings = (): void => this.deps.rings.refresh()
 
   failed(error: unknown): void {
-    this.parts.shutdown.fail(error)
+    this.deps.shutdown.fail(error)
   }
 
   message(from: string, bytes: Uint8Array): void {
     const kept = Buffer.from(bytes)
-    this.parts.notifier.enqueue(() => this.receive(from, kept, false))
+    this.deps.notifier.enqueue(() => this.receive(from, kept, false))
   }
 
   explain(about: string): Told {
-    const { id, driver, roster } = this.parts
+    const { id, driver, roster } = this.deps
     const of = about || id
-    return toldOf(explain(driver, of, roster.get(of)))
+    return encodeExplanation(explain(driver, of, roster.get(of)))
   }
 
   status(): ClusterStatus {
-    const { driver, messenger, shutdown } = this.parts
-    const { name, runtime, roster, rings, keys, open, networkFaults, reachability } = this.parts
+    const { driver, messenger, shutdown } = this.deps
+    const { name, runtime, roster, rings, keys, open, networkFaults, reachability } = this.deps
     const stats = statsOf(driver, messenger.counters)
     const seen = statusOf({
       name,
@@ -198,12 +205,12 @@ export class Inbound implements DriverListener {
       phase: shutdown.phase,
       alone: this.alone,
     })
-    return { ...seen, troubles: this.parts.judge.troubles(seen) }
+    return { ...seen, troubles: this.deps.judge.troubles(seen) }
   }
 
   /** Writes a log entry on behalf of an adapter or operator. */
   log(level: LogLevel, fields: LogFields, sentence: string): void {
-    this.parts.notifier.log(level, fields, sentence)
+    this.deps.notifier.log(level, fields, sentence)
   }
 
   /**
@@ -211,38 +218,38 @@ export class Inbound implements DriverListener {
    * who may be unable to reach that peer.
    */
   async statusAsJson(of: string = ''): Promise<Uint8Array> {
-    const { id, messenger } = this.parts
+    const { id, messenger } = this.deps
     if (of === '' || of === id) return Buffer.from(JSON.stringify(this.status()))
-    return messenger.callInternal(of, STATUS, NO_BYTES).catch(() => NO_BYTES)
+    return messenger.callInternal(of, STATUS_TOPIC, NO_BYTES).catch(() => NO_BYTES)
   }
 
   channel(stream: Stream, open: ChannelOpen): Promise<void> {
-    return this.parts.messenger.serve(stream, open)
+    return this.deps.messenger.serve(stream, open)
   }
 
   fromStandby(member: string): Promise<Stream> | undefined {
-    return this.parts.dialer.fromStandby(member)
+    return this.deps.dialer.fromStandby(member)
   }
 
   path(stream: Stream, first: PathMessage): Promise<boolean> {
-    return this.parts.relayServer.serve(stream, first)
+    return this.deps.relayServer.serve(stream, first)
   }
 
   keyChange(change: KeyChange): Promise<string> {
-    return this.parts.keys?.change(change) ?? Promise.resolve('we have no keys')
+    return this.deps.keys?.change(change) ?? Promise.resolve('we have no keys')
   }
 
   /** Handles a packet that was sent over TCP because datagrams do not get through. */
   private posted(from: string, body: Uint8Array): Uint8Array {
     const posted = decodePosted(body)
-    const isForUs = posted !== undefined && posted.receiverIncarnation >= this.parts.incarnation
-    if (isForUs && this.parts.roster.isLive(from)) this.receive(from, posted.packet, true)
+    const isForUs = posted !== undefined && posted.receiverIncarnation >= this.deps.incarnation
+    if (isForUs && this.deps.roster.isLive(from)) this.receive(from, posted.packet, true)
     return NO_BYTES
   }
 
   /** Decodes and dispatches an application packet from a live member. */
   private receive(from: string, bytes: Uint8Array, isDetoured: boolean): void {
-    const { messenger, rings, spreader } = this.parts
+    const { messenger, rings, spreader } = this.deps
     const packet = decodeUserPacket(bytes)
     if (packet === undefined) {
       messenger.counters.messagesMalformed++
@@ -251,16 +258,16 @@ export class Inbound implements DriverListener {
     const { topic, body } = packet.datagram
     if (topic !== '') void messenger.handlers.deliver(topic, body, from, 'send')
     const { ring, reverse } = packet
-    if (reverse) void this.parts.relayServer.answerReverse(from, reverse)
+    if (reverse) void this.deps.relayServer.answerReverse(from, reverse)
     if (ring && !rings.receive(from, ring.name, ring.message, isDetoured))
       messenger.counters.messagesUnhandled++
     spreader.receive(from, packet)
   }
 
-  private tellUnopened(): void {
-    const { driver, runtime, notifier } = this.parts
+  private reportDescriptorShortage(): void {
+    const { driver, runtime, notifier } = this.deps
     const now = runtime.now()
-    if (now < this.unopened.toldMs + UNOPENED_TOLD_MS) return
+    if (now < this.unopened.toldMs + DESCRIPTOR_REPORT_INTERVAL_MS) return
     const { streamsUnopened } = driver.transport.failures
     const count = streamsUnopened - this.unopened.count
     this.unopened = { count: streamsUnopened, toldMs: now }
@@ -269,8 +276,8 @@ export class Inbound implements DriverListener {
   }
 
   private watchAlone(): void {
-    const { driver, shutdown, joiner, runtime, notifier } = this.parts
-    const alone = this.isSingle && driver.node.started && !shutdown.begun
+    const { driver, shutdown, joiner, runtime, notifier } = this.deps
+    const alone = this.isSingle && driver.node.started && !shutdown.hasStarted
     if (alone && !this.wasAlone) {
       joiner.keepTrying()
       runtime.soon(() => {

@@ -8,45 +8,45 @@ import {
   sleep,
   waitUntil,
 } from '../runtime/index.js'
-import type { Driver } from './driver/network-driver.js'
-import type { Joiner } from './joining/cluster-joiner.js'
-import type { Reachability } from './connectivity/reachability-monitor.js'
-import type { Snapshot } from './joining/snapshot-file.js'
-import type { OperatorLog } from './members/cluster-event-logger.js'
-import type { Roster } from './members/member-roster.js'
+import type { NetworkDriver } from './driver/network-driver.js'
+import type { ClusterJoiner } from './joining/cluster-joiner.js'
+import type { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
+import type { SnapshotFile } from './joining/snapshot-file.js'
+import type { ClusterEventLogger } from './members/cluster-event-logger.js'
+import type { MemberRoster } from './members/member-roster.js'
 import type { Messenger } from './messages/messenger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
-import type { RingInquiry } from './dissemination/ring-list-fetcher.js'
-import type { Spreader } from './dissemination/gossip-disseminator.js'
+import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
+import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
 import type { EngineLoop } from './driver/engine-loop.js'
 
 /**
  * The timeouts during a graceful leave for finishing in-flight calls and for flushing outgoing
  * data.
  */
-const ANSWER_MS = 1_000
-const SEND_MS = 5_000
+const FINISH_CALLS_TIMEOUT_MS = 1_000
+const FLUSH_TIMEOUT_MS = 5_000
 /** The timeout for closing the transport, which may be a custom implementation that hangs. */
-const CLOSE_MS = 5_000
+const CLOSE_TIMEOUT_MS = 5_000
 
 /** The components that are stopped when a member shuts down. */
-interface ShutdownParts {
+interface ShutdownCoordinatorDeps {
   readonly id: string
   /** The name of the cluster. */
   readonly name: string
   readonly runtime: Runtime
   readonly protocol: ProtocolOptions
-  readonly driver: Driver
-  readonly joiner: Joiner
-  readonly reachability: Reachability
+  readonly driver: NetworkDriver
+  readonly joiner: ClusterJoiner
+  readonly reachability: ReachabilityMonitor
   readonly rings: RingRegistry
   readonly messenger: Messenger
-  readonly roster: Pick<Roster, 'supersede'>
-  readonly spreader: Spreader
-  readonly inquiry: RingInquiry
-  readonly snapshot: Snapshot | undefined
+  readonly roster: Pick<MemberRoster, 'supersede'>
+  readonly spreader: GossipDisseminator
+  readonly inquiry: RingListFetcher
+  readonly snapshot: SnapshotFile | undefined
   readonly notifier: EventNotifier
-  readonly operatorLog: OperatorLog
+  readonly operatorLog: ClusterEventLogger
 }
 
 /**
@@ -56,10 +56,10 @@ interface ShutdownParts {
  *     close ─────────────────────────────────────────────────────────┼─► close everything
  *     superseded or broken ─► release slots immediately ─────────────┘
  */
-export class Shutdown {
+export class ShutdownCoordinator {
   /** Whether the member is closed or closing. */
   over = false
-  private readonly parts: ShutdownParts
+  private readonly deps: ShutdownCoordinatorDeps
   /** Whether the rings are handing off their slots. Messages can still be sent during that time. */
   private draining = false
   private leaving: Promise<void> | undefined
@@ -67,24 +67,24 @@ export class Shutdown {
   /** The endpoint of the process that took our id. */
   private successor: Endpoint | undefined
 
-  constructor(parts: ShutdownParts) {
-    this.parts = parts
+  constructor(deps: ShutdownCoordinatorDeps) {
+    this.deps = deps
   }
 
   /** Whether any kind of shutdown has started. */
-  get begun(): boolean {
+  get hasStarted(): boolean {
     return this.leaving !== undefined
   }
 
   get phase(): 'active' | 'leaving' | 'closed' {
     if (this.over) return 'closed'
-    return this.begun ? 'leaving' : 'active'
+    return this.hasStarted ? 'leaving' : 'active'
   }
 
   leave(): Promise<void> {
     if (this.leaving === undefined) {
-      this.leaving = this.sayGoodbye()
-      this.parts.notifier.log('info', { event: 'leaving' }, 'this member leaves')
+      this.leaving = this.leaveGracefully()
+      this.deps.notifier.log('info', { event: 'leaving' }, 'this member leaves')
     }
     return this.leaving
   }
@@ -98,9 +98,9 @@ export class Shutdown {
    * Releases all slots immediately and closes the member, because another process has taken its id.
    */
   supersede(by: Endpoint, reason?: string): void {
-    const { id, rings, roster, notifier } = this.parts
+    const { id, rings, roster, notifier } = this.deps
     this.successor = by
-    this.parts.snapshot?.giveUp()
+    this.deps.snapshot?.giveUp()
     this.leaving ??= Promise.resolve().then(() => this.closing)
     const why = reason ?? `${by} has taken the id ${id}`
     rings.close(true, why)
@@ -115,7 +115,7 @@ export class Shutdown {
    * fault.
    */
   fail(reason: unknown): void {
-    const { id, rings, notifier } = this.parts
+    const { id, rings, notifier } = this.deps
     this.leaving ??= Promise.resolve().then(() => this.closing)
     rings.close(true)
     notifier.fault(internalError(`the member ${id}`, reason))
@@ -135,7 +135,7 @@ export class Shutdown {
    * @throws GyreError `SUPERSEDED`, `CLOSED`
    */
   checkOpen(): void {
-    const { id, name } = this.parts
+    const { id, name } = this.deps
     if (this.successor !== undefined) {
       throw new GyreError('SUPERSEDED', `${this.successor} has taken the id ${id}`)
     }
@@ -144,18 +144,18 @@ export class Shutdown {
     }
   }
 
-  private async sayGoodbye(): Promise<void> {
-    const { joiner, rings, driver, runtime, protocol, notifier } = this.parts
+  private async leaveGracefully(): Promise<void> {
+    const { joiner, rings, driver, runtime, protocol, notifier } = this.deps
     this.draining = true
     joiner.stop()
-    const learnt = this.parts.messenger.tokens.learnAll()
+    const learnt = this.deps.messenger.tokens.learnAll()
     // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
-    await waitAtMost(runtime, ANSWER_MS, learnt)
+    await waitAtMost(runtime, FINISH_CALLS_TIMEOUT_MS, learnt)
     this.draining = false
     rings.close(false)
     // Flush broadcasts first, because peers ignore messages from a member that has left.
-    await this.parts.spreader.sent(SEND_MS)
+    await this.deps.spreader.flush(FLUSH_TIMEOUT_MS)
     await sayGoodbye(driver.loop, runtime, protocol, this)
     await this.finishCalls()
     await this.closeAll()
@@ -166,18 +166,18 @@ export class Shutdown {
    * at this point.
    */
   private async finishCalls(): Promise<void> {
-    const { driver, messenger, runtime } = this.parts
-    const isDone = (): boolean => messenger.answering === 0 || this.over
-    await waitUntil(runtime, isDone, { intervalMs: 5, timeoutMs: ANSWER_MS })
+    const { driver, messenger, runtime } = this.deps
+    const isDone = (): boolean => messenger.inboundCallCount === 0 || this.over
+    await waitUntil(runtime, isDone, { intervalMs: 5, timeoutMs: FINISH_CALLS_TIMEOUT_MS })
     const { transport } = driver
     if (!this.over && transport.closeStreams) {
-      await this.awaitTransport('closeStreams', SEND_MS)
+      await this.awaitTransport('closeStreams', FLUSH_TIMEOUT_MS)
     }
   }
 
   /** Calls a method of the transport, which may be a user's. The shutdown continues if it fails or hangs. */
   private async awaitTransport(method: 'close' | 'closeStreams', timeoutMs: number): Promise<void> {
-    const { driver, notifier, runtime } = this.parts
+    const { driver, notifier, runtime } = this.deps
     const call = async (): Promise<void> => driver.transport[method]?.()
     await waitAtMost(
       runtime,
@@ -192,8 +192,8 @@ export class Shutdown {
   }
 
   private async closeEach(): Promise<void> {
-    const { joiner, messenger, spreader, inquiry, rings, driver, snapshot } = this.parts
-    const { notifier, operatorLog, reachability } = this.parts
+    const { joiner, messenger, spreader, inquiry, rings, driver, snapshot } = this.deps
+    const { notifier, operatorLog, reachability } = this.deps
     joiner.stop()
     reachability.stop()
     messenger.stop()
@@ -202,7 +202,7 @@ export class Shutdown {
     rings.close(true)
     driver.stop()
     await snapshot?.stop()
-    await this.awaitTransport('close', CLOSE_MS)
+    await this.awaitTransport('close', CLOSE_TIMEOUT_MS)
     operatorLog.flush()
     notifier.log('info', { event: 'closed' }, 'this member has ended')
     notifier.emit('closed')
@@ -210,7 +210,7 @@ export class Shutdown {
 }
 
 /** The maximum time to wait for a departure to spread, in gossip intervals. */
-const LEAVE_ROUNDS_MAX = 30
+const MAX_LEAVE_ROUNDS = 30
 /**
  * The number of gossip intervals for which a member keeps responding after its departure has
  * spread.
@@ -231,7 +231,7 @@ export async function sayGoodbye(
   if (!node.started) return
   const isAlone = (): boolean => node.liveCount === 1 || shutdown.over
   loop.input((now) => node.leave(now))
-  for (let round = 0; round < LEAVE_ROUNDS_MAX && node.rumourCount > 0; round++) {
+  for (let round = 0; round < MAX_LEAVE_ROUNDS && node.rumourCount > 0; round++) {
     if (isAlone()) break
     await sleep(runtime, gossipIntervalMs)
   }

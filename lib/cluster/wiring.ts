@@ -3,36 +3,36 @@ import { incarnationOf, labelOf, WIRE_VERSIONS } from '../core/index.js'
 import type { WireVersions } from '../core/index.js'
 import { EventNotifier, type Runtime, guardRuntime } from '../runtime/index.js'
 import type { Transport } from '../transport/index.js'
-import { Driver, type EngineOf } from './driver/network-driver.js'
-import { Shutdown } from './shutdown-coordinator.js'
-import { Inbound, type InboundParts } from './inbound-dispatcher.js'
-import { Joiner } from './joining/cluster-joiner.js'
+import { NetworkDriver, type EngineOf } from './driver/network-driver.js'
+import { ShutdownCoordinator } from './shutdown-coordinator.js'
+import { InboundDispatcher, type InboundDispatcherDeps } from './inbound-dispatcher.js'
+import { ClusterJoiner } from './joining/cluster-joiner.js'
 import { RememberedPeers } from './joining/remembered-peers.js'
-import { Reachability } from './connectivity/reachability-monitor.js'
-import { type Settings, advertised, defaultId, isOpen } from './joining/cluster-options.js'
-import { NOTHING, Snapshot, readSnapshot } from './joining/snapshot-file.js'
+import { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
+import { type Settings, advertisedEndpoint, defaultId, isOpen } from './joining/cluster-options.js'
+import { NOTHING, SnapshotFile, readSnapshot } from './joining/snapshot-file.js'
 import { VoterStateStore } from './joining/voter-state-store.js'
-import { OperatorLog } from './members/cluster-event-logger.js'
-import { Roster } from './members/member-roster.js'
-import { OwnTraits } from './members/metadata-publisher.js'
-import { RingLists } from './members/ring-list-cache.js'
+import { ClusterEventLogger } from './members/cluster-event-logger.js'
+import { MemberRoster } from './members/member-roster.js'
+import { MetadataPublisher } from './members/metadata-publisher.js'
+import { RingListCache } from './members/ring-list-cache.js'
 import { encodeTraits } from './members/traits.js'
 import { Messenger } from './messages/messenger.js'
-import { Encounters } from './diagnostics/merge-detector.js'
-import { Judge } from './diagnostics/cluster-diagnosis.js'
+import { MergeDetector } from './diagnostics/merge-detector.js'
+import { ClusterDiagnosis } from './diagnostics/cluster-diagnosis.js'
 import { ClusterKeys } from './admin/cluster-keys.js'
-import { NetworkFaults } from './diagnostics/network-diagnosis.js'
-import { PacketWatch } from './diagnostics/packet-watcher.js'
+import { NetworkDiagnosis } from './diagnostics/network-diagnosis.js'
+import { PacketWatcher } from './diagnostics/packet-watcher.js'
 import type { OwnershipDriverFactory } from './rings/driver/ownership-driver.js'
 import { RingRegistry } from './rings/ring-registry.js'
-import { RingInquiry } from './dissemination/ring-list-fetcher.js'
-import { Spreader } from './dissemination/gossip-disseminator.js'
-import { ForceLeave } from './admin/member-evictor.js'
-import { Paths } from './connectivity/peer-dialer.js'
+import { RingListFetcher } from './dissemination/ring-list-fetcher.js'
+import { GossipDisseminator } from './dissemination/gossip-disseminator.js'
+import { MemberEvictor } from './admin/member-evictor.js'
+import { PeerDialer } from './connectivity/peer-dialer.js'
 import { RelayServer } from './connectivity/relay-server.js'
 
 /** The runtime, transport and optional factories from which a member's components are built. */
-export interface ClusterGround {
+export interface ClusterEnvironment {
   readonly runtime: Runtime
   readonly transport: Transport
   readonly engineOf?: EngineOf
@@ -41,31 +41,31 @@ export interface ClusterGround {
 }
 
 /** The components that make up one member. */
-export interface Parts extends InboundParts {
+export interface Parts extends InboundDispatcherDeps {
   readonly settings: Settings
   readonly versions: WireVersions
-  readonly traits: OwnTraits
-  readonly inbound: Inbound
-  readonly forceLeave: ForceLeave
-  readonly packets: PacketWatch
+  readonly traits: MetadataPublisher
+  readonly inbound: InboundDispatcher
+  readonly forceLeave: MemberEvictor
+  readonly packets: PacketWatcher
 }
 
 /**
  * Creates and connects the components of a member, from the lowest layer up. Events are emitted on
  * `emitter`, and `met` is called whenever a member is seen for the first time.
  */
-export function makeParts(
+export function createComponents(
   settings: Settings,
-  ground: ClusterGround,
+  environment: ClusterEnvironment,
   emitter: EventEmitter,
   met: () => void,
 ): Parts {
-  const { transport, engineOf, ownershipDriverOf, versions = WIRE_VERSIONS } = ground
+  const { transport, engineOf, ownershipDriverOf, versions = WIRE_VERSIONS } = environment
   const { cluster: name, protocol, keyring, identity, snapshot: path } = settings
-  const runtime = guardRuntime(ground.runtime, (error) => shutdown.fail(error))
+  const runtime = guardRuntime(environment.runtime, (error) => shutdown.fail(error))
 
   // The member's identity, and the state that a previous process instance persisted.
-  const endpoint = advertised(settings, transport.endpoint)
+  const endpoint = advertisedEndpoint(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
   const notifier = new EventNotifier(emitter, settings.logger, runtime, { cluster: name, by: id })
   const past = path ? readSnapshot(path, name, notifier) : NOTHING
@@ -74,7 +74,7 @@ export function makeParts(
 
   // The protocol engine and its network driver.
   const meta = encodeTraits(traits)
-  const driver = new Driver(
+  const driver = new NetworkDriver(
     { transport, runtime, engineOf },
     { protocol, cluster: name, id, endpoint, meta, identity, past, versions },
   )
@@ -82,15 +82,15 @@ export function makeParts(
   const incarnation = incarnationOf(node.table.word(node.self))
 
   // The member list and this member's own metadata.
-  const lists = new RingLists()
-  const roster = new Roster({ node, runtime, lists })
-  const ownTraits = new OwnTraits(id, traits, loop, lists)
-  const operatorLog = new OperatorLog({ runtime, notifier })
+  const lists = new RingListCache()
+  const roster = new MemberRoster({ node, runtime, lists })
+  const ownTraits = new MetadataPublisher(id, traits, loop, lists)
+  const operatorLog = new ClusterEventLogger({ runtime, notifier })
 
   // Connectivity, messaging and joining.
   const label = labelOf(name)
   const pingChannel = (peer: string): Promise<boolean> => messenger.pingChannel(peer)
-  const dialer = new Paths({ id, label, runtime, roster, transport, driver, pingChannel })
+  const dialer = new PeerDialer({ id, label, runtime, roster, transport, driver, pingChannel })
   const relayServer = new RelayServer({
     id,
     label,
@@ -113,7 +113,7 @@ export function makeParts(
     notifier,
     tracing,
   })
-  const spreader = new Spreader({
+  const spreader = new GossipDisseminator({
     id,
     incarnation,
     runtime,
@@ -123,10 +123,10 @@ export function makeParts(
     messenger,
     notifier,
   })
-  const inquiry = new RingInquiry({ id, runtime, messenger, roster, lists, driver, notifier })
+  const inquiry = new RingListFetcher({ id, runtime, messenger, roster, lists, driver, notifier })
   const given = settings.discovery
   const expectsOthers = (): boolean => joiner.expectsOthers
-  const encounters = new Encounters({
+  const encounters = new MergeDetector({
     id,
     node,
     driver,
@@ -138,7 +138,7 @@ export function makeParts(
     expectsOthers,
   })
   const remembered = new RememberedPeers(given, past)
-  const joiner = new Joiner({
+  const joiner = new ClusterJoiner({
     runtime,
     driver,
     roster,
@@ -149,7 +149,7 @@ export function makeParts(
     discovery: remembered.discovery,
     hasSources: settings.hasSeeds,
   })
-  const reachability = new Reachability({
+  const reachability = new ReachabilityMonitor({
     id,
     label,
     runtime,
@@ -163,7 +163,7 @@ export function makeParts(
   // Rings and persistence.
   const beginsAt = runtime.now() + settings.aloneMs
   const aloneUntil = (): number => (joiner.expectsOthers ? beginsAt : -Infinity)
-  const keep = path ? (): Promise<boolean> => (snapshot as Snapshot).keep() : undefined
+  const keep = path ? (): Promise<boolean> => (snapshot as SnapshotFile).keep() : undefined
   const voterMemories = new VoterStateStore(past.voters, keep)
   const rings = new RingRegistry({
     id,
@@ -185,7 +185,7 @@ export function makeParts(
     traits: ownTraits,
     reachability,
   })
-  const networkFaults = new NetworkFaults({
+  const networkFaults = new NetworkDiagnosis({
     id,
     runtime,
     driver,
@@ -197,11 +197,14 @@ export function makeParts(
     rings,
   })
   const snapshot = path
-    ? new Snapshot({ runtime, roster, rings, identity, notifier }, { cluster: name, past, path })
+    ? new SnapshotFile(
+        { runtime, roster, rings, identity, notifier },
+        { cluster: name, past, path },
+      )
     : undefined
 
   // Shutdown, diagnostics and the dispatch of inbound traffic.
-  const shutdown = new Shutdown({
+  const shutdown = new ShutdownCoordinator({
     id,
     name,
     runtime,
@@ -220,7 +223,7 @@ export function makeParts(
   })
   const keys = keyring && new ClusterKeys({ driver, roster, runtime, notifier, keyring })
   const hasSeeds = settings.hasSeeds || past.endpoints.length > 0
-  const judge = new Judge({ runtime, roster, node, messenger })
+  const judge = new ClusterDiagnosis({ runtime, roster, node, messenger })
   const open = isOpen(settings, transport.endpoint)
   const inboundParts = {
     id,
@@ -248,10 +251,10 @@ export function makeParts(
     judge,
     met,
   }
-  const inbound = new Inbound(inboundParts)
+  const inbound = new InboundDispatcher(inboundParts)
   driver.listen(inbound)
 
-  const packets = new PacketWatch({ driver, runtime, notifier })
-  const forceLeave = new ForceLeave({ driver, roster, name, identity })
+  const packets = new PacketWatcher({ driver, runtime, notifier })
+  const forceLeave = new MemberEvictor({ driver, roster, name, identity })
   return { ...inboundParts, packets, forceLeave, settings, versions, traits: ownTraits, inbound }
 }

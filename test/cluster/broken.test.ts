@@ -1,6 +1,6 @@
 import t from 'tap'
 import { assert } from '../../lib/base/error.js'
-import type { Driver } from '../../lib/cluster/driver/network-driver.js'
+import type { NetworkDriver } from '../../lib/cluster/driver/network-driver.js'
 import type { RingGeneration } from '../../lib/cluster/rings/slots/ring-generation.js'
 import type { Cluster, ClusterRing } from '../../lib/index.js'
 import { partsOf } from '../base/parts.js'
@@ -8,7 +8,7 @@ import { simulate } from '../../sim/index.js'
 
 // What happens when gyre itself has a bug: an assertion fails in the engine, or in one ring.
 
-const driverOf = (cluster: Cluster): Driver => partsOf(cluster).driver
+const driverOf = (cluster: Cluster): NetworkDriver => partsOf(cluster).driver
 const partOf = (ring: ClusterRing): RingGeneration['ownershipDriver'] => {
   return (ring as unknown as { generation: RingGeneration }).generation.ownershipDriver
 }

@@ -1,5 +1,5 @@
-import { Channels } from '../../lib/cluster/messages/channel-pool.js'
-import { Channel, serveCalls } from '../../lib/cluster/messages/rpc-channel.js'
+import { ChannelPool } from '../../lib/cluster/messages/channel-pool.js'
+import { RpcChannel, serveCalls } from '../../lib/cluster/messages/rpc-channel.js'
 import { labelOf } from '../../lib/core/index.js'
 import { systemRuntime, type Abortable } from '../../lib/runtime/index.js'
 import type { Call } from '../../lib/conversations/index.js'
@@ -107,7 +107,7 @@ t.test('A channel', async (t) => {
 
   t.test('makes room for another one if there are many', async (t) => {
     const streams = new Map<string, HandStream>()
-    const channels = new Channels({
+    const channels = new ChannelPool({
       runtime: systemRuntime,
       id: 'a',
       label: 1,
@@ -150,7 +150,7 @@ t.test('A channel', async (t) => {
       return stream
     }
     const runtime = { ...systemRuntime, now: () => now }
-    const channels = new Channels({ runtime, id: 'a', label: 1, paths: { connect } })
+    const channels = new ChannelPool({ runtime, id: 'a', label: 1, paths: { connect } })
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000, signal: undefined }
     const answer = async (stream: HandStream, id: number): Promise<void> => {
       now += 1
@@ -196,7 +196,7 @@ t.test('A channel', async (t) => {
     }
     const runtime = { ...systemRuntime, now: () => now, after }
     const stream = new HandStream()
-    const channel = new Channel(stream, runtime, 'b')
+    const channel = new RpcChannel(stream, runtime, 'b')
     const ended = channel.run()
     const forward = (timeoutMs: number, more: object = {}) => {
       const one = {
@@ -248,7 +248,7 @@ t.test('A channel', async (t) => {
 
   t.test('holds back forwarded requests whose bodies have more than 64 MiB', async (t) => {
     const stream = new HandStream()
-    const channel = new Channel(stream, systemRuntime, 'b')
+    const channel = new RpcChannel(stream, systemRuntime, 'b')
     void channel.run()
     const forward = (mebibytes: number) => {
       const body = new Uint8Array(mebibytes * 2 ** 20)
@@ -266,7 +266,7 @@ t.test('A channel', async (t) => {
   })
 
   t.test('that has ended takes no more calls', async (t) => {
-    const channel = new Channel(new HandStream(), systemRuntime, 'b')
+    const channel = new RpcChannel(new HandStream(), systemRuntime, 'b')
     channel.close()
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 1_000, signal: undefined }
     await t.rejects(channel.call(outgoing), { code: 'UNREACHABLE' })
@@ -274,7 +274,7 @@ t.test('A channel', async (t) => {
 
   t.test('is not opened by another member, or a silent one', async (t) => {
     const stream = new HandStream()
-    const channels = new Channels({
+    const channels = new ChannelPool({
       runtime: systemRuntime,
       id: 'a',
       label: 1,

@@ -1,5 +1,5 @@
-import { Channel } from '../../lib/cluster/messages/rpc-channel.js'
-import { Paths } from '../../lib/cluster/connectivity/peer-dialer.js'
+import { RpcChannel } from '../../lib/cluster/messages/rpc-channel.js'
+import { PeerDialer } from '../../lib/cluster/connectivity/peer-dialer.js'
 import type { Messenger } from '../../lib/cluster/messages/messenger.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { simulate } from '../../sim/index.js'
@@ -30,7 +30,7 @@ t.test('A relay waits until the slower side has taken what it passes on', async 
     driver: { post: () => {}, serve: () => Promise.resolve() },
     pingChannel: () => Promise.resolve(false),
   }
-  const paths = new Paths(deps)
+  const paths = new PeerDialer(deps)
   const relayServer = new RelayServer({ ...deps, dialer: paths })
   const near = new HandStream()
   const ended = relayServer.serve(near, {
@@ -138,7 +138,7 @@ t.test('A member that nothing reaches closes its standby streams when it ends', 
 
 t.test('A channel ignores answers to calls that have ended', async (t) => {
   const stream = new HandStream()
-  const channel = new Channel(stream, systemRuntime, 'b')
+  const channel = new RpcChannel(stream, systemRuntime, 'b')
   const running = channel.run()
   const late = { id: 7, reason: 'late', body: bytes('') }
   for (const failure of ['BUSY', 'A_CODE_OF_A_LATER_RELEASE'])

@@ -1,5 +1,5 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
-import { NetworkFaults } from '../../lib/cluster/diagnostics/network-diagnosis.js'
+import { NetworkDiagnosis } from '../../lib/cluster/diagnostics/network-diagnosis.js'
 import type { Endpoint } from '../../lib/core/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 import { ownAddresses } from '../../lib/runtime/index.js'
@@ -191,7 +191,7 @@ t.test('members of two versions of IP are told so', async (t) => {
       isDoubtful: () => false,
       examine: async () => ({ datagrams: false, streams: true }),
     }
-    const judged = new NetworkFaults({
+    const judged = new NetworkDiagnosis({
       id: 'a',
       runtime: { now: () => now, epochSeconds: () => 1 },
       driver: { node: self },
@@ -205,14 +205,14 @@ t.test('members of two versions of IP are told so', async (t) => {
         isHeard: true,
         log: () => {},
       },
-    } as unknown as ConstructorParameters<typeof NetworkFaults>[0])
+    } as unknown as ConstructorParameters<typeof NetworkDiagnosis>[0])
     for (let i = 0; i < 2; i++) {
-      judged.look(now)
+      judged.poll(now)
       await new Promise(setImmediate)
       now += 10_000
     }
-    judged.look(now)
-    judged.look(now)
+    judged.poll(now)
+    judged.poll(now)
     return judged.present.map(({ sentence }) => sentence)
   }
   t.same(await judge('[fd00::1]', { datagrams: false, streams: true }), [

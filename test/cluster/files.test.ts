@@ -15,7 +15,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
-import { NOTHING, readSnapshot, Snapshot } from '../../lib/cluster/joining/snapshot-file.js'
+import { NOTHING, readSnapshot, SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
 import {
   parseKey,
   KeyringFile,
@@ -90,7 +90,7 @@ function made(t: Test, writeMsMax?: number) {
     notifier: { fault: (error: unknown) => void faults.push((error as Error).message) },
   }
   const path = pathTo(folder, 'snapshot')
-  const snapshot = new Snapshot(parts, { path, cluster: 'gyre', past, writeMsMax })
+  const snapshot = new SnapshotFile(parts, { path, cluster: 'gyre', past, writeMsMax })
   t.teardown(() => snapshot.giveUp())
   return { folder, path, faults, snapshot }
 }

@@ -1,8 +1,8 @@
 import { type Endpoint, parseEndpoint } from '../../lib/base/endpoint.js'
 import { GyreError } from '../../lib/base/error.js'
-import type { Driver } from '../../lib/cluster/driver/network-driver.js'
-import { Joiner } from '../../lib/cluster/joining/cluster-joiner.js'
-import type { Roster } from '../../lib/cluster/members/member-roster.js'
+import type { NetworkDriver } from '../../lib/cluster/driver/network-driver.js'
+import { ClusterJoiner } from '../../lib/cluster/joining/cluster-joiner.js'
+import type { MemberRoster } from '../../lib/cluster/members/member-roster.js'
 import type { Discovery } from '../../lib/discovery/index.js'
 import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
 import type { Cluster } from '../../lib/cluster/index.js'
@@ -27,13 +27,13 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
     },
   }
   const discovery: Discovery = { find: async () => ({ endpoints: list, failures: [] }) }
-  const joiner = new Joiner({
+  const joiner = new ClusterJoiner({
     hasSources: true,
     runtime,
     discovery,
     given: { find: async () => ({ endpoints: given, failures: [] }) },
     driver: {
-      transport: {} as Driver['transport'],
+      transport: {} as NetworkDriver['transport'],
       node: {
         get liveCount() {
           return state.alone ? 1 : 2
@@ -46,8 +46,10 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
         tried.push(endpoint)
         return answers(endpoint)
       },
-    } as unknown as Driver,
-    roster: { live: () => state.known.map((endpoint) => ({ endpoint })) } as unknown as Roster,
+    } as unknown as NetworkDriver,
+    roster: {
+      live: () => state.known.map((endpoint) => ({ endpoint })),
+    } as unknown as MemberRoster,
     encounters: { stop: () => {} },
     remembered: { expectedAt: () => undefined },
     notifier: { fault: (error) => void reported.push((error as GyreError).code) },
@@ -186,11 +188,11 @@ t.test('a seed that somebody names is tried once, and its fault is told', async 
   const lost = {
     find: async () => ({ endpoints: [], failures: [new GyreError('CLOSED', 'gone')] }),
   }
-  await t.rejects(joiner.joinOver(lost), {
+  await t.rejects(joiner.joinVia(lost), {
     code: 'SEED_UNREACHED',
     message: /cannot be looked up: gone/,
   })
-  await t.rejects(joiner.joinOver(seeds[1]), { message: '10.0.0.2:1 does not answer' })
+  await t.rejects(joiner.joinVia(seeds[1]), { message: '10.0.0.2:1 does not answer' })
   t.same(tried, [seeds[1]])
 })
 

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream'
 import { pino } from 'pino'
 import t from 'tap'
 import type { Member } from '../../lib/cluster/members/member.js'
-import { OperatorLog } from '../../lib/cluster/members/cluster-event-logger.js'
+import { ClusterEventLogger } from '../../lib/cluster/members/cluster-event-logger.js'
 import type { LogFields, Logger } from '../../lib/index.js'
 import { systemRuntime, EventNotifier } from '../../lib/runtime/index.js'
 import { simulate } from '../../sim/index.js'
@@ -62,7 +62,7 @@ t.test('half of a large cluster that goes is a few lines', (t) => {
   }
   let now = 0
   const runtime = { ...systemRuntime, now: () => now, after }
-  const operatorLog = new OperatorLog({
+  const operatorLog = new ClusterEventLogger({
     runtime,
     notifier: new EventNotifier(new EventEmitter(), logger),
   })

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import type { Cluster, ClusterStatus, MemberStatus, RingStatus } from '../../lib/index.js'
 import {
-  Judge,
-  answerView,
-  judge,
+  ClusterDiagnosis,
+  handleViewRequest,
+  diagnose,
   type Trouble,
 } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { readStatus } from '../../lib/cluster/diagnostics/status.js'
@@ -141,7 +141,7 @@ const CASES: readonly (readonly [
 
 t.test('a cluster is well, or each trouble says what is wrong and what to do', async (t) => {
   for (const [seen, ...expected] of CASES) {
-    const troubles = judge(statusOf(seen))
+    const troubles = diagnose(statusOf(seen))
     const told = troubles.map(({ code, urgent }) => [code, urgent])
     const wanted = expected.map(([code, urgent]) => [code, urgent])
     t.same(told, wanted, JSON.stringify(seen))
@@ -158,7 +158,7 @@ t.test(
   async (t) => {
     const docs = readFileSync('docs/operations/operations.md', 'utf8')
     const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
-    const known = CASES.flatMap(([seen]) => judge(statusOf(seen)))
+    const known = CASES.flatMap(([seen]) => diagnose(statusOf(seen)))
     const judgement = readFileSync('lib/cluster/diagnostics/cluster-diagnosis.ts', 'utf8')
     const codes = new Set([...judgement.matchAll(/^ {4}\| '([A-Z_]+)'/gm)].map(([, code]) => code))
     t.ok(codes.size >= 10)
@@ -182,11 +182,13 @@ t.test('a trouble says for how long it has been noticed', async (t) => {
     question: Uint8Array,
   ): Promise<Uint8Array> => {
     const seen = { all: () => (id === 'c' ? seenByC : live) }
-    return answerView(seen as unknown as Parameters<typeof answerView>[0], question)
+    return handleViewRequest(seen as unknown as Parameters<typeof handleViewRequest>[0], question)
   }
   const node = { difference: () => undefined }
   const parts = { runtime: { now: () => now }, roster, messenger: { callInternal }, node }
-  const judging = new Judge(parts as unknown as ConstructorParameters<typeof Judge>[0])
+  const judging = new ClusterDiagnosis(
+    parts as unknown as ConstructorParameters<typeof ClusterDiagnosis>[0],
+  )
   const ofRing = statusOf({ rings: [ringOf({ unowned: 3, mode: 'lease' })] })
   const since = (seen: ClusterStatus): unknown[] => {
     return judging.troubles(seen).map(({ code, sinceMs }) => [code, sinceMs])

@@ -1,6 +1,10 @@
 import type { Member } from '../../lib/cluster/members/member.js'
 import { NO_TRAITS } from '../../lib/cluster/members/traits.js'
-import { agree, answerView, VIEW } from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
+import {
+  agree,
+  handleViewRequest,
+  VIEW_TOPIC,
+} from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { ClusterKeys } from '../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
 import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
@@ -95,11 +99,11 @@ t.test('members are grouped by what they see of each other', async (t) => {
   ])
   const agreement = await agree({ all: () => seenBy(0), live: () => live }, {
     callInternal: async (id: string, topic: string, question: Uint8Array) => {
-      t.equal(topic, VIEW)
+      t.equal(topic, VIEW_TOPIC)
       if (id === 'm127') throw new Error('it does not answer')
       const lie = bad.get(id)
       if (lie !== undefined) return Buffer.from(lie)
-      return answerView({ all: () => seenBy(Number(id.slice(1)) - 100) }, question)
+      return handleViewRequest({ all: () => seenBy(Number(id.slice(1)) - 100) }, question)
     },
   } as unknown as Parameters<typeof agree>[1])
   const [most, ...others] = agreement.views

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../lib/cluster/index.js'
-import { Paths } from '../../lib/cluster/connectivity/peer-dialer.js'
+import { PeerDialer } from '../../lib/cluster/connectivity/peer-dialer.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
@@ -223,7 +223,7 @@ t.test(
       driver: { post: () => {}, serve: () => Promise.resolve() },
       pingChannel: () => Promise.resolve(false),
     }
-    const paths = new Paths(deps)
+    const paths = new PeerDialer(deps)
     const relayServer = new RelayServer({ ...deps, dialer: paths })
     const relayed = async (label: number, from: string, target: string): Promise<string> => {
       const stream = new HandStream()

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { SequencePoint } from '../../lib/cluster/dissemination/ordered-delivery.js'
-import { JoinOffsets } from '../../lib/cluster/dissemination/broadcast-join-offsets.js'
+import { BroadcastJoinOffsets } from '../../lib/cluster/dissemination/broadcast-join-offsets.js'
 import type { Runtime } from '../../lib/runtime/index.js'
 
 t.test('a member asks where to go on until its sender knows it', async (t) => {
@@ -10,7 +10,7 @@ t.test('a member asks where to go on until its sender knows it', async (t) => {
   const asked: string[] = []
   const entered: SequencePoint[] = []
   const answers: (() => Uint8Array)[] = []
-  const places = new JoinOffsets({
+  const places = new BroadcastJoinOffsets({
     runtime: {
       after: (_ms: number, then: () => void) => (queueMicrotask(then), () => {}),
     } as Runtime,

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../lib/cluster/index.js'
-import { Broadcasts, SEQUENCE_MAX } from '../../lib/cluster/dissemination/broadcast-buffer.js'
-import { ReceivedNumbers } from '../../lib/cluster/dissemination/sequence-deduplicator.js'
+import { BroadcastBuffer, MAX_SEQUENCE } from '../../lib/cluster/dissemination/broadcast-buffer.js'
+import { SequenceDeduplicator } from '../../lib/cluster/dissemination/sequence-deduplicator.js'
 import type { StateChange } from '../../lib/state/index.js'
 import {
   decodeBroadcasts,
@@ -80,17 +80,17 @@ t.test('Broadcasts', async (t) => {
   })
 
   t.test('a bounded number is passed on, and is kept', async (t) => {
-    const one = new Broadcasts('a', 1)
+    const one = new BroadcastBuffer('a', 1)
     for (let i = 0; i < 16; i++) {
-      t.notOk(one.busy)
+      t.notOk(one.isBusy)
       one.spread(0, one.create('t', bytes(String(i))))
     }
-    t.ok(one.busy, 'the next ones go over the tree')
-    const alone = new Broadcasts('c', 1)
-    for (let i = 0; i < 999; i++) alone.keep(0, alone.create('t', bytes(String(i))))
-    t.notOk(alone.waiting, 'there is nobody to send them to')
-    t.ok(alone.keeping)
-    const other = new Broadcasts('b', 1)
+    t.ok(one.isBusy, 'the next ones go over the tree')
+    const alone = new BroadcastBuffer('c', 1)
+    for (let i = 0; i < 999; i++) alone.retain(0, alone.create('t', bytes(String(i))))
+    t.notOk(alone.hasPending, 'there is nobody to send them to')
+    t.ok(alone.hasRetained)
+    const other = new BroadcastBuffer('b', 1)
     for (let i = 1; i <= 1_100; i++) {
       if (i === 1_000) t.equal(other.pick(100, 9).length, 3)
       other.spread(i, { origin: 'a', run: 1, sequence: i, topic: 't', body: bytes('') })
@@ -102,9 +102,9 @@ t.test('Broadcasts', async (t) => {
     t.ok(other.lacking(new Uint8Array(3), 1_000).length < 40)
     t.equal(other.pick(1e6, 9).length, 1_024)
     other.expire(30_500)
-    t.ok(other.keeping)
+    t.ok(other.hasRetained)
     other.expire(99_000)
-    t.notOk(other.keeping)
+    t.notOk(other.hasRetained)
     const news = { origin: 'a', run: 2, sequence: 1, topic: 't', body: bytes('') }
     t.ok(other.isNew(news), 'another run counts anew')
     t.notOk(other.isNew(news))
@@ -122,7 +122,7 @@ t.test('Broadcasts', async (t) => {
     const order = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 120 })
     fc.assert(
       fc.property(order, (numbers) => {
-        const [arrived, seen] = [new ReceivedNumbers(), new Set<number>()]
+        const [arrived, seen] = [new SequenceDeduplicator(), new Set<number>()]
         return numbers.every((number) => {
           const isNew = !seen.has(number)
           seen.add(number)
@@ -130,21 +130,21 @@ t.test('Broadcasts', async (t) => {
         })
       }),
     )
-    const arrived = new ReceivedNumbers()
+    const arrived = new SequenceDeduplicator()
     for (let i = 1; i <= 2_100; i++) arrived.take(2 * i)
     t.notOk(arrived.take(3), 'the oldest gaps are forgotten')
     t.ok(arrived.take(4_199))
   })
 
   t.test('begin a new run after the highest number', async (t) => {
-    const one = new Broadcasts('a', 1)
-    Object.assign(one, { sequence: SEQUENCE_MAX - 1 })
-    t.match(one.create('t', bytes('')), { run: 1, sequence: SEQUENCE_MAX })
+    const one = new BroadcastBuffer('a', 1)
+    Object.assign(one, { sequence: MAX_SEQUENCE - 1 })
+    t.match(one.create('t', bytes('')), { run: 1, sequence: MAX_SEQUENCE })
     t.match(one.create('t', bytes('')), { run: 2, sequence: 1 })
   })
 
   t.test('what was sent most often makes room for what is new', async (t) => {
-    const full = new Broadcasts('b', 1)
+    const full = new BroadcastBuffer('b', 1)
     const broadcast = { origin: 'a', run: 1, topic: 't' }
     full.spread(0, { ...broadcast, sequence: 1, body: new Uint8Array(200) })
     full.spread(0, { ...broadcast, sequence: 2, body: bytes('') })

@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Cluster } from '../../lib/cluster/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 import { BroadcastTree } from '../../lib/cluster/dissemination/broadcast-tree.js'
-import { Broadcasts } from '../../lib/cluster/dissemination/broadcast-buffer.js'
+import { BroadcastBuffer } from '../../lib/cluster/dissemination/broadcast-buffer.js'
 import type { Runtime } from '../../lib/runtime/index.js'
 import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../lib/wire/index.js'
 import { isWhole } from '../base/rounds.js'
@@ -219,15 +219,15 @@ t.test(
       await world.until(() => got[2].length === 60, 5_000)
       t.equal(new Set(got[2]).size, 60)
     })
-    const kept = new Broadcasts('a', 1)
-    for (let i = 0; i < 1_024; i++) kept.keep(i, kept.create('t', Buffer.of()))
+    const kept = new BroadcastBuffer('a', 1)
+    for (let i = 0; i < 1_024; i++) kept.retain(i, kept.create('t', Buffer.of()))
     const digest = kept.digest()
-    for (let i = 0; i < 10; i++) kept.keep(i, kept.create('t', Buffer.of()))
+    for (let i = 0; i < 10; i++) kept.retain(i, kept.create('t', Buffer.of()))
     t.equal(kept.lacking(digest, 1e6).length, 10)
-    const shorter = new Broadcasts('a', 1)
+    const shorter = new BroadcastBuffer('a', 1)
     for (let i = 0; i < 1_034; i++) {
       const one = shorter.create('t', Buffer.of())
-      if (i !== 500) shorter.keep(i, one)
+      if (i !== 500) shorter.retain(i, one)
     }
     t.same(
       kept.lacking(shorter.digest(), 1e6).map(({ sequence }) => sequence),

@@ -14,7 +14,7 @@ import {
   wordOf,
   type Endpoint,
 } from '../../lib/core/index.js'
-import { StallRecords } from '../../lib/cluster/members/stall-announcer.js'
+import { StallAnnouncer } from '../../lib/cluster/members/stall-announcer.js'
 import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
 import type { ThreadDatagram, BlockedStage } from '../../lib/heartbeat/thread-messages.js'
 import { SelfUpdateSelector } from '../../lib/heartbeat/self-update-selector.js'
@@ -172,7 +172,7 @@ t.test(
   async (t) => {
     const { node } = new Rig().start('b')
     const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
-    const stallRecords = new StallRecords({
+    const stallRecords = new StallAnnouncer({
       deputy: { setStages: (stages, told) => void said.push({ stages, told }) },
       driver: { node, loop: { input: (act) => act(0) } },
       cluster: 'gyre',

@@ -6,7 +6,7 @@ import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import '../base/children.js'
-import { readSnapshot, type Snapshot } from '../../lib/cluster/joining/snapshot-file.js'
+import { readSnapshot, type SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
 import { joinCluster } from '../../lib/index.js'
 import { readKeyring } from '../../lib/encryption/index.js'
 import { partsOf } from '../base/parts.js'
@@ -117,7 +117,7 @@ t.test('a full disk has room for a small snapshot: that of the last one', async 
   const faults: string[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))
   t.teardown(() => cluster.close())
-  const inside = partsOf(cluster) as unknown as { inbound: { parts: { snapshot: Snapshot } } }
+  const inside = partsOf(cluster) as unknown as { inbound: { parts: { snapshot: SnapshotFile } } }
   const { snapshot } = inside.inbound.parts
   t.ok(await snapshot.keep())
   const kept = readFileSync(path, 'utf8')

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { StateRumours } from '../../lib/cluster/dissemination/state-gossip-queue.js'
+import { StateGossipQueue } from '../../lib/cluster/dissemination/state-gossip-queue.js'
 import { MAX_STATE_BYTES, SharedStateStore, type Facts } from '../../lib/state/index.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
@@ -193,7 +193,7 @@ t.test(
   'the least-sent update is gossiped first, and a packet takes only the updates that fit',
   async (t) => {
     const states = new SharedStateStore('own', 1)
-    const rumours = new StateRumours(states)
+    const rumours = new StateGossipQueue(states)
     const owners = Array.from({ length: 500 }, (_, i) => `member-${i}`)
     for (const owner of owners) {
       const facts = [{ key: 'k', version: 1, value: new Uint8Array(300), deleted: false }]

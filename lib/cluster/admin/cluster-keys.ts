@@ -2,22 +2,22 @@ import { GyreError } from '../../base/error.js'
 import { parseKey, type Keyring } from '../../encryption/index.js'
 import type { KeyChange } from '../../conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 
 /** The number of attempts at each step of a key change, and the timeout for each response. */
-const TRIES = 4
-const ANSWER_MS = 5_000
+const MAX_ATTEMPTS = 4
+const RESPONSE_TIMEOUT_MS = 5_000
 /**
  * The delay between attempts and before old keys are removed. It gives this member time to learn
  * about members that have just joined.
  */
-const PAUSE_MS = 1_000
+const RETRY_DELAY_MS = 1_000
 /** Maximum number of members that are contacted concurrently. */
-const AT_ONCE = 16
+const MAX_CONCURRENCY = 16
 /** A key change that makes no progress for this long is treated as abandoned. */
-const CHANGE_MS = 30_000
+const CHANGE_TIMEOUT_MS = 30_000
 /**
  * One step of a key change on a member: install a key, encrypt with it, remove all other keys, or
  * remove that key.
@@ -25,7 +25,8 @@ const CHANGE_MS = 30_000
 type Step = 'install' | 'use' | 'only' | 'remove'
 
 const NO_KEY = new Uint8Array(0)
-const CUT_OFF = 'it is faulty, may only be cut off, and would be locked out: force leaves it behind'
+const FAULTY_MEMBER_REASON =
+  'it is faulty, may only be cut off, and would be locked out: force leaves it behind'
 
 export interface KeyOptions {
   /**
@@ -36,10 +37,10 @@ export interface KeyOptions {
   readonly force?: boolean
 }
 
-interface KeysParts {
+interface ClusterKeysDeps {
   readonly keyring: Keyring
-  readonly driver: Pick<Driver, 'askKeyChange'>
-  readonly roster: Pick<Roster, 'all'>
+  readonly driver: Pick<NetworkDriver, 'askKeyChange'>
+  readonly roster: Pick<MemberRoster, 'all'>
   readonly runtime: Runtime
   readonly notifier: Pick<EventNotifier, 'log'>
 }
@@ -49,7 +50,7 @@ interface KeysParts {
  * keys on all members.
  */
 export class ClusterKeys {
-  private readonly parts: KeysParts
+  private readonly deps: ClusterKeysDeps
   /**
    * The key that the cluster is switching to, and the time until which changes to any other key are
    * rejected.
@@ -60,18 +61,18 @@ export class ClusterKeys {
   private applying: Promise<unknown> = Promise.resolve()
 
   /** @internal */
-  constructor(parts: KeysParts) {
-    this.parts = parts
+  constructor(deps: ClusterKeysDeps) {
+    this.deps = deps
   }
 
   /** The ids of the keys that this member can decrypt with. */
   get ids(): readonly string[] {
-    return this.parts.keyring.ids
+    return this.deps.keyring.ids
   }
 
   /** The id of the key that this member encrypts with. */
   get used(): string {
-    return this.parts.keyring.active.id
+    return this.deps.keyring.active.id
   }
 
   /**
@@ -93,7 +94,7 @@ export class ClusterKeys {
    * removed until every member encrypts with the new one.
    */
   rotate(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    return this.haveAll(['install', 'use', 'only'], key, options)
+    return this.runOnAllMembers(['install', 'use', 'only'], key, options)
   }
 
   /**
@@ -101,7 +102,7 @@ export class ClusterKeys {
    * current key. This is the first step of `rotate`, and throws the same errors.
    */
   install(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    return this.haveAll(['install'], key, options)
+    return this.runOnAllMembers(['install'], key, options)
   }
 
   /**
@@ -109,7 +110,7 @@ export class ClusterKeys {
    * same errors as `rotate`.
    */
   use(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    return this.haveAll(['install', 'use'], key, options)
+    return this.runOnAllMembers(['install', 'use'], key, options)
   }
 
   /**
@@ -119,19 +120,19 @@ export class ClusterKeys {
    * errors as `rotate`
    */
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    const { active: used } = this.parts.keyring
+    const { active: used } = this.deps.keyring
     if (parseKey(key).id === used.id) {
       throw new GyreError('BAD_OPTION', `keys: ${used.id} is in use: have another one used first`)
     }
     await this.use(used.bytes, options)
-    await this.haveAll(['remove'], key, options)
+    await this.runOnAllMembers(['remove'], key, options)
   }
 
   /**
    * Runs the steps on all members. A step starts only after every member has completed the previous
    * step.
    */
-  private async haveAll(
+  private async runOnAllMembers(
     steps: readonly Step[],
     key: string | Uint8Array,
     { force = false }: KeyOptions,
@@ -142,9 +143,9 @@ export class ClusterKeys {
     const done = new Map<string, number>()
     for (const [at, op] of steps.entries()) {
       const forgets = op === 'only' || op === 'remove'
-      if (forgets) await sleep(this.parts.runtime, PAUSE_MS)
+      if (forgets) await sleep(this.deps.runtime, RETRY_DELAY_MS)
       else await this.apply({ ...change, op })
-      await this.everywhere(steps.slice(0, at + 1), change, done)
+      await this.runOnPeers(steps.slice(0, at + 1), change, done)
       // This member removes keys last, so that it can still reach every peer if it has to retry.
       if (forgets) await this.apply({ ...change, op })
     }
@@ -175,19 +176,19 @@ export class ClusterKeys {
    */
   private lock(id: string): void {
     const { changing } = this
-    const now = this.parts.runtime.now()
+    const now = this.deps.runtime.now()
     if (changing !== undefined && changing.id !== id && now < changing.until) {
       const sentence = `a change to another key, ${changing.id}, is under way: try again later`
       throw new GyreError('KEYS_INCOMPLETE', sentence)
     }
-    this.changing = { id, until: now + CHANGE_MS }
+    this.changing = { id, until: now + CHANGE_TIMEOUT_MS }
   }
 
   /** Applies one step to the local keyring after all earlier steps have finished. */
   private apply({ op, key, id }: KeyChange): Promise<void> {
     if (op === 'use' || op === 'only') this.lock(id)
     if (op === 'only') this.changing = undefined
-    const { keyring, notifier } = this.parts
+    const { keyring, notifier } = this.deps
     const step = (keys: Keyring): void => {
       if (op === 'install') keys.install(parseKey(key))
       else if (op === 'use') keys.use(id)
@@ -208,24 +209,26 @@ export class ClusterKeys {
    * Makes every other member complete the given steps, including members that have joined since the
    * change started.
    */
-  private async everywhere(
+  private async runOnPeers(
     steps: readonly Step[],
     change: Omit<KeyChange, 'op'>,
     done: Map<string, number>,
   ): Promise<void> {
     const failures = new Map<string, string>()
-    for (let tries = 0; tries < TRIES; tries++) {
-      if (tries > 0) await sleep(this.parts.runtime, PAUSE_MS)
-      const others = this.parts.roster.all().filter(isOther)
+    for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
+      if (tries > 0) await sleep(this.deps.runtime, RETRY_DELAY_MS)
+      const others = this.deps.roster.all().filter(isOther)
       const asked = others.filter((member) => isLiveMember(member) || !change.force)
       const left = asked.filter(({ id }) => (done.get(id) ?? 0) < steps.length)
       failures.clear()
-      for (let at = 0; at < left.length; at += AT_ONCE) {
-        const batch = left.slice(at, at + AT_ONCE)
+      for (let at = 0; at < left.length; at += MAX_CONCURRENCY) {
+        const batch = left.slice(at, at + MAX_CONCURRENCY)
         await Promise.all(
           batch.map(async (member) => {
             const live = isLiveMember(member)
-            const why = live ? await this.bring(member, steps, change, done) : CUT_OFF
+            const why = live
+              ? await this.runOnPeer(member, steps, change, done)
+              : FAULTY_MEMBER_REASON
             if (why !== '') failures.set(member.id, why)
           }),
         )
@@ -240,7 +243,7 @@ export class ClusterKeys {
    * Makes one member perform its remaining steps. Resolves with the reason for a failure, or '' on
    * success.
    */
-  private async bring(
+  private async runOnPeer(
     { id, endpoint }: Member,
     steps: readonly Step[],
     change: Omit<KeyChange, 'op'>,
@@ -248,7 +251,7 @@ export class ClusterKeys {
   ): Promise<string> {
     for (let step = done.get(id) ?? 0; step < steps.length; step++) {
       const asked = { ...change, op: steps[step], target: Buffer.from(id) }
-      const why = await this.parts.driver.askKeyChange(endpoint, asked, ANSWER_MS)
+      const why = await this.deps.driver.askKeyChange(endpoint, asked, RESPONSE_TIMEOUT_MS)
       if (why !== '') {
         // The member may have restarted with its old keys, so the next attempt starts again from
         // the first step.

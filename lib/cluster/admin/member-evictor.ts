@@ -1,35 +1,38 @@
 import { leaveText, PROOF_BYTES } from '../../core/index.js'
-import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/member-roster.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'
 
-interface ForceLeaveParts {
+interface MemberEvictorDeps {
   /** The name of the cluster. */
   readonly name: string
-  readonly driver: Pick<Driver, 'node' | 'loop'>
-  readonly roster: Pick<Roster, 'get' | 'all'>
+  readonly driver: Pick<NetworkDriver, 'node' | 'loop'>
+  readonly roster: Pick<MemberRoster, 'get' | 'all'>
   readonly identity: SigningIdentity | undefined
 }
 
 /** Marks members as having left when they cannot or will not announce it themselves. */
-export class ForceLeave {
-  private readonly parts: ForceLeaveParts
+export class MemberEvictor {
+  private readonly deps: MemberEvictorDeps
   /** The members that were evicted because their public keys were removed from the trusted list. */
   private readonly expelled = new Set<string>()
 
-  constructor(parts: ForceLeaveParts) {
-    this.parts = parts
+  constructor(deps: MemberEvictorDeps) {
+    this.deps = deps
   }
 
   /** Marks a faulty member as having left. See `Cluster.forget`. */
   forget(id: string, given?: string): void {
-    const { name, roster, identity } = this.parts
+    const { name, roster, identity } = this.deps
     const member = roster.get(id)
     if (member === undefined) throw new GyreError('UNKNOWN_MEMBER', `${id} is not known`)
     const { state, incarnation } = member
     if (state !== 'faulty') throw badOption(`${id}: expected a faulty member, it is ${state}`)
-    this.retire(id, identity && operatorOf(id, identity, leaveText(name, id, incarnation), given))
+    this.retire(
+      id,
+      identity && operatorSigner(id, identity, leaveText(name, id, incarnation), given),
+    )
   }
 
   /**
@@ -38,7 +41,7 @@ export class ForceLeave {
    */
   trust(trusted: TrustedKeys): void {
     const { expelled } = this
-    const { identity, roster } = this.parts
+    const { identity, roster } = this.deps
     if (identity === undefined) throw badOption('trust: expected a member with an identity')
     if (typeof trusted !== 'object' || trusted === null || Array.isArray(trusted)) {
       throw badOption("trust: expected an object with public keys, by the members' ids")
@@ -54,7 +57,7 @@ export class ForceLeave {
   }
 
   private retire(id: string, operator?: Pick<SigningIdentity, 'prove'>): void {
-    const { loop, node } = this.parts.driver
+    const { loop, node } = this.deps.driver
     loop.input((now) => node.retire(now, node.table.findId(id), operator))
   }
 }
@@ -64,7 +67,7 @@ export class ForceLeave {
  * member itself or the operator has signed it. `given` is either the operator's secret key or the
  * operator's signature of `text`.
  */
-function operatorOf(
+function operatorSigner(
   id: string,
   identity: SigningIdentity,
   text: Uint8Array,

@@ -17,15 +17,15 @@ import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/stream-driver.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
-import { type Explanation, explanationOf } from '../diagnostics/explain-member.js'
+import { type Explanation, decodeExplanation } from '../diagnostics/explain-member.js'
 import { type ClusterStatus, readStatus } from '../diagnostics/status.js'
 
-const CONNECT_MS = 5_000
+const CONNECT_TIMEOUT_MS = 5_000
 /**
  * The timeout for a key rotation is long because the rotation contacts every member three times.
  */
-const ROTATION_MS = 120_000
-const ANSWER_MS = 5_000
+const ROTATION_TIMEOUT_MS = 120_000
+const RESPONSE_TIMEOUT_MS = 5_000
 
 /** The settings that an external client needs to connect to a cluster. */
 export interface OutsideOptions {
@@ -44,7 +44,7 @@ export type KeyDeed = 'rotate' | 'install' | 'use' | 'remove'
  */
 export function askKeyChange(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   deed: KeyDeed,
   given: string,
   force: boolean,
@@ -52,8 +52,8 @@ export function askKeyChange(
   const { bytes: key, id } = parseKey(given)
   const op = deed === 'rotate' ? deed : `${deed}-all`
   const change = { op, key, id, force, target: new Uint8Array(0) }
-  return overStream(member, ours, async (stream) => {
-    const opener = new KeyChangeInitiator(change, ROTATION_MS)
+  return withConnection(member, client, async (stream) => {
+    const opener = new KeyChangeInitiator(change, ROTATION_TIMEOUT_MS)
     const refused = await open(stream, opener, (run) => run(0))
     const why = refused?.message ?? opener.refusal
     if (why !== '') throw new GyreError('KEYS_INCOMPLETE', `${member}: ${why}`)
@@ -66,12 +66,12 @@ export function askKeyChange(
  */
 export function askExplanation(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   about: string,
 ): Promise<Explanation> {
-  return overStream(member, ours, async (stream) => {
-    const message = await asked(member, stream, { about: Buffer.from(about), status: false })
-    const explanation = message && 'told' in message && explanationOf(message.told)
+  return withConnection(member, client, async (stream) => {
+    const message = await sendRequest(member, stream, { about: Buffer.from(about), status: false })
+    const explanation = message && 'told' in message && decodeExplanation(message.told)
     if (explanation) return explanation
     throw new GyreError('SEED_UNREACHED', `${member} gives no explanation`, { endpoint: member })
   })
@@ -84,11 +84,11 @@ export function askExplanation(
  */
 export function askStatus(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   of: string = '',
 ): Promise<ClusterStatus> {
-  return overStream(member, ours, async (stream) => {
-    const message = await asked(member, stream, { about: Buffer.from(of), status: true })
+  return withConnection(member, client, async (stream) => {
+    const message = await sendRequest(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
     // Members of the first release ignore `of` and always return their own status.
     if (status && (of === '' || of === status.id)) return status
@@ -99,13 +99,13 @@ export function askStatus(
 /**
  * Sends a request and waits for the response. Returns undefined if no readable response arrives.
  */
-async function asked(
+async function sendRequest(
   member: Endpoint,
   stream: Stream,
   ask: { readonly about: Uint8Array; readonly status: boolean },
 ): Promise<StreamMessage | undefined> {
   stream.send(encodeStream({ ask }))
-  const reply = await stream.receive(ANSWER_MS)
+  const reply = await stream.receive(RESPONSE_TIMEOUT_MS)
   const refused = reply && readRefusal(reply)
   if (refused)
     throw new GyreError('JOIN_REFUSED', `${member}: ${refused.message}`, { endpoint: member })
@@ -130,17 +130,17 @@ export async function outside(
  * Opens a client transport that can also exchange datagrams with members, which requires either
  * checksums or encryption.
  */
-async function checkedOutside(
+async function openDatagramTransport(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   bind?: Endpoint,
 ): Promise<Transport> {
-  const bound = await outside(member, ours, bind)
-  return ours.keys.length === 0 ? new CheckedTransport(bound) : bound
+  const bound = await outside(member, client, bind)
+  return client.keys.length === 0 ? new CheckedTransport(bound) : bound
 }
 
 /** How long a member has to dial back and report the result. */
-const DIAL_MS = 5_000
+const DIAL_BACK_TIMEOUT_MS = 5_000
 
 /**
  * Asks a member to dial back to this host on the port of `bind`, which must be free. Returns
@@ -148,10 +148,10 @@ const DIAL_MS = 5_000
  */
 export async function askDialBack(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   bind: Endpoint,
 ): Promise<Reached | undefined> {
-  const transport = await checkedOutside(member, ours, bind)
+  const transport = await openDatagramTransport(member, client, bind)
   const reached = { datagrams: false, streams: false }
   transport.start({
     datagram: () => void (reached.datagrams = true),
@@ -161,11 +161,11 @@ export async function askDialBack(
     },
   })
   try {
-    const stream = await transport.connect(member, CONNECT_MS)
+    const stream = await transport.connect(member, CONNECT_TIMEOUT_MS)
     const { port } = splitEndpoint(transport.endpoint)
-    const dialBack = { label: labelOf(ours.cluster) >>> 0, from: NOTHING, number: 0, port }
+    const dialBack = { label: labelOf(client.cluster) >>> 0, from: NOTHING, number: 0, port }
     stream.send(encodeStream({ dialBack }))
-    const bytes = await stream.receive(DIAL_MS)
+    const bytes = await stream.receive(DIAL_BACK_TIMEOUT_MS)
     const answer = bytes && decodeStream(bytes)
     return answer && 'dialedBack' in answer ? reached : undefined
   } finally {
@@ -174,14 +174,14 @@ export async function askDialBack(
 }
 
 /** Opens a connection to a member, passes it to `run`, and closes it afterwards. */
-async function overStream<T>(
+async function withConnection<T>(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   run: (stream: Stream) => Promise<T>,
 ): Promise<T> {
-  const transport = await outside(member, ours)
+  const transport = await outside(member, client)
   try {
-    const stream = await transport.connect(member, CONNECT_MS).catch((cause: unknown) => {
+    const stream = await transport.connect(member, CONNECT_TIMEOUT_MS).catch((cause: unknown) => {
       throw new GyreError('SEED_UNREACHED', `${member} does not answer`, {
         cause,
         endpoint: member,
@@ -197,11 +197,11 @@ async function overStream<T>(
  * The protobuf tag of the padding field. No wire version defines field 15, so receivers skip it.
  */
 const PADDING_TAG = (15 << 3) | 2
-const TRIES = 3
-const PONG_MS = 500
+const PING_ATTEMPTS = 3
+const PING_TIMEOUT_MS = 500
 const NOTHING = new Uint8Array(0)
 /** The maximum overhead of the padding header, the checksum and encryption. */
-const ROOM_BYTES = 64
+const OVERHEAD_BYTES = 64
 
 /**
  * Pings a member with a datagram of about `bytes` bytes. Resolves with the round-trip time in
@@ -209,11 +209,11 @@ const ROOM_BYTES = 64
  */
 export async function askPing(
   member: Endpoint,
-  ours: OutsideOptions,
+  client: OutsideOptions,
   id: string,
   bytes: number,
 ): Promise<number | undefined> {
-  const transport = await checkedOutside(member, ours)
+  const transport = await openDatagramTransport(member, client)
   const reader = new PacketReader()
   const answered = new Promise<void>((resolve) => {
     // The same callback serves both transport events, but only datagrams are expected.
@@ -223,12 +223,12 @@ export async function askPing(
     transport.start({ datagram: heard, stream: heard })
   })
   try {
-    const ping = pingOf(ours.cluster, id, bytes - ROOM_BYTES)
-    for (let tries = 0; tries < TRIES; tries++) {
+    const ping = encodePaddedPing(client.cluster, id, bytes - OVERHEAD_BYTES)
+    for (let tries = 0; tries < PING_ATTEMPTS; tries++) {
       const since = systemRuntime.now()
       transport.send(member, ping, ping.length)
       const late = new Promise<'late'>((resolve) => {
-        systemRuntime.after(PONG_MS, () => resolve('late'))
+        systemRuntime.after(PING_TIMEOUT_MS, () => resolve('late'))
       })
       if ((await Promise.race([answered, late])) !== 'late') return systemRuntime.now() - since
     }
@@ -238,7 +238,7 @@ export async function askPing(
   }
 }
 
-function pingOf(cluster: string, target: string, bytes: number): Uint8Array {
+function encodePaddedPing(cluster: string, target: string, bytes: number): Uint8Array {
   const writer = new PacketWriter()
   writer.begin({ label: labelOf(cluster), from: 'gyre doctor', mtuBytes: bytes }, 0, 0)
   writer.ping(1, target)

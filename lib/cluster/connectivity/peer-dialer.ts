@@ -4,15 +4,15 @@ import type { Endpoint } from '../../core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { type PathAttempt, WAIT, racePaths } from './path-race.js'
 import { TrafficBudget } from './traffic-budget.js'
 
 /** The timeouts for a direct connection attempt and for a single hop of a fallback path. */
-const OPEN_MS = 5_000
-export const HOP_MS = 1_500
+const CONNECT_TIMEOUT_MS = 5_000
+export const HOP_TIMEOUT_MS = 1_500
 /**
  * How long a connection attempt runs before the next path is tried in parallel, as in Happy
  * Eyeballs (RFC 8305).
@@ -22,8 +22,8 @@ export const HEAD_START_MS = 300
  * The interval at which further relays are tried after the first two. It is short because only one
  * relay out of many may work.
  */
-const RELAY_EVERY_MS = 50
-const RELAYS_MAX = { alive: 64, suspect: 8, faulty: 0, left: 0 } as const
+const RELAY_INTERVAL_MS = 50
+const MAX_RELAYS = { alive: 64, suspect: 8, faulty: 0, left: 0 } as const
 /** The most relays that are tried if the member refuses connections, or if either side is slow. */
 const FEW_RELAYS = 2
 /** A member that takes longer to respond on a new connection is treated as slow. */
@@ -31,17 +31,17 @@ const LATE_GREETING_MS = 1_000
 /** The interval at which a connection attempt checks whether the budget allows it to start. */
 const BUDGET_POLL_MS = 250
 /** How long a working fallback path is remembered and tried first. */
-const KEPT_MS = 30_000
+const PATH_TTL_MS = 30_000
 /** The number of attempts before a member is reported as unreachable over UDP or TCP. */
 const ATTEMPTS = 3
 
-interface PathsParts {
+interface PeerDialerDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
+  readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly driver: Pick<Driver, 'post'>
+  readonly driver: Pick<NetworkDriver, 'post'>
   /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
   readonly pingChannel: (id: string) => Promise<boolean>
 }
@@ -70,7 +70,7 @@ export interface Links {
  * refuses the connection, and with another error if a different process responds or there is no
  * response.
  */
-export type Greet = (stream: Stream) => Promise<void>
+export type Handshake = (stream: Stream) => Promise<void>
 
 /** A connection that this member has asked a peer to open. */
 interface AwaitedStream {
@@ -88,7 +88,7 @@ function closed(stream: Stream): boolean {
 }
 
 /** The error for a peer that received a request to connect to this member but could not do so. */
-const FAILED = new Error('the member cannot open a stream to us')
+const REVERSE_FAILED = new Error('the member cannot open a stream to us')
 
 /**
  * Opens connections to other members over the first path that works:
@@ -99,14 +99,14 @@ const FAILED = new Error('the member cannot open a stream to us')
  *
  * `RelayServer` handles the other end of the reversed and relayed paths.
  */
-export class Paths {
+export class PeerDialer {
   readonly budget: TrafficBudget
-  private readonly parts: PathsParts
+  private readonly deps: PeerDialerDeps
   /**
    * The fallback path that last worked for each member. `relay` is undefined for a reversed
    * connection.
    */
-  private readonly kept = new Map<
+  private readonly lastPaths = new Map<
     string,
     { readonly relay: string | undefined; readonly until: number }
   >()
@@ -114,7 +114,7 @@ export class Paths {
    * The members to which a direct connection recently failed, each with the time at which that
    * record expires.
    */
-  private readonly doubts = new Map<string, number>()
+  private readonly failedDirectUntil = new Map<string, number>()
   /** The connections that peers have been asked to open, by request number. */
   private readonly awaited = new Map<number, AwaitedStream>()
   /**
@@ -141,9 +141,9 @@ export class Paths {
    */
   cutOffAt: number = Infinity
 
-  constructor(parts: PathsParts) {
-    this.parts = parts
-    this.budget = new TrafficBudget({ id: parts.id, runtime: parts.runtime, roster: parts.roster })
+  constructor(deps: PeerDialerDeps) {
+    this.deps = deps
+    this.budget = new TrafficBudget({ id: deps.id, runtime: deps.runtime, roster: deps.roster })
   }
 
   /**
@@ -151,8 +151,8 @@ export class Paths {
    * direct or reversed.
    */
   relayTo(id: string): string | undefined {
-    const last = this.kept.get(id)
-    return last && this.parts.runtime.now() < last.until ? last.relay : undefined
+    const last = this.lastPaths.get(id)
+    return last && this.deps.runtime.now() < last.until ? last.relay : undefined
   }
 
   /**
@@ -160,13 +160,14 @@ export class Paths {
    * seconds.
    */
   isDoubtful(id: string): boolean {
-    return this.parts.runtime.now() < (this.doubts.get(id) ?? 0)
+    return this.deps.runtime.now() < (this.failedDirectUntil.get(id) ?? 0)
   }
 
-  private doubt(id: string): void {
-    const now = this.parts.runtime.now()
-    for (const [other, until] of this.doubts) if (until < now) this.doubts.delete(other)
-    this.doubts.set(id, now + KEPT_MS)
+  private recordDirectFailure(id: string): void {
+    const now = this.deps.runtime.now()
+    for (const [other, until] of this.failedDirectUntil)
+      if (until < now) this.failedDirectUntil.delete(other)
+    this.failedDirectUntil.set(id, now + PATH_TTL_MS)
     this.detours++
   }
 
@@ -180,7 +181,7 @@ export class Paths {
 
   /** Tests whether UDP datagrams and TCP connections reach a member at its advertised address. */
   async examine(id: string): Promise<Reached> {
-    const { roster, transport } = this.parts
+    const { roster, transport } = this.deps
     const endpoint = roster.endpointOf(id) as Endpoint
     // Retry, so that heavy packet loss is not mistaken for a blocked port.
     const isOpened = async (open: () => Promise<boolean>): Promise<boolean> => {
@@ -189,11 +190,11 @@ export class Paths {
     }
     const [datagrams, streams] = await Promise.all([
       // A member that reports a failure to connect back has still received the datagram.
-      isOpened(() => this.reversed(id).then(closed, (error) => error === FAILED)),
-      isOpened(() => transport.connect(endpoint, HOP_MS).then(closed, () => false)),
+      isOpened(() => this.connectReversed(id).then(closed, (error) => error === REVERSE_FAILED)),
+      isOpened(() => transport.connect(endpoint, HOP_TIMEOUT_MS).then(closed, () => false)),
     ])
-    this.doubts.delete(id)
-    if (streams) this.kept.delete(id)
+    this.failedDirectUntil.delete(id)
+    if (streams) this.lastPaths.delete(id)
     return { datagrams, streams }
   }
 
@@ -203,20 +204,20 @@ export class Paths {
    * the first release never report failures.
    */
   async isLinked(id: string): Promise<boolean | undefined> {
-    const { roster, transport } = this.parts
-    const direct = transport
-      .connect(roster.endpointOf(id) as Endpoint, HOP_MS)
+    const { roster, transport } = this.deps
+    const connectDirect = transport
+      .connect(roster.endpointOf(id) as Endpoint, HOP_TIMEOUT_MS)
       .then(closed, () => undefined)
-    if (!roster.get(id)?.relays) return direct
-    const reversed = this.reversed(id).then(closed, (error) =>
-      error === FAILED ? false : undefined,
+    if (!roster.get(id)?.relays) return connectDirect
+    const connectReversed = this.connectReversed(id).then(closed, (error) =>
+      error === REVERSE_FAILED ? false : undefined,
     )
-    return (await direct) ?? reversed
+    return (await connectDirect) ?? connectReversed
   }
 
   /** Checks which kinds of connection work between this member and the given live members. */
   async checkLinks(ids: readonly string[]): Promise<Links> {
-    const { pingChannel, runtime } = this.parts
+    const { pingChannel, runtime } = this.deps
     const callers = (this.callers = new Set())
     const pings = Promise.all(ids.map(pingChannel))
     const allowed = ids.filter((id) => this.budget.take('check', id))
@@ -240,8 +241,8 @@ export class Paths {
    * Opens a connection to a live member.
    * @throws GyreError `UNKNOWN_MEMBER`, `UNREACHABLE`
    */
-  async connect(id: string, greet: Greet): Promise<Stream> {
-    const { roster, runtime } = this.parts
+  async connect(id: string, greet: Handshake): Promise<Stream> {
+    const { roster, runtime } = this.deps
     for (;;) {
       const endpoint = roster.endpointOf(id)
       if (endpoint === undefined || this.stopped) {
@@ -252,7 +253,7 @@ export class Paths {
       )
       if (dialing !== undefined) {
         return dialing.catch((cause: unknown) => {
-          this.doubt(id)
+          this.recordDirectFailure(id)
           const why = cause instanceof GyreError ? cause.message : 'cannot be reached'
           throw new GyreError('UNREACHABLE', `${id} at ${endpoint} ${why}`, { cause })
         })
@@ -265,8 +266,8 @@ export class Paths {
    * Yields connection attempts in order of preference: the path that worked last, the direct path,
    * and then the fallback paths.
    */
-  private *attemptsTo(id: string, greet: Greet): Generator<PathAttempt | typeof WAIT> {
-    const { roster, runtime } = this.parts
+  private *attemptsTo(id: string, greet: Handshake): Generator<PathAttempt | typeof WAIT> {
+    const { roster, runtime } = this.deps
     let greetings = 0
     let isRefused = false
     const greeted = async (opening: Promise<Stream>): Promise<Stream> => {
@@ -275,11 +276,13 @@ export class Paths {
       return this.greet(id, stream, greet).finally(() => greetings--)
     }
     const via = async (relay: string | undefined): Promise<Stream> => {
-      const stream = await greeted(relay === undefined ? this.reversed(id) : this.over(relay, id))
+      const stream = await greeted(
+        relay === undefined ? this.connectReversed(id) : this.connectViaRelay(relay, id),
+      )
       const now = runtime.now()
-      for (const [other, { until }] of this.kept) if (until < now) this.kept.delete(other)
-      this.kept.set(id, { relay, until: now + KEPT_MS })
-      this.doubt(id)
+      for (const [other, { until }] of this.lastPaths) if (until < now) this.lastPaths.delete(other)
+      this.lastPaths.set(id, { relay, until: now + PATH_TTL_MS })
+      this.recordDirectFailure(id)
       return stream
     }
     // An open connection shows that the path works and the member is slow. Another path only adds load.
@@ -290,20 +293,20 @@ export class Paths {
       }
     }
 
-    const last = this.kept.get(id)
+    const last = this.lastPaths.get(id)
     if (last && runtime.now() < last.until) yield [via(last.relay), HEAD_START_MS]
-    const direct = this.direct(id, OPEN_MS).catch((error: unknown) => {
+    const connectDirect = this.connectDirect(id, CONNECT_TIMEOUT_MS).catch((error: unknown) => {
       isRefused = error instanceof StreamRefused
       if (isRefused) this.budget.recordResponse(id, false)
       this.failures++
       throw error
     })
-    yield [greeted(direct), HEAD_START_MS]
+    yield [greeted(connectDirect), HEAD_START_MS]
 
     yield* awaitGreetings()
-    const reversed =
+    const connectReversed =
       roster.get(id)?.relays && this.budget.spend('reverse', id, () => via(undefined))
-    if (reversed) yield [reversed, 0]
+    if (connectReversed) yield [connectReversed, 0]
 
     const relays = roster.sample(Infinity).filter((one) => one !== id && roster.get(one)?.relays)
     for (let tried = 0; relays.length > 0; tried++) {
@@ -311,15 +314,15 @@ export class Paths {
       if (this.stopped || tried >= this.maxRelays(id, isRefused)) return
       const relayed = this.budget.spend('relay', id, () => via(this.pickRelay(relays)))
       if (relayed === undefined) return
-      yield [relayed, tried === 0 ? HEAD_START_MS : RELAY_EVERY_MS]
+      yield [relayed, tried === 0 ? HEAD_START_MS : RELAY_INTERVAL_MS]
     }
   }
 
   /**
    * Performs the handshake on a new connection, and records whether the member was slow to respond.
    */
-  private async greet(id: string, stream: Stream, greet: Greet): Promise<Stream> {
-    const { runtime } = this.parts
+  private async greet(id: string, stream: Stream, greet: Handshake): Promise<Stream> {
+    const { runtime } = this.deps
     const startedAt = runtime.now()
     await greet(stream)
       .finally(() => this.budget.recordResponse(id, runtime.now() - startedAt > LATE_GREETING_MS))
@@ -332,10 +335,10 @@ export class Paths {
 
   /** A member that is suspect or refuses connections has usually exited, so few relays are tried. */
   private maxRelays(id: string, isRefused: boolean): number {
-    const { roster } = this.parts
+    const { roster } = this.deps
     if (!roster.isLive(id)) return 0
     if (isRefused || this.budget.isRestricted(id)) return FEW_RELAYS
-    return RELAYS_MAX[(roster.get(id) as Member).state]
+    return MAX_RELAYS[(roster.get(id) as Member).state]
   }
 
   /**
@@ -343,7 +346,7 @@ export class Paths {
    * other connections are preferred.
    */
   private pickRelay(relays: string[]): string {
-    const helpful = new Set([...this.kept.values()].map(({ relay }) => relay))
+    const helpful = new Set([...this.lastPaths.values()].map(({ relay }) => relay))
     const found = relays.findIndex((one) => helpful.has(one))
     const isHealthy = (one: string): boolean => !this.isDoubtful(one) && !this.budget.isSlow(one)
     const near = found < 0 ? relays.findIndex(isHealthy) : found
@@ -354,8 +357,8 @@ export class Paths {
    * Connects to a member without a relay, using its standby connection if it has one and its
    * advertised address otherwise.
    */
-  async direct(id: string, timeoutMs: number): Promise<Stream> {
-    const { roster, transport } = this.parts
+  async connectDirect(id: string, timeoutMs: number): Promise<Stream> {
+    const { roster, transport } = this.deps
     return this.fromStandby(id) ?? transport.connect(roster.endpointOf(id) as Endpoint, timeoutMs)
   }
 
@@ -366,27 +369,29 @@ export class Paths {
   fromStandby(id: string): Promise<Stream> | undefined {
     const standby = this.standbys.get(id)
     const ask = (number: number): void => standby?.send(encodeStream({ reverse: { number } }))
-    return standby && this.asked(id, ask)
+    return standby && this.requestConnection(id, ask)
   }
 
   /** Asks a member, in a datagram, to connect to this member. */
-  reversed(id: string): Promise<Stream> {
-    const { driver } = this.parts
-    return this.asked(id, (number) => driver.post(id, encodeUserPacket({ reverse: { number } })))
+  connectReversed(id: string): Promise<Stream> {
+    const { driver } = this.deps
+    return this.requestConnection(id, (number) =>
+      driver.post(id, encodeUserPacket({ reverse: { number } })),
+    )
   }
 
   /** Asks a member to connect to this member, and resolves with the connection. */
-  private asked(id: string, ask: (number: number) => void): Promise<Stream> {
+  private requestConnection(id: string, ask: (number: number) => void): Promise<Stream> {
     return new Promise((resolve, reject) => {
-      const { runtime } = this.parts
-      const stopTimer = runtime.after(HOP_MS, () => {
+      const { runtime } = this.deps
+      const stopTimer = runtime.after(HOP_TIMEOUT_MS, () => {
         stopExpecting()
         reject(new Error('no stream has come back'))
       })
       const { number, stopExpecting } = this.expect(id, (stream) => {
         stopTimer()
         stopExpecting()
-        if (stream === undefined) reject(FAILED)
+        if (stream === undefined) reject(REVERSE_FAILED)
         else resolve(stream)
       })
       ask(number)
@@ -399,10 +404,10 @@ export class Paths {
    */
   expect(
     from: string,
-    take: AwaitedStream['take'],
+    acceptReversed: AwaitedStream['take'],
   ): { readonly number: number; readonly stopExpecting: () => void } {
-    const number = this.parts.runtime.random() >>> 0
-    this.awaited.set(number, { from, take })
+    const number = this.deps.runtime.random() >>> 0
+    this.awaited.set(number, { from, take: acceptReversed })
     return { number, stopExpecting: () => void this.awaited.delete(number) }
   }
 
@@ -412,11 +417,11 @@ export class Paths {
   }
 
   /** Opens a connection to a member through a relay. */
-  private async over(relay: string, id: string): Promise<Stream> {
-    const stream = await this.direct(relay, HOP_MS)
-    const [from, target] = [Buffer.from(this.parts.id), Buffer.from(id)]
-    stream.send(encodeStream({ relayOpen: { label: this.parts.label >>> 0, from, target } }))
-    const bytes = await stream.receive(2 * HOP_MS)
+  private async connectViaRelay(relay: string, id: string): Promise<Stream> {
+    const stream = await this.connectDirect(relay, HOP_TIMEOUT_MS)
+    const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
+    stream.send(encodeStream({ relayOpen: { label: this.deps.label >>> 0, from, target } }))
+    const bytes = await stream.receive(2 * HOP_TIMEOUT_MS)
     const message = bytes && decodeStream(bytes)
     if (message && 'relayOpened' in message && message.relayOpened.refusal === '') return stream
     stream.close()
@@ -427,7 +432,7 @@ export class Paths {
    * Hands a reversed connection to the caller that requested it. Returns false if no caller is
    * waiting for it.
    */
-  take(stream: Stream, { from, number }: Reversed): boolean {
+  acceptReversed(stream: Stream, { from, number }: Reversed): boolean {
     const awaited = this.awaited.get(number)
     if (awaited?.from !== Buffer.from(from).toString()) return false
     awaited.take(stream)

@@ -2,51 +2,51 @@ import type { Endpoint } from '../../core/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/member-roster.js'
-import type { Links, Paths, Reached } from './peer-dialer.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
+import type { MemberRoster } from '../members/member-roster.js'
+import type { Links, PeerDialer, Reached } from './peer-dialer.js'
 import type { RelayServer } from './relay-server.js'
 
 /** The number of peers that are asked to dial back in one check. A routine check asks only one. */
-const ASKED = 2
+const PEERS_PER_CHECK = 2
 /**
  * The timeout for connecting to a peer that is asked to dial back. The wait for its report is twice
  * as long.
  */
-const TRIES_MS = 3_000
+const CONNECT_TIMEOUT_MS = 3_000
 /** The minimum interval between checks while this member is being suspected or is unreachable. */
-const AGAIN_MS = 5_000
+const MIN_CHECK_INTERVAL_MS = 5_000
 /**
  * The interval between routine checks, which detect a port that was blocked while it was not in
  * use.
  */
-const REGULAR_MS = 120_000
+const ROUTINE_CHECK_INTERVAL_MS = 120_000
 /**
  * The delay before a check is repeated to confirm a new failure, which may have been caused by the
  * peers that were asked.
  */
-const CONFIRM_MS = 1_000
+const CONFIRM_DELAY_MS = 1_000
 /**
  * The number of identical failed checks in a row that confirm a fault. The higher number applies if
  * only TCP fails while probes are also being lost. At 30 % packet loss, two checks would wrongly
  * report a closed port within a minute in one cluster out of ten.
  */
-const ANSWERS = 2
-const LOSSY_ANSWERS = 6
+const FAILURES_TO_CONFIRM = 2
+const LOSSY_FAILURES_TO_CONFIRM = 6
 /** The interval at which closed standby connections are reopened. */
 const STANDBY_MS = 1_000
 /**
  * The interval at which a member of a ring opens a test connection. If the test fails, the member
  * checks its links to more peers.
  */
-const TRIED_EVERY_MS = 10_000
+const TCP_CHECK_INTERVAL_MS = 10_000
 /**
  * After a failed connection, the next TCP check runs this much earlier, so that a member whose TCP
  * port is blocked gives up its slots within 10 seconds.
  */
-const SOONER_MS = 7_000
-const TRIED_MS = 500
-const LINKS_MAX = 16
+const TCP_CHECK_ADVANCE_MS = 7_000
+const TCP_CHECK_TIMEOUT_MS = 500
+const MAX_LINKS_CHECKED = 16
 /**
  * How long a member keeps its slots while no new connection opens and only some members have an open one.
  * Moving the slots can lose their state, so a short outage is waited out.
@@ -54,23 +54,23 @@ const LINKS_MAX = 16
 const BLOCKED_GRACE_MS = 60_000
 const CONNECTED: Links = { opens: true, hasWorking: true, isCalledByAll: true }
 
-interface ReachabilityParts {
+interface ReachabilityMonitorDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly driver: Pick<Driver, 'node'>
-  readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
+  readonly driver: Pick<NetworkDriver, 'node'>
+  readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly dialer: Paths
+  readonly dialer: PeerDialer
   readonly relayServer: Pick<RelayServer, 'answerReverse'>
 }
 
 /** The largest clock difference between two members that is not reported as clock skew. */
-const APART_SECONDS_MAX = 60
+const MAX_CLOCK_SKEW_SECONDS = 60
 
 /** Returns whether a clock difference is large enough to be reported as clock skew. */
-export function areApart(seconds: number): boolean {
-  return Math.abs(seconds) > APART_SECONDS_MAX
+export function isClockSkewed(seconds: number): boolean {
+  return Math.abs(seconds) > MAX_CLOCK_SKEW_SECONDS
 }
 
 interface DialBackResult extends Reached {
@@ -91,7 +91,7 @@ interface DialBackResult extends Reached {
  * If no inbound traffic arrives at all, the monitor keeps a standby connection open to each peer,
  * over which the peer can ask this member to connect to it.
  */
-export class Reachability {
+export class ReachabilityMonitor {
   /** The result of the last check, or undefined if no peer has responded yet. */
   reached: Reached | undefined
   /** How far each peer's wall clock was ahead of the local clock in the last check, in seconds. */
@@ -107,7 +107,7 @@ export class Reachability {
   isCutOff = false
   /** The time since which no new connection has opened in either direction, or Infinity. */
   private blockedAt = Infinity
-  private readonly parts: ReachabilityParts
+  private readonly deps: ReachabilityMonitorDeps
   private readonly standbys = new Map<string, Stream>()
   private checking = false
   private dueAt = 0
@@ -117,7 +117,7 @@ export class Reachability {
    * The number of consecutive checks with the same result. The next two fields count the probes
    * lost before that series and so far.
    */
-  private sameAnswers = 0
+  private sameResultCount = 0
   private lostBefore = 0
   private lost = 0
   private tryAt = 0
@@ -126,37 +126,38 @@ export class Reachability {
   /** The number of suspicions that this member had refuted when the last check started. */
   private refuted = 0
   private stopped = false
-  private readonly standing: CoalescingTimer
+  private readonly standbyTimer: CoalescingTimer
 
-  constructor(parts: ReachabilityParts) {
-    this.parts = parts
-    this.standing = new CoalescingTimer(parts.runtime, () => this.keepStandbys())
+  constructor(deps: ReachabilityMonitorDeps) {
+    this.deps = deps
+    this.standbyTimer = new CoalescingTimer(deps.runtime, () => this.keepStandbys())
   }
 
   /**
    * Starts a check if one is due, for example after meeting the first peers or being suspected.
    * Call this after each engine input.
    */
-  look(now: number): void {
-    const { driver, dialer } = this.parts
-    const soonerMs = dialer.failures > this.failures ? SOONER_MS : 0
-    if (now >= this.tryAt - soonerMs && !this.stopped) void this.tryStreams()
+  poll(now: number): void {
+    const { driver, dialer } = this.deps
+    const soonerMs = dialer.failures > this.failures ? TCP_CHECK_ADVANCE_MS : 0
+    if (now >= this.tryAt - soonerMs && !this.stopped) void this.checkTcp()
     if (this.checking || this.stopped || now < this.dueAt) return
     const { refutations } = driver.node.counters
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
-    if ((isCalm && now < this.dueAt + REGULAR_MS) || driver.node.liveCount === 1) return
+    if ((isCalm && now < this.dueAt + ROUTINE_CHECK_INTERVAL_MS) || driver.node.liveCount === 1)
+      return
     // An overloaded member is suspected often, and each suspicion is a reason for another check.
-    if (!dialer.budget.take('check', this.parts.id)) {
-      this.dueAt = now + CONFIRM_MS
+    if (!dialer.budget.take('check', this.deps.id)) {
+      this.dueAt = now + CONFIRM_DELAY_MS
       return
     }
     this.refuted = refutations
-    void this.check(isCalm ? 1 : ASKED)
+    void this.check(isCalm ? 1 : PEERS_PER_CHECK)
   }
 
   /** Schedules an immediate check, because the local wall clock has jumped. */
   clockWasSet(): void {
-    this.dueAt = -REGULAR_MS
+    this.dueAt = -ROUTINE_CHECK_INTERVAL_MS
   }
 
   /**
@@ -171,26 +172,27 @@ export class Reachability {
    * Tests whether TCP connections can be opened. Only members of a ring need to know this in
    * advance.
    */
-  private async tryStreams(): Promise<void> {
-    const { id: self, dialer, roster, runtime, transport } = this.parts
+  private async checkTcp(): Promise<void> {
+    const { id: self, dialer, roster, runtime, transport } = this.deps
     this.tryAt = Infinity
     this.failures = dialer.failures
     const isNeeded = this.isCutOff || roster.get(self)?.rings.length !== 0
-    const others = isNeeded ? this.sampleFastFirst().slice(0, LINKS_MAX) : []
+    const others = isNeeded ? this.sampleFastFirst().slice(0, MAX_LINKS_CHECKED) : []
     if (others.length > 0) {
-      const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TRIED_MS)
+      const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, TCP_CHECK_TIMEOUT_MS)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
       const rest = others.filter((id) => roster.isLive(id))
       this.recordLinks(isOpened ? CONNECTED : await dialer.checkLinks(rest))
     } else this.recordLinks(CONNECTED)
-    this.tryAt = runtime.now() + TRIED_EVERY_MS - (this.blockedAt < Infinity ? SOONER_MS : 0)
+    this.tryAt =
+      runtime.now() + TCP_CHECK_INTERVAL_MS - (this.blockedAt < Infinity ? TCP_CHECK_ADVANCE_MS : 0)
   }
 
   /** Decides whether this member is cut off, and whether slot state can still be transferred. */
   private recordLinks({ opens, hasWorking, isCalledByAll }: Links): void {
     if (opens === undefined) return
-    const { dialer } = this.parts
-    const now = this.parts.runtime.now()
+    const { dialer } = this.deps
+    const now = this.deps.runtime.now()
     if (!opens) {
       this.reached = { datagrams: true, streams: false }
       this.isSure = true
@@ -204,8 +206,8 @@ export class Reachability {
 
   /** Returns the other live members in random order, with the slow ones last. */
   private sampleFastFirst(): string[] {
-    const { budget } = this.parts.dialer
-    const others = this.parts.roster.sample(Infinity)
+    const { budget } = this.deps.dialer
+    const others = this.deps.roster.sample(Infinity)
     return [
       ...others.filter((id) => !budget.isSlow(id)),
       ...others.filter((id) => budget.isSlow(id)),
@@ -214,17 +216,19 @@ export class Reachability {
 
   /** Asks `count` peers to dial back, and records the result. */
   private async check(count: number): Promise<void> {
-    const { runtime, roster } = this.parts
+    const { runtime, roster } = this.deps
     const before = this.reached
     this.checking = true
     const asked = this.sampleFastFirst().filter((id) => roster.get(id)?.relays)
-    let all = await Promise.all(asked.slice(0, count).map((id) => this.ask(id)))
+    let all = await Promise.all(asked.slice(0, count).map((id) => this.requestDialBack(id)))
     const isGood = typeof all[0] === 'object' && all[0].datagrams && all[0].streams
-    if (count < ASKED && !isGood) return this.check(ASKED)
+    if (count < PEERS_PER_CHECK && !isGood) return this.check(PEERS_PER_CHECK)
     // The failures may be due to packet loss or to the links to these particular peers, so try more
     // peers.
     if (all.every((one) => one === 'closed')) {
-      all = await Promise.all(asked.slice(0, 2 * ASKED).map((id) => this.ask(id)))
+      all = await Promise.all(
+        asked.slice(0, 2 * PEERS_PER_CHECK).map((id) => this.requestDialBack(id)),
+      )
     }
     const answers = all.filter((one) => typeof one === 'object')
     const clocks = answers.flatMap(({ id, aheadSeconds }): [string, number][] => {
@@ -242,31 +246,34 @@ export class Reachability {
     }
     const { datagrams, streams } = this.reached ?? { datagrams: true, streams: true }
     const isSame = before?.datagrams === datagrams && before.streams === streams
-    this.isSure = this.isBelieved(isSame, { datagrams, streams })
-    const isSkewed = [...this.clocks.values()].some(areApart)
+    this.isSure = this.recordResult(isSame, { datagrams, streams })
+    const isSkewed = [...this.clocks.values()].some(isClockSkewed)
     this.isFine = this.reached !== undefined && datagrams && streams && !isSkewed
     this.questions++
-    this.dueAt = runtime.now() + (this.isSure ? AGAIN_MS : CONFIRM_MS)
+    this.dueAt = runtime.now() + (this.isSure ? MIN_CHECK_INTERVAL_MS : CONFIRM_DELAY_MS)
     this.checking = false
-    if (!datagrams && !streams) this.standing.schedule(0)
+    if (!datagrams && !streams) this.standbyTimer.schedule(0)
   }
 
   /**
    * Records the result of a check. Returns true if the check succeeded or the same failure has
    * occurred often enough to be trusted.
    */
-  private isBelieved(isSame: boolean, { datagrams, streams }: Reached): boolean {
-    const { probesRelayed, probesFailed } = this.parts.driver.node.counters
+  private recordResult(isSame: boolean, { datagrams, streams }: Reached): boolean {
+    const { probesRelayed, probesFailed } = this.deps.driver.node.counters
     if (!isSame) this.lostBefore = this.lost
     this.lost = probesRelayed + probesFailed
-    this.sameAnswers = isSame ? this.sameAnswers + 1 : 1
+    this.sameResultCount = isSame ? this.sameResultCount + 1 : 1
     const isLossy = datagrams && this.lost > this.lostBefore
-    return (datagrams && streams) || this.sameAnswers >= (isLossy ? LOSSY_ANSWERS : ANSWERS)
+    return (
+      (datagrams && streams) ||
+      this.sameResultCount >= (isLossy ? LOSSY_FAILURES_TO_CONFIRM : FAILURES_TO_CONFIRM)
+    )
   }
 
   stop(): void {
     this.stopped = true
-    this.standing.stop()
+    this.standbyTimer.stop()
     for (const stream of this.standbys.values()) stream.close()
   }
 
@@ -274,12 +281,12 @@ export class Reachability {
    * Asks one peer to dial back. Returns `closed` if no connection to the peer opens, and undefined
    * if the peer does not respond.
    */
-  private async ask(id: string): Promise<DialBackResult | 'closed' | undefined> {
-    const { label, roster, runtime, transport, dialer } = this.parts
+  private async requestDialBack(id: string): Promise<DialBackResult | 'closed' | undefined> {
+    const { label, roster, runtime, transport, dialer } = this.deps
     const endpoint = roster.endpointOf(id)
     // The peer may have left since it was selected.
     if (endpoint === undefined || !dialer.budget.take('check', id)) return undefined
-    const stream = await transport.connect(endpoint, TRIES_MS).catch(() => undefined)
+    const stream = await transport.connect(endpoint, CONNECT_TIMEOUT_MS).catch(() => undefined)
     if (stream === undefined) return 'closed'
     const reached = { datagrams: false, streams: false }
     const { number, stopExpecting } = dialer.expect(id, (back) => {
@@ -287,9 +294,9 @@ export class Reachability {
       else reached.streams = true
       back?.close()
     })
-    const from = Buffer.from(this.parts.id)
+    const from = Buffer.from(this.deps.id)
     stream.send(encodeStream({ dialBack: { label: label >>> 0, from, number } }))
-    const bytes = await stream.receive(2 * TRIES_MS)
+    const bytes = await stream.receive(2 * CONNECT_TIMEOUT_MS)
     const message = bytes && decodeStream(bytes)
     stream.close()
     stopExpecting()
@@ -311,21 +318,21 @@ export class Reachability {
       for (const stream of this.standbys.values()) stream.close()
       return
     }
-    for (const { id, isSelf, relays } of this.parts.roster.live()) {
-      if (!isSelf && relays && !this.standbys.has(id)) void this.standBy(id)
+    for (const { id, isSelf, relays } of this.deps.roster.live()) {
+      if (!isSelf && relays && !this.standbys.has(id)) void this.openStandby(id)
     }
-    this.standing.schedule(STANDBY_MS)
+    this.standbyTimer.schedule(STANDBY_MS)
   }
 
-  private async standBy(id: string): Promise<void> {
-    const { label, roster, transport } = this.parts
+  private async openStandby(id: string): Promise<void> {
+    const { label, roster, transport } = this.deps
     const endpoint = roster.endpointOf(id) as Endpoint
     // The timeout is short so that this attempt finishes before the next one starts.
     const opening = transport.connect(endpoint, STANDBY_MS / 2)
     const stream = await opening.catch(() => undefined)
     if (stream === undefined) return
     this.standbys.set(id, stream)
-    stream.send(encodeStream({ standby: { label: label >>> 0, from: Buffer.from(this.parts.id) } }))
+    stream.send(encodeStream({ standby: { label: label >>> 0, from: Buffer.from(this.deps.id) } }))
     void this.serve(id, stream).then(() => this.standbys.delete(id))
   }
 
@@ -338,7 +345,7 @@ export class Reachability {
       const bytes = await stream.receive(Infinity)
       const message = bytes && decodeStream(bytes)
       if (message === undefined || !('reverse' in message)) return stream.close()
-      void this.parts.relayServer.answerReverse(id, message.reverse, true)
+      void this.deps.relayServer.answerReverse(id, message.reverse, true)
     }
   }
 }

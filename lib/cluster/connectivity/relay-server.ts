@@ -9,36 +9,36 @@ import { type Endpoint, endpointOf } from '../../core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
-import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/member-roster.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { type PathAttempt, racePaths } from './path-race.js'
-import { HEAD_START_MS, HOP_MS, type Paths } from './peer-dialer.js'
+import { HEAD_START_MS, HOP_TIMEOUT_MS, type PeerDialer } from './peer-dialer.js'
 
 /**
  * The timeout for a connection that a peer has requested. It is shorter than the peer's own
  * timeout, so that the peer learns of a failure.
  */
-const BACK_MS = 1_200
+const REVERSE_TIMEOUT_MS = 1_200
 /**
  * The limits on relaying: concurrent connections per requesting member, and bytes per millisecond
  * per connection.
  */
-const RELAYED_MAX = 32
-const RELAYED_BYTES_A_MS = 65_536
+const MAX_RELAYED_PER_MEMBER = 32
+const MAX_RELAYED_BYTES_PER_MS = 65_536
 /** The duration of a dial-back, and the number of datagrams that are sent during it. */
-const DIAL_MS = 1_500
-const DATAGRAMS = 3
+const DIAL_BACK_MS = 1_500
+const DIAL_BACK_DATAGRAMS = 3
 /** Maximum number of standby connections that this member accepts. */
-const STANDBYS_MAX = 1_024
+const MAX_STANDBYS = 1_024
 
 interface RelayServerDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly roster: Pick<Roster, 'endpointOf' | 'get' | 'isLive'>
+  readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive'>
   readonly transport: Pick<Transport, 'connect' | 'send'>
-  readonly driver: Pick<Driver, 'post' | 'serve'>
-  readonly dialer: Paths
+  readonly driver: Pick<NetworkDriver, 'post' | 'serve'>
+  readonly dialer: PeerDialer
   /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
   readonly pingChannel: (id: string) => Promise<boolean>
 }
@@ -48,12 +48,12 @@ interface RelayServerDeps {
  * request, holds their standby connections, and dials back so that they can test their reachability.
  */
 export class RelayServer {
-  private readonly parts: RelayServerDeps
+  private readonly deps: RelayServerDeps
   /** The number of connections that are being relayed for each member. */
   private readonly relaying = new Map<string, number>()
 
-  constructor(parts: RelayServerDeps) {
-    this.parts = parts
+  constructor(deps: RelayServerDeps) {
+    this.deps = deps
   }
 
   /**
@@ -61,9 +61,9 @@ export class RelayServer {
    * true if the connection has been handed over and must stay open.
    */
   async serve(stream: Stream, first: PathMessage): Promise<boolean> {
-    if ('reversed' in first) return this.parts.dialer.take(stream, first.reversed)
+    if ('reversed' in first) return this.deps.dialer.acceptReversed(stream, first.reversed)
     if ('relayOpen' in first) await this.relay(stream, first.relayOpen)
-    if ('standby' in first) await this.stand(stream, first.standby)
+    if ('standby' in first) await this.holdStandby(stream, first.standby)
     if ('dialBack' in first) await this.dialBack(stream, first.dialBack)
     return false
   }
@@ -77,23 +77,23 @@ export class RelayServer {
     { number, failed }: Reverse,
     isStandby: boolean = false,
   ): Promise<void> {
-    const { driver, roster, transport } = this.parts
+    const { driver, roster, transport } = this.deps
     // If the number is one that we issued, the datagram is not a request. It is part of a
     // dial-back, or reports that the peer could not connect.
-    if (this.parts.dialer.acceptDatagram(to, number)) return
+    if (this.deps.dialer.acceptDatagram(to, number)) return
     const endpoint = roster.endpointOf(to)
     if (endpoint === undefined || failed) return
-    const dial = (): Promise<Stream> => transport.connect(endpoint, BACK_MS)
-    const dialing = isStandby ? dial() : this.parts.dialer.budget.spend('serve', to, dial)
+    const dial = (): Promise<Stream> => transport.connect(endpoint, REVERSE_TIMEOUT_MS)
+    const dialing = isStandby ? dial() : this.deps.dialer.budget.spend('serve', to, dial)
     // Reporting a failure here would make the member conclude that connections are blocked.
     if (dialing === undefined) return
-    const stream = await dialing.catch(() => void this.parts.dialer.failures++)
+    const stream = await dialing.catch(() => void this.deps.dialer.failures++)
     if (stream === undefined) {
       // The member cannot test our channel to it, and would otherwise conclude that it is cut off.
-      void this.parts.pingChannel(to)
+      void this.deps.pingChannel(to)
       return driver.post(to, encodeUserPacket({ reverse: { number, failed: true } }))
     }
-    stream.send(encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } }))
+    stream.send(encodeStream({ reversed: { from: Buffer.from(this.deps.id), number } }))
     await driver.serve(stream)
   }
 
@@ -101,27 +101,29 @@ export class RelayServer {
    * Accepts a standby connection from a member that cannot be connected to, and holds it until it
    * closes.
    */
-  private async stand(stream: Stream, { label, from }: Standby): Promise<void> {
+  private async holdStandby(stream: Stream, { label, from }: Standby): Promise<void> {
     const id = Buffer.from(from).toString()
-    const endpoint = this.parts.roster.endpointOf(id)
-    const isOurs = (label | 0) === this.parts.label && endpoint !== undefined
-    if (!isOurs || this.parts.dialer.standbys.size >= STANDBYS_MAX) return
+    const endpoint = this.deps.roster.endpointOf(id)
+    const isOurs = (label | 0) === this.deps.label && endpoint !== undefined
+    if (!isOurs || this.deps.dialer.standbys.size >= MAX_STANDBYS) return
     // If the member is reachable at its own address, this connection may come from an impostor that
     // wants to intercept its calls.
-    if (await this.answers(endpoint, id)) return
-    this.parts.dialer.standbys.set(id, stream)
-    this.parts.dialer.detours++
+    if (await this.respondsAt(endpoint, id)) return
+    this.deps.dialer.standbys.set(id, stream)
+    this.deps.dialer.detours++
     stream.inUse = true
     // The peer sends nothing more, so this waits until the connection closes.
     await stream.receive(Infinity)
-    if (this.parts.dialer.standbys.get(id) === stream) this.parts.dialer.standbys.delete(id)
+    if (this.deps.dialer.standbys.get(id) === stream) this.deps.dialer.standbys.delete(id)
   }
 
   /** Returns whether the given member responds to a TCP ping at the endpoint. */
-  private async answers(endpoint: Endpoint, id: string): Promise<boolean> {
-    const stream = await this.parts.transport.connect(endpoint, HOP_MS).catch(() => undefined)
+  private async respondsAt(endpoint: Endpoint, id: string): Promise<boolean> {
+    const stream = await this.deps.transport
+      .connect(endpoint, HOP_TIMEOUT_MS)
+      .catch(() => undefined)
     stream?.send(encodeStream({ ping: { sequence: 1, target: Buffer.from(id) } }))
-    const bytes = await stream?.receive(HOP_MS)
+    const bytes = await stream?.receive(HOP_TIMEOUT_MS)
     stream?.close()
     const message = bytes && decodeStream(bytes)
     return message !== undefined && 'ack' in message
@@ -132,29 +134,29 @@ export class RelayServer {
    * whether it is reachable.
    */
   private async dialBack(stream: Stream, { label, from, number, port }: DialBack): Promise<void> {
-    const { driver, roster, runtime, transport } = this.parts
+    const { driver, roster, runtime, transport } = this.deps
     const id = Buffer.from(from).toString()
     // Never dial an IP address supplied in the message, or a peer could make us connect to
     // arbitrary hosts.
     const { peerIp } = stream
     const isOutside = id === '' && peerIp !== undefined && port
     const endpoint = isOutside ? endpointOf(peerIp, port) : roster.endpointOf(id)
-    if (endpoint === undefined || (label | 0) !== this.parts.label) return
-    if (!this.parts.dialer.budget.take('serve', id)) return
-    const reversed = encodeStream({ reversed: { from: Buffer.from(this.parts.id), number } })
+    if (endpoint === undefined || (label | 0) !== this.deps.label) return
+    if (!this.deps.dialer.budget.take('serve', id)) return
+    const reversed = encodeStream({ reversed: { from: Buffer.from(this.deps.id), number } })
     const dial = async (): Promise<boolean> => {
-      const back = await transport.connect(endpoint, DIAL_MS)
+      const back = await transport.connect(endpoint, DIAL_BACK_MS)
       back.send(reversed)
       // The requester closes the connection as soon as it has read the message.
-      await back.receive(HOP_MS)
+      await back.receive(HOP_TIMEOUT_MS)
       back.close()
       return true
     }
     const dialled = dial().catch(() => false)
-    for (let i = 0; i < DATAGRAMS; i++) {
+    for (let i = 0; i < DIAL_BACK_DATAGRAMS; i++) {
       if (isOutside) transport.send(endpoint, reversed, reversed.length)
       else driver.post(id, encodeUserPacket({ reverse: { number } }))
-      await sleep(runtime, DIAL_MS / DATAGRAMS)
+      await sleep(runtime, DIAL_BACK_MS / DIAL_BACK_DATAGRAMS)
     }
     const streams = await dialled
     stream.send(encodeStream({ dialedBack: { streams, seconds: runtime.epochSeconds() } }))
@@ -165,29 +167,33 @@ export class RelayServer {
    * closes.
    */
   private async relay(stream: Stream, { label, from, target }: RelayOpen): Promise<void> {
-    const { id, roster, runtime } = this.parts
-    const [asker, to] = [Buffer.from(from).toString(), Buffer.from(target).toString()]
-    const count = this.relaying.get(asker) ?? 0
-    const isOurs = (label | 0) === this.parts.label && roster.isLive(asker)
-    const refusal = !isOurs ? `${asker} is no live member here` : count >= RELAYED_MAX ? 'busy' : ''
+    const { id, roster, runtime } = this.deps
+    const [requester, to] = [Buffer.from(from).toString(), Buffer.from(target).toString()]
+    const count = this.relaying.get(requester) ?? 0
+    const isOurs = (label | 0) === this.deps.label && roster.isLive(requester)
+    const refusal = !isOurs
+      ? `${requester} is no live member here`
+      : count >= MAX_RELAYED_PER_MEMBER
+        ? 'busy'
+        : ''
     // Never relay a plaintext connection. The target would see it as coming from this member, and
     // so from a holder of the key.
     const isAllowed = refusal === '' && !stream.isClear
-    const canReach = isAllowed && to !== id && to !== asker && roster.isLive(to)
-    this.relaying.set(asker, count + 1)
+    const canReach = isAllowed && to !== id && to !== requester && roster.isLive(to)
+    this.relaying.set(requester, count + 1)
     try {
       const far =
         canReach &&
-        (await this.parts.dialer.budget
+        (await this.deps.dialer.budget
           .spend('serve', to, () => racePaths(runtime, this.hopsTo(to)))
           ?.catch(() => undefined))
       const said = refusal || (far ? '' : `${to} cannot be reached`)
       stream.send(encodeStream({ relayOpened: { refusal: said } }))
-      if (far) await Promise.all([this.pass(stream, far), this.pass(far, stream)])
+      if (far) await Promise.all([this.pipe(stream, far), this.pipe(far, stream)])
     } finally {
-      const left = (this.relaying.get(asker) as number) - 1
-      if (left === 0) this.relaying.delete(asker)
-      else this.relaying.set(asker, left)
+      const left = (this.relaying.get(requester) as number) - 1
+      if (left === 0) this.relaying.delete(requester)
+      else this.relaying.set(requester, left)
     }
   }
 
@@ -195,19 +201,19 @@ export class RelayServer {
    * Yields the attempts for the second hop of a relayed connection, which never uses another relay.
    */
   private *hopsTo(to: string): Generator<PathAttempt> {
-    yield [this.parts.dialer.direct(to, HOP_MS), HEAD_START_MS]
-    if (this.parts.roster.get(to)?.relays) yield [this.parts.dialer.reversed(to), 0]
+    yield [this.deps.dialer.connectDirect(to, HOP_TIMEOUT_MS), HEAD_START_MS]
+    if (this.deps.roster.get(to)?.relays) yield [this.deps.dialer.connectReversed(to), 0]
   }
 
-  private async pass(from: Stream, to: Stream): Promise<void> {
+  private async pipe(from: Stream, to: Stream): Promise<void> {
     from.inUse = true
     for (;;) {
       const bytes = await from.receive(Infinity)
       if (bytes === undefined) break
       to.send(bytes)
       await to.taken?.()
-      const waitMs = Math.floor(bytes.length / RELAYED_BYTES_A_MS)
-      if (waitMs > 0) await sleep(this.parts.runtime, waitMs)
+      const waitMs = Math.floor(bytes.length / MAX_RELAYED_BYTES_PER_MS)
+      if (waitMs > 0) await sleep(this.deps.runtime, waitMs)
     }
     to.close()
     from.close()

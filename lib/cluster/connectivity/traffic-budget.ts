@@ -1,5 +1,5 @@
 import type { Runtime } from '../../runtime/index.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 
 /**
  * The time in which a member's budget regains one attempt, for each kind of traffic. The kinds have
@@ -35,7 +35,7 @@ export type TrafficKind = keyof typeof COST_MS
 interface TrafficBudgetParts {
   readonly id: string
   readonly runtime: Pick<Runtime, 'now'>
-  readonly roster: Pick<Roster, 'get'>
+  readonly roster: Pick<MemberRoster, 'get'>
 }
 
 /**

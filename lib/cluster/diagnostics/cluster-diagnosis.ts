@@ -3,7 +3,7 @@ import { shellQuote } from '../../base/printable.js'
 import { type Endpoint, STATE_NAMES, type StateName, type SwimNode } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { NetworkFault } from './network-diagnosis.js'
@@ -83,20 +83,23 @@ export interface Agreement {
 }
 
 /** The internal topic on which a member requests a peer's membership view or its hash. */
-export const VIEW = 'view'
+export const VIEW_TOPIC = 'view'
 const [HASH, STATES] = [Buffer.from('hash'), Buffer.from('states')]
 /** Maximum number of members that are queried concurrently. */
-const ASKED_AT_ONCE = 32
-const VIEWS_MAX = 20
+const MAX_CONCURRENCY = 32
+const MAX_VIEWS = 20
 
-function statesIn(roster: Pick<Roster, 'all'>): States {
+function statesIn(roster: Pick<MemberRoster, 'all'>): States {
   const present = roster.all().filter(({ state }) => state !== 'left')
   const states = present.map(({ id, state }) => [id, state] as const)
   return Object.fromEntries(states.toSorted(([one], [other]) => (one < other ? -1 : 1)))
 }
 
 /** Responds to a request for this member's membership view or its hash. */
-export function answerView(roster: Pick<Roster, 'all'>, question: Uint8Array): Uint8Array {
+export function handleViewRequest(
+  roster: Pick<MemberRoster, 'all'>,
+  question: Uint8Array,
+): Uint8Array {
   const entries = Object.entries(statesIn(roster))
   if (STATES.equals(question)) return Buffer.from(JSON.stringify(entries))
   // The hash omits faulty members, because a member that joined after a crash never knew the
@@ -110,14 +113,14 @@ export function answerView(roster: Pick<Roster, 'all'>, question: Uint8Array): U
  * view from one member that holds it.
  */
 export async function agree(
-  roster: Pick<Roster, 'all' | 'live'>,
+  roster: Pick<MemberRoster, 'all' | 'live'>,
   messenger: Pick<Messenger, 'callInternal'>,
 ): Promise<Agreement> {
   const live = roster.live()
   const ask = async ({ id, isSelf }: Member, question: Uint8Array): Promise<string | undefined> => {
     const answer = isSelf
-      ? answerView(roster, question)
-      : await messenger.callInternal(id, VIEW, question).catch(() => undefined)
+      ? handleViewRequest(roster, question)
+      : await messenger.callInternal(id, VIEW_TOPIC, question).catch(() => undefined)
     return answer && Buffer.from(answer).toString()
   }
   const byHash = new Map<string, Member[]>()
@@ -125,7 +128,7 @@ export async function agree(
   const first = async (member: Member): Promise<readonly [Member, string | undefined]> => {
     return [member, await ask(member, HASH)]
   }
-  for await (const [member, hash] of gatherReplies(live, first, ASKED_AT_ONCE, () => {})) {
+  for await (const [member, hash] of gatherReplies(live, first, MAX_CONCURRENCY, () => {})) {
     const group = hash === undefined ? [] : (byHash.get(hash) ?? [])
     group.push(member)
     if (hash === undefined) silent.push(member.id)
@@ -134,7 +137,7 @@ export async function agree(
   const groups = [...byHash.values()].toSorted((one, other) => other.length - one.length)
   const views = groups.map(async (members, place): Promise<ClusterView> => {
     const asked = members.find(({ isSelf }) => isSelf) ?? members[0]
-    const states = place < VIEWS_MAX ? readStates(await ask(asked, STATES)) : undefined
+    const states = place < MAX_VIEWS ? readStates(await ask(asked, STATES)) : undefined
     return { observers: members.map(({ id }) => id).toSorted(), states }
   })
   return { views: await Promise.all(views), silent: silent.toSorted() }
@@ -153,17 +156,17 @@ function readStates(json: string = ''): States | undefined {
 }
 
 /** The fields of `ClusterStatus` that the diagnosis reads. */
-interface JudgedStatus {
+interface DiagnosedStatus {
   readonly id: string
   readonly phase: string
   readonly alone: boolean
   readonly health: number
-  readonly members: readonly JudgedMember[]
+  readonly members: readonly DiagnosedMember[]
   readonly rings: readonly RingStatus[]
   readonly faults: readonly NetworkFault[]
 }
 
-interface JudgedMember {
+interface DiagnosedMember {
   readonly id: string
   readonly endpoint: Endpoint
   readonly state: StateName
@@ -171,9 +174,9 @@ interface JudgedMember {
   readonly zone?: string | undefined
 }
 
-interface JudgeParts {
+interface ClusterDiagnosisDeps {
   readonly runtime: Pick<Runtime, 'now'>
-  readonly roster: Pick<Roster, 'all' | 'live'>
+  readonly roster: Pick<MemberRoster, 'all' | 'live'>
   readonly messenger: Pick<Messenger, 'callInternal'>
   readonly node: Pick<SwimNode, 'difference' | 'table'>
 }
@@ -182,9 +185,9 @@ interface JudgeParts {
  * How long membership views may differ before it is reported, which allows time for updates to
  * spread.
  */
-const NEWS_MS = 10_000
+const CONVERGENCE_MS = 10_000
 /** How long the result of a cluster-wide view comparison remains valid. */
-const COMPARED_MS = 60_000
+const COMPARISON_TTL_MS = 60_000
 
 /**
  * Derives the list of current problems from this member's view of the cluster. Every tool that
@@ -194,8 +197,8 @@ const COMPARED_MS = 60_000
  *     view hashes in pings and acks ────────┼─► problems, each with the time it was first noticed
  *     cluster-wide comparison of views ─────┘
  */
-export class Judge {
-  private readonly parts: JudgeParts
+export class ClusterDiagnosis {
+  private readonly deps: ClusterDiagnosisDeps
   /** The time at which each current problem was first noticed. */
   private noticed: ReadonlyMap<string, number> = new Map()
   /**
@@ -204,17 +207,17 @@ export class Judge {
    */
   private compared = { at: -Infinity, since: Infinity, others: [] as readonly string[] }
 
-  constructor(parts: JudgeParts) {
-    this.parts = parts
+  constructor(deps: ClusterDiagnosisDeps) {
+    this.deps = deps
   }
 
   /** Compares the membership views of all live members. */
   async agree(): Promise<Agreement> {
-    const { runtime, roster, messenger } = this.parts
+    const { runtime, roster, messenger } = this.deps
     const agreement = await agree(roster, messenger)
     const at = runtime.now()
     const others = agreement.views.slice(1).flatMap(({ observers }) => observers)
-    const isNew = others.length === 0 || at > this.compared.at + COMPARED_MS
+    const isNew = others.length === 0 || at > this.compared.at + COMPARISON_TTL_MS
     const since = others.length === 0 ? Infinity : Math.min(at, isNew ? at : this.compared.since)
     this.compared = { at, since, others }
     return agreement
@@ -224,9 +227,9 @@ export class Judge {
    * Returns the problems in a status, with the urgent ones first. The list is empty if the cluster
    * is healthy.
    */
-  troubles(seen: JudgedStatus): readonly Trouble[] {
-    const now = this.parts.runtime.now()
-    const all = inOrder([...judge(seen), ...this.ofViews(seen, now)])
+  troubles(seen: DiagnosedStatus): readonly Trouble[] {
+    const now = this.deps.runtime.now()
+    const all = urgentFirst([...diagnose(seen), ...this.viewProblems(seen, now)])
     const before = this.noticed
     const keyOf = ({ code, ring, members }: Problem): string => `${code} ${ring ?? members.join()}`
     this.noticed = new Map(all.map((one) => [keyOf(one), before.get(keyOf(one)) ?? now]))
@@ -240,23 +243,25 @@ export class Judge {
    * Reports differing membership views. A recent cluster-wide comparison is preferred, because it
    * names every member that disagrees. Otherwise, the view hashes in probes are used.
    */
-  private ofViews({ id }: JudgedStatus, now: number): Problem[] {
+  private viewProblems({ id }: DiagnosedStatus, now: number): Problem[] {
     const { at, since, others } = this.compared
-    if (now <= at + COMPARED_MS && now >= since + NEWS_MS) {
+    if (now <= at + COMPARISON_TTL_MS && now >= since + CONVERGENCE_MS) {
       const see = others.length > 1 ? 'see' : 'sees'
-      return [viewsDiffer(`${few(others)} ${see} other members than most do`, now - since, others)]
+      return [
+        viewsDiffer(`${formatIds(others)} ${see} other members than most do`, now - since, others),
+      ]
     }
-    const { node } = this.parts
+    const { node } = this.deps
     const met = node.difference(now)
-    if (met === undefined || met.until < met.since + NEWS_MS) return []
+    if (met === undefined || met.until < met.since + CONVERGENCE_MS) return []
     const both = [id, node.table.id(met.member)]
-    return [viewsDiffer(`${few(both)} see different members`, now - met.since, both)]
+    return [viewsDiffer(`${formatIds(both)} see different members`, now - met.since, both)]
   }
 }
 
 function viewsDiffer(message: string, sinceMs: number, members: readonly string[]): Problem {
   return {
-    ...PRESENT,
+    ...PROBLEM_DEFAULTS,
     code: 'VIEWS_DIFFER',
     alert: 'GyreViewsDiffer',
     message,
@@ -268,7 +273,7 @@ function viewsDiffer(message: string, sinceMs: number, members: readonly string[
 }
 
 /** Default field values for a problem. */
-const PRESENT = {
+const PROBLEM_DEFAULTS = {
   urgent: true,
   sinceMs: 0,
   members: [],
@@ -279,22 +284,22 @@ const PRESENT = {
  * Members that fail within this time of each other are reported together, because they may share a
  * cause.
  */
-const TOGETHER_MS = 3_000
+const FAILURE_GROUP_MS = 3_000
 /**
  * The highest local health score that is not reported as slow. The GyreSlow alert uses the same
  * threshold.
  */
-const HEALTH_FINE = 2
+const MAX_HEALTHY_SCORE = 2
 
 /** Returns the problems that can be derived from a single status, without any history. */
-export function judge(seen: JudgedStatus): Trouble[] {
+export function diagnose(seen: DiagnosedStatus): Trouble[] {
   const { id, phase, alone, health, members } = seen
   if (phase === 'closed') {
     const message = `${id} has ended`
     const effect = 'others have its work; what is shown here is as it was then'
     return [
       toTrouble({
-        ...PRESENT,
+        ...PROBLEM_DEFAULTS,
         code: 'CLOSED',
         message,
         effect,
@@ -303,10 +308,13 @@ export function judge(seen: JudgedStatus): Trouble[] {
       }),
     ]
   }
-  const troubles = [...seen.rings.flatMap((ring) => ofRing(ring, members)), ...ofMembers(seen)]
+  const troubles = [
+    ...seen.rings.flatMap((ring) => ringProblems(ring, members)),
+    ...memberProblems(seen),
+  ]
   if (alone) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'ALONE',
       alert: 'GyreAlone',
       message: `${id} is alone: none of the others answers`,
@@ -315,9 +323,9 @@ export function judge(seen: JudgedStatus): Trouble[] {
       members: [id],
     })
   }
-  if (health > HEALTH_FINE) {
+  if (health > MAX_HEALTHY_SCORE) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'SLOW',
       urgent: false,
       alert: 'GyreSlow',
@@ -327,10 +335,10 @@ export function judge(seen: JudgedStatus): Trouble[] {
       members: [id],
     })
   }
-  return inOrder([...troubles, ...seen.faults.map(ofFault)])
+  return urgentFirst([...troubles, ...seen.faults.map(networkProblem)])
 }
 
-function inOrder(troubles: readonly Problem[]): Trouble[] {
+function urgentFirst(troubles: readonly Problem[]): Trouble[] {
   return troubles.map(toTrouble).toSorted((one, other) => Number(other.urgent) - Number(one.urgent))
 }
 
@@ -338,22 +346,22 @@ function toTrouble(problem: Problem): Trouble {
   return { ...problem, sentence: problem.message }
 }
 
-function isLost({ state }: JudgedMember): boolean {
+function isFaulty({ state }: DiagnosedMember): boolean {
   return state === 'faulty'
 }
 
 /** Returns the problems for faulty and suspect members. */
-function ofMembers({ members: all, rings }: JudgedStatus): Problem[] {
-  const lost = all.filter(isLost)
+function memberProblems({ members: all, rings }: DiagnosedStatus): Problem[] {
+  const lost = all.filter(isFaulty)
   const doubtful = all.filter(({ state }) => state === 'suspect')
-  const troubles = groupsOf(lost).map((group) => ofLost(group, all, rings))
+  const troubles = groupByFailureTime(lost).map((group) => faultyMembersProblem(group, all, rings))
   if (doubtful.length === 0) return troubles
   const members = doubtful.map(({ id }) => id)
   const suspicion: Problem = {
-    ...PRESENT,
+    ...PROBLEM_DEFAULTS,
     code: 'MEMBERS_SUSPECT',
     urgent: false,
-    message: `${few(members)} ${members.length > 1 ? 'do' : 'does'} not answer`,
+    message: `${formatIds(members)} ${members.length > 1 ? 'do' : 'does'} not answer`,
     sinceMs: Math.max(...doubtful.map((one) => one.sinceMs)),
     effect: 'work waits there until there is an answer, or others take it over',
     help: 'wait some seconds',
@@ -363,14 +371,14 @@ function ofMembers({ members: all, rings }: JudgedStatus): Problem[] {
 }
 
 /** Maximum number of groups of faulty members. Older failures are merged into the last group. */
-const GROUPS_MAX = 4
+const MAX_GROUPS = 4
 
 /** Groups faulty members by the time of their failure, most recent first. */
-function groupsOf(lost: readonly JudgedMember[]): JudgedMember[][] {
-  const groups: JudgedMember[][] = []
+function groupByFailureTime(lost: readonly DiagnosedMember[]): DiagnosedMember[][] {
+  const groups: DiagnosedMember[][] = []
   let before = -Infinity
   for (const member of lost.toSorted((one, other) => one.sinceMs - other.sinceMs)) {
-    const isNext = member.sinceMs - before > TOGETHER_MS && groups.length < GROUPS_MAX
+    const isNext = member.sinceMs - before > FAILURE_GROUP_MS && groups.length < MAX_GROUPS
     if (isNext) groups.push([member])
     else groups.at(-1)?.push(member)
     before = member.sinceMs
@@ -378,22 +386,24 @@ function groupsOf(lost: readonly JudgedMember[]): JudgedMember[][] {
   return groups
 }
 
-function ofLost(
-  lost: readonly JudgedMember[],
-  all: readonly JudgedMember[],
+function faultyMembersProblem(
+  lost: readonly DiagnosedMember[],
+  all: readonly DiagnosedMember[],
   rings: readonly RingStatus[],
 ): Problem {
-  const members = lost.map(({ id }) => id).toSorted(asCounted)
+  const members = lost.map(({ id }) => id).toSorted(compareNaturally)
   const [{ id, zone, endpoint, sinceMs }] = lost
   const isOne = lost.length === 1
   const present = all.filter(({ state }) => state !== 'left')
   const names =
-    lost.length > NAMED_MAX ? `${lost.length} of ${present.length} members` : few(members)
+    lost.length > MAX_NAMED_MEMBERS
+      ? `${lost.length} of ${present.length} members`
+      : formatIds(members)
   const isZone =
     !isOne &&
     zone !== undefined &&
     present.every((one) => (one.zone === zone) === lost.includes(one))
-  const more = lost.length > NAMED_MAX ? `: ${few(members)}` : ''
+  const more = lost.length > MAX_NAMED_MEMBERS ? `: ${formatIds(members)}` : ''
   const isOwned = rings.every(({ unowned }) => unowned === 0)
   const isTaken = rings.every(({ mode, unowned }) => unowned === 0 || mode === 'available')
   const lacking = isTaken ? 'others take their slots over' : 'some slots have no owner'
@@ -402,7 +412,7 @@ function ofLost(
   const twice = isTwice ? ', and the same work is done twice' : ''
   const cut = `if only the network to them is cut, they still run${twice}`
   return {
-    ...PRESENT,
+    ...PROBLEM_DEFAULTS,
     code: 'MEMBERS_FAULTY',
     alert: 'GyreMembersFaulty',
     message: `${names} ${isOne ? 'is' : 'are'} missing${isZone ? `: all of the zone ${zone}` : more}`,
@@ -415,7 +425,7 @@ function ofLost(
   }
 }
 
-function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
+function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Problem[] {
   const { name, mode, minority, storeDown, unowned, shares, voters } = ring
   const troubles: Problem[] = []
   const isLive = (id: string): boolean => {
@@ -423,7 +433,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   }
   const missing = voters.filter((id) => !isLive(id))
   const answering = voters.length - missing.length
-  const voterHelp = `start ${few(missing)} again, with their snapshots`
+  const voterHelp = `start ${formatIds(missing)} again, with their snapshots`
   if (unowned > 0) {
     const comesBack = mode === 'available' && shares.length > 0
     const starts =
@@ -439,7 +449,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
       lease: 'check the store of leases',
     }
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'SLOTS_UNOWNED',
       ring: name,
       urgent: !comesBack || minority,
@@ -454,7 +464,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   }
   if (ring.stuckWorkers) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'WORKERS_STUCK',
       ring: name,
       message: `${ring.stuckWorkers} of the workers of the ring ${name} did not stop within drainMs`,
@@ -464,7 +474,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   }
   if (storeDown) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'STORE_DOWN',
       ring: name,
       message: `the store of leases of the ring ${name} does not answer`,
@@ -474,7 +484,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
   }
   if (minority && voters.length > 0) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'VOTERS_FEW',
       ring: name,
       message: `only ${answering} of ${voters.length} voters of the ring ${name} answer`,
@@ -484,7 +494,7 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
     })
   } else if (minority) {
     troubles.push({
-      ...PRESENT,
+      ...PROBLEM_DEFAULTS,
       code: 'MINORITY',
       ring: name,
       message: `this member sees fewer than half of the members of the ring ${name}`,
@@ -493,19 +503,19 @@ function ofRing(ring: RingStatus, all: readonly JudgedMember[]): Problem[] {
           ? 'if the others live, they own the same slots, and their work is done twice'
           : 'if the others live, they have its slots',
       help: 'check the network to the missing members; if they are dead, restart them or run gyre forget',
-      members: all.filter(isLost).map(({ id }) => id),
+      members: all.filter(isFaulty).map(({ id }) => id),
     })
   }
   return troubles
 }
 
 /** The network faults that gyre can work around with a fallback path. */
-const DETOURS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS']
+const FALLBACK_FAULTS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS']
 
-function ofFault({ code, member, sentence: message }: NetworkFault): Problem {
-  const isDetour = DETOURS.includes(code)
+function networkProblem({ code, member, sentence: message }: NetworkFault): Problem {
+  const isDetour = FALLBACK_FAULTS.includes(code)
   return {
-    ...PRESENT,
+    ...PROBLEM_DEFAULTS,
     code,
     urgent: !isDetour,
     alert: 'GyreDetour',
@@ -519,13 +529,13 @@ function ofFault({ code, member, sentence: message }: NetworkFault): Problem {
 }
 
 /** Compares ids in natural order, so that shop-2 sorts before shop-10. */
-const { compare: asCounted } = new Intl.Collator('en', { numeric: true })
+const { compare: compareNaturally } = new Intl.Collator('en', { numeric: true })
 /** Maximum number of members that a message lists by name. */
-const NAMED_MAX = 4
+const MAX_NAMED_MEMBERS = 4
 
 /** Formats a list of member ids, and abbreviates a long list as "a, b, c and 5 more". */
-function few(ids: readonly string[]): string {
-  const more = ids.length > NAMED_MAX ? [`${ids.length - NAMED_MAX + 1} more`] : []
-  const named = [...ids.slice(0, NAMED_MAX - more.length), ...more]
+function formatIds(ids: readonly string[]): string {
+  const more = ids.length > MAX_NAMED_MEMBERS ? [`${ids.length - MAX_NAMED_MEMBERS + 1} more`] : []
+  const named = [...ids.slice(0, MAX_NAMED_MEMBERS - more.length), ...more]
   return named.length > 1 ? `${named.slice(0, -1).join(', ')} and ${named.at(-1)}` : named.join('')
 }

@@ -8,7 +8,7 @@ import {
   type StateName,
 } from '../../core/index.js'
 import type { Told } from '../../conversations/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 
 /** A failure detection event that concerns a member, as observed by this process. */
@@ -49,15 +49,15 @@ const BY_ACCUSER: readonly NoteName[] = ['suspected', 'confirmed', 'declared fau
 
 /** Builds the explanation of a member's state. `member` is undefined if the id is unknown. */
 export function explain(
-  { node, journal, loop }: Pick<Driver, 'node' | 'journal' | 'loop'>,
+  { node, journal, loop }: Pick<NetworkDriver, 'node' | 'journal' | 'loop'>,
   id: string,
   member: Member | undefined,
 ): Explanation {
   const now = loop.now()
   const { table } = node
-  const slot = table.findId(id)
-  const known = slot !== NO_MEMBER
-  const suspicion = known ? node.inside.suspicions.of(slot) : undefined
+  const memberIndex = table.findId(id)
+  const known = memberIndex !== NO_MEMBER
+  const suspicion = known ? node.inside.suspicions.of(memberIndex) : undefined
   return {
     id,
     state: member?.state ?? 'absent',
@@ -70,7 +70,7 @@ export function explain(
         accuserId(table, name),
       ),
     },
-    events: known ? journal.about(slot).map((note) => eventOf(table, note, now)) : [],
+    events: known ? journal.about(memberIndex).map((note) => eventOf(table, note, now)) : [],
   }
 }
 
@@ -86,14 +86,15 @@ function eventOf(table: MemberTable, { at, what, detail }: Note, now: number): M
  * lowest bits are replaced by the kind of evidence.
  */
 function accuserId(table: MemberTable, name: number): string {
-  for (let slot = 0; slot < table.bound; slot++) {
-    if (table.has(slot) && ((table.hash(slot) ^ name) & ~3) === 0) return table.id(slot)
+  for (let memberIndex = 0; memberIndex < table.bound; memberIndex++) {
+    if (table.has(memberIndex) && ((table.hash(memberIndex) ^ name) & ~3) === 0)
+      return table.id(memberIndex)
   }
   return '?'
 }
 
 /** Converts an explanation to its wire format. */
-export function toldOf({ incarnation = 0, events, ...rest }: Explanation): Told {
+export function encodeExplanation({ incarnation = 0, events, ...rest }: Explanation): Told {
   const told = events.map(({ by = '', rttMs = 0, ...event }) => ({ ...event, by, rttMs }))
   return { ...rest, incarnation, events: told }
 }
@@ -101,7 +102,7 @@ export function toldOf({ incarnation = 0, events, ...rest }: Explanation): Told 
 /**
  * Decodes an explanation from a peer. Returns undefined if it contains an unknown state or event.
  */
-export function explanationOf(told: Told): Explanation | undefined {
+export function decodeExplanation(told: Told): Explanation | undefined {
   // Copy each field explicitly. A decoded message keeps its default values on the prototype, so a
   // spread would lose them.
   const { id, state, incarnation, degraded, suspicion, events } = told
@@ -115,11 +116,11 @@ export function explanationOf(told: Told): Explanation | undefined {
     suspicion: suspicion
       ? { agoMs: suspicion.agoMs, leftMs: suspicion.leftMs, accusers: suspicion.accusers }
       : undefined,
-    events: events.map(toldEvent),
+    events: events.map(decodeEvent),
   }
 }
 
-function toldEvent({ agoMs, what, by, rttMs }: Told['events'][number]): MemberEvent {
+function decodeEvent({ agoMs, what, by, rttMs }: Told['events'][number]): MemberEvent {
   const event = { agoMs, what: what as NoteName, ...(by !== '' && { by }) }
   return what === 'answered' ? { ...event, rttMs } : event
 }

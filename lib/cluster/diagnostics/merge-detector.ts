@@ -1,15 +1,15 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
-import type { Spreader } from '../dissemination/gossip-disseminator.js'
+import type { GossipDisseminator } from '../dissemination/gossip-disseminator.js'
 
 /** The topics for requesting a member's origin and for announcing that two clusters have merged. */
-const ORIGIN = 'origin'
-const MERGED = 'gyre:merged'
+const ORIGIN_TOPIC = 'origin'
+const MERGED_TOPIC = 'gyre:merged'
 /**
  * How long the members of two clusters are given to discover each other before their origins are
  * requested.
@@ -28,16 +28,16 @@ interface Origin {
   readonly hasMerged: boolean
 }
 
-interface EncountersParts {
+interface MergeDetectorDeps {
   readonly id: string
   readonly node: Pick<SwimNode, 'genesis'>
-  readonly driver: Pick<Driver, 'onOtherCluster'>
+  readonly driver: Pick<NetworkDriver, 'onOtherCluster'>
   /** Returns whether the seeds point to other members. */
   readonly expectsOthers: () => boolean
   readonly runtime: Runtime
-  readonly roster: Roster
+  readonly roster: MemberRoster
   readonly messenger: Messenger
-  readonly spreader: Pick<Spreader, 'broadcast'>
+  readonly spreader: Pick<GossipDisseminator, 'broadcast'>
   readonly notifier: EventNotifier
 }
 
@@ -49,80 +49,82 @@ interface EncountersParts {
  *
  * Another founder alone proves nothing, because members that start together may each found a cluster.
  */
-export class Encounters {
-  private readonly parts: EncountersParts
+export class MergeDetector {
+  private readonly deps: MergeDetectorDeps
   /**
    * The oldest member of each cluster, keyed by the address that was synced with. Entries are kept
    * for at most `SETTLE_MS`.
    */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
-  private readonly looking: CoalescingTimer
-  private toldAt = -Infinity
+  private readonly checkTimer: CoalescingTimer
+  private reportedAt = -Infinity
 
-  constructor(parts: EncountersParts) {
-    this.parts = parts
-    this.looking = new CoalescingTimer(parts.runtime, () => this.look())
-    parts.driver.onOtherCluster = (at, oldest) => this.note(at, oldest)
-    const { handlers } = parts.messenger
-    handlers.addInternal(ORIGIN, (_body, from) => Buffer.from(JSON.stringify(this.originFor(from))))
-    handlers.add(MERGED, ({ body, from }) => this.report(from, String(body).split(' ')))
+  constructor(deps: MergeDetectorDeps) {
+    this.deps = deps
+    this.checkTimer = new CoalescingTimer(deps.runtime, () => this.checkPending())
+    deps.driver.onOtherCluster = (at, oldest) => this.recordCandidate(at, oldest)
+    const { handlers } = deps.messenger
+    handlers.addInternal(ORIGIN_TOPIC, (_body, from) =>
+      Buffer.from(JSON.stringify(this.originFor(from))),
+    )
+    handlers.add(MERGED_TOPIC, ({ body, from }) => this.report(from, String(body).split(' ')))
   }
 
   stop(): void {
-    this.looking.stop()
+    this.checkTimer.stop()
   }
 
   /** Records a possible merge. The roster does not contain the members of the other cluster yet. */
-  private note(at: Endpoint, theirs: string): void {
-    const [ours] = this.parts.roster
+  private recordCandidate(at: Endpoint, theirs: string): void {
+    const [ours] = this.deps.roster
       .live()
       .toSorted((one, other) => one.incarnation - other.incarnation)
     this.pending.set(at, [ours.id, theirs])
-    this.looking.schedule(SETTLE_MS)
+    this.checkTimer.schedule(SETTLE_MS)
   }
 
-  private async look(): Promise<void> {
+  private async checkPending(): Promise<void> {
     const pending = [...this.pending]
     this.pending.clear()
     for (const [at, oldest] of pending) {
       const [ours, theirs] = await Promise.all(oldest.map((id) => this.originOf(id)))
       if (!ours.hasMerged || !theirs.hasMerged) continue
-      void this.parts.spreader.broadcast(MERGED, Buffer.from(`${at} ${theirs.members}`), false)
+      void this.deps.spreader.broadcast(MERGED_TOPIC, Buffer.from(`${at} ${theirs.members}`), false)
     }
   }
 
   private async originOf(id: string): Promise<Partial<Origin>> {
-    if (id === this.parts.id) return this.originFor(id)
+    if (id === this.deps.id) return this.originFor(id)
     // Members of the first release do not handle this request.
-    const answer = this.parts.messenger.callInternal(id, ORIGIN, Buffer.of())
+    const answer = this.deps.messenger.callInternal(id, ORIGIN_TOPIC, Buffer.of())
     const read = answer.then((bytes) => Object(JSON.parse(String(bytes))) as Partial<Origin>)
     return read.catch(() => ({}))
   }
 
   private originFor(asker: string): Origin {
-    const { runtime, roster, node } = this.parts
+    const { runtime, roster, node } = this.deps
     const oldest = runtime.epochSeconds() - OLD_SECONDS
     const strangers = this.newcomers.filter(
       ({ id, incarnation }) => id !== asker && incarnation < oldest,
     )
     const members = roster.live().length - this.newcomers.length
     // A member that was waiting alone for its seeds has joined late. It was not a cluster of its own.
-    const wasCluster = !this.isYoung && (members > 1 || !this.parts.expectsOthers())
+    const wasCluster = !this.isYoung && (members > 1 || !this.deps.expectsOthers())
     return { genesis: node.genesis, members, hasMerged: wasCluster && strangers.length > 0 }
   }
 
   /** Whether this member has only just started. */
   private get isYoung(): boolean {
-    return this.isNew(this.parts.id)
+    return this.isNew(this.deps.id)
   }
 
   /** The live members that this member has only recently discovered. */
   private get newcomers(): Member[] {
-    return this.parts.roster.live().filter(({ id }) => this.isNew(id))
+    return this.deps.roster.live().filter(({ id }) => this.isNew(id))
   }
 
   private isNew(id: string): boolean {
-    const { roster, runtime } = this.parts
+    const { roster, runtime } = this.deps
     return roster.seen(id).metAt > runtime.now() - 1_000 * OLD_SECONDS
   }
 
@@ -131,14 +133,14 @@ export class Encounters {
    * members may detect the same merge.
    */
   private report(by: string, [seed, members]: readonly string[]): void {
-    const now = this.parts.runtime.now()
-    if (now < this.toldAt + 1_000 * OLD_SECONDS) return
-    this.toldAt = now
+    const now = this.deps.runtime.now()
+    if (now < this.reportedAt + 1_000 * OLD_SECONDS) return
+    this.reportedAt = now
     // To a member that has just started, every peer looks new, so use the count from the report
     // instead of our own.
     const count = this.isYoung ? Number(members) : this.newcomers.length
     const met = `another cluster of this name was met through seed ${parseEndpoint(seed)}: ${count} members`
     const advice = `${by} has that seed; docs/operations/operations.md says how to part them`
-    this.parts.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
+    this.deps.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
   }
 }

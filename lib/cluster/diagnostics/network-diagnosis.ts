@@ -1,13 +1,13 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
-import type { Driver } from '../driver/network-driver.js'
-import { areApart, type Reachability } from '../connectivity/reachability-monitor.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
+import { isClockSkewed, type ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
-import { DETOURED_MIN, type Messenger } from '../messages/messenger.js'
-import type { Paths, Reached } from '../connectivity/peer-dialer.js'
+import { MIN_MISSES_FOR_TCP, type Messenger } from '../messages/messenger.js'
+import type { PeerDialer, Reached } from '../connectivity/peer-dialer.js'
 
 /**
  * A network fault as seen by one member, such as a peer that is unreachable or reachable only over
@@ -27,41 +27,41 @@ export interface NetworkFault {
 }
 
 /** The interval between evaluations of the network faults. */
-const LOOK_MS = 2_000
+const POLL_INTERVAL_MS = 2_000
 /**
  * The interval between evaluations while there is no sign of a fault. An evaluation reads every
  * member and lists the network interfaces, so running it every 2 s would account for a tenth of an
  * idle member's CPU use.
  */
-const CALM_LOOK_MS = 15_000
+const IDLE_POLL_INTERVAL_MS = 15_000
 /**
  * How long two members must share an address before it is reported. A short overlap is normal when
  * one member replaces another.
  */
-const SHARED_MS = 10_000
+const SHARED_ADDRESS_GRACE_MS = 10_000
 /**
  * How long the result of a path test remains valid, and how many members are tested concurrently.
  */
-const EXAMINED_MS = 30_000
-const AT_ONCE = 8
+const PATH_TEST_TTL_MS = 30_000
+const MAX_CONCURRENCY = 8
 /**
  * The clock difference above which members drop each other's encrypted datagrams. See
  * lib/encryption.
  */
-const SEALED_SECONDS_MAX = 43_200
+const MAX_ENCRYPTED_SKEW_SECONDS = 43_200
 
-interface FaultsParts {
+interface NetworkDiagnosisDeps {
   readonly id: string
   readonly runtime: Runtime
-  readonly driver: Pick<Driver, 'node'>
-  readonly roster: Pick<Roster, 'live' | 'since' | 'version'>
+  readonly driver: Pick<NetworkDriver, 'node'>
+  readonly roster: Pick<MemberRoster, 'live' | 'since' | 'version'>
   readonly messenger: Pick<Messenger, 'detoured'>
   readonly dialer: Pick<
-    Paths,
+    PeerDialer,
     'budget' | 'detours' | 'examine' | 'hasStandby' | 'isDoubtful' | 'relayTo'
   >
   readonly reachability: Pick<
-    Reachability,
+    ReachabilityMonitor,
     'reached' | 'clocks' | 'isCutOff' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
   >
   readonly rings: Pick<RingRegistry, 'refusers'>
@@ -72,7 +72,7 @@ interface FaultsParts {
  * The result of testing the paths to a member. `times` counts consecutive failures, because a
  * single failure may be due to packet loss.
  */
-interface Examined extends Reached {
+interface PathTestResult extends Reached {
   readonly at: number
   readonly times: number
 }
@@ -86,12 +86,12 @@ interface Examined extends Reached {
  *   then tested.
  * - The roster and the network interfaces reveal duplicate and lost addresses.
  */
-export class NetworkFaults {
+export class NetworkDiagnosis {
   /** The current faults, with the most serious first. */
   present: readonly NetworkFault[] = []
-  private readonly parts: FaultsParts
+  private readonly deps: NetworkDiagnosisDeps
   /** The test results for members that appeared to be reachable only over a fallback path. */
-  private readonly examined = new Map<string, Examined>()
+  private readonly pathTests = new Map<string, PathTestResult>()
   private examining = false
   private dueAt = 0
   private judgedAt = 0
@@ -109,29 +109,29 @@ export class NetworkFaults {
   private readonly endpoint: Endpoint
   private readonly addresses: readonly string[]
 
-  constructor(parts: FaultsParts) {
-    const { node } = parts.driver
-    this.parts = parts
+  constructor(deps: NetworkDiagnosisDeps) {
+    const { node } = deps.driver
+    this.deps = deps
     this.wallSeconds = this.wallSecondsNow()
     this.endpoint = node.table.endpoint(node.self)
     this.addresses = this.addressesNow()
   }
 
   /** Re-evaluates the faults if an evaluation is due. Call this after each engine input. */
-  look(now: number): void {
+  poll(now: number): void {
     if (now < this.dueAt) return
-    this.dueAt = now + LOOK_MS
+    this.dueAt = now + POLL_INTERVAL_MS
     const wallSeconds = this.wallSecondsNow()
-    if (areApart(wallSeconds - this.wallSeconds)) {
+    if (isClockSkewed(wallSeconds - this.wallSeconds)) {
       this.wallSeconds = wallSeconds
-      this.parts.reachability.clockWasSet()
+      this.deps.reachability.clockWasSet()
     }
-    if (this.isCalm(now) && now < this.judgedAt + CALM_LOOK_MS) return
+    if (this.isCalm(now) && now < this.judgedAt + IDLE_POLL_INTERVAL_MS) return
     this.judgedAt = now
     if (!this.examining) void this.examine(now)
     // If peers seem unreachable, this member may be the cause, so wait for its own reachability
     // check before reporting them.
-    if (this.parts.reachability.isSure) this.conclude()
+    if (this.deps.reachability.isSure) this.updateFaults()
   }
 
   /**
@@ -139,27 +139,27 @@ export class NetworkFaults {
    * fault takes to appear.
    */
   private isCalm(now: number): boolean {
-    const { driver, dialer, reachability, rings, roster } = this.parts
+    const { driver, dialer, reachability, rings, roster } = this.deps
     const { probesRelayed, probesFailed } = driver.node.counters
     // Each counter only increases, so the sum changes whenever any of them does.
     const signs =
       roster.version + probesRelayed + probesFailed + dialer.detours + reachability.questions
     if (signs !== this.signsSeen) this.signsAt = now
     this.signsSeen = signs
-    const isClear = this.present.length + this.examined.size + rings.refusers.length === 0
+    const isClear = this.present.length + this.pathTests.size + rings.refusers.length === 0
     return (
       isClear &&
       reachability.isSure &&
       !reachability.isCutOff &&
-      now > this.signsAt + SHARED_MS + LOOK_MS
+      now > this.signsAt + SHARED_ADDRESS_GRACE_MS + POLL_INTERVAL_MS
     )
   }
 
   /** Updates the list of faults, and reports the faults that have appeared or cleared. */
-  private conclude(): void {
-    const { notifier } = this.parts
+  private updateFaults(): void {
+    const { notifier } = this.deps
     const before = this.present
-    this.present = this.judge()
+    this.present = this.diagnose()
     for (const { code, member, sentence } of without(this.present, before)) {
       notifier.fault(new GyreError(code, sentence))
       if (notifier.hasFaultListener)
@@ -170,23 +170,25 @@ export class NetworkFaults {
     }
   }
 
-  private judge(): NetworkFault[] {
-    const others = this.parts.roster.live().filter(({ isSelf }) => !isSelf)
-    const lost = this.ofAddress()
+  private diagnose(): NetworkFault[] {
+    const others = this.deps.roster.live().filter(({ isSelf }) => !isSelf)
+    const lost = this.lostAddressFaults()
     if (others.length === 0) return lost
     // A lost address also makes this member unreachable, so report only the root cause.
-    const own = lost.length > 0 ? lost : this.ofSelf(others)
-    const clocks = [...this.ofClock(others), ...this.ofRefusers()]
-    const all = [...own, ...clocks, ...this.shared(), ...this.ofOthers(others)]
-    return all.filter(({ code, member }) => code !== 'NO_DATAGRAMS' || !this.isFarOff(member))
+    const own = lost.length > 0 ? lost : this.localPortFaults(others)
+    const clocks = [...this.clockFaults(others), ...this.rejectedHandoffFaults()]
+    const all = [...own, ...clocks, ...this.sharedAddressFaults(), ...this.peerFaults(others)]
+    return all.filter(
+      ({ code, member }) => code !== 'NO_DATAGRAMS' || !this.hasExcessiveSkew(member),
+    )
   }
 
   /**
    * Reports peers that reject handoffs because this member created the terms while its clock was a
    * day ahead of theirs.
    */
-  private ofRefusers(): NetworkFault[] {
-    return [...new Set(this.parts.rings.refusers)].map((member) => {
+  private rejectedHandoffFaults(): NetworkFault[] {
+    return [...new Set(this.deps.rings.refusers)].map((member) => {
       const sentence = `${member} takes no slots from us: their terms are a day ahead of its clock`
       return { code: 'CLOCK_SKEW', member, sentence }
     })
@@ -196,38 +198,38 @@ export class NetworkFaults {
    * Returns whether clock skew explains why a member's encrypted datagrams are dropped. In that
    * case, advice to open a UDP port would be wrong.
    */
-  private isFarOff(member: string): boolean {
-    const { id, reachability } = this.parts
+  private hasExcessiveSkew(member: string): boolean {
+    const { id, reachability } = this.deps
     const { clocks } = reachability
     const seconds = member === id ? [...clocks.values()][0] : clocks.get(member)
-    return Math.abs(seconds ?? 0) > SEALED_SECONDS_MAX
+    return Math.abs(seconds ?? 0) > MAX_ENCRYPTED_SKEW_SECONDS
   }
 
   private wallSecondsNow(): number {
-    const { runtime } = this.parts
+    const { runtime } = this.deps
     return runtime.epochSeconds() - Math.floor(runtime.now() / 1_000)
   }
 
   /**
    * Reports clock skew if the local clock differs from the clock of every peer that was checked.
    */
-  private ofClock(others: readonly Member[]): NetworkFault[] {
-    const { id: member, reachability } = this.parts
+  private clockFaults(others: readonly Member[]): NetworkFault[] {
+    const { id: member, reachability } = this.deps
     const clocks = [...reachability.clocks]
-    if (clocks.length === 0 || !clocks.every(([, seconds]) => areApart(seconds))) return []
+    if (clocks.length === 0 || !clocks.every(([, seconds]) => isClockSkewed(seconds))) return []
     // A single peer may itself have the wrong time, and then reports that itself, so keep the
     // previous result.
     if (clocks.length < Math.min(2, others.length)) return this.present.filter(isSkew)
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
-    const apart = `${durationOf(seconds)} ${seconds > 0 ? 'behind' : 'ahead of'} the clock`
+    const apart = `${formatDuration(seconds)} ${seconds > 0 ? 'behind' : 'ahead of'} the clock`
     const help = clocks.length > 1 ? `s of ${names}: set it` : ` of ${names}: set the wrong one`
     return [{ code: 'CLOCK_SKEW', member, sentence: `the clock of this member is ${apart}${help}` }]
   }
 
   /** Reports that this machine has lost its advertised address and acquired a different one. */
-  private ofAddress(): NetworkFault[] {
-    const { id: member } = this.parts
+  private lostAddressFaults(): NetworkFault[] {
+    const { id: member } = this.deps
     const { ip } = splitEndpoint(this.endpoint)
     if (!this.addresses.includes(ip)) return []
     const now = this.addressesNow()
@@ -240,12 +242,12 @@ export class NetworkFaults {
   }
 
   private addressesNow(): readonly string[] {
-    return this.parts.runtime.addresses?.() ?? []
+    return this.deps.runtime.addresses?.() ?? []
   }
 
-  private shared(): NetworkFault[] {
-    const { roster, runtime } = this.parts
-    const settled = runtime.now() - SHARED_MS
+  private sharedAddressFaults(): NetworkFault[] {
+    const { roster, runtime } = this.deps
+    const settled = runtime.now() - SHARED_ADDRESS_GRACE_MS
     const holders = new Map<Endpoint, string>()
     const faults: NetworkFault[] = []
     for (const { id, endpoint, state } of roster.live()) {
@@ -261,8 +263,8 @@ export class NetworkFaults {
   }
 
   /** Returns the faults that concern this member's own address and ports. */
-  private ofSelf(others: readonly Member[]): NetworkFault[] {
-    const { id: member, reachability } = this.parts
+  private localPortFaults(others: readonly Member[]): NetworkFault[] {
+    const { id: member, reachability } = this.deps
     const { endpoint } = this
     const { datagrams, streams } = reachability.reached ?? { datagrams: true, streams: true }
     if (datagrams && streams) return []
@@ -290,8 +292,8 @@ export class NetworkFaults {
   }
 
   /** Returns the faults for peers that are reachable only over a fallback path. */
-  private ofOthers(others: readonly Member[]): NetworkFault[] {
-    const { dialer, reachability } = this.parts
+  private peerFaults(others: readonly Member[]): NetworkFault[] {
+    const { dialer, reachability } = this.deps
     // A fault of this member's own ports must not be blamed on every peer.
     const own = reachability.reached
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
@@ -304,7 +306,7 @@ export class NetworkFaults {
         const sentence = `${member} is reached by no other member at ${endpoint}: ${help}`
         return [{ code: 'NOT_REACHED', member, sentence }]
       }
-      const last = this.examined.get(member)
+      const last = this.pathTests.get(member)
       const ways = last && last.times > 1 ? last : undefined
       if (ways?.streams === false && own?.streams) {
         const relay = dialer.relayTo(member)
@@ -331,23 +333,27 @@ export class NetworkFaults {
 
   /** Tests the UDP and TCP paths to members that appear to need a fallback path. */
   private async examine(now: number): Promise<void> {
-    const { dialer, messenger, reachability, roster } = this.parts
+    const { dialer, messenger, reachability, roster } = this.deps
     const isDoubtful = ({ id, state, isSelf, relays }: Member): boolean => {
       // Skip suspect members, because they have usually exited.
       if (state !== 'alive' || isSelf || !relays || dialer.hasStandby(id)) return false
       return (
-        messenger.detoured(id) >= DETOURED_MIN || dialer.isDoubtful(id) || this.examined.has(id)
+        messenger.detoured(id) >= MIN_MISSES_FOR_TCP ||
+        dialer.isDoubtful(id) ||
+        this.pathTests.has(id)
       )
     }
     const live = roster.live()
     const ids = new Set(live.map(({ id }) => id))
-    for (const id of this.examined.keys()) if (!ids.has(id)) this.examined.delete(id)
+    for (const id of this.pathTests.keys()) if (!ids.has(id)) this.pathTests.delete(id)
     const due = live.filter(isDoubtful).filter(({ id }) => {
-      const last = this.examined.get(id)
-      if (last === undefined || last.times === 1 || now >= last.at + EXAMINED_MS) return true
+      const last = this.pathTests.get(id)
+      if (last === undefined || last.times === 1 || now >= last.at + PATH_TEST_TTL_MS) return true
       return !last.datagrams && messenger.detoured(id) === 0
     })
-    const allowed = due.slice(0, AT_ONCE).filter(({ id }) => dialer.budget.take('check', id))
+    const allowed = due
+      .slice(0, MAX_CONCURRENCY)
+      .filter(({ id }) => dialer.budget.take('check', id))
     if (allowed.length === 0) return
     this.examining = true
     // This member may be the cause, so have its own reachability checked too.
@@ -356,10 +362,10 @@ export class NetworkFaults {
       allowed.map(async ({ id }) => {
         const ways = await dialer.examine(id)
         const datagrams = ways.datagrams || messenger.detoured(id) === 0
-        if (datagrams && ways.streams) this.examined.delete(id)
+        if (datagrams && ways.streams) this.pathTests.delete(id)
         else {
-          const times = (this.examined.get(id)?.times ?? 0) + 1
-          this.examined.set(id, { datagrams, streams: ways.streams, at: now, times })
+          const times = (this.pathTests.get(id)?.times ?? 0) + 1
+          this.pathTests.set(id, { datagrams, streams: ways.streams, at: now, times })
         }
       }),
     )
@@ -378,7 +384,7 @@ const UNITS = [
 ] as const
 
 /** Formats a duration in the largest unit that gives a value of at least 2. */
-function durationOf(seconds: number): string {
+function formatDuration(seconds: number): string {
   const [length, unit] = UNITS.find(([one]) => Math.abs(seconds) >= 2 * one) ?? [1, 'seconds']
   return `${Math.round(Math.abs(seconds) / length)} ${unit}`
 }

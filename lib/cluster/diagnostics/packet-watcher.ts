@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../core/index.js'
 import type { Runtime, EventNotifier } from '../../runtime/index.js'
 import { digestOf, type PacketDigest } from '../../wire/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 
 /** A datagram that a member has sent or received. */
 export interface SeenPacket extends PacketDigest {
@@ -19,10 +19,10 @@ export type PacketListener = (packet: SeenPacket) => unknown
  * Maximum number of packets reported per second. Decoding more would cost the member more than its
  * normal work.
  */
-const SHOWN_MAX = 100
+const MAX_PACKETS_PER_SECOND = 100
 
-interface WatchParts {
-  readonly driver: Driver
+interface PacketWatcherDeps {
+  readonly driver: NetworkDriver
   readonly runtime: Runtime
   readonly notifier: EventNotifier
 }
@@ -31,33 +31,33 @@ interface WatchParts {
  * Decodes the datagrams that a member sends and receives, and passes them to the listeners of
  * `Cluster.watchPackets`.
  */
-export class PacketWatch {
-  private readonly parts: WatchParts
+export class PacketWatcher {
+  private readonly deps: PacketWatcherDeps
   private readonly listeners = new Set<PacketListener>()
   private second = 0
   private shown = 0
   private skipped = 0
 
-  constructor(parts: WatchParts) {
-    this.parts = parts
+  constructor(deps: PacketWatcherDeps) {
+    this.deps = deps
   }
 
   /** Adds a listener and returns a function that removes it. */
   add(listener: PacketListener): () => void {
     const own: PacketListener = (packet) => listener(packet)
     this.listeners.add(own)
-    this.parts.driver.tap = (sent, peer, bytes) => this.see(sent, peer, bytes)
+    this.deps.driver.tap = (sent, peer, bytes) => this.onPacket(sent, peer, bytes)
     return () => {
       this.listeners.delete(own)
-      if (this.listeners.size === 0) this.parts.driver.tap = undefined
+      if (this.listeners.size === 0) this.deps.driver.tap = undefined
     }
   }
 
-  private see(sent: boolean, peer: Endpoint, bytes: Uint8Array): void {
-    const second = Math.floor(this.parts.runtime.now() / 1_000)
+  private onPacket(sent: boolean, peer: Endpoint, bytes: Uint8Array): void {
+    const second = Math.floor(this.deps.runtime.now() / 1_000)
     if (second !== this.second) this.shown = 0
     this.second = second
-    if (this.shown === SHOWN_MAX) {
+    if (this.shown === MAX_PACKETS_PER_SECOND) {
       this.skipped++
       return
     }
@@ -67,14 +67,14 @@ export class PacketWatch {
     const packet = { sent, peer, bytes: bytes.length, ...digestOf(bytes), skipped }
     // Defer the listeners, because the engine is still running and is not re-entrant.
     for (const listener of this.listeners)
-      this.parts.notifier.enqueue(() => this.tell(listener, packet))
+      this.deps.notifier.enqueue(() => this.callListener(listener, packet))
   }
 
-  private tell(listener: PacketListener, packet: SeenPacket): void {
+  private callListener(listener: PacketListener, packet: SeenPacket): void {
     try {
       listener(packet)
     } catch (error) {
-      this.parts.notifier.fault(error, 'a listener for packets')
+      this.deps.notifier.fault(error, 'a listener for packets')
     }
   }
 }

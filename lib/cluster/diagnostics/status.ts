@@ -1,15 +1,15 @@
 import { GyreError } from '../../base/error.js'
 import type { Counters, Endpoint, HistogramView, MemberIndex, StateName } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
-import type { Driver } from '../driver/network-driver.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
 import { type Member, isLiveMember } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
-import type { Reachability } from '../connectivity/reachability-monitor.js'
+import type { ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 import { explain } from './explain-member.js'
-import { judge, type Trouble } from './cluster-diagnosis.js'
-import type { NetworkFault, NetworkFaults } from './network-diagnosis.js'
+import { diagnose, type Trouble } from './cluster-diagnosis.js'
+import type { NetworkFault, NetworkDiagnosis } from './network-diagnosis.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import type { TransportFailures } from '../../transport/index.js'
@@ -114,24 +114,24 @@ export const VERSION = '0.1.0'
 const MAX_LISTED_DEPARTURES = 256
 
 /** The components from which a status is built. */
-interface StatusParts {
+interface StatusDeps {
   readonly name: string
   readonly runtime: Pick<Runtime, 'now' | 'wallMs'>
-  readonly driver: Driver
-  readonly roster: Roster
+  readonly driver: NetworkDriver
+  readonly roster: MemberRoster
   readonly rings: RingRegistry
   readonly keys: { readonly used: string; readonly ids: readonly string[] } | undefined
   readonly open: boolean
-  readonly networkFaults: Pick<NetworkFaults, 'present'>
-  readonly reachability: Pick<Reachability, 'reached'>
+  readonly networkFaults: Pick<NetworkDiagnosis, 'present'>
+  readonly reachability: Pick<ReachabilityMonitor, 'reached'>
   readonly phase: Phase
   readonly alone: boolean
   readonly stats: ClusterStats
 }
 
 /** Builds a status without the list of problems, which is derived from the result. */
-export function statusOf(parts: StatusParts): Omit<ClusterStatus, 'troubles'> {
-  const { name: cluster, runtime, driver, roster, rings, keys, phase, alone, stats } = parts
+export function statusOf(deps: StatusDeps): Omit<ClusterStatus, 'troubles'> {
+  const { name: cluster, runtime, driver, roster, rings, keys, phase, alone, stats } = deps
   const { node, journal } = driver
   const roundTrips = journal.roundTrips()
   const now = runtime.now()
@@ -140,7 +140,7 @@ export function statusOf(parts: StatusParts): Omit<ClusterStatus, 'troubles'> {
   const unlisted = departed.splice(MAX_LISTED_DEPARTURES)
   const members = [...roster.live(), ...departed].map((member): MemberStatus => {
     const { id, endpoint, state, incarnation, degraded, weight, zone, host, roles } = member
-    const slot = node.table.findId(id)
+    const memberIndex = node.table.findId(id)
     return {
       id,
       endpoint,
@@ -153,8 +153,8 @@ export function statusOf(parts: StatusParts): Omit<ClusterStatus, 'troubles'> {
       host,
       roles,
       rings: member.rings.map(({ name }) => name),
-      rttMs: roundTrips.get(slot),
-      accusers: accusersOf(driver, member, slot),
+      rttMs: roundTrips.get(memberIndex),
+      accusers: accusersOf(driver, member, memberIndex),
     }
   })
   const viewHash = [node.viewHigh, node.viewLow].map((part) => {
@@ -173,24 +173,28 @@ export function statusOf(parts: StatusParts): Omit<ClusterStatus, 'troubles'> {
     members: members.toSorted((one, other) => (one.id < other.id ? -1 : 1)),
     unlistedDepartures: unlisted.length + node.archivedCount,
     rings: rings.statuses(),
-    faults: parts.networkFaults.present,
-    reached: parts.reachability.reached,
+    faults: deps.networkFaults.present,
+    reached: deps.reachability.reached,
     stats,
-    open: parts.open,
+    open: deps.open,
     keys: keys === undefined ? [] : [keys.used, ...keys.ids.filter((id) => id !== keys.used)],
   }
 }
 
-function accusersOf(driver: Driver, member: Member, slot: MemberIndex): readonly string[] {
-  if (driver.node.inside.suspicions.of(slot) === undefined) return []
+function accusersOf(
+  driver: NetworkDriver,
+  member: Member,
+  memberIndex: MemberIndex,
+): readonly string[] {
+  if (driver.node.inside.suspicions.of(memberIndex) === undefined) return []
   const { suspicion } = explain(driver, member.id, member)
   return (suspicion as NonNullable<typeof suspicion>).accusers
 }
 
 /** The internal topic on which a member requests a peer's status. */
-export const STATUS = 'status'
+export const STATUS_TOPIC = 'status'
 /** Maximum number of members that are queried concurrently. */
-const ASKED_AT_ONCE = 32
+const MAX_CONCURRENCY = 32
 
 /** A member's status, or the error that prevented it from being fetched. */
 export type StatusAnswer =
@@ -198,7 +202,7 @@ export type StatusAnswer =
   | { readonly member: string; readonly status?: undefined; readonly error: Error }
 
 /** Requests the status of each given member. The local member's status is read directly. */
-export function askStatuses(
+export function requestStatuses(
   members: readonly Member[],
   messenger: Pick<Messenger, 'callInternal'>,
   own: { status(): ClusterStatus },
@@ -206,17 +210,17 @@ export function askStatuses(
   const ask = async ({ id: member, isSelf }: Member): Promise<StatusAnswer> => {
     try {
       if (isSelf) return { member, status: own.status() }
-      const json = await messenger.callInternal(member, STATUS, new Uint8Array(0))
+      const json = await messenger.callInternal(member, STATUS_TOPIC, new Uint8Array(0))
       return { member, status: readStatus(json, member) }
     } catch (error) {
       return { member, error: error as Error }
     }
   }
-  return gatherReplies(members, ask, ASKED_AT_ONCE, () => {})
+  return gatherReplies(members, ask, MAX_CONCURRENCY, () => {})
 }
 
 /** Maximum size of a status that is parsed, which is enough for several thousand members. */
-const STATUS_BYTES_MAX = 4 * 1_024 * 1_024
+const MAX_STATUS_BYTES = 4 * 1_024 * 1_024
 
 /**
  * Parses and validates the status that a member has sent.
@@ -225,12 +229,12 @@ const STATUS_BYTES_MAX = 4 * 1_024 * 1_024
 export function readStatus(json: Uint8Array, from: string): ClusterStatus {
   try {
     const status: unknown =
-      json.length > STATUS_BYTES_MAX ? undefined : JSON.parse(String(Buffer.from(json)))
-    if (looksLike(status, EXAMPLE) && status.version === 1) {
+      json.length > MAX_STATUS_BYTES ? undefined : JSON.parse(String(Buffer.from(json)))
+    if (matchesTemplate(status, STATUS_TEMPLATE) && status.version === 1) {
       // Members of the first release report neither faults nor problems, so the problems are
       // derived here.
       const seen = { ...status, faults: faultsIn(status) }
-      return { ...seen, troubles: troublesIn(status) ?? judge(seen) }
+      return { ...seen, troubles: troublesIn(status) ?? diagnose(seen) }
     }
   } catch {
     // Invalid JSON is reported in the same way as an unknown version.
@@ -239,7 +243,7 @@ export function readStatus(json: Uint8Array, from: string): ClusterStatus {
 }
 
 function faultsIn({ faults }: Partial<ClusterStatus>): readonly NetworkFault[] {
-  return looksLike({ faults }, { faults: [{ code: '', member: '', sentence: '' }] })
+  return matchesTemplate({ faults }, { faults: [{ code: '', member: '', sentence: '' }] })
     ? (faults as readonly NetworkFault[])
     : []
 }
@@ -254,7 +258,7 @@ function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
     sinceMs: 0,
     urgent: true,
   }
-  if (!looksLike({ troubles }, { troubles: [trouble] })) return undefined
+  if (!matchesTemplate({ troubles }, { troubles: [trouble] })) return undefined
   // Members of earlier releases send only `sentence`.
   return (troubles as readonly Trouble[]).map((one) =>
     Object.assign(one, { message: one.sentence }),
@@ -262,7 +266,7 @@ function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
 }
 
 /** A template of the status fields that readers rely on. Only the types of the values matter. */
-const EXAMPLE = {
+const STATUS_TEMPLATE = {
   version: 1,
   cluster: '',
   id: '',
@@ -287,13 +291,13 @@ const EXAMPLE = {
 }
 
 /** Returns whether a value has every field of the template, with the same types. */
-function looksLike(value: unknown, example: unknown): value is ClusterStatus {
+function matchesTemplate(value: unknown, example: unknown): value is ClusterStatus {
   if (Array.isArray(example)) {
-    return Array.isArray(value) && value.every((one) => looksLike(one, example[0]))
+    return Array.isArray(value) && value.every((one) => matchesTemplate(one, example[0]))
   }
   if (typeof example !== 'object' || example === null) return typeof value === typeof example
   const fields = (value ?? {}) as Record<string, unknown>
-  return Object.entries(example).every(([name, field]) => looksLike(fields[name], field))
+  return Object.entries(example).every(([name, field]) => matchesTemplate(fields[name], field))
 }
 
 /** The result of `Cluster.metrics`: counters, gauges and histograms, as plain numbers. */
@@ -325,7 +329,7 @@ export interface ClusterMetrics {
 }
 
 export function metricsOf(
-  { node, journal, conversations }: Pick<Driver, 'node' | 'journal' | 'conversations'>,
+  { node, journal, conversations }: Pick<NetworkDriver, 'node' | 'journal' | 'conversations'>,
   counters: ClusterStats,
 ): ClusterMetrics {
   const { roundTripMs, lateMs, suspicionMs } = journal
@@ -359,7 +363,7 @@ export interface ClusterStats
 }
 
 export function statsOf(
-  { node, transport }: Pick<Driver, 'node' | 'transport'>,
+  { node, transport }: Pick<NetworkDriver, 'node' | 'transport'>,
   counters: MessageCounters,
 ): ClusterStats {
   const { liveCount: live, health } = node

@@ -1,33 +1,33 @@
 import { hash32String } from '../../base/hash.js'
 import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
-import { ReceivedNumbers } from './sequence-deduplicator.js'
+import { SequenceDeduplicator } from './sequence-deduplicator.js'
 import { TransmitQueue } from './transmit-queue.js'
 
 /**
  * Maximum number of local broadcasts that are gossiped at one time. Further broadcasts use the
  * broadcast tree.
  */
-const OWN_MAX = 16
+const MAX_LOCAL_PENDING = 16
 /**
  * Maximum length of the gossip queue. On overflow, the broadcast that has been sent most often is
  * dropped.
  */
-const PENDING_MAX = 1_024
+const MAX_PENDING = 1_024
 /** The highest sequence number that the wire format can hold. */
-export const SEQUENCE_MAX: number = 2 ** 32 - 1
+export const MAX_SEQUENCE: number = 2 ** 32 - 1
 /**
  * The limits on the age, number and total size of the broadcasts that are retained for members that
  * missed them.
  */
-const KEPT_MS = 30_000
-const KEPT_MAX = 1_024
-const KEPT_BYTES = 4 * 1_024 * 1_024
+const RETENTION_MS = 30_000
+const MAX_RETAINED = 1_024
+const MAX_RETAINED_BYTES = 4 * 1_024 * 1_024
 /**
  * The fraction of retained broadcasts that is evicted when the buffer is full. Evicting them one by
  * one would be slower.
  */
-const DROPPED = 0.25
+const EVICTION_FRACTION = 0.25
 /** The length of a broadcast's identifier in a digest. */
 const NAME_BYTES = 8
 
@@ -44,7 +44,7 @@ export interface Arrival {
   readonly isLate?: boolean
 }
 
-export interface KeptBroadcast {
+export interface RetainedBroadcast {
   readonly broadcast: Broadcast
   readonly bytes: number
   /**
@@ -61,14 +61,14 @@ export interface KeptBroadcast {
 }
 
 /** Decides whether a particular member should receive a broadcast. */
-type IsFor = (kept: KeptBroadcast) => boolean
+type IsFor = (retained: RetainedBroadcast) => boolean
 
 /**
  * Tracks recent broadcasts. It filters out duplicates, queues each broadcast to be gossiped a
  * logarithmic number of times, and retains it for a while so that members can fetch what gossip has
  * missed.
  */
-export class Broadcasts {
+export class BroadcastBuffer {
   private readonly origin: string
   private run: number
   private sequence = 0
@@ -77,14 +77,14 @@ export class Broadcasts {
   /**
    * The sequence numbers that have been received from the latest process instance of each origin.
    */
-  private readonly seen = new Map<string, { run: number; arrived: ReceivedNumbers }>()
+  private readonly seen = new Map<string, { run: number; arrived: SequenceDeduplicator }>()
   /**
    * The broadcasts that are still being gossiped, and the broadcasts that are retained for repair,
    * oldest first.
    */
-  private readonly pending = new TransmitQueue<KeptBroadcast>()
-  private kept: KeptBroadcast[] = []
-  private keptBytes = 0
+  private readonly pending = new TransmitQueue<RetainedBroadcast>()
+  private retained: RetainedBroadcast[] = []
+  private retainedBytes = 0
 
   constructor(origin: string, run: number) {
     this.origin = origin
@@ -92,22 +92,22 @@ export class Broadcasts {
   }
 
   /** Whether any broadcast is waiting to be gossiped. */
-  get waiting(): boolean {
+  get hasPending(): boolean {
     return this.pending.size > 0
   }
 
   /** Whether any broadcasts are retained that a peer might be missing. */
-  get keeping(): boolean {
-    return this.kept.length > 0
+  get hasRetained(): boolean {
+    return this.retained.length > 0
   }
 
   /** Whether the gossip queue already holds the maximum number of local broadcasts. */
-  get busy(): boolean {
-    return this.left >= OWN_MAX
+  get isBusy(): boolean {
+    return this.localPendingCount >= MAX_LOCAL_PENDING
   }
 
   /** The number of local broadcasts that are still being gossiped. */
-  get left(): number {
+  get localPendingCount(): number {
     let count = 0
     for (const { broadcast } of this.pending.items()) if (broadcast.origin === this.origin) count++
     return count
@@ -121,7 +121,7 @@ export class Broadcasts {
 
   /** Creates a local broadcast with the next sequence number, without queueing it. */
   create(topic: string, body: Uint8Array, isOrdered: boolean = false): Broadcast {
-    if (this.sequence === SEQUENCE_MAX) this.beginRun(this.run + 1)
+    if (this.sequence === MAX_SEQUENCE) this.beginRun(this.run + 1)
     const { origin, run } = this
     const sequence = ++this.sequence
     const after = isOrdered ? this.ordered || sequence : 0
@@ -135,57 +135,57 @@ export class Broadcasts {
   isNew({ origin, run, sequence }: Broadcast): boolean {
     const seen = this.seen.get(origin)
     if (seen !== undefined && seen.run > run) return false
-    const current = seen?.run === run ? seen : { run, arrived: new ReceivedNumbers() }
+    const current = seen?.run === run ? seen : { run, arrived: new SequenceDeduplicator() }
     this.seen.set(origin, current)
     return current.arrived.take(sequence)
   }
 
   /** Queues a broadcast for gossip and retains it. */
   spread(now: number, broadcast: Broadcast, arrival: Arrival = {}): void {
-    const known = this.kept.findLast((kept) => kept.broadcast === broadcast)
-    const kept = known ?? this.keep(now, broadcast, arrival)
-    kept.isGossiped = true
-    this.pending.add(kept)
-    if (this.pending.size > PENDING_MAX) this.pending.dropMostSent()
+    const known = this.retained.findLast((retained) => retained.broadcast === broadcast)
+    const retained = known ?? this.retain(now, broadcast, arrival)
+    retained.isGossiped = true
+    this.pending.add(retained)
+    if (this.pending.size > MAX_PENDING) this.pending.dropMostSent()
   }
 
   /** Retains a broadcast for members that missed it or that join soon enough. */
-  keep(
+  retain(
     now: number,
     broadcast: Broadcast,
     { isEarly = false, isLate }: Arrival = {},
-  ): KeptBroadcast {
+  ): RetainedBroadcast {
     const bytes = broadcastBytes(broadcast)
-    const since = isLate ? now - KEPT_MS : now
-    const kept = {
+    const since = isLate ? now - RETENTION_MS : now
+    const retained = {
       broadcast,
       bytes,
       since,
-      until: now + KEPT_MS,
+      until: now + RETENTION_MS,
       isEarly,
       isGossiped: false,
     }
-    this.kept.push(kept)
-    this.keptBytes += bytes
-    const isFull = this.kept.length > KEPT_MAX || this.keptBytes > KEPT_BYTES
-    if (isFull) this.makeRoom()
-    return kept
+    this.retained.push(retained)
+    this.retainedBytes += bytes
+    const isFull = this.retained.length > MAX_RETAINED || this.retainedBytes > MAX_RETAINED_BYTES
+    if (isFull) this.evictOldest()
+    return retained
   }
 
   /**
    * Evicts the oldest broadcasts. Gossiped broadcasts are evicted last, because a flood over the
    * tree would otherwise push them out before they can be repaired.
    */
-  private makeRoom(): void {
-    const count = Math.ceil(DROPPED * this.kept.length)
-    const others = this.kept.slice(0, -1).filter(({ isGossiped }) => !isGossiped)
-    this.drop((others.length >= count ? others : this.kept).slice(0, count))
+  private evictOldest(): void {
+    const count = Math.ceil(EVICTION_FRACTION * this.retained.length)
+    const others = this.retained.slice(0, -1).filter(({ isGossiped }) => !isGossiped)
+    this.drop((others.length >= count ? others : this.retained).slice(0, count))
   }
 
-  private drop(some: readonly KeptBroadcast[]): void {
+  private drop(some: readonly RetainedBroadcast[]): void {
     const dropped = new Set(some)
-    this.kept = this.kept.filter((kept) => !dropped.has(kept))
-    for (const { bytes } of some) this.keptBytes -= bytes
+    this.retained = this.retained.filter((retained) => !dropped.has(retained))
+    for (const { bytes } of some) this.retainedBytes -= bytes
   }
 
   /**
@@ -193,7 +193,7 @@ export class Broadcasts {
    * that we have sent. Such a broadcast is either forged or from before the clock was set back, and
    * members that received it would drop ours as outdated.
    */
-  outrun({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
+  advanceRunPast({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
     if (run > this.run || (run === this.run && sequence > this.sequence)) this.beginRun(run + 1)
   }
 
@@ -210,52 +210,55 @@ export class Broadcasts {
   pick(roomBytes: number, budget: number, isFor: IsFor = () => true): Broadcast[] {
     const picked: Broadcast[] = []
     let room = roomBytes
-    const sent: KeptBroadcast[] = []
-    for (const kept of this.pending.leastSentFirst()) {
-      if (kept.bytes > room) continue
-      sent.push(kept)
-      if (!isFor(kept)) continue
-      room -= kept.bytes
-      picked.push(kept.broadcast)
+    const sent: RetainedBroadcast[] = []
+    for (const retained of this.pending.leastSentFirst()) {
+      if (retained.bytes > room) continue
+      sent.push(retained)
+      if (!isFor(retained)) continue
+      room -= retained.bytes
+      picked.push(retained.broadcast)
     }
-    for (const kept of sent) this.pending.recordTransmit(kept, budget)
+    for (const retained of sent) this.pending.recordTransmit(retained, budget)
     return picked
   }
 
   /** Returns the concatenated identifiers of all retained broadcasts. */
   digest(): Uint8Array {
-    return Buffer.from(this.kept.map((kept) => nameOf(kept)).join(''), 'hex')
+    return Buffer.from(this.retained.map((retained) => nameOf(retained)).join(''), 'hex')
   }
 
   /**
    * Returns the retained broadcasts that are missing from a member's digest, up to the given total
    * size.
    */
-  lacking(digest: Uint8Array, bytesMax: number, isFor: IsFor = () => true): Broadcast[] {
+  lacking(digest: Uint8Array, maxBytes: number, isFor: IsFor = () => true): Broadcast[] {
     const theirs = new Set<string>()
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
     }
     // A peer with a full buffer has evicted older broadcasts, so skip tree broadcasts that are
     // older than the first one we share with it.
-    const isFull = theirs.size >= (1 - DROPPED) * KEPT_MAX
-    const isShared = (kept: KeptBroadcast): boolean => !kept.isGossiped && theirs.has(nameOf(kept))
-    const first = isFull ? this.kept.findIndex(isShared) : 0
+    const isFull = theirs.size >= (1 - EVICTION_FRACTION) * MAX_RETAINED
+    const isShared = (retained: RetainedBroadcast): boolean =>
+      !retained.isGossiped && theirs.has(nameOf(retained))
+    const first = isFull ? this.retained.findIndex(isShared) : 0
     const lacking: Broadcast[] = []
     let bytes = 0
-    for (const [at, kept] of this.kept.entries()) {
-      if ((at < first && !kept.isGossiped) || theirs.has(nameOf(kept)) || !isFor(kept)) continue
-      bytes += kept.bytes
-      if (bytes > bytesMax) break
-      lacking.push(kept.broadcast)
+    for (const [at, retained] of this.retained.entries()) {
+      if ((at < first && !retained.isGossiped) || theirs.has(nameOf(retained)) || !isFor(retained))
+        continue
+      bytes += retained.bytes
+      if (bytes > maxBytes) break
+      lacking.push(retained.broadcast)
     }
     return lacking
   }
 
   /** Removes expired broadcasts, even if they have never been sent. */
   expire(now: number): void {
-    for (const kept of this.pending.items()) if (kept.until <= now) this.pending.delete(kept)
-    this.drop(this.kept.filter(({ until }) => until <= now))
+    for (const retained of this.pending.items())
+      if (retained.until <= now) this.pending.delete(retained)
+    this.drop(this.retained.filter(({ until }) => until <= now))
   }
 
   /** Discards the received sequence numbers of a member that has been forgotten. */
@@ -268,9 +271,9 @@ export class Broadcasts {
  * Returns a broadcast's digest identifier in hexadecimal. It is computed lazily because most
  * broadcasts never need one.
  */
-function nameOf(kept: KeptBroadcast): string {
-  kept.name ??= hashOf(kept.broadcast)
-  return kept.name
+function nameOf(retained: RetainedBroadcast): string {
+  retained.name ??= hashOf(retained.broadcast)
+  return retained.name
 }
 
 function hashOf({ origin, run, sequence }: Broadcast): string {

@@ -1,7 +1,7 @@
 import * as codec from '../../wire/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import type { Messenger } from '../messages/messenger.js'
-import type { Broadcasts } from './broadcast-buffer.js'
+import type { BroadcastBuffer } from './broadcast-buffer.js'
 import type { OrderedDelivery, SequencePoint } from './ordered-delivery.js'
 
 const NO_BYTES = new Uint8Array(0)
@@ -9,14 +9,14 @@ const NO_BYTES = new Uint8Array(0)
  * The internal topic on which a member requests its starting position in a sender's ordered
  * broadcasts.
  */
-const PLACE = 'place'
+const OFFSET_TOPIC = 'place'
 /** The request is retried because the sender may not have discovered this member yet. */
-const TRIES = 5
-const AGAIN_MS = 1_000
-interface PlacesParts {
+const MAX_ATTEMPTS = 5
+const RETRY_DELAY_MS = 1_000
+interface BroadcastJoinOffsetsDeps {
   readonly runtime: Runtime
   readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
-  readonly broadcasts: Pick<Broadcasts, 'place'>
+  readonly broadcasts: Pick<BroadcastBuffer, 'place'>
   readonly inTurn: Pick<OrderedDelivery, 'waits' | 'enter'>
   /** Fetches the broadcasts that a sender still retains. Resolves with false if that fails. */
   readonly recover: (origin: string) => Promise<boolean>
@@ -27,30 +27,30 @@ interface PlacesParts {
  * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
  * will never receive.
  */
-export class JoinOffsets {
-  private readonly parts: PlacesParts
-  private readonly places = new Map<string, SequencePoint>()
+export class BroadcastJoinOffsets {
+  private readonly deps: BroadcastJoinOffsetsDeps
+  private readonly offsets = new Map<string, SequencePoint>()
 
-  constructor(parts: PlacesParts) {
-    this.parts = parts
-    parts.messenger.handlers.addInternal(PLACE, (_body, from) => this.answer(from))
+  constructor(deps: BroadcastJoinOffsetsDeps) {
+    this.deps = deps
+    deps.messenger.handlers.addInternal(OFFSET_TOPIC, (_body, from) => this.answer(from))
   }
 
   /** Records the current position for a member that has joined or rejoined. */
   note(id: string): void {
-    this.places.set(id, this.parts.broadcasts.place)
+    this.offsets.set(id, this.deps.broadcasts.place)
   }
 
   forget(id: string): void {
-    this.places.delete(id)
+    this.offsets.delete(id)
   }
 
   /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
   async ask(origin: string): Promise<void> {
-    const { runtime, messenger, inTurn, recover } = this.parts
-    for (let tries = 0; tries < TRIES && inTurn.waits(origin); tries++) {
-      if (tries > 0) await sleep(runtime, AGAIN_MS)
-      const asked = messenger.callInternal(origin, PLACE, new Uint8Array(0))
+    const { runtime, messenger, inTurn, recover } = this.deps
+    for (let tries = 0; tries < MAX_ATTEMPTS && inTurn.waits(origin); tries++) {
+      if (tries > 0) await sleep(runtime, RETRY_DELAY_MS)
+      const asked = messenger.callInternal(origin, OFFSET_TOPIC, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
       if (place === undefined || !(await recover(origin))) continue
       // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
@@ -61,7 +61,7 @@ export class JoinOffsets {
 
   /** Returns the position for a peer, encoded as a broadcast with an empty topic and body. */
   private answer(from: string): Uint8Array {
-    const place = this.places.get(from)
+    const place = this.offsets.get(from)
     return codec.encodeBroadcasts(place ? [{ ...place, topic: '', body: NO_BYTES }] : [])
   }
 }

@@ -2,44 +2,44 @@ import { GyreError } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
 import { CoalescingTimer, sleep, waitUntil, type Runtime } from '../../runtime/index.js'
 import * as codec from '../../wire/index.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 import { Backoff } from '../../base/backoff.js'
 
 /** The internal topic on which batches of broadcasts are forwarded. */
-const TREE = 'tree'
+const TREE_TOPIC = 'tree'
 /** The fan-out of the tree, which is the number of members that one member sends a batch to. */
-const BRANCHES = 8
+const FAN_OUT = 8
 /** Maximum number of broadcasts and bytes in one batch. A larger broadcast is sent on its own. */
-const BATCH_MAX = 512
-const BATCH_BYTES = 65_536
+const MAX_BATCH_SIZE = 512
+const MAX_BATCH_BYTES = 65_536
 /** Maximum number of bytes and broadcasts in flight before the sender has to wait. */
-const AHEAD_BYTES = 4 * 1_024 * 1_024
-const AHEAD_MAX = 8_192
+const MAX_IN_FLIGHT_BYTES = 4 * 1_024 * 1_024
+const MAX_IN_FLIGHT = 8_192
 /**
  * Maximum number of queued bytes, which is reached only if the sender does not await its
  * broadcasts.
  */
-const QUEUE_BYTES = 64 * 1_024 * 1_024
+const MAX_QUEUED_BYTES = 64 * 1_024 * 1_024
 /**
  * The timeout for a subtree. Each level gets a fraction of its parent's timeout, so that lower
  * levels respond first.
  */
-const BRANCH_MS = 4_000
-const FURTHER_DOWN = 0.7
+const SUBTREE_TIMEOUT_MS = 4_000
+const TIMEOUT_FACTOR = 0.7
 /**
  * The number of retries for a live member that has not responded, and the initial delay between
  * them.
  */
-const TRIES = 5
-const AGAIN_MS = 500
+const MAX_RETRIES = 5
+const RETRY_DELAY_MS = 500
 /** How long broadcasts for an unreachable member are routed through other members. */
-const LOST_MS = 30_000
+const UNREACHABLE_TTL_MS = 30_000
 /**
  * If less time than this remains, a member retries by itself instead of delegating the delivery
  * again.
  */
-const AROUND_MS_MIN = 500
+const MIN_DELEGATION_MS = 500
 /**
  * The polling interval and timeout while waiting to learn about a broadcast's origin, which may
  * have just joined.
@@ -64,10 +64,10 @@ interface Batch {
   readonly since: number
 }
 
-interface TreeParts {
+interface BroadcastTreeDeps {
   readonly id: string
   readonly runtime: Runtime
-  readonly roster: Roster
+  readonly roster: MemberRoster
   readonly messenger: Messenger
   /** Delivers a broadcast from another member locally. */
   readonly takeIn: (broadcast: codec.Broadcast) => void
@@ -90,22 +90,22 @@ interface TreeParts {
  * also keep the origin from running far ahead of the slowest member.
  */
 export class BroadcastTree {
-  private readonly parts: TreeParts
-  private readonly flushing: CoalescingTimer
+  private readonly deps: BroadcastTreeDeps
+  private readonly flushTimer: CoalescingTimer
   private peers: readonly TreePeer[] = []
   private peersOf = -1
   private queue: codec.Broadcast[] = []
   private queuedBytes = 0
-  private aheadBytes = 0
-  private ahead = 0
+  private inFlightBytes = 0
+  private inFlight = 0
   private waiting: (() => void)[] = []
   /** The live members that could not be reached, each with the time of the last failure. */
-  private readonly lost = new Map<string, number>()
+  private readonly unreachable = new Map<string, number>()
 
-  constructor(parts: TreeParts) {
-    this.parts = parts
-    this.flushing = new CoalescingTimer(parts.runtime, () => this.flush())
-    parts.messenger.handlers.addInternal(TREE, (body) => this.answer(body))
+  constructor(deps: BroadcastTreeDeps) {
+    this.deps = deps
+    this.flushTimer = new CoalescingTimer(deps.runtime, () => this.flush())
+    deps.messenger.handlers.addInternal(TREE_TOPIC, (body) => this.handleBatch(body))
   }
 
   /**
@@ -113,8 +113,8 @@ export class BroadcastTree {
    * @throws GyreError `BUSY`
    */
   checkRoom(): void {
-    if (this.queuedBytes < QUEUE_BYTES) return
-    const sentence = `${QUEUE_BYTES} bytes of broadcasts wait to be sent: await each broadcast`
+    if (this.queuedBytes < MAX_QUEUED_BYTES) return
+    const sentence = `${MAX_QUEUED_BYTES} bytes of broadcasts wait to be sent: await each broadcast`
     throw new GyreError('BUSY', sentence)
   }
 
@@ -122,31 +122,33 @@ export class BroadcastTree {
   send(broadcast: codec.Broadcast): Promise<void> {
     this.queue.push(broadcast)
     this.queuedBytes += codec.broadcastBytes(broadcast)
-    this.flushing.schedule(0)
+    this.flushTimer.schedule(0)
     if (!this.isFull(this.queuedBytes, this.queue.length)) return Promise.resolve()
     return new Promise((resolve) => this.waiting.push(resolve))
   }
 
   /** Whether all local broadcasts have been sent. */
   get idle(): boolean {
-    return this.queue.length === 0 && this.ahead === 0
+    return this.queue.length === 0 && this.inFlight === 0
   }
 
   stop(): void {
-    this.flushing.stop()
+    this.flushTimer.stop()
     this.release()
   }
 
   private isFull(bytes: number, count: number): boolean {
-    return this.aheadBytes + bytes >= AHEAD_BYTES || this.ahead + count >= AHEAD_MAX
+    return (
+      this.inFlightBytes + bytes >= MAX_IN_FLIGHT_BYTES || this.inFlight + count >= MAX_IN_FLIGHT
+    )
   }
 
   private flush(): void {
     let from = 0
     while (from < this.queue.length && !this.isFull(0, 0)) {
       let [end, bytes] = [from, 0]
-      const last = Math.min(from + BATCH_MAX, this.queue.length)
-      while (end < last && bytes < BATCH_BYTES) {
+      const last = Math.min(from + MAX_BATCH_SIZE, this.queue.length)
+      while (end < last && bytes < MAX_BATCH_BYTES) {
         bytes += codec.broadcastBytes(this.queue[end++])
       }
       void this.sendBatch(this.queue.slice(from, end), bytes)
@@ -158,12 +160,12 @@ export class BroadcastTree {
 
   private async sendBatch(batch: readonly codec.Broadcast[], bytes: number): Promise<void> {
     this.queuedBytes -= bytes
-    this.aheadBytes += bytes
-    this.ahead += batch.length
-    await this.divide(batch, HASHES, BRANCH_MS)
-    this.aheadBytes -= bytes
-    this.ahead -= batch.length
-    this.flushing.schedule(0)
+    this.inFlightBytes += bytes
+    this.inFlight += batch.length
+    await this.sendToRange(batch, HASHES, SUBTREE_TIMEOUT_MS)
+    this.inFlightBytes -= bytes
+    this.inFlight -= batch.length
+    this.flushTimer.schedule(0)
   }
 
   /** Wakes the callers that are waiting for room in the queue. */
@@ -173,18 +175,18 @@ export class BroadcastTree {
     for (const resolve of waiting) resolve()
   }
 
-  private async answer(body: Uint8Array): Promise<Uint8Array> {
+  private async handleBatch(body: Uint8Array): Promise<Uint8Array> {
     const { broadcasts, part, budgetMs } = codec.decodeBranch(body)
-    const further = this.divide(broadcasts, part, Math.min(budgetMs, BRANCH_MS))
+    const further = this.sendToRange(broadcasts, part, Math.min(budgetMs, SUBTREE_TIMEOUT_MS))
     // The origin of a broadcast may have joined so recently that it is not in the roster yet.
-    const isNew = ({ origin }: codec.Broadcast): boolean => !this.parts.roster.isKnown(origin)
+    const isNew = ({ origin }: codec.Broadcast): boolean => !this.deps.roster.isKnown(origin)
     if (broadcasts.some(isNew)) {
-      await waitUntil(this.parts.runtime, () => !broadcasts.some(isNew), {
+      await waitUntil(this.deps.runtime, () => !broadcasts.some(isNew), {
         intervalMs: POLL_MS,
         timeoutMs: ORIGIN_WAIT_MS,
       })
     }
-    for (const broadcast of broadcasts) this.parts.takeIn(broadcast)
+    for (const broadcast of broadcasts) this.deps.takeIn(broadcast)
     await further
     return NO_BYTES
   }
@@ -193,41 +195,45 @@ export class BroadcastTree {
    * Sends broadcasts to every member whose id hashes into the given range. Resolves when they have
    * acknowledged them.
    */
-  private async divide(
+  private async sendToRange(
     broadcasts: readonly codec.Broadcast[],
     [low, high]: readonly [number, number],
     budgetMs: number,
   ): Promise<void> {
-    const peers = this.sorted().filter(({ hash }) => hash >= low && hash <= high)
+    const peers = this.sortedPeers().filter(({ hash }) => hash >= low && hash <= high)
     if (peers.length === 0) return
     const encoded = codec.encodeBroadcasts(broadcasts)
-    const batch = { broadcasts, encoded, since: this.parts.runtime.now() }
-    const each = Math.ceil(peers.length / BRANCHES)
-    const parts: Promise<void>[] = []
+    const batch = { broadcasts, encoded, since: this.deps.runtime.now() }
+    const each = Math.ceil(peers.length / FAN_OUT)
+    const deps: Promise<void>[] = []
     for (let at = 0; at < peers.length; at += each) {
-      parts.push(this.pass(batch, peers.slice(at, at + each), budgetMs))
+      deps.push(this.sendToSubtree(batch, peers.slice(at, at + each), budgetMs))
     }
-    await Promise.all(parts)
+    await Promise.all(deps)
   }
 
   /**
    * Sends a batch to the first reachable member of a range, which forwards it to the rest.
    * Unreachable members receive it through other members.
    */
-  private async pass(batch: Batch, members: readonly TreePeer[], budgetMs: number): Promise<void> {
+  private async sendToSubtree(
+    batch: Batch,
+    members: readonly TreePeer[],
+    budgetMs: number,
+  ): Promise<void> {
     const until = members.at(-1)!.hash
     const around: Promise<void>[] = []
     for (const [at, peer] of members.entries()) {
-      const lostAt = this.lost.get(peer.id) ?? -Infinity
-      if (this.parts.runtime.now() < lostAt + LOST_MS) {
-        around.push(this.goAround(batch, peer, budgetMs))
+      const lostAt = this.unreachable.get(peer.id) ?? -Infinity
+      if (this.deps.runtime.now() < lostAt + UNREACHABLE_TTL_MS) {
+        around.push(this.delegate(batch, peer, budgetMs))
         continue
       }
       const rest = members[at + 1]
       const part = rest === undefined ? undefined : ([rest.hash, until] as const)
-      const body = codec.encodeBranch(batch.encoded, part, budgetMs * FURTHER_DOWN)
-      if (await this.isTaken(peer.id, body, budgetMs)) break
-      void this.goAround(batch, peer, budgetMs)
+      const body = codec.encodeBranch(batch.encoded, part, budgetMs * TIMEOUT_FACTOR)
+      if (await this.trySend(peer.id, body, budgetMs)) break
+      void this.delegate(batch, peer, budgetMs)
     }
     await Promise.all(around)
   }
@@ -237,24 +243,26 @@ export class BroadcastTree {
    * that member. Each delegation shortens the timeout, so the chain ends at a member that retries
    * by itself.
    */
-  private async goAround(batch: Batch, { id, hash }: TreePeer, budgetMs: number): Promise<void> {
-    const others = this.sorted().filter((peer) => peer.id !== id && !this.lost.has(peer.id))
-    const via = others[(this.parts.runtime.random() >>> 0) % others.length]
-    const leftMs = budgetMs * FURTHER_DOWN
-    if (via !== undefined && leftMs >= AROUND_MS_MIN) {
+  private async delegate(batch: Batch, { id, hash }: TreePeer, budgetMs: number): Promise<void> {
+    const others = this.sortedPeers().filter(
+      (peer) => peer.id !== id && !this.unreachable.has(peer.id),
+    )
+    const via = others[(this.deps.runtime.random() >>> 0) % others.length]
+    const leftMs = budgetMs * TIMEOUT_FACTOR
+    if (via !== undefined && leftMs >= MIN_DELEGATION_MS) {
       const body = codec.encodeBranch(batch.encoded, [hash, hash], leftMs)
-      if (await this.isTaken(via.id, body, budgetMs)) return
+      if (await this.trySend(via.id, body, budgetMs)) return
     }
-    void this.tryAgain(batch, id)
+    void this.retry(batch, id)
   }
 
-  private async isTaken(id: string, body: Uint8Array, budgetMs: number): Promise<boolean> {
+  private async trySend(id: string, body: Uint8Array, budgetMs: number): Promise<boolean> {
     try {
-      await this.parts.messenger.callInternal(id, TREE, body, budgetMs)
-      this.lost.delete(id)
+      await this.deps.messenger.callInternal(id, TREE_TOPIC, body, budgetMs)
+      this.unreachable.delete(id)
       return true
     } catch {
-      this.lost.set(id, this.parts.runtime.now())
+      this.unreachable.set(id, this.deps.runtime.now())
       return false
     }
   }
@@ -264,28 +272,29 @@ export class BroadcastTree {
    * every retry fails, the batch falls back to gossip. The origin is slowed down meanwhile, so few
    * batches can pile up here.
    */
-  private async tryAgain(batch: Batch, id: string): Promise<void> {
-    const { roster, runtime } = this.parts
+  private async retry(batch: Batch, id: string): Promise<void> {
+    const { roster, runtime } = this.deps
     const isThere = (): boolean => {
       return roster.isLive(id) && roster.seen(id).runAt <= batch.since
     }
-    const backoff = new Backoff(AGAIN_MS, Infinity)
-    for (let tries = 0; tries < TRIES; tries++) {
+    const backoff = new Backoff(RETRY_DELAY_MS, Infinity)
+    for (let tries = 0; tries < MAX_RETRIES; tries++) {
       await sleep(runtime, backoff.next())
-      if (!isThere() || (await this.isTaken(id, batch.encoded, BRANCH_MS))) return
+      if (!isThere() || (await this.trySend(id, batch.encoded, SUBTREE_TIMEOUT_MS))) return
     }
-    batch.broadcasts.forEach(this.parts.missed)
+    batch.broadcasts.forEach(this.deps.missed)
   }
 
   /** Returns the other live members, sorted by the hash of their id. */
-  private sorted(): readonly TreePeer[] {
-    if (this.peersOf !== this.parts.roster.version) {
-      this.peersOf = this.parts.roster.version
-      const others = this.parts.roster.live().filter(({ id }) => id !== this.parts.id)
+  private sortedPeers(): readonly TreePeer[] {
+    if (this.peersOf !== this.deps.roster.version) {
+      this.peersOf = this.deps.roster.version
+      const others = this.deps.roster.live().filter(({ id }) => id !== this.deps.id)
       this.peers = others
         .map(({ id }) => ({ id, hash: hash32String(id, 0) >>> 0 }))
         .sort((one, other) => one.hash - other.hash)
-      for (const id of this.lost.keys()) if (!this.parts.roster.isLive(id)) this.lost.delete(id)
+      for (const id of this.unreachable.keys())
+        if (!this.deps.roster.isLive(id)) this.unreachable.delete(id)
     }
     return this.peers
   }

@@ -1,5 +1,5 @@
 import { type Codec, decodeWith, json } from '../messages/message.js'
-import type { Spreader } from './gossip-disseminator.js'
+import type { GossipDisseminator } from './gossip-disseminator.js'
 
 /**
  * Replicated key-value state. Each member writes its own entries and can read the entries of every
@@ -7,12 +7,12 @@ import type { Spreader } from './gossip-disseminator.js'
  * so a member starts with none after a restart.
  */
 export class ClusterState {
-  private readonly spreader: Spreader
+  private readonly spreader: GossipDisseminator
   private readonly shutdown: { checkTalks(): void }
   private readonly self: string
 
   /** @internal Use `cluster.state`. */
-  constructor(id: string, spreader: Spreader, shutdown: { checkTalks(): void }) {
+  constructor(id: string, spreader: GossipDisseminator, shutdown: { checkTalks(): void }) {
     this.spreader = spreader
     this.shutdown = shutdown
     this.self = id

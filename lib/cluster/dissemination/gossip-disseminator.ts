@@ -15,38 +15,38 @@ import {
 } from '../../runtime/index.js'
 import { type Facts, SharedStateStore } from '../../state/index.js'
 import { isLiveMember } from '../members/member.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import { type MessageCounters, checkBody, checkTopic } from '../messages/message.js'
 import type { Messenger } from '../messages/messenger.js'
 import { BroadcastTree } from './broadcast-tree.js'
-import { type Arrival, Broadcasts, type KeptBroadcast } from './broadcast-buffer.js'
-import { StateRumours } from './state-gossip-queue.js'
-import { StateSync } from './shared-state-sync.js'
+import { type Arrival, BroadcastBuffer, type RetainedBroadcast } from './broadcast-buffer.js'
+import { StateGossipQueue } from './state-gossip-queue.js'
+import { SharedStateSync } from './shared-state-sync.js'
 import { OrderedDelivery } from './ordered-delivery.js'
-import { JoinOffsets } from './broadcast-join-offsets.js'
+import { BroadcastJoinOffsets } from './broadcast-join-offsets.js'
 
 /** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000
 const REPAIR_BYTES = 262_144
 /** A broadcast younger than this is assumed to be still in flight, and is not sent in a repair. */
-const UNDER_WAY_MS = 1_000
+const IN_FLIGHT_MS = 1_000
 /**
  * If a repair returns more broadcasts than this, they are not gossiped further, because other
  * members will fetch them as well.
  */
-const REPAIRED_GOSSIP_MAX = 16
+const MAX_REPAIRED_TO_GOSSIP = 16
 /**
  * A cluster is considered to be starting until its oldest member reaches this age. Members that
  * join during that time also receive earlier broadcasts.
  */
 const STARTING_SECONDS = 30
 /** Maximum size of a broadcast's body. */
-const BROADCAST_BYTES_MAX = 65_536
+const MAX_BROADCAST_BYTES = 65_536
 /** The internal topic on which missed broadcasts are requested. */
-const BROADCASTS = 'broadcasts'
+const BROADCASTS_TOPIC = 'broadcasts'
 const NO_BYTES = new Uint8Array(0)
 
-interface SpreaderParts {
+interface GossipDisseminatorDeps {
   readonly id: string
   /**
    * The incarnation that this process started with, which distinguishes it from earlier process
@@ -56,7 +56,7 @@ interface SpreaderParts {
   readonly runtime: Runtime
   readonly node: SwimNode
   readonly protocol: ProtocolOptions
-  readonly roster: Roster
+  readonly roster: MemberRoster
   readonly messenger: Messenger
   readonly notifier: EventNotifier
 }
@@ -67,30 +67,30 @@ interface SpreaderParts {
  * each other. It uses its own rounds and datagrams, so that application traffic and membership
  * updates never delay each other.
  */
-export class Spreader {
+export class GossipDisseminator {
   readonly states: SharedStateStore
-  private readonly parts: SpreaderParts
+  private readonly deps: GossipDisseminatorDeps
   private readonly counters: MessageCounters
-  private readonly broadcasts: Broadcasts
+  private readonly broadcasts: BroadcastBuffer
   private readonly tree: BroadcastTree
   private readonly inTurn: OrderedDelivery
-  private readonly places: JoinOffsets
-  private readonly rumours: StateRumours
-  private readonly catchUp: StateSync
+  private readonly joinOffsets: BroadcastJoinOffsets
+  private readonly rumours: StateGossipQueue
+  private readonly catchUp: SharedStateSync
   /**
    * The members whose state arrived in a full fetch. That state is gossiped only if it later
    * arrives by gossip too.
    */
-  private readonly untold = new Set<string>()
+  private readonly notYetGossiped = new Set<string>()
   private readonly jobs: Readonly<Record<'round' | 'repair', CoalescingTimer>>
 
-  constructor(parts: SpreaderParts) {
-    this.parts = parts
-    const { id, incarnation, runtime, roster, messenger } = parts
+  constructor(deps: GossipDisseminatorDeps) {
+    this.deps = deps
+    const { id, incarnation, runtime, roster, messenger } = deps
     this.counters = messenger.counters
-    this.broadcasts = new Broadcasts(id, incarnation)
+    this.broadcasts = new BroadcastBuffer(id, incarnation)
     this.states = new SharedStateStore(id, incarnation)
-    this.rumours = new StateRumours(this.states)
+    this.rumours = new StateGossipQueue(this.states)
     this.jobs = {
       round: new CoalescingTimer(runtime, () => this.round()),
       repair: new CoalescingTimer(runtime, () => this.repair()),
@@ -100,19 +100,19 @@ export class Spreader {
       this.wake()
       return isNew
     }
-    this.catchUp = new StateSync({ runtime, roster, messenger, states: this.states, learn })
+    this.catchUp = new SharedStateSync({ runtime, roster, messenger, states: this.states, learn })
     const handOn = ({ topic, body, origin }: codec.Broadcast): void => {
-      void this.parts.messenger.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
+      void this.deps.messenger.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
     }
-    const ask = (origin: string): void => void this.places.ask(origin)
+    const ask = (origin: string): void => void this.joinOffsets.ask(origin)
     const skipped = (origin: string): void => {
       const what = `some ordered broadcasts from "${origin}" did not arrive in time`
       const effect =
         'so later ones are delivered without them; reload any state that is built from them'
-      parts.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
+      deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
     }
     this.inTurn = new OrderedDelivery({ runtime, handOn, ask, skipped })
-    this.places = new JoinOffsets({
+    this.joinOffsets = new BroadcastJoinOffsets({
       runtime,
       messenger,
       broadcasts: this.broadcasts,
@@ -126,8 +126,8 @@ export class Spreader {
     }
     const missed = (broadcast: codec.Broadcast): void => this.gossip(broadcast)
     this.tree = new BroadcastTree({ id, runtime, roster, messenger, takeIn, missed })
-    messenger.handlers.addInternal(BROADCASTS, (digest, from) => {
-      return this.answerBroadcasts(digest, from)
+    messenger.handlers.addInternal(BROADCASTS_TOPIC, (digest, from) => {
+      return this.handleRepairRequest(digest, from)
     })
   }
 
@@ -136,7 +136,7 @@ export class Spreader {
    * any earlier process instance.
    */
   start(): void {
-    this.rumours.queue(this.parts.id, 0)
+    this.rumours.queue(this.deps.id, 0)
     this.wake()
     this.catchUp.start()
   }
@@ -147,32 +147,33 @@ export class Spreader {
    * @throws GyreError `BAD_OPTION`, `MESSAGE_TOO_LARGE`, `BUSY`
    */
   broadcast(topic: string, body: Uint8Array, isOrdered: boolean): Promise<void> {
-    const { node } = this.parts
+    const { node } = this.deps
     const { broadcasts, tree } = this
     checkTopic(topic)
-    checkBody(topic, body, BROADCAST_BYTES_MAX)
+    checkBody(topic, body, MAX_BROADCAST_BYTES)
     tree.checkRoom()
     const broadcast = broadcasts.create(topic, body, isOrdered)
     this.counters.broadcastsSent++
-    void this.parts.messenger.handlers.deliver(topic, Buffer.from(body), this.parts.id, 'broadcast')
+    void this.deps.messenger.handlers.deliver(topic, Buffer.from(body), this.deps.id, 'broadcast')
     const isAlone = node.liveCount === 1
     const isLong = codec.broadcastBytes(broadcast) > node.messageBytesMax
-    const byTree = !isAlone && (isLong || broadcasts.busy)
-    const now = this.parts.runtime.now()
-    if (byTree || isAlone) broadcasts.keep(now, broadcast, this.arrival())
+    const byTree = !isAlone && (isLong || broadcasts.isBusy)
+    const now = this.deps.runtime.now()
+    if (byTree || isAlone) broadcasts.retain(now, broadcast, this.arrival())
     else broadcasts.spread(now, broadcast, this.arrival())
     this.wake()
     return byTree ? tree.send(broadcast) : Promise.resolve()
   }
 
   /** Resolves when all local broadcasts have been sent or the timeout has elapsed. */
-  async sent(atMostMs: number): Promise<void> {
-    const { runtime, node, protocol } = this.parts
+  async flush(timeoutMs: number): Promise<void> {
+    const { runtime, node, protocol } = this.deps
     const { broadcasts, tree } = this
-    const isFlushed = (): boolean => node.liveCount <= 1 || (broadcasts.left === 0 && tree.idle)
+    const isFlushed = (): boolean =>
+      node.liveCount <= 1 || (broadcasts.localPendingCount === 0 && tree.idle)
     await waitUntil(runtime, isFlushed, {
       intervalMs: protocol.gossipIntervalMs,
-      timeoutMs: atMostMs,
+      timeoutMs,
     })
   }
 
@@ -180,19 +181,19 @@ export class Spreader {
    * Raises the run number of our broadcasts to `run`. Members drop broadcasts of a lower run than the last
    * one they saw, for example after this machine's clock was set back.
    */
-  outrun(run: number): void {
-    this.broadcasts.outrun({ run: run - 1, sequence: Infinity })
+  advanceRun(run: number): void {
+    this.broadcasts.advanceRunPast({ run: run - 1, sequence: Infinity })
   }
 
   /** Gossips the changes to the local state after version `since`. */
   spreadState(since: number): void {
-    this.rumours.queue(this.parts.id, since)
+    this.rumours.queue(this.deps.id, since)
     this.wake()
   }
 
   /** The ids of all live members. */
   get liveIds(): string[] {
-    return this.parts.roster
+    return this.deps.roster
       .all()
       .filter(isLiveMember)
       .map(({ id }) => id)
@@ -208,7 +209,7 @@ export class Spreader {
 
   /** Records that a member has joined or rejoined. */
   joined(id: string): void {
-    this.places.note(id)
+    this.joinOffsets.note(id)
     this.inTurn.meet(id)
   }
 
@@ -216,10 +217,10 @@ export class Spreader {
   forget(id: string): void {
     this.broadcasts.forget(id)
     this.inTurn.forget(id)
-    this.places.forget(id)
+    this.joinOffsets.forget(id)
     this.states.forget(id)
     this.rumours.drop(id)
-    this.untold.delete(id)
+    this.notYetGossiped.delete(id)
     this.catchUp.forget(id)
   }
 
@@ -235,14 +236,14 @@ export class Spreader {
    * into a datagram.
    */
   private gossip(broadcast: codec.Broadcast): void {
-    if (codec.broadcastBytes(broadcast) > this.parts.node.messageBytesMax) return
-    this.broadcasts.spread(this.parts.runtime.now(), broadcast, this.arrival())
+    if (codec.broadcastBytes(broadcast) > this.deps.node.messageBytesMax) return
+    this.broadcasts.spread(this.deps.runtime.now(), broadcast, this.arrival())
     this.wake()
   }
 
   /** Describes the circumstances of a broadcast that arrives now. */
   private arrival(isLate: boolean = false): Arrival {
-    const { node, runtime, roster } = this.parts
+    const { node, runtime, roster } = this.deps
     const startedAt = node.epochSeconds(runtime.now()) - STARTING_SECONDS
     const isEarly = roster.oldestIncarnation >= startedAt
     return { isEarly, isLate }
@@ -254,38 +255,38 @@ export class Spreader {
    * receive it again and loop forever. The exception is a member that joins for the first time
    * while the cluster is starting.
    */
-  private isFor(id: string): (kept: KeptBroadcast) => boolean {
-    const { metAt, runAt } = this.parts.roster.seen(id)
+  private isFor(id: string): (kept: RetainedBroadcast) => boolean {
+    const { metAt, runAt } = this.deps.roster.seen(id)
     return ({ since, isEarly }) => runAt <= since || (isEarly && runAt === metAt)
   }
 
-  private answerBroadcasts(digest: Uint8Array, from: string): Uint8Array {
+  private handleRepairRequest(digest: Uint8Array, from: string): Uint8Array {
     // The repair timer runs only while we retain broadcasts. If the peer has some and we have none,
     // fetch them now, because nothing else will.
-    if (digest.length > 0 && !this.broadcasts.keeping) void this.fetchMissed(from)
+    if (digest.length > 0 && !this.broadcasts.hasRetained) void this.fetchMissed(from)
     const isFor = this.isFor(from)
-    const before = this.parts.runtime.now() - UNDER_WAY_MS
-    const lacks = (kept: KeptBroadcast): boolean => kept.since <= before && isFor(kept)
+    const before = this.deps.runtime.now() - IN_FLIGHT_MS
+    const lacks = (kept: RetainedBroadcast): boolean => kept.since <= before && isFor(kept)
     return codec.encodeBroadcasts(this.broadcasts.lacking(digest, REPAIR_BYTES, lacks))
   }
 
   /** Schedules a gossip round and a repair if they have work to do. */
   private wake(): void {
-    const waiting = this.broadcasts.waiting || this.rumours.waiting
-    if (waiting) this.jobs.round.schedule(this.parts.protocol.gossipIntervalMs)
-    if (this.broadcasts.keeping) this.jobs.repair.schedule(REPAIR_MS)
+    const waiting = this.broadcasts.hasPending || this.rumours.waiting
+    if (waiting) this.jobs.round.schedule(this.deps.protocol.gossipIntervalMs)
+    if (this.broadcasts.hasRetained) this.jobs.repair.schedule(REPAIR_MS)
   }
 
   private round(): void {
-    const { roster, node } = this.parts
+    const { roster, node } = this.deps
     const budget = rumourBudget('ln', node.liveCount)
-    for (const to of roster.sample(this.parts.protocol.fanout)) {
+    for (const to of roster.sample(this.deps.protocol.fanout)) {
       const room = node.messageBytesMax
       const broadcasts = this.broadcasts.pick(room, budget, this.isFor(to))
       const used = broadcasts.reduce((sum, one) => sum + codec.broadcastBytes(one), 0)
       const facts = this.rumours.pick(room - used, budget)
       if (broadcasts.length > 0 || facts.length > 0) {
-        this.parts.messenger.post(to, codec.encodeUserPacket({ broadcasts, facts }))
+        this.deps.messenger.post(to, codec.encodeUserPacket({ broadcasts, facts }))
       }
     }
     // A member without peers keeps its queue for members that join later, and does not schedule
@@ -302,25 +303,25 @@ export class Spreader {
     { passOn, isLate }: { readonly passOn: boolean; readonly isLate?: boolean },
   ): boolean {
     const { origin, run } = broadcast
-    if (!this.mayBeRun(run)) return false
-    if (origin === this.parts.id) this.broadcasts.outrun(broadcast)
-    const others = origin !== this.parts.id && this.parts.roster.isKnown(origin)
+    if (!this.isPlausibleRun(run)) return false
+    if (origin === this.deps.id) this.broadcasts.advanceRunPast(broadcast)
+    const others = origin !== this.deps.id && this.deps.roster.isKnown(origin)
     const isNew = others && this.broadcasts.isNew(broadcast)
     if (!isNew) {
       this.counters.broadcastsRepeated++
       return false
     }
-    const now = this.parts.runtime.now()
+    const now = this.deps.runtime.now()
     if (passOn) this.broadcasts.spread(now, broadcast, this.arrival(isLate))
-    else this.broadcasts.keep(now, broadcast, this.arrival(isLate))
+    else this.broadcasts.retain(now, broadcast, this.arrival(isLate))
     this.inTurn.take(broadcast)
     return true
   }
 
   /** Asks a random peer for recent broadcasts that this member has missed. */
   private async repair(): Promise<void> {
-    this.broadcasts.expire(this.parts.runtime.now())
-    for (const to of this.parts.roster.sample(1)) await this.fetchMissed(to)
+    this.broadcasts.expire(this.deps.runtime.now())
+    for (const to of this.deps.roster.sample(1)) await this.fetchMissed(to)
     this.wake()
   }
 
@@ -331,7 +332,7 @@ export class Spreader {
     const isFetched = await this.fetchMissed(origin)
     if (this.inTurn.isNewcomer(origin) || !this.inTurn.waits(origin)) return isFetched
     // The sender withholds its latest broadcasts, which it assumes to be in flight.
-    await sleep(this.parts.runtime, UNDER_WAY_MS)
+    await sleep(this.deps.runtime, IN_FLIGHT_MS)
     return this.fetchMissed(origin)
   }
 
@@ -341,14 +342,16 @@ export class Spreader {
     let isFetched = true
     while (isMore) {
       const digest = this.broadcasts.digest()
-      const missed = await this.parts.messenger.callInternal(from, BROADCASTS, digest).catch(() => {
-        isFetched = false
-        return NO_BYTES
-      })
+      const missed = await this.deps.messenger
+        .callInternal(from, BROADCASTS_TOPIC, digest)
+        .catch(() => {
+          isFetched = false
+          return NO_BYTES
+        })
       const came = codec.decodeBroadcasts(missed)
-      const areFew = came.length <= REPAIRED_GOSSIP_MAX
+      const areFew = came.length <= MAX_REPAIRED_TO_GOSSIP
       for (const broadcast of came) {
-        const passOn = areFew && codec.broadcastBytes(broadcast) <= this.parts.node.messageBytesMax
+        const passOn = areFew && codec.broadcastBytes(broadcast) <= this.deps.node.messageBytesMax
         if (this.takeIn(broadcast, { passOn, isLate: true })) this.counters.broadcastsRepaired++
       }
       // A large response may have been truncated, so request more.
@@ -365,23 +368,23 @@ export class Spreader {
    */
   private learn(facts: Facts, from: string, passOn: boolean = true): boolean {
     const { owner } = facts
-    if (!this.parts.roster.isKnown(owner) || !this.mayBeRun(facts.run)) return false
-    if (owner === this.parts.id && this.states.supersedeForeignCopy(facts)) this.spreadState(0)
+    if (!this.deps.roster.isKnown(owner) || !this.isPlausibleRun(facts.run)) return false
+    if (owner === this.deps.id && this.states.supersedeForeignCopy(facts)) this.spreadState(0)
     const verdict = this.states.classify(facts)
     if (verdict === 'gap') this.catchUp.lacks(owner, from)
     if (verdict === 'wrong') this.counters.messagesMalformed++
     // This state was fetched before it arrived by gossip. Forward it now, as if the gossip had
     // arrived first.
-    if (verdict === 'old' && passOn && this.untold.delete(owner)) this.pass(facts)
+    if (verdict === 'old' && passOn && this.notYetGossiped.delete(owner)) this.forwardState(facts)
     if (verdict !== 'fits') return false
     this.catchUp.changed()
     for (const change of this.states.merge(facts)) {
       this.counters.stateChanges++
       const { value } = change
-      this.parts.notifier.emit('state', { ...change, value: value && Uint8Array.from(value) })
+      this.deps.notifier.emit('state', { ...change, value: value && Uint8Array.from(value) })
     }
-    if (passOn) this.pass(facts)
-    else this.untold.add(owner)
+    if (passOn) this.forwardState(facts)
+    else this.notYetGossiped.add(owner)
     return true
   }
 
@@ -389,15 +392,15 @@ export class Spreader {
    * Validates a run number. It is the incarnation at process start, which is based on the clock, so
    * it cannot be more than a day in the future.
    */
-  private mayBeRun(run: number): boolean {
-    const { node, runtime } = this.parts
+  private isPlausibleRun(run: number): boolean {
+    const { node, runtime } = this.deps
     const mayBe = run <= node.epochSeconds(runtime.now()) + SKEW_SECONDS_MAX
     if (!mayBe) this.counters.messagesMalformed++
     return mayBe
   }
 
-  private pass({ owner, since }: Facts): void {
-    this.untold.delete(owner)
+  private forwardState({ owner, since }: Facts): void {
+    this.notYetGossiped.delete(owner)
     this.rumours.queue(owner, since)
   }
 }

@@ -2,9 +2,9 @@ import type { Runtime } from '../../runtime/index.js'
 import type { Broadcast } from '../../wire/index.js'
 
 /** How long an ordered broadcast is held back while an earlier one is missing. */
-const HELD_MS = 10_000
+const HOLD_TIMEOUT_MS = 10_000
 /** Maximum number of bytes that are held back for one sender. */
-const WAITING_BYTES_MAX = 16 * 1_024 * 1_024
+const MAX_HELD_BYTES = 16 * 1_024 * 1_024
 
 /**
  * A position in a member's sequence of ordered broadcasts. `sequence` is 0 if the process instance
@@ -34,7 +34,7 @@ interface OrderedSender {
   stopTimer: () => void
 }
 
-interface DeliveryParts {
+interface OrderedDeliveryDeps {
   readonly runtime: Pick<Runtime, 'after'>
   readonly handOn: (broadcast: Broadcast) => void
   /** Requests the position that a sender had reached when it discovered this member. */
@@ -48,40 +48,40 @@ interface DeliveryParts {
  * broadcasts are delivered immediately.
  */
 export class OrderedDelivery {
-  private readonly parts: DeliveryParts
-  private readonly lines = new Map<string, OrderedSender>()
+  private readonly deps: OrderedDeliveryDeps
+  private readonly senders = new Map<string, OrderedSender>()
   /** For each known member, whether we have met it again after a partition or its restart. */
   private readonly hasReturned = new Map<string, boolean>()
 
-  constructor(parts: DeliveryParts) {
-    this.parts = parts
+  constructor(deps: OrderedDeliveryDeps) {
+    this.deps = deps
   }
 
   /** Delivers a broadcast, or holds it back until its predecessors have arrived. */
   take(broadcast: Broadcast): void {
     const { after = 0, sequence } = broadcast
-    if (after === 0) return this.parts.handOn(broadcast)
-    const line = this.lineOf(broadcast)
-    if (sequence <= line.before) return
-    if (after <= line.last || after === sequence) this.advance(line, broadcast)
-    else this.wait(line, after, broadcast)
+    if (after === 0) return this.deps.handOn(broadcast)
+    const sender = this.senderOf(broadcast)
+    if (sequence <= sender.before) return
+    if (after <= sender.last || after === sequence) this.advance(sender, broadcast)
+    else this.wait(sender, after, broadcast)
   }
 
   /** Records that a member has joined or rejoined. */
   meet(origin: string): void {
     this.hasReturned.set(origin, this.hasReturned.has(origin))
-    const line = this.lines.get(origin)
-    if (line !== undefined) line.hasMet = true
+    const sender = this.senders.get(origin)
+    if (sender !== undefined) sender.hasMet = true
   }
 
   /** Returns whether any broadcasts from the sender are being held back. */
   waits(origin: string): boolean {
-    return (this.lines.get(origin)?.waiting.size ?? 0) > 0
+    return (this.senders.get(origin)?.waiting.size ?? 0) > 0
   }
 
   /** Whether this member joined after the sender's missing broadcasts, and so is not meant to get them. */
   isNewcomer(origin: string): boolean {
-    return this.lines.get(origin)?.last === 0 && this.hasReturned.get(origin) !== true
+    return this.senders.get(origin)?.last === 0 && this.hasReturned.get(origin) !== true
   }
 
   /**
@@ -89,37 +89,37 @@ export class OrderedDelivery {
    * other member delivers those that it has received, and reports the rest as lost.
    */
   enter({ origin, run, sequence }: SequencePoint): void {
-    const line = this.lines.get(origin)
-    if (line?.run !== run || sequence <= line.last) return
+    const sender = this.senders.get(origin)
+    if (sender?.run !== run || sequence <= sender.last) return
     const isNewcomer = this.isNewcomer(origin)
-    line.hasMet = false
-    line.last = sequence
-    if (isNewcomer) line.before = sequence
-    else this.parts.skipped(origin)
-    for (const broadcast of this.takeOut(line)) {
+    sender.hasMet = false
+    sender.last = sequence
+    if (isNewcomer) sender.before = sequence
+    else this.deps.skipped(origin)
+    for (const broadcast of this.drainHeld(sender)) {
       if (broadcast.sequence > sequence) this.take(broadcast)
-      else if (!isNewcomer) this.parts.handOn(broadcast)
+      else if (!isNewcomer) this.deps.handOn(broadcast)
     }
   }
 
   /** Delivers any held broadcasts of a forgotten member, and discards its state. */
   forget(origin: string): void {
-    const line = this.lines.get(origin)
-    if (line !== undefined) this.giveUp(line)
-    this.lines.delete(origin)
+    const sender = this.senders.get(origin)
+    if (sender !== undefined) this.skipMissing(sender)
+    this.senders.delete(origin)
     this.hasReturned.delete(origin)
   }
 
   stop(): void {
-    for (const { stopTimer } of this.lines.values()) stopTimer()
+    for (const { stopTimer } of this.senders.values()) stopTimer()
   }
 
-  private lineOf({ origin, run }: SequencePoint): OrderedSender {
-    const known = this.lines.get(origin)
+  private senderOf({ origin, run }: SequencePoint): OrderedSender {
+    const known = this.senders.get(origin)
     if (known?.run === run) return known
     // Deliver the broadcasts of the sender's previous process instance first.
-    if (known !== undefined) this.giveUp(known)
-    const line: OrderedSender = {
+    if (known !== undefined) this.skipMissing(known)
+    const sender: OrderedSender = {
       origin,
       run,
       last: 0,
@@ -129,52 +129,54 @@ export class OrderedDelivery {
       bytes: 0,
       stopTimer: () => {},
     }
-    this.lines.set(origin, line)
-    return line
+    this.senders.set(origin, sender)
+    return sender
   }
 
-  private wait(line: OrderedSender, after: number, broadcast: Broadcast): void {
-    const isFirst = line.waiting.size === 0
-    if (isFirst) this.hold(line)
-    line.waiting.set(after, broadcast)
-    if (isFirst && line.hasMet) this.parts.ask(broadcast.origin)
-    line.bytes += broadcast.body.length
-    if (line.bytes > WAITING_BYTES_MAX) this.giveUp(line)
+  private wait(sender: OrderedSender, after: number, broadcast: Broadcast): void {
+    const isFirst = sender.waiting.size === 0
+    if (isFirst) this.hold(sender)
+    sender.waiting.set(after, broadcast)
+    if (isFirst && sender.hasMet) this.deps.ask(broadcast.origin)
+    sender.bytes += broadcast.body.length
+    if (sender.bytes > MAX_HELD_BYTES) this.skipMissing(sender)
   }
 
   /** Delivers a broadcast, followed by any held broadcasts that were waiting for it. */
-  private advance(line: OrderedSender, broadcast: Broadcast): void {
-    line.hasMet = false
+  private advance(sender: OrderedSender, broadcast: Broadcast): void {
+    sender.hasMet = false
     let next: Broadcast | undefined = broadcast
     while (next !== undefined) {
-      line.last = Math.max(line.last, next.sequence)
-      this.parts.handOn(next)
+      sender.last = Math.max(sender.last, next.sequence)
+      this.deps.handOn(next)
       const { sequence } = next
-      next = line.waiting.get(sequence)
-      line.waiting.delete(sequence)
-      line.bytes -= next?.body.length ?? 0
+      next = sender.waiting.get(sequence)
+      sender.waiting.delete(sequence)
+      sender.bytes -= next?.body.length ?? 0
     }
     // Restart the timeout for the next gap.
-    line.stopTimer()
-    if (line.waiting.size > 0) this.hold(line)
+    sender.stopTimer()
+    if (sender.waiting.size > 0) this.hold(sender)
   }
 
-  private hold(line: OrderedSender): void {
-    line.stopTimer = this.parts.runtime.after(HELD_MS, () => this.giveUp(line))
+  private hold(sender: OrderedSender): void {
+    sender.stopTimer = this.deps.runtime.after(HOLD_TIMEOUT_MS, () => this.skipMissing(sender))
   }
 
   /** Delivers the waiting broadcasts without the missing ones, and reports the gap. */
-  private giveUp(line: OrderedSender): void {
-    if (line.waiting.size > 0 && !this.isNewcomer(line.origin)) this.parts.skipped(line.origin)
-    for (const broadcast of this.takeOut(line)) this.advance(line, broadcast)
+  private skipMissing(sender: OrderedSender): void {
+    if (sender.waiting.size > 0 && !this.isNewcomer(sender.origin)) this.deps.skipped(sender.origin)
+    for (const broadcast of this.drainHeld(sender)) this.advance(sender, broadcast)
   }
 
   /** Removes all held broadcasts and returns them in sequence order. */
-  private takeOut(line: OrderedSender): Broadcast[] {
-    line.stopTimer()
-    const waiting = [...line.waiting.values()].toSorted((one, next) => one.sequence - next.sequence)
-    line.waiting.clear()
-    line.bytes = 0
+  private drainHeld(sender: OrderedSender): Broadcast[] {
+    sender.stopTimer()
+    const waiting = [...sender.waiting.values()].toSorted(
+      (one, next) => one.sequence - next.sequence,
+    )
+    sender.waiting.clear()
+    sender.bytes = 0
     return waiting
   }
 }

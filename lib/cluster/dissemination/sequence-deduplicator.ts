@@ -2,7 +2,7 @@
  * Maximum number of gaps that are tracked. On overflow, the numbers in the oldest gap are treated
  * as received.
  */
-const GAPS_MAX = 1_024
+const MAX_GAPS = 1_024
 /** An inclusive range of sequence numbers that have not been received. */
 interface Gap {
   from: number
@@ -13,7 +13,7 @@ interface Gap {
  * Detects duplicates among the sequence numbers of one sender, which start at 1. Almost all numbers
  * arrive nearly in order, so only the gaps are stored, and a number may arrive arbitrarily late.
  */
-export class ReceivedNumbers {
+export class SequenceDeduplicator {
   /** The gaps in ascending order. */
   private readonly gaps: Gap[] = []
   private newest = 0
@@ -22,7 +22,7 @@ export class ReceivedNumbers {
   take(number: number): boolean {
     if (number > this.newest) {
       if (number > this.newest + 1) this.gaps.push({ from: this.newest + 1, to: number - 1 })
-      if (this.gaps.length > GAPS_MAX) this.gaps.shift()
+      if (this.gaps.length > MAX_GAPS) this.gaps.shift()
       this.newest = number
       return true
     }

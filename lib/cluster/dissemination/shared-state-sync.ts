@@ -1,7 +1,7 @@
 import * as codec from '../../wire/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Facts, SharedStateStore } from '../../state/index.js'
-import type { Roster } from '../members/member-roster.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 
 /**
@@ -17,12 +17,12 @@ const BUSY_HASH_MS = 2_000
 const PAGE_MS = 100
 const PAGE_BYTES = 65_536
 /** The internal topic on which pages of shared state are requested. */
-const STATE = 'state'
+const STATE_TOPIC = 'state'
 const NO_BYTES = new Uint8Array(0)
 
-interface CatchUpParts {
+interface SharedStateSyncDeps {
   readonly runtime: Runtime
-  readonly roster: Roster
+  readonly roster: MemberRoster
   readonly messenger: Messenger
   readonly states: SharedStateStore
   /** Merges state updates from a peer, and returns whether they contained anything new. */
@@ -33,8 +33,8 @@ interface CatchUpParts {
  * Performs anti-entropy for shared state. It compares hashes with random peers to find updates that
  * gossip has missed, and fetches them page by page.
  */
-export class StateSync {
-  private readonly parts: CatchUpParts
+export class SharedStateSync {
+  private readonly deps: SharedStateSyncDeps
   /** The members whose state is incomplete here, each mapped to the peer that revealed the gap. */
   private readonly gaps = new Map<string, string>()
   /** The time at which another member's state last changed locally. */
@@ -47,22 +47,22 @@ export class StateSync {
   /** Whether a request to fill a gap is in flight. */
   private filling = false
 
-  constructor(parts: CatchUpParts) {
-    this.parts = parts
-    const { runtime, messenger } = parts
+  constructor(deps: SharedStateSyncDeps) {
+    this.deps = deps
+    const { runtime, messenger } = deps
     this.jobs = {
       page: new CoalescingTimer(runtime, () => this.fillGap()),
-      hash: new CoalescingTimer(runtime, () => this.tellHash()),
+      hash: new CoalescingTimer(runtime, () => this.sendHash()),
       fetch: new CoalescingTimer(runtime, () => this.fetchNext()),
     }
-    messenger.handlers.addInternal(STATE, (page) => this.answerState(page))
+    messenger.handlers.addInternal(STATE_TOPIC, (page) => this.handlePageRequest(page))
   }
 
   start(): void {
     this.jobs.hash.schedule(BUSY_HASH_MS)
     // Hash comparisons would eventually fetch the state as well, but a new member should not have
     // to wait for them.
-    for (const to of this.parts.roster.sample(1)) this.fetchFirst(to)
+    for (const to of this.deps.roster.sample(1)) this.fetchFirst(to)
   }
 
   stop(): void {
@@ -74,7 +74,7 @@ export class StateSync {
    * while.
    */
   changed(): void {
-    this.changedAt = this.parts.runtime.now()
+    this.changedAt = this.deps.runtime.now()
   }
 
   /**
@@ -94,12 +94,12 @@ export class StateSync {
     if (this.gaps.size > 0 && !this.filling) this.jobs.page.schedule(PAGE_MS)
   }
 
-  private answerState(page: Uint8Array): Uint8Array {
+  private handlePageRequest(page: Uint8Array): Uint8Array {
     const { facts: digest, all } = codec.decodeFactsPage(page)
     // Omit the state of departed members. A new member does not know them, so it would discard
     // their state and request it again forever.
-    const others = (owner: string): boolean => all && this.parts.roster.isLive(owner)
-    const facts = this.parts.states.missing(digest, others, PAGE_BYTES)
+    const others = (owner: string): boolean => all && this.deps.roster.isLive(owner)
+    const facts = this.deps.states.missing(digest, others, PAGE_BYTES)
     return codec.encodeFactsPage({ facts, all })
   }
 
@@ -109,10 +109,10 @@ export class StateSync {
     const [[, to] = ['', '']] = this.gaps
     this.filling = true
     const asked = [...this.gaps].filter(([, from]) => from === to).map(([of]) => of)
-    const digest = asked.map((of) => this.parts.states.known(of))
+    const digest = asked.map((of) => this.deps.states.known(of))
     await this.page(to, digest, false)
     const filled = digest.filter((before) => {
-      const { run, upto } = this.parts.states.known(before.owner)
+      const { run, upto } = this.deps.states.known(before.owner)
       return run !== before.run || upto !== before.upto
     })
     // If nothing new arrived, the peer has no more updates or is gone. Gossip or a hash comparison
@@ -124,30 +124,30 @@ export class StateSync {
 
   /** Fetches one page of state, and returns whether it contained anything new. */
   private async page(to: string, facts: readonly Facts[], all: boolean): Promise<boolean> {
-    const { messenger } = this.parts
-    const asked = messenger.callInternal(to, STATE, codec.encodeFactsPage({ facts, all }))
+    const { messenger } = this.deps
+    const asked = messenger.callInternal(to, STATE_TOPIC, codec.encodeFactsPage({ facts, all }))
     const page = codec.decodeFactsPage(await asked.catch(() => NO_BYTES))
     if (page.facts.length > 0) messenger.counters.statePages++
     // A full fetch returns state that most members already have, so it is not gossiped further.
-    return page.facts.filter((one) => this.parts.learn(one, to, !all)).length > 0
+    return page.facts.filter((one) => this.deps.learn(one, to, !all)).length > 0
   }
 
-  private tellHash(): void {
-    if (!this.parts.states.empty) {
+  private sendHash(): void {
+    if (!this.deps.states.empty) {
       const [stateLow, stateHigh] = this.hash()
-      const { messenger, roster } = this.parts
+      const { messenger, roster } = this.deps
       for (const to of roster.sample(1)) {
         messenger.post(to, codec.encodeUserPacket({ stateLow, stateHigh }))
       }
     }
-    const part = 0.5 + (this.parts.runtime.random() >>> 0) / 2 ** 32
-    const isBusy = this.parts.runtime.now() - this.changedAt < STATE_HASH_MS
+    const part = 0.5 + (this.deps.runtime.random() >>> 0) / 2 ** 32
+    const isBusy = this.deps.runtime.now() - this.changedAt < STATE_HASH_MS
     this.jobs.hash.schedule((isBusy ? BUSY_HASH_MS : STATE_HASH_MS) * part)
   }
 
   private hash(): [low: number, high: number] {
-    const owners = this.parts.roster.live().map(({ id }) => id)
-    return [this.parts.states.hash(owners, 1), this.parts.states.hash(owners, 2)]
+    const owners = this.deps.roster.live().map(({ id }) => id)
+    return [this.deps.states.hash(owners, 1), this.deps.states.hash(owners, 2)]
   }
 
   /**
@@ -177,7 +177,7 @@ export class StateSync {
    * another fetch if the page was useful.
    */
   private async fetch(from: string): Promise<void> {
-    if (await this.page(from, this.parts.states.digest(), true)) {
+    if (await this.page(from, this.deps.states.digest(), true)) {
       this.fetchFrom ??= from
       this.jobs.fetch.schedule(PAGE_MS)
     }

@@ -5,14 +5,14 @@ import { TransmitQueue } from './transmit-queue.js'
 const FACTS_BYTES = 30
 const FACT_BYTES = 24
 /** The number of members whose updates may fail to fit before a packet is considered full. */
-const MISFITS_MAX = 4
+const MAX_MISFITS = 4
 
 /**
  * Queues the shared state updates that still have to be gossiped, by owner. Filling a packet
  * examines only a few of them, because after startup there can be a thousand owners with 64 KiB
  * each.
  */
-export class StateRumours {
+export class StateGossipQueue {
   private readonly states: SharedStateStore
   private readonly owners = new TransmitQueue<string>()
   /** For each queued owner, the version after which its updates are sent. */
@@ -46,7 +46,7 @@ export class StateRumours {
     let room = roomBytes
     let misfits = 0
     for (const owner of this.owners.leastSentFirst()) {
-      if (room <= FACTS_BYTES || misfits === MISFITS_MAX) break
+      if (room <= FACTS_BYTES || misfits === MAX_MISFITS) break
       const chosen = this.fitting(owner, room)
       if (chosen === undefined) {
         misfits++

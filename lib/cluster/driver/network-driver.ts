@@ -22,11 +22,11 @@ import {
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { EngineLoop } from './engine-loop.js'
-import { Lines } from './stream-driver.js'
-import { Reception, type StreamServices } from './stream-acceptor.js'
+import { StreamDriver } from './stream-driver.js'
+import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
 
 /** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */
-const JOURNAL_NOTES = 16_384
+const JOURNAL_CAPACITY = 16_384
 
 /** The callbacks through which the network driver reports events to the cluster. */
 export interface DriverListener extends StreamServices {
@@ -56,7 +56,7 @@ export type EngineOf = (options: SwimNodeOptions) => SwimNode
 
 const newEngine: EngineOf = (options) => new SwimNode(options)
 
-interface DriverParts {
+interface NetworkDriverDeps {
   readonly transport: Transport
   readonly runtime: Runtime
   readonly engineOf?: EngineOf
@@ -78,10 +78,10 @@ interface DriverOptions {
  * Connects the protocol engine to the network by sending the engine's output and passing it the
  * traffic that arrives.
  */
-export class Driver implements Outbox {
+export class NetworkDriver implements Outbox {
   readonly node: SwimNode
   readonly loop: EngineLoop
-  readonly journal: Journal = new Journal(JOURNAL_NOTES)
+  readonly journal: Journal = new Journal(JOURNAL_CAPACITY)
   readonly transport: Transport
   readonly conversations: ConversationManager
   /**
@@ -91,15 +91,18 @@ export class Driver implements Outbox {
   onOtherCluster!: (at: Endpoint, oldest: string) => void
   private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
     this.onOtherCluster(at, oldest)
-  private readonly lines: Lines
-  private reception!: Reception
+  private readonly lines: StreamDriver
+  private acceptor!: StreamAcceptor
   private readonly runtime: Runtime
   private readonly protocol: ProtocolOptions
   private listener!: DriverListener
   /** Observes every datagram in plaintext. The bytes are valid only during the call. */
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined
 
-  constructor({ transport, runtime, engineOf = newEngine }: DriverParts, options: DriverOptions) {
+  constructor(
+    { transport, runtime, engineOf = newEngine }: NetworkDriverDeps,
+    options: DriverOptions,
+  ) {
     const { protocol, past, ...own } = options
     this.transport = transport
     this.runtime = runtime
@@ -120,7 +123,7 @@ export class Driver implements Outbox {
     const failed = (error: unknown): void => this.listener.failed(error)
     this.loop = new EngineLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)
-    this.lines = new Lines({ loop: this.loop, transport, fromStandby })
+    this.lines = new StreamDriver({ loop: this.loop, transport, fromStandby })
     const { node, lines: dialer, metOtherCluster } = this
     this.conversations = new ConversationManager(
       { node, dialer, onOtherCluster: metOtherCluster },
@@ -134,7 +137,7 @@ export class Driver implements Outbox {
   listen(listener: DriverListener): void {
     const { loop, node, transport, lines, conversations } = this
     this.listener = listener
-    this.reception = new Reception({ loop, lines, conversations, services: listener })
+    this.acceptor = new StreamAcceptor({ loop, lines, conversations, services: listener })
     transport.start({
       datagram: (from, bytes) => {
         this.tap?.(false, from, bytes)
@@ -149,7 +152,7 @@ export class Driver implements Outbox {
    * it.
    */
   serve(stream: Stream): Promise<void> {
-    return this.reception.serve(stream)
+    return this.acceptor.serve(stream)
   }
 
   /**
@@ -174,7 +177,7 @@ export class Driver implements Outbox {
     let why = ''
     for (const keyId of this.transport.keyIds as readonly string[]) {
       const opener = new KeyChangeInitiator(change, timeoutMs)
-      const refused = await this.lines.hold(endpoint, opener, keyId)
+      const refused = await this.lines.dialAndWait(endpoint, opener, keyId)
       why = refused?.message ?? opener.refusal
       // A member that has just joined may know only an older key, so try each key in turn.
       if (refused?.reason !== 'UNKNOWN_KEY') break
@@ -204,7 +207,7 @@ export class Driver implements Outbox {
       connectTimeoutMs,
       expectedIds,
     })
-    const refused = await this.lines.hold(to, opener, keyId)
+    const refused = await this.lines.dialAndWait(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, message: sentence } = refused
       throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`, {

@@ -12,7 +12,7 @@ import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../encryption/index.js'
 import type { Stream } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { EngineLoop } from './engine-loop.js'
-import type { Lines } from './stream-driver.js'
+import type { StreamDriver } from './stream-driver.js'
 
 /** The services that a member offers over TCP in addition to the membership protocol. */
 export interface StreamServices {
@@ -34,19 +34,19 @@ export interface StreamServices {
   keyChange(change: KeyChange): Promise<string>
 }
 
-interface ReceptionParts {
+interface StreamAcceptorDeps {
   readonly loop: EngineLoop
-  readonly lines: Lines
+  readonly lines: StreamDriver
   readonly conversations: ConversationManager
   readonly services: StreamServices
 }
 
 /** Accepts inbound connections and dispatches each one according to its first message. */
-export class Reception {
-  private readonly parts: ReceptionParts
+export class StreamAcceptor {
+  private readonly deps: StreamAcceptorDeps
 
-  constructor(parts: ReceptionParts) {
-    this.parts = parts
+  constructor(deps: StreamAcceptorDeps) {
+    this.deps = deps
   }
 
   /**
@@ -57,14 +57,14 @@ export class Reception {
     const first = await stream.receive(MESSAGE_TIMEOUT_MS)
     if (first && isEncryptedFrame(first)) stream.send(NO_KEYS_REFUSAL)
     const message = first && decodeStream(first)
-    if (first && !message && !isEncryptedFrame(first)) this.parts.loop.node.counters.streamsUnread++
-    const isReady = !this.parts.loop.stopped && this.parts.loop.node.started
+    if (first && !message && !isEncryptedFrame(first)) this.deps.loop.node.counters.streamsUnread++
+    const isReady = !this.deps.loop.stopped && this.deps.loop.node.started
     const isTaken = message && isReady && (await this.handle(stream, message))
     if (!isTaken) stream.close()
   }
 
   private async handle(stream: Stream, message: StreamMessage): Promise<boolean | void> {
-    const { services } = this.parts
+    const { services } = this.deps
     if ('relayOpen' in message || 'reversed' in message) return services.path(stream, message)
     if ('standby' in message || 'dialBack' in message) return services.path(stream, message)
     if ('channelOpen' in message) return services.channel(stream, message.channelOpen)
@@ -78,7 +78,7 @@ export class Reception {
     const changeKeys: ChangeKeys = async (change, done) => {
       done(stream.isClear ? 'this stream is not encrypted' : await services.keyChange(change))
     }
-    const answerer = this.parts.conversations.createResponder(message, changeKeys)
-    if (answerer !== undefined) await this.parts.lines.answer(stream, answerer, message)
+    const answerer = this.deps.conversations.createResponder(message, changeKeys)
+    if (answerer !== undefined) await this.deps.lines.answer(stream, answerer, message)
   }
 }

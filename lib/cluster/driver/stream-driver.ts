@@ -22,7 +22,7 @@ import type { EngineLoop } from './engine-loop.js'
  */
 type Input = (run: (now: number) => void) => void
 
-interface LinesParts {
+interface StreamDriverDeps {
   readonly loop: EngineLoop
   readonly transport: Pick<Transport, 'connect'>
   /**
@@ -36,29 +36,29 @@ interface LinesParts {
  * Runs the protocol's request/response exchanges, such as syncs and TCP pings, over the connections
  * of a transport.
  */
-export class Lines implements Dialer {
-  private readonly parts: LinesParts
+export class StreamDriver implements Dialer {
+  private readonly deps: StreamDriverDeps
 
-  constructor(parts: LinesParts) {
-    this.parts = parts
+  constructor(deps: StreamDriverDeps) {
+    this.deps = deps
   }
 
   dial(to: Endpoint, opener: Initiator, member?: string): void {
-    void this.hold(to, opener, undefined, member)
+    void this.dialAndWait(to, opener, undefined, member)
   }
 
   /**
    * Opens a connection and runs an exchange to completion. Resolves with the peer's refusal if the
    * two sides have no encryption key in common.
    */
-  async hold(
+  async dialAndWait(
     to: Endpoint,
     opener: Initiator,
     keyId?: string,
     member?: string,
   ): Promise<KeyRefusal | undefined> {
     let failure: unknown
-    const { transport, fromStandby } = this.parts
+    const { transport, fromStandby } = this.deps
     const reversed = member === undefined ? undefined : fromStandby(member)
     const opening = reversed ?? transport.connect(to, opener.connectTimeoutMs, keyId)
     const stream = await opening.catch((error: unknown) => void (failure = error))
@@ -75,7 +75,7 @@ export class Lines implements Dialer {
   }
 
   private readonly input: Input = (run) => {
-    const { loop } = this.parts
+    const { loop } = this.deps
     loop.input((now) => {
       run(now)
       return loop.node.schedule(now)

@@ -2,8 +2,8 @@ import { GyreError } from '../../base/error.js'
 import type { Endpoint } from '../../core/index.js'
 import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { Driver } from '../driver/network-driver.js'
-import type { Roster } from '../members/member-roster.js'
+import type { NetworkDriver } from '../driver/network-driver.js'
+import type { MemberRoster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
 import { Backoff } from '../../base/backoff.js'
 
@@ -11,13 +11,13 @@ import { Backoff } from '../../base/backoff.js'
  * The number of seeds that are contacted concurrently, and how long to wait for them before also
  * contacting the next batch.
  */
-const SEEDS_AT_ONCE = 10
+const SEED_BATCH_SIZE = 10
 const NEXT_SEEDS_MS = 500
 /** The initial and maximum delay of the exponential backoff between join attempts. */
-const RETRY_MS = 200
-const RETRY_MS_MAX = 5_000
+const RETRY_DELAY_MS = 200
+const MAX_RETRY_DELAY_MS = 5_000
 
-interface JoinerParts {
+interface ClusterJoinerDeps {
   readonly discovery: Discovery
   /**
    * The configured seeds only. In contrast, `discovery` also returns the addresses from the
@@ -27,8 +27,8 @@ interface JoinerParts {
   /** Whether the options name any seed or discovery source. */
   readonly hasSources: boolean
   readonly runtime: Runtime
-  readonly driver: Pick<Driver, 'node' | 'syncWith' | 'transport'>
-  readonly roster: Pick<Roster, 'live'>
+  readonly driver: Pick<NetworkDriver, 'node' | 'syncWith' | 'transport'>
+  readonly roster: Pick<MemberRoster, 'live'>
   readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>
   /** The merge detector, which stops together with the joiner. */
@@ -39,11 +39,11 @@ interface JoinerParts {
  * Joins the cluster through its seeds, and rejoins whenever this member is left without peers. Each
  * attempt resolves the seeds again, and attempts continue indefinitely with exponential backoff.
  */
-export class Joiner {
+export class ClusterJoiner {
   /** Whether other members may exist. An empty answer from discovery means that they are not known yet. */
   expectsOthers = false
-  private readonly parts: JoinerParts
-  private readonly backoff = new Backoff(RETRY_MS, RETRY_MS_MAX)
+  private readonly deps: ClusterJoinerDeps
+  private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
   private trying = false
   private stopped = false
   private cancelRetry: () => void = () => {}
@@ -51,8 +51,8 @@ export class Joiner {
   private stopDiscovery: () => void = () => {}
   private withdraw: (() => void) | undefined
 
-  constructor(parts: JoinerParts) {
-    this.parts = parts
+  constructor(deps: ClusterJoinerDeps) {
+    this.deps = deps
   }
 
   /**
@@ -62,9 +62,9 @@ export class Joiner {
    * @throws GyreError the last rejection
    */
   async joinFirst(retryForMs: number): Promise<boolean> {
-    const { runtime, notifier } = this.parts
+    const { runtime, notifier } = this.deps
     const endsAt = runtime.now() + retryForMs
-    const backoff = new Backoff(RETRY_MS, RETRY_MS_MAX)
+    const backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
     for (;;) {
       const waitMs = backoff.next()
       try {
@@ -82,16 +82,16 @@ export class Joiner {
    * @throws GyreError the first rejection, if seeds responded but none accepted this member
    */
   async attempt(): Promise<boolean> {
-    const { table, self } = this.parts.driver.node
-    this.withdraw ??= this.parts.discovery.announce?.(table.endpoint(self)) ?? (() => {})
-    const { endpoints, failures } = await this.parts.discovery.find()
-    for (const failure of failures) this.parts.notifier.fault(failure)
+    const { table, self } = this.deps.driver.node
+    this.withdraw ??= this.deps.discovery.announce?.(table.endpoint(self)) ?? (() => {})
+    const { endpoints, failures } = await this.deps.discovery.find()
+    for (const failure of failures) this.deps.notifier.fault(failure)
     const seeds = endpoints.filter((endpoint) => !this.isSelf(endpoint))
-    const isUnknown = this.parts.hasSources && endpoints.length === 0
+    const isUnknown = this.deps.hasSources && endpoints.length === 0
     this.expectsOthers = isUnknown || seeds.length + failures.length > 0
     // The cluster may have rotated its key since this member was configured, so try each configured
     // key in turn.
-    const { transport } = this.parts.driver
+    const { transport } = this.deps.driver
     const refusals = new Map<Endpoint, Error>()
     const [, ...otherKeys] = transport.keyIds ?? []
     for (const keyId of [undefined, ...otherKeys]) {
@@ -102,7 +102,7 @@ export class Joiner {
     }
     // Ignore rejections from addresses that only the snapshot lists, because they may belong to
     // another cluster by now.
-    const { endpoints: given } = await this.parts.given.find()
+    const { endpoints: given } = await this.deps.given.find()
     const counting = given.find((seed) => refusals.has(seed))
     if (counting !== undefined) throw refusals.get(counting) as Error
     return false
@@ -132,11 +132,11 @@ export class Joiner {
       }
     }
     const attempts: Promise<void>[] = []
-    for (let at = 0; at < seeds.length; at += SEEDS_AT_ONCE) {
-      attempts.push(...seeds.slice(at, at + SEEDS_AT_ONCE).map(attempt))
+    for (let at = 0; at < seeds.length; at += SEED_BATCH_SIZE) {
+      attempts.push(...seeds.slice(at, at + SEED_BATCH_SIZE).map(attempt))
       const done = Promise.race([entered, Promise.all(attempts)])
-      const isLast = at + SEEDS_AT_ONCE >= seeds.length
-      await (isLast ? done : waitAtMost(this.parts.runtime, NEXT_SEEDS_MS, done))
+      const isLast = at + SEED_BATCH_SIZE >= seeds.length
+      await (isLast ? done : waitAtMost(this.deps.runtime, NEXT_SEEDS_MS, done))
       if (isIn) return true
     }
     return refusals
@@ -146,7 +146,7 @@ export class Joiner {
    * Joins through an additional seed.
    * @throws GyreError the same errors as `Cluster.join`
    */
-  async joinOver(seed: Seed): Promise<void> {
+  async joinVia(seed: Seed): Promise<void> {
     const { endpoints, failures } = await seedsOf([seed]).find()
     const others = endpoints.filter((endpoint) => !this.isSelf(endpoint))
     const result = await this.tryAll(others, undefined, true)
@@ -166,7 +166,7 @@ export class Joiner {
     if (this.trying || this.stopped) return
     this.trying = true
     this.backoff.reset()
-    this.later()
+    this.scheduleRetry()
   }
 
   /**
@@ -175,29 +175,29 @@ export class Joiner {
    */
   watch(intervalMs: number): void {
     if (this.stopped) return
-    this.healLater(intervalMs)
-    const { discovery } = this.parts
-    this.stopDiscovery = discovery.watch?.(() => void this.look()) ?? (() => {})
+    this.scheduleHeal(intervalMs)
+    const { discovery } = this.deps
+    this.stopDiscovery = discovery.watch?.(() => void this.onSeedsChanged()) ?? (() => {})
   }
 
-  private healLater(intervalMs: number): void {
+  private scheduleHeal(intervalMs: number): void {
     if (this.stopped) return
-    this.cancelWatch = this.parts.runtime.after(intervalMs, () => this.heal(intervalMs))
+    this.cancelWatch = this.deps.runtime.after(intervalMs, () => this.heal(intervalMs))
   }
 
   /** Contacts the seeds again after the discovery source has reported a change. */
-  private async look(): Promise<void> {
+  private async onSeedsChanged(): Promise<void> {
     if (this.isAlone)
-      await this.attempt().catch((error: GyreError) => this.parts.notifier.fault(error))
+      await this.attempt().catch((error: GyreError) => this.deps.notifier.fault(error))
     else await this.tryMissing()
   }
 
   stop(): void {
     this.stopped = true
-    this.parts.encounters.stop()
+    this.deps.encounters.stop()
     this.cancelRetry()
     this.cancelWatch()
-    for (const end of [this.stopDiscovery, this.withdraw]) this.end(end)
+    for (const runCleanup of [this.stopDiscovery, this.withdraw]) this.runCleanup(runCleanup)
     this.stopDiscovery = this.withdraw = () => {}
   }
 
@@ -205,25 +205,25 @@ export class Joiner {
    * Calls a cleanup function of a discovery source. The function may be user code, and an error in
    * it must not prevent the shutdown.
    */
-  private end(call: (() => void) | undefined): void {
+  private runCleanup(call: (() => void) | undefined): void {
     try {
       call?.()
     } catch (error) {
-      this.parts.notifier.fault(error, 'a discovery')
+      this.deps.notifier.fault(error, 'a discovery')
     }
   }
 
   private async heal(intervalMs: number): Promise<void> {
     // A member without peers is already retrying all its seeds.
     if (!this.isAlone) await this.tryMissing()
-    this.healLater(intervalMs)
+    this.scheduleHeal(intervalMs)
   }
 
   private async tryMissing(): Promise<void> {
-    const { endpoints } = await this.parts.discovery.find()
-    const live = new Set(this.parts.roster.live().map(({ endpoint }) => endpoint))
+    const { endpoints } = await this.deps.discovery.find()
+    const live = new Set(this.deps.roster.live().map(({ endpoint }) => endpoint))
     const missing = endpoints.filter((seed) => !live.has(seed) && !this.isSelf(seed))
-    const seed = missing[(this.parts.runtime.random() >>> 0) % missing.length]
+    const seed = missing[(this.deps.runtime.random() >>> 0) % missing.length]
     // Ignore a rejection, because it was already reported during the initial join.
     if (seed !== undefined && !this.stopped) await this.sync(seed).catch(() => false)
   }
@@ -233,31 +233,31 @@ export class Joiner {
    * @throws GyreError if the seed rejects this member
    */
   private sync(seed: Endpoint, keyId?: string, isExplicit = false): Promise<boolean> {
-    const { driver, remembered } = this.parts
+    const { driver, remembered } = this.deps
     const expectedIds = isExplicit ? undefined : remembered.expectedAt(seed)
     return driver.syncWith(seed, !driver.node.started, keyId, expectedIds)
   }
 
   private get isAlone(): boolean {
-    return this.parts.driver.node.liveCount === 1
+    return this.deps.driver.node.liveCount === 1
   }
 
   private isSelf(seed: Endpoint): boolean {
-    const { table, self } = this.parts.driver.node
+    const { table, self } = this.deps.driver.node
     return table.endpoint(self) === seed
   }
 
-  private later(): void {
+  private scheduleRetry(): void {
     // Add jitter so that the members of a starting cluster do not all retry at the same time.
-    const spread = 0.5 + (this.parts.runtime.random() >>> 0) / 2 ** 32
-    this.cancelRetry = this.parts.runtime.after(this.backoff.next() * spread, () => this.retry())
+    const spread = 0.5 + (this.deps.runtime.random() >>> 0) / 2 ** 32
+    this.cancelRetry = this.deps.runtime.after(this.backoff.next() * spread, () => this.retry())
   }
 
   private async retry(): Promise<void> {
     if (this.isAlone && !this.stopped) {
-      await this.attempt().catch((error: GyreError) => this.parts.notifier.fault(error))
+      await this.attempt().catch((error: GyreError) => this.deps.notifier.fault(error))
     }
     this.trying = this.isAlone && !this.stopped
-    if (this.trying) this.later()
+    if (this.trying) this.scheduleRetry()
   }
 }

@@ -286,14 +286,14 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly identity: SigningIdentity | undefined
 }
 
-const quiet: Logger = {
+const defaultLogger: Logger = {
   ...debugLogger,
   warn: (_fields, message) => process.emitWarning(message, 'GyreWarning'),
   error: (_fields, message) => process.emitWarning(message, 'GyreWarning'),
 }
 
 /** The option names that `joinCluster` accepts. */
-const JOIN_NAMES: NamesOf<ClusterOptions> = {
+const JOIN_OPTION_NAMES: NamesOf<ClusterOptions> = {
   ...JOIN_ROWS,
   ...TRAIT_NAMES,
   id: true,
@@ -322,8 +322,8 @@ const JOIN_NAMES: NamesOf<ClusterOptions> = {
  * Validates the options and applies the defaults.
  * @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT`
  */
-export function settingsOf(options: ClusterOptions): Settings {
-  checkOptionNames(JOIN_NAMES, options)
+export function resolveSettings(options: ClusterOptions): Settings {
+  checkOptionNames(JOIN_OPTION_NAMES, options)
   const { id, cluster = 'gyre', seeds = [], meta = new Uint8Array(0) } = options
   if (id !== undefined) checkId(id)
   if (typeof cluster !== 'string' || utf8Length(cluster) < 1 || utf8Length(cluster) > 128) {
@@ -365,7 +365,7 @@ export function settingsOf(options: ClusterOptions): Settings {
     networks: options.networks && new Networks(options.networks),
     deputy: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,
     signal: options.signal,
-    logger: adaptConsole(options.logger ?? quiet),
+    logger: adaptConsole(options.logger ?? defaultLogger),
     tracing: options.tracing,
     keyring,
     isMixed: isMixed(options),
@@ -427,7 +427,7 @@ function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
  * @throws GyreError `BAD_OPTION` for a wildcard address (0.0.0.0 or ::), which peers cannot connect
  * to
  */
-export function advertised(settings: Settings, bound: Endpoint): Endpoint {
+export function advertisedEndpoint(settings: Settings, bound: Endpoint): Endpoint {
   const { ip, port } = splitEndpoint(settings.advertise ?? bound)
   if (ip === '0.0.0.0' || ip === '::') {
     throw new OptionError('advertise', `expected an address that others can reach, got ${ip}`)

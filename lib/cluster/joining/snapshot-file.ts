@@ -10,17 +10,17 @@ import {
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { VoterMemory } from '../../ownership/index.js'
 import type { SigningIdentity, TrustedKeys } from '../../encryption/index.js'
-import type { Roster, SnapshotContent } from '../members/member-roster.js'
+import type { MemberRoster, SnapshotContent } from '../members/member-roster.js'
 
 /** Minimum interval between routine writes of the snapshot. */
-const WRITE_MS = 5_000
+const WRITE_INTERVAL_MS = 5_000
 /**
  * The timeout for one write. A hanging disk must not block the shutdown, or delay a voter's
  * response for longer than a lease lasts.
  */
-const WRITE_MS_MAX = 2_000
+const WRITE_TIMEOUT_MS = 2_000
 /** Maximum number of peer addresses in a snapshot. */
-const ENDPOINTS_MAX = 100
+const MAX_ENDPOINTS = 100
 const VERSION = 1
 
 export const NOTHING: SnapshotContent = {
@@ -42,7 +42,7 @@ export function readSnapshot(
   notifier: Pick<EventNotifier, 'fault'>,
 ): SnapshotContent {
   try {
-    return readReplaced(path, (file) => contentOf(readFileSync(file, 'utf8'), cluster))
+    return readReplaced(path, (file) => parseSnapshot(readFileSync(file, 'utf8'), cluster))
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return NOTHING
@@ -52,7 +52,7 @@ export function readSnapshot(
   }
 }
 
-function contentOf(text: string, cluster: string): SnapshotContent {
+function parseSnapshot(text: string, cluster: string): SnapshotContent {
   // An empty file is valid, because it may have been created as a mount point.
   if (text === '') return NOTHING
   const found = JSON.parse(text) as Record<string, unknown>
@@ -72,13 +72,13 @@ function contentOf(text: string, cluster: string): SnapshotContent {
     termMs: termMs as number,
     endpoints: endpoints.map(parseEndpoint),
     ...(Array.isArray(ids) && { ids: ids.map(String) }),
-    voters: votersIn(voters as object),
-    pins: pinsIn(pins as object),
+    voters: parseVoters(voters as object),
+    pins: parsePins(pins as object),
   }
 }
 
 /** The ring state that is persisted in the snapshot. */
-interface RingsKept {
+interface PersistedRingState {
   /** The creation time of the latest term that any ring has seen. */
   readonly latestTermMs: number
   /** This member's voter state, by ring name. */
@@ -97,7 +97,7 @@ function termsAsDigits(_name: string, value: unknown): unknown {
  * Validates the pinned public keys in a snapshot.
  * @throws Error if a key is invalid
  */
-function pinsIn(found: object): TrustedKeys {
+function parsePins(found: object): TrustedKeys {
   const keys = Object.entries(found)
   if (keys.every(([, key]) => /^[A-Za-z0-9+/]{43}=$/.test(String(key)))) return found as TrustedKeys
   throw new Error('pins: invalid public key')
@@ -107,7 +107,7 @@ function pinsIn(found: object): TrustedKeys {
  * Validates and decodes the voter state in a snapshot.
  * @throws Error if the state is invalid
  */
-function votersIn(found: object): Map<string, VoterMemory> {
+function parseVoters(found: object): Map<string, VoterMemory> {
   const isList = (list: unknown): boolean => {
     return Array.isArray(list) && list.every((id) => typeof id === 'string')
   }
@@ -124,10 +124,10 @@ function votersIn(found: object): Map<string, VoterMemory> {
   )
 }
 
-interface SnapshotParts {
+interface SnapshotFileDeps {
   readonly runtime: Runtime
-  readonly roster: Pick<Roster, 'remember'>
-  readonly rings: RingsKept
+  readonly roster: Pick<MemberRoster, 'remember'>
+  readonly rings: PersistedRingState
   readonly identity?: Pick<SigningIdentity, 'pins'> | undefined
   readonly notifier: Pick<EventNotifier, 'fault'>
 }
@@ -145,10 +145,10 @@ interface SnapshotOptions {
  * Persists this member's incarnation, peer addresses and voter state in a file. Routine changes are
  * written at most once every 5 seconds.
  */
-export class Snapshot {
-  private readonly parts: SnapshotParts
+export class SnapshotFile {
+  private readonly deps: SnapshotFileDeps
   private readonly options: SnapshotOptions
-  private readonly saving: CoalescingTimer
+  private readonly writeTimer: CoalescingTimer
   /** The latest content, which may not have been written yet. */
   private text = ''
   /**
@@ -164,17 +164,17 @@ export class Snapshot {
   /** Resolves when all writes started so far have finished, with true if the last one succeeded. */
   private writes: Promise<boolean> = Promise.resolve(true)
 
-  constructor(parts: SnapshotParts, options: SnapshotOptions) {
-    this.parts = parts
+  constructor(deps: SnapshotFileDeps, options: SnapshotOptions) {
+    this.deps = deps
     this.options = options
     this.endpoints = options.past.endpoints
     this.ids = options.past.ids
-    this.saving = new CoalescingTimer(parts.runtime, () => this.write())
+    this.writeTimer = new CoalescingTimer(deps.runtime, () => this.write())
   }
 
   /** Schedules a write within 5 seconds. Call this whenever the content may have changed. */
   touch(): void {
-    if (!this.stopped) this.saving.schedule(WRITE_MS)
+    if (!this.stopped) this.writeTimer.schedule(WRITE_INTERVAL_MS)
   }
 
   /**
@@ -184,7 +184,7 @@ export class Snapshot {
   async keep(): Promise<boolean> {
     if (this.stopped) return false
     this.write()
-    return this.written()
+    return this.waitForWrites()
   }
 
   /**
@@ -192,32 +192,32 @@ export class Snapshot {
    * anyway.
    */
   async stop(): Promise<void> {
-    this.saving.stop()
+    this.writeTimer.stop()
     this.write()
     this.stopped = true
-    await this.written()
+    await this.waitForWrites()
   }
 
   /** Stops writing, because the file belongs to the process that has taken this member's id. */
   giveUp(): void {
-    this.saving.stop()
+    this.writeTimer.stop()
     this.stopped = true
   }
 
   private write(): void {
     if (this.stopped) return
-    const { incarnation, genesis, endpoints, ids } = this.parts.roster.remember()
+    const { incarnation, genesis, endpoints, ids } = this.deps.roster.remember()
     // If there are no live peers, keep the previous addresses, because those peers may still be
     // running.
     if (endpoints.length > 0) {
-      this.endpoints = endpoints.slice(0, ENDPOINTS_MAX)
-      this.ids = ids?.slice(0, ENDPOINTS_MAX)
+      this.endpoints = endpoints.slice(0, MAX_ENDPOINTS)
+      this.ids = ids?.slice(0, MAX_ENDPOINTS)
     }
     const { cluster } = this.options
     const { endpoints: kept } = this
-    const { latestTermMs: termMs } = this.parts.rings
-    const voters = Object.fromEntries(this.parts.rings.voters)
-    const pins = this.parts.identity?.pins
+    const { latestTermMs: termMs } = this.deps.rings
+    const voters = Object.fromEntries(this.deps.rings.voters)
+    const pins = this.deps.identity?.pins
     const known = { incarnation, genesis, termMs, endpoints: kept, ids: this.ids, voters, pins }
     this.text = JSON.stringify({ version: VERSION, cluster, ...known }, termsAsDigits)
     if (this.isQueued) return
@@ -226,8 +226,8 @@ export class Snapshot {
   }
 
   /** Waits for the pending writes, and resolves with whether they succeeded before the timeout. */
-  private async written(): Promise<boolean> {
-    const { writeMsMax = WRITE_MS_MAX } = this.options
+  private async waitForWrites(): Promise<boolean> {
+    const { writeMsMax = WRITE_TIMEOUT_MS } = this.options
     return withWriteTimeout(writeMsMax, this.writes).catch(({ code }: NodeJS.ErrnoException) => {
       this.fail(String(code))
       return false
@@ -259,7 +259,7 @@ export class Snapshot {
   private fail(why: string, cause?: unknown): void {
     const sentence = `cannot write ${this.options.path}: ${why}`
     const error = new GyreError('SNAPSHOT_UNWRITABLE', sentence, { cause })
-    if (!this.failing) this.parts.notifier.fault(error)
+    if (!this.failing) this.deps.notifier.fault(error)
     this.failing = true
   }
 }

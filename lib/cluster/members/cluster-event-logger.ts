@@ -6,25 +6,25 @@ import { isLiveMember, type Member } from './member.js'
  * Maximum number of log entries per second about individual members. If much of a large cluster
  * fails, the remainder is summarised in one entry.
  */
-const LINES_MAX = 20
+const MAX_ENTRIES_PER_WINDOW = 20
 /** The time window over which similar events are aggregated. */
-const TOGETHER_MS = 1_000
+const WINDOW_MS = 1_000
 
 /** A count of similar events that will be logged as one entry. */
-interface Lot {
+interface Aggregate {
   count: number
-  readonly tell: (count: number) => void
+  readonly log: (count: number) => void
 }
 
-interface LogParts {
+interface ClusterEventLoggerDeps {
   readonly runtime: Runtime
   readonly notifier: EventNotifier
 }
 
 /** Logs membership and slot changes, and aggregates them so that the log volume stays bounded. */
-export class OperatorLog {
-  private readonly parts: LogParts
-  private readonly lots = new Map<string, Lot>()
+export class ClusterEventLogger {
+  private readonly deps: ClusterEventLoggerDeps
+  private readonly aggregates = new Map<string, Aggregate>()
   /**
    * False during the initial join, when every existing member is discovered at once and should not
    * be logged.
@@ -35,15 +35,15 @@ export class OperatorLog {
   private since = -Infinity
   private cancel: (() => void) | undefined
 
-  constructor(parts: LogParts) {
-    this.parts = parts
+  constructor(deps: ClusterEventLoggerDeps) {
+    this.deps = deps
   }
 
   /** Logs that this member has joined, and enables logging of member changes. */
   open({ endpoint }: Member, members: number): void {
     this.isOpen = true
     const sentence = `joined as ${endpoint}, ${members} live`
-    this.parts.notifier.log('info', { event: 'joined', endpoint, members }, sentence)
+    this.deps.notifier.log('info', { event: 'joined', endpoint, members }, sentence)
   }
 
   /** Logs a change of another member's state. */
@@ -53,20 +53,20 @@ export class OperatorLog {
     const wasLive = was === 'alive' || was === 'suspect'
     const level = isLiveMember(member) === wasLive ? 'debug' : 'info'
     const fields = { event: 'member', member: id, state, was, endpoint }
-    this.tellOne(level, fields, `${was} → ${state}`)
+    this.logMemberEvent(level, fields, `${was} → ${state}`)
   }
 
   /** Logs that a member has become slow or has recovered. */
   degraded({ id, degraded }: Member): void {
     const fields = { event: 'degraded', member: id, degraded }
-    this.tellOne('info', fields, degraded ? 'slow' : 'no longer slow')
+    this.logMemberEvent('info', fields, degraded ? 'slow' : 'no longer slow')
   }
 
   /** Logs slots that this member has acquired or released, or that another member also claims. */
-  slots(ring: string, what: SlotsWhat, count: number, reason: string): void {
+  slots(ring: string, what: SlotEvent, count: number, reason: string): void {
     this.count(`${ring} ${what} ${reason}`, count, (slots) => {
       const sentence = `the ring ${ring}: ${slots} slots ${what} (${reason})`
-      this.parts.notifier.log('info', { event: 'ring', ring, what, slots, reason }, sentence)
+      this.deps.notifier.log('info', { event: 'ring', ring, what, slots, reason }, sentence)
     })
   }
 
@@ -74,34 +74,34 @@ export class OperatorLog {
   flush(): void {
     this.cancel?.()
     this.cancel = undefined
-    const lots = [...this.lots.values()]
-    this.lots.clear()
-    for (const { count, tell } of lots) tell(count)
+    const aggregates = [...this.aggregates.values()]
+    this.aggregates.clear()
+    for (const { count, log: tell } of aggregates) tell(count)
   }
 
   /** Logs an event about one member, or aggregates it if the rate limit has been reached. */
-  private tellOne(level: 'debug' | 'info', fields: LogFields, what: string): void {
+  private logMemberEvent(level: 'debug' | 'info', fields: LogFields, what: string): void {
     if (!this.isOpen) return
-    const now = this.parts.runtime.now()
-    if (now >= this.since + TOGETHER_MS) {
+    const now = this.deps.runtime.now()
+    if (now >= this.since + WINDOW_MS) {
       this.since = now
       this.lines = { debug: 0, info: 0 }
     }
-    if (++this.lines[level] <= LINES_MAX) {
-      return this.parts.notifier.log(level, fields, `${fields.member}: ${what}`)
+    if (++this.lines[level] <= MAX_ENTRIES_PER_WINDOW) {
+      return this.deps.notifier.log(level, fields, `${fields.member}: ${what}`)
     }
     this.count(what, 1, (members) => {
       const sentence = `${members} more members: ${what}`
-      this.parts.notifier.log(level, { event: 'members', what, members }, sentence)
+      this.deps.notifier.log(level, { event: 'members', what, members }, sentence)
     })
   }
 
-  private count(what: string, count: number, tell: Lot['tell']): void {
-    const lot = this.lots.get(what) ?? { count: 0, tell }
-    lot.count += count
-    this.lots.set(what, lot)
-    this.cancel ??= this.parts.runtime.after(TOGETHER_MS, () => this.flush())
+  private count(what: string, count: number, log: Aggregate['log']): void {
+    const aggregate = this.aggregates.get(what) ?? { count: 0, log }
+    aggregate.count += count
+    this.aggregates.set(what, aggregate)
+    this.cancel ??= this.deps.runtime.after(WINDOW_MS, () => this.flush())
   }
 }
 
-type SlotsWhat = 'acquired' | 'released' | 'contested'
+type SlotEvent = 'acquired' | 'released' | 'contested'

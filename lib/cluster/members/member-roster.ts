@@ -3,7 +3,7 @@ import type { VoterMemory } from '../../ownership/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { TrustedKeys } from '../../encryption/index.js'
 import { isLiveMember, isOther, isSameToUsers, memberAt, type Member } from './member.js'
-import type { RingLists } from './ring-list-cache.js'
+import type { RingListCache } from './ring-list-cache.js'
 
 /** The membership information that a member persists across restarts. */
 export interface Remembered {
@@ -35,10 +35,10 @@ export interface SnapshotContent extends Remembered {
   readonly pins: TrustedKeys
 }
 
-interface RosterParts {
+interface MemberRosterDeps {
   readonly node: SwimNode
   readonly runtime: Pick<Runtime, 'random' | 'now'>
-  readonly lists: RingLists
+  readonly lists: RingListCache
 }
 
 /**
@@ -65,13 +65,13 @@ const SEEN_LATE_SECONDS = 2
  * Holds an immutable `Member` object for every known member, and replaces it whenever the member
  * changes.
  */
-export class Roster {
+export class MemberRoster {
   /**
    * Increases whenever a member is added or removed, or changes in a way that the application or a
    * ring can observe.
    */
   version = 0
-  private readonly parts: RosterParts
+  private readonly deps: MemberRosterDeps
   private readonly known = new Map<string, Member>()
   /** The time at which each member entered its current state. */
   private readonly changedAt = new Map<string, number>()
@@ -79,9 +79,9 @@ export class Roster {
   private liveMembers: readonly Member[] | undefined
   private oldest: number | undefined
 
-  constructor(parts: RosterParts) {
-    this.parts = parts
-    this.put(this.at(parts.node.self))
+  constructor(deps: MemberRosterDeps) {
+    this.deps = deps
+    this.put(this.at(deps.node.self))
   }
 
   get(id: string): Member | undefined {
@@ -108,12 +108,12 @@ export class Roster {
   }
 
   /** Removes a member that the engine is about to forget, and returns it. */
-  remove(slot: MemberIndex): Member {
-    const member = this.at(slot)
+  remove(memberIndex: MemberIndex): Member {
+    const member = this.at(memberIndex)
     this.version++
     this.liveMembers = this.oldest = undefined
     this.known.delete(member.id)
-    this.parts.lists.drop(member.id)
+    this.deps.lists.drop(member.id)
     this.changedAt.delete(member.id)
     this.sightings.delete(member.id)
     return member
@@ -124,15 +124,19 @@ export class Roster {
    * any, and whether the change is visible to the application.
    */
   update(
-    slot: MemberIndex,
+    memberIndex: MemberIndex,
     was: StateName | 'absent',
-  ): { readonly member: Member; readonly before: Member | undefined; readonly isNews: boolean } {
-    const member = this.at(slot)
+  ): {
+    readonly member: Member
+    readonly before: Member | undefined
+    readonly isVisibleChange: boolean
+  } {
+    const member = this.at(memberIndex)
     const before = this.known.get(member.id)
     this.put(member)
     const looksSame = before !== undefined && isSameToUsers(before, member)
     if (!looksSame) this.version++
-    return { member, before, isNews: !looksSame || was !== member.state }
+    return { member, before, isVisibleChange: !looksSame || was !== member.state }
   }
 
   /**
@@ -141,7 +145,7 @@ export class Roster {
    */
   updateRings(id: string): Member {
     const member = this.known.get(id) as Member
-    const updated = { ...member, rings: this.parts.lists.last(id) }
+    const updated = { ...member, rings: this.deps.lists.last(id) }
     this.put(updated)
     this.version++
     return updated
@@ -149,7 +153,7 @@ export class Roster {
 
   /** Replaces the local member's record with that of the process that has taken its id. */
   supersede(by: Endpoint): void {
-    this.put({ ...this.at(this.parts.node.self), endpoint: by, isSelf: false })
+    this.put({ ...this.at(this.deps.node.self), endpoint: by, isSelf: false })
   }
 
   isLive(id: string): boolean {
@@ -172,7 +176,7 @@ export class Roster {
     const others = this.live().filter(({ isSelf }) => !isSelf)
     const picked: string[] = []
     while (picked.length < count && others.length > 0) {
-      const [one] = others.splice((this.parts.runtime.random() >>> 0) % others.length, 1)
+      const [one] = others.splice((this.deps.runtime.random() >>> 0) % others.length, 1)
       picked.push(one.id)
     }
     return picked
@@ -183,7 +187,7 @@ export class Roster {
     const others = this.live().filter(isOther)
     const endpoints = others.map(({ endpoint }) => endpoint)
     const ids = others.map(({ id }) => id)
-    const { node } = this.parts
+    const { node } = this.deps
     const { genesis } = node
     return { incarnation: this.at(node.self).incarnation, genesis, endpoints, ids }
   }
@@ -206,8 +210,8 @@ export class Roster {
    * seconds and then increases by one at a time, so a jump that keeps pace with the clock indicates
    * a new process.
    */
-  private sight({ id, state, incarnation }: Member): void {
-    const now = this.parts.runtime.now()
+  private recordSighting({ id, state, incarnation }: Member): void {
+    const now = this.deps.runtime.now()
     const before = this.known.get(id)
     const { metAt, ...run } = this.sightings.get(id) ?? { metAt: now, runAt: now, incarnation }
     const isBack = before?.state === 'left' && state !== 'left'
@@ -219,17 +223,17 @@ export class Roster {
   }
 
   private put(member: Member): void {
-    this.sight(member)
+    this.recordSighting(member)
     if (this.known.get(member.id)?.state !== member.state) {
-      this.changedAt.set(member.id, this.parts.runtime.now())
+      this.changedAt.set(member.id, this.deps.runtime.now())
     }
     this.liveMembers = this.oldest = undefined
     this.known.set(member.id, member)
   }
 
-  private at(slot: MemberIndex): Member {
-    const { node, lists } = this.parts
-    return memberAt(node.table, slot, node.self, lists)
+  private at(memberIndex: MemberIndex): Member {
+    const { node, lists } = this.deps
+    return memberAt(node.table, memberIndex, node.self, lists)
   }
 }
 

@@ -1,19 +1,19 @@
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
-import type { RingLists } from './ring-list-cache.js'
+import type { RingListCache } from './ring-list-cache.js'
 import {
   type OwnTraitsChange,
   type RingPart,
   TRAIT_NAMES,
   type Traits,
   encodeTraits,
-  haveRoom,
+  ringsFit,
 } from './traits.js'
 
 /** Validates changes to this member's metadata and publishes them to the cluster. */
-export class OwnTraits {
+export class MetadataPublisher {
   private readonly loop: EngineLoop
-  private readonly lists: RingLists
+  private readonly lists: RingListCache
   private readonly id: string
   private traits: Traits
   /**
@@ -22,7 +22,7 @@ export class OwnTraits {
    */
   private bytes: Uint8Array
 
-  constructor(id: string, traits: Traits, loop: EngineLoop, lists: RingLists) {
+  constructor(id: string, traits: Traits, loop: EngineLoop, lists: RingListCache) {
     this.loop = loop
     this.lists = lists
     this.id = id
@@ -56,17 +56,17 @@ export class OwnTraits {
     const rings = this.traits.rings.map((ring) => {
       return names.includes(ring.name) ? { ...ring, hanging: true } : ring
     })
-    if (haveRoom({ ...this.traits, rings })) return encodeTraits({ ...this.traits, rings })
+    if (ringsFit({ ...this.traits, rings })) return encodeTraits({ ...this.traits, rings })
     return names.length < rings.length ? undefined : encodeTraits({ ...this.traits, rings: [] })
   }
 
   private publish(traits: Traits): void {
     const { loop, lists } = this
     const last = lists.last(this.id)
-    const { traits: before, bytes: told } = this
+    const { traits: before, bytes: previousBytes } = this
     try {
       const bytes = this.encode(traits)
-      if (Buffer.compare(bytes, told) === 0) return
+      if (Buffer.compare(bytes, previousBytes) === 0) return
       // Update the fields first, because a listener may change the metadata again before `input`
       // returns.
       this.traits = { ...traits, meta: new Uint8Array(traits.meta) }
@@ -74,7 +74,7 @@ export class OwnTraits {
       loop.input((now) => loop.node.setMeta(now, bytes))
     } catch (error) {
       this.traits = before
-      this.bytes = told
+      this.bytes = previousBytes
       lists.keep(this.id, last)
       throw error
     }
@@ -85,7 +85,7 @@ export class OwnTraits {
    * otherwise.
    */
   private encode(traits: Traits): Uint8Array {
-    if (traits.rings.length === 0 || haveRoom(traits)) return encodeTraits(traits)
+    if (traits.rings.length === 0 || ringsFit(traits)) return encodeTraits(traits)
     const ringsHash = this.lists.keep(this.id, traits.rings)
     return encodeTraits({ ...traits, rings: [], ringsHash })
   }

@@ -12,9 +12,9 @@ interface RingList {
  * Caches the ring lists that are too long for their members' metadata. Such a member announces only
  * a hash, and its peers fetch the list with `RingListFetcher`.
  */
-export class RingLists {
+export class RingListCache {
   /** The hash that each member currently announces. */
-  private readonly told = new Map<string, number>()
+  private readonly announcedHashes = new Map<string, number>()
   private readonly lists = new Map<string, RingList>()
 
   /**
@@ -22,7 +22,7 @@ export class RingLists {
    * outdated.
    */
   of(id: string, hash: number): readonly RingPart[] {
-    this.told.set(id, hash)
+    this.announcedHashes.set(id, hash)
     return this.last(id)
   }
 
@@ -35,7 +35,7 @@ export class RingLists {
    * Returns whether a member's ring list is missing or does not match the hash that it announces.
    */
   lacks(id: string): boolean {
-    return this.told.has(id) && this.lists.get(id)?.hash !== this.told.get(id)
+    return this.announcedHashes.has(id) && this.lists.get(id)?.hash !== this.announcedHashes.get(id)
   }
 
   /** Stores a ring list that a member has sent, and returns whether it has changed. */
@@ -63,7 +63,7 @@ export class RingLists {
    * again.
    */
   drop(id: string): void {
-    this.told.delete(id)
+    this.announcedHashes.delete(id)
     this.lists.delete(id)
   }
 }

@@ -42,7 +42,7 @@ export interface SentRules {
  * never change, even if the user-facing defaults do, or two releases would decode the same bytes
  * differently. See RingRules in proto/gyre.proto.
  */
-const LEFT_OUT = {
+const WIRE_DEFAULTS = {
   generation: 0,
   slots: 1_024,
   replicas: 1,
@@ -64,21 +64,23 @@ const MODES: readonly Mode[] = ['available', 'majority', 'lease']
 /** Encodes rules as protobuf data in hexadecimal, so that equal rules produce equal strings. */
 export function rulesAsData(rules: RingRules): string {
   const { mode, suspectOwns, stopAfterMs, takeAfterMs } = rules
-  const said = <K extends 'generation' | 'slots' | 'replicas' | 'loadBound' | 'vnodes' | 'role'>(
+  const unlessDefault = <
+    K extends 'generation' | 'slots' | 'replicas' | 'loadBound' | 'vnodes' | 'role',
+  >(
     name: K,
-  ): RingRules[K] | undefined => (rules[name] === LEFT_OUT[name] ? undefined : rules[name])
+  ): RingRules[K] | undefined => (rules[name] === WIRE_DEFAULTS[name] ? undefined : rules[name])
   const usualMs = mode === 'available' ? 0 : TAKE_AFTER_STOP * stopAfterMs
   const bytes = gyre.RingRules.encode({
-    generation: said('generation'),
-    slots: said('slots'),
-    replicas: said('replicas'),
-    loadBound: said('loadBound'),
-    vnodes: said('vnodes'),
+    generation: unlessDefault('generation'),
+    slots: unlessDefault('slots'),
+    replicas: unlessDefault('replicas'),
+    loadBound: unlessDefault('loadBound'),
+    vnodes: unlessDefault('vnodes'),
     mode: MODES.indexOf(mode) || undefined,
-    stopAfterMs: stopAfterMs === LEFT_OUT.stopAfterMs ? undefined : stopAfterMs,
+    stopAfterMs: stopAfterMs === WIRE_DEFAULTS.stopAfterMs ? undefined : stopAfterMs,
     takeAfterMs: takeAfterMs === usualMs ? undefined : takeAfterMs,
     suspectsLose: suspectOwns ? undefined : true,
-    role: said('role'),
+    role: unlessDefault('role'),
   }).finish()
   return Buffer.from(bytes).toString('hex')
 }
@@ -88,8 +90,8 @@ export function rulesAsData(rules: RingRules): string {
  * protobuf data.
  */
 export function readRules(text: string, data: string | undefined): SentRules {
-  if (data !== undefined) return rulesInData(data)
-  const rules = rulesInText(text)
+  if (data !== undefined) return decodeRulesData(data)
+  const rules = parseRulesText(text)
   // The prefix is not hexadecimal, so this key cannot collide with encoded data.
   if (rules === undefined) return { ...UNREADABLE, key: `text ${text}` }
   return { key: rulesAsData(rules), generation: rules.generation, mode: rules.mode, rules }
@@ -97,7 +99,7 @@ export function readRules(text: string, data: string | undefined): SentRules {
 
 const UNREADABLE = { generation: 0, mode: undefined, rules: undefined } as const
 
-function rulesInData(data: string): SentRules {
+function decodeRulesData(data: string): SentRules {
   let sent: gyre.RingRules
   try {
     sent = gyre.RingRules.decode(Buffer.from(data, 'hex'))
@@ -105,16 +107,16 @@ function rulesInData(data: string): SentRules {
     return { ...UNREADABLE, key: data }
   }
   const mode = MODES.at(sent.mode)
-  const stopAfterMs = sent.stopAfterMs || LEFT_OUT.stopAfterMs
+  const stopAfterMs = sent.stopAfterMs || WIRE_DEFAULTS.stopAfterMs
   const usualMs = mode === 'available' ? 0 : TAKE_AFTER_STOP * stopAfterMs
   const { generation, vnodes, role } = sent
   const rules = {
     generation,
-    slots: sent.slots || LEFT_OUT.slots,
-    replicas: sent.replicas || LEFT_OUT.replicas,
-    loadBound: sent.loadBound || LEFT_OUT.loadBound,
+    slots: sent.slots || WIRE_DEFAULTS.slots,
+    replicas: sent.replicas || WIRE_DEFAULTS.replicas,
+    loadBound: sent.loadBound || WIRE_DEFAULTS.loadBound,
     vnodes,
-    mode: mode ?? LEFT_OUT.mode,
+    mode: mode ?? WIRE_DEFAULTS.mode,
     stopAfterMs,
     takeAfterMs: sent.takeAfterMs || usualMs,
     suspectOwns: !sent.suspectsLose,
@@ -135,15 +137,15 @@ export function rulesAsText(rules: RingRules): string {
   const { stopAfterMs, takeAfterMs, suspectOwns, role } = rules
   const hasLeases = mode !== 'available'
   const words = [
-    generation !== LEFT_OUT.generation && `generation ${generation}`,
+    generation !== WIRE_DEFAULTS.generation && `generation ${generation}`,
     `slots ${slots}`,
-    replicas !== LEFT_OUT.replicas && `replicas ${replicas}`,
-    loadBound !== LEFT_OUT.loadBound && `loadBound ${loadBound}`,
-    vnodes !== LEFT_OUT.vnodes && `vnodes ${vnodes}`,
+    replicas !== WIRE_DEFAULTS.replicas && `replicas ${replicas}`,
+    loadBound !== WIRE_DEFAULTS.loadBound && `loadBound ${loadBound}`,
+    vnodes !== WIRE_DEFAULTS.vnodes && `vnodes ${vnodes}`,
     hasLeases && `${mode} ${stopAfterMs} ${takeAfterMs}`,
-    !hasLeases && stopAfterMs !== LEFT_OUT.stopAfterMs && `stopAfterMs ${stopAfterMs}`,
+    !hasLeases && stopAfterMs !== WIRE_DEFAULTS.stopAfterMs && `stopAfterMs ${stopAfterMs}`,
     !suspectOwns && 'not suspects',
-    role !== LEFT_OUT.role && `role ${role}`,
+    role !== WIRE_DEFAULTS.role && `role ${role}`,
   ]
   return words.filter((word) => word !== false).join(', ')
 }
@@ -151,7 +153,7 @@ export function rulesAsText(rules: RingRules): string {
 /**
  * Parses the text format of the first release. Returns undefined if the text is not in that format.
  */
-function rulesInText(text: string): RingRules | undefined {
+function parseRulesText(text: string): RingRules | undefined {
   // The role comes last because it may contain any character.
   const [, words, role = ''] = /^(.*?)(?:, role (.*))?$/s.exec(text) as unknown as string[]
   const numbers = new Map(
@@ -161,15 +163,15 @@ function rulesInText(text: string): RingRules | undefined {
     }),
   )
   const one = (name: string): number | undefined => numbers.get(name)?.[0]
-  const mode = MODES.find((name) => numbers.has(name)) ?? LEFT_OUT.mode
-  const [stopAfterMs = one('stopAfterMs') ?? LEFT_OUT.stopAfterMs, takeAfterMs = 0] =
+  const mode = MODES.find((name) => numbers.has(name)) ?? WIRE_DEFAULTS.mode
+  const [stopAfterMs = one('stopAfterMs') ?? WIRE_DEFAULTS.stopAfterMs, takeAfterMs = 0] =
     numbers.get(mode) ?? []
   const rules = {
-    generation: one('generation') ?? LEFT_OUT.generation,
-    slots: one('slots') ?? LEFT_OUT.slots,
-    replicas: one('replicas') ?? LEFT_OUT.replicas,
-    loadBound: one('loadBound') ?? LEFT_OUT.loadBound,
-    vnodes: one('vnodes') ?? LEFT_OUT.vnodes,
+    generation: one('generation') ?? WIRE_DEFAULTS.generation,
+    slots: one('slots') ?? WIRE_DEFAULTS.slots,
+    replicas: one('replicas') ?? WIRE_DEFAULTS.replicas,
+    loadBound: one('loadBound') ?? WIRE_DEFAULTS.loadBound,
+    vnodes: one('vnodes') ?? WIRE_DEFAULTS.vnodes,
     mode,
     stopAfterMs,
     takeAfterMs,

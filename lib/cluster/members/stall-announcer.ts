@@ -8,18 +8,18 @@ import {
 } from '../../core/index.js'
 import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
 import type { EngineLoop } from '../driver/engine-loop.js'
-import type { OwnTraits } from './metadata-publisher.js'
+import type { MetadataPublisher } from './metadata-publisher.js'
 
 /** The number of suspicions that the heartbeat thread can refute in each stage of a stall. */
-const DENIALS = 4
+const REFUTATIONS_PER_STAGE = 4
 
-interface StallRecordsParts {
+interface StallAnnouncerDeps {
   readonly deputy: Pick<HeartbeatThread, 'setStages'>
   readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
   /** The name of the cluster. */
   readonly cluster: string
   readonly identity: Identity | undefined
-  readonly traits: Pick<OwnTraits, 'hanging'>
+  readonly traits: Pick<MetadataPublisher, 'hanging'>
   /** Returns the rings that this member has joined, each with its `hangMs`. */
   readonly waits: () => readonly (readonly [ring: string, hangMs: number])[]
 }
@@ -30,16 +30,16 @@ interface StallRecordsParts {
  * peers take over its slots without declaring it faulty. When the event loop resumes, the member
  * overrides these records with a higher incarnation.
  */
-export class StallRecords {
-  private readonly parts: StallRecordsParts
+export class StallAnnouncer {
+  private readonly deps: StallAnnouncerDeps
   /**
    * This member's status word (its packed incarnation and state) when the records were last
    * prepared.
    */
   private word: Word | undefined
 
-  constructor(parts: StallRecordsParts) {
-    this.parts = parts
+  constructor(deps: StallAnnouncerDeps) {
+    this.deps = deps
   }
 
   /**
@@ -47,29 +47,31 @@ export class StallRecords {
    * incarnations than that record.
    */
   look(): void {
-    const { node } = this.parts.driver
+    const { node } = this.deps.driver
     const word = node.table.word(node.self)
     if (word === this.word) return
     this.word = word
     // A member that is leaving must not be announced as alive again.
     if (node.state !== ALIVE) return this.setStages([])
-    const waits = this.parts.waits()
+    const waits = this.deps.waits()
     const times = [0, ...new Set(waits.map(([, hangMs]) => hangMs))].toSorted((a, b) => a - b)
     let incarnation = incarnationOf(word)
     const stages = times.flatMap((afterMs) => {
       const hanging = waits.filter(([, hangMs]) => hangMs <= afterMs).map(([ring]) => ring)
-      const meta = this.parts.traits.hanging(hanging)
+      const meta = this.deps.traits.hanging(hanging)
       // If the ring list does not fit into the metadata, skip this stage, so that all rings wait
       // for the longest `hangMs`.
       if (meta === undefined) return []
-      const records = Array.from({ length: DENIALS }, () => this.record(++incarnation, meta))
+      const records = Array.from({ length: REFUTATIONS_PER_STAGE }, () =>
+        this.record(++incarnation, meta),
+      )
       return [{ afterMs, records }]
     })
     this.setStages(stages)
   }
 
   private setStages(stages: readonly BlockedStage[]): void {
-    const { deputy, driver } = this.parts
+    const { deputy, driver } = this.deps
     deputy.setStages(stages, (incarnation) => {
       driver.loop.input((now) => driver.node.outbid(now, incarnation))
     })
@@ -77,7 +79,7 @@ export class StallRecords {
 
   /** Encodes this member's record with the given incarnation and metadata. */
   private record(incarnation: number, meta: Uint8Array): BlockedStage['records'][number] {
-    const { cluster, identity, driver } = this.parts
+    const { cluster, identity, driver } = this.deps
     const { table, self } = driver.node
     const own = { cluster, identity, id: table.id(self), endpoint: table.endpoint(self) }
     return { incarnation, update: encodeAhead({ ...own, incarnation, meta }) }

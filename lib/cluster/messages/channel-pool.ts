@@ -2,48 +2,48 @@ import { GyreError } from '../../base/error.js'
 import type { ChannelOpened } from '../../conversations/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import { aborted } from './message.js'
-import { Channel, type Outgoing } from './rpc-channel.js'
-import type { Paths } from '../connectivity/peer-dialer.js'
+import { abortedError } from './message.js'
+import { RpcChannel, type Outgoing } from './rpc-channel.js'
+import type { PeerDialer } from '../connectivity/peer-dialer.js'
 
 const SILENCE: ChannelOpened = { refusal: 'silence' }
 
 /** Timeout for opening a channel. */
-const OPEN_MS = 5_000
+const OPEN_TIMEOUT_MS = 5_000
 /** A channel that has not been used for this long is closed. */
-const IDLE_MS = 60_000
+const IDLE_TIMEOUT_MS = 60_000
 /**
  * Maximum number of open channels. Beyond it, opening a channel closes the least recently used idle
  * one.
  */
-const CHANNELS_MAX = 768
+const MAX_CHANNELS = 768
 
-interface ChannelsParts {
+interface ChannelPoolDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly paths: Pick<Paths, 'connect'>
+  readonly paths: Pick<PeerDialer, 'connect'>
 }
 
 /** A channel that is open, or being opened. */
 interface Opening {
-  readonly channel: Promise<Channel>
+  readonly channel: Promise<RpcChannel>
   /** Closes the channel. Callers that are waiting for it to open receive `UNREACHABLE`. */
   readonly drop: () => void
   /** Adds a connection attempt. The first attempt to succeed or fail decides the outcome. */
-  readonly race: (attempt: Promise<Channel>) => void
+  readonly race: (attempt: Promise<RpcChannel>) => void
 }
 
 function newOpening(id: string): Opening {
-  let succeed!: (open: Channel) => void
+  let succeed!: (open: RpcChannel) => void
   let fail!: (error: unknown) => void
-  const channel = new Promise<Channel>((resolve, reject) => {
+  const channel = new Promise<RpcChannel>((resolve, reject) => {
     succeed = resolve
     fail = reject
   })
   let isDecided = false
-  let winner: Channel | undefined
-  const win = (open: Channel): void => {
+  let winner: RpcChannel | undefined
+  const win = (open: RpcChannel): void => {
     if (isDecided) return open.close()
     isDecided = true
     winner = open
@@ -61,19 +61,19 @@ function newOpening(id: string): Opening {
 }
 
 /** Maintains one RPC channel to each peer, which is opened on the first call to that peer. */
-export class Channels {
-  private readonly parts: ChannelsParts
+export class ChannelPool {
+  private readonly deps: ChannelPoolDeps
   private readonly channels = new Map<string, Opening>()
   /** The channels that are already open, so that calls can use them without awaiting a promise. */
-  private readonly opened = new Map<string, Channel>()
+  private readonly opened = new Map<string, RpcChannel>()
   /** The member of every open channel, including replaced channels that still have calls in flight. */
-  private readonly peers = new Map<Channel, string>()
-  private readonly closingIdle: CoalescingTimer
+  private readonly peers = new Map<RpcChannel, string>()
+  private readonly idleTimer: CoalescingTimer
   private stopped = false
 
-  constructor(parts: ChannelsParts) {
-    this.parts = parts
-    this.closingIdle = new CoalescingTimer(parts.runtime, () => this.closeIdle())
+  constructor(deps: ChannelPoolDeps) {
+    this.deps = deps
+    this.idleTimer = new CoalescingTimer(deps.runtime, () => this.closeIdle())
   }
 
   /**
@@ -87,7 +87,7 @@ export class Channels {
       opened.retire()
     } else if (opened?.isUnproven) {
       this.retire(id)
-      this.begin(id, this.proven(id, opened))
+      this.begin(id, this.verifyOrReconnect(id, opened))
     }
     return this.opened.get(id)?.call(outgoing) ?? this.callFirst(id, outgoing)
   }
@@ -97,7 +97,7 @@ export class Channels {
    * timeout.
    */
   private async callFirst(id: string, outgoing: Outgoing): Promise<Uint8Array> {
-    const { runtime } = this.parts
+    const { runtime } = this.deps
     const from = runtime.now()
     // Copy the body, because the caller may reuse its buffer while the channel is opening.
     const body = Buffer.from(outgoing.body)
@@ -108,7 +108,7 @@ export class Channels {
 
   /** Checks whether the open channel to a member works. Returns false if there is none, and opens none. */
   async isWorking(id: string): Promise<boolean> {
-    return (await this.opened.get(id)?.prove()) ?? false
+    return (await this.opened.get(id)?.ping()) ?? false
   }
 
   /** Fails every call to a member that is gone, including the calls on replaced channels. */
@@ -132,7 +132,7 @@ export class Channels {
   }
 
   /** Looks for another path to a member, and then releases the calls that wait on an unresponsive channel. */
-  private reroute(id: string, stranded: Channel): void {
+  private reroute(id: string, stranded: RpcChannel): void {
     const current = this.opened.get(id)
     if (current?.isSilent) {
       this.retire(id)
@@ -153,7 +153,7 @@ export class Channels {
   leave(id: string): void {
     const opened = this.opened.get(id)
     if (opened === undefined) return this.closeCurrent(id)
-    opened.giveBack()
+    opened.rejectQueued()
     this.retire(id)
   }
 
@@ -168,7 +168,7 @@ export class Channels {
 
   stop(): void {
     this.stopped = true
-    this.closingIdle.stop()
+    this.idleTimer.stop()
     for (const id of this.channels.keys()) this.closeCurrent(id)
     for (const channel of this.peers.keys()) channel.close()
   }
@@ -176,7 +176,7 @@ export class Channels {
   /**
    * Opens a channel to a member, or waits for one that is being opened, within the call's timeout.
    */
-  private open(id: string, { topic, timeoutMs, signal }: Outgoing): Promise<Channel> {
+  private open(id: string, { topic, timeoutMs, signal }: Outgoing): Promise<RpcChannel> {
     const { channel: opening } = this.channels.get(id) ?? this.begin(id)
     return new Promise((resolve, reject) => {
       const stop = (): void => {
@@ -188,9 +188,9 @@ export class Channels {
         reject(error)
       }
       const abort = (): void => {
-        fail(aborted(topic, signal))
+        fail(abortedError(topic, signal))
       }
-      const stopTimer = this.parts.runtime.after(timeoutMs, () => {
+      const stopTimer = this.deps.runtime.after(timeoutMs, () => {
         fail(new GyreError('UNREACHABLE', `no channel to ${id} could be opened in ${timeoutMs} ms`))
       })
       signal?.addEventListener('abort', abort)
@@ -202,14 +202,14 @@ export class Channels {
    * Pings an idle channel, and resolves with that channel if it still works or with a new one
    * otherwise.
    */
-  private async proven(id: string, channel: Channel): Promise<Channel> {
-    if (await channel.prove()) return channel
+  private async verifyOrReconnect(id: string, channel: RpcChannel): Promise<RpcChannel> {
+    if (await channel.ping()) return channel
     channel.retire()
     return this.connect(id)
   }
 
   private begin(id: string, connecting = this.connect(id)): Opening {
-    if (this.opened.size >= CHANNELS_MAX) this.makeRoom()
+    if (this.opened.size >= MAX_CHANNELS) this.makeRoom()
     const opening = newOpening(id)
     opening.race(connecting)
     this.channels.set(id, opening)
@@ -222,17 +222,17 @@ export class Channels {
       })
       .catch(() => {})
     void ended.then(() => this.forget(id, opening))
-    if (!this.stopped) this.closingIdle.schedule(IDLE_MS / 2)
+    if (!this.stopped) this.idleTimer.schedule(IDLE_TIMEOUT_MS / 2)
     return opening
   }
 
-  private async connect(id: string): Promise<Channel> {
-    const { label, paths, runtime } = this.parts
+  private async connect(id: string): Promise<RpcChannel> {
+    const { label, paths, runtime } = this.deps
     if (this.stopped) throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
-    const [from, target] = [Buffer.from(this.parts.id), Buffer.from(id)]
+    const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
     const stream = await paths.connect(id, async (opened) => {
       opened.send(encodeStream({ channelOpen: { label: label >>> 0, from, target } }))
-      const bytes = await opened.receive(OPEN_MS)
+      const bytes = await opened.receive(OPEN_TIMEOUT_MS)
       const message = bytes && decodeStream(bytes)
       const isOpened = message && 'channelOpened' in message
       const { refusal, byTarget } = isOpened ? message.channelOpened : SILENCE
@@ -240,8 +240,8 @@ export class Channels {
       if (byTarget) throw new GyreError('UNREACHABLE', why)
       if (refusal !== '') throw new Error(why)
     })
-    const stranded = (channel: Channel): void => this.reroute(id, channel)
-    return new Channel(stream, runtime, id, stranded)
+    const stranded = (channel: RpcChannel): void => this.reroute(id, channel)
+    return new RpcChannel(stream, runtime, id, stranded)
   }
 
   /** Removes a channel that has closed or failed to open, unless it has already been replaced. */
@@ -256,11 +256,11 @@ export class Channels {
   }
 
   private async closeIdle(): Promise<void> {
-    const now = this.parts.runtime.now()
+    const now = this.deps.runtime.now()
     for (const [id, opening] of this.channels) {
       const channel = await opening.channel.catch(() => undefined)
-      if (channel?.idle && now - channel.usedAt >= IDLE_MS) this.closeCurrent(id)
+      if (channel?.idle && now - channel.usedAt >= IDLE_TIMEOUT_MS) this.closeCurrent(id)
     }
-    if (this.channels.size > 0 && !this.stopped) this.closingIdle.schedule(IDLE_MS / 2)
+    if (this.channels.size > 0 && !this.stopped) this.idleTimer.schedule(IDLE_TIMEOUT_MS / 2)
   }
 }

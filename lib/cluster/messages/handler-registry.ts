@@ -8,28 +8,28 @@ import {
   type Tracing,
 } from '../../runtime/index.js'
 import { KIND, KINDS } from './rpc-channel.js'
-import { RelayedError, answered, checkTopic } from './message.js'
+import { CallerVisibleError, checkResponse, checkTopic } from './message.js'
 import { failedReply, thrownReply } from './remote-error.js'
 
 /** Handles an internal call from another member, and returns the response. */
 export type InternalHandler = (body: Uint8Array, from: string) => Uint8Array | Promise<Uint8Array>
 
-interface HandlersParts {
+interface HandlerRegistryDeps {
   readonly counters: M.MessageCounters
   readonly notifier: EventNotifier
   readonly tracing?: Tracing | undefined
 }
 
 /** Registers and invokes the handlers for application topics and internal topics. */
-export class Handlers {
-  private readonly parts: HandlersParts
+export class HandlerRegistry {
+  private readonly deps: HandlerRegistryDeps
   private readonly handlers = new Map<string, M.Handler>()
   private readonly internal = new Map<string, InternalHandler>()
   /** The abort signals of the one-way messages that are being handled. */
   private readonly delivering = new Set<LazyAbortSignal>()
 
-  constructor(parts: HandlersParts) {
-    this.parts = parts
+  constructor(deps: HandlerRegistryDeps) {
+    this.deps = deps
   }
 
   /**
@@ -58,38 +58,43 @@ export class Handlers {
   async deliver(topic: string, body: Uint8Array, from: string, kind: M.MessageKind): Promise<void> {
     const handler = this.handlers.get(topic)
     if (handler === undefined) {
-      this.parts.counters.messagesUnhandled++
+      this.deps.counters.messagesUnhandled++
       return
     }
-    this.parts.counters.messagesReceived++
+    this.deps.counters.messagesReceived++
     // Each message gets its own signal, so that abort listeners are garbage-collected with the
     // message.
     const ended = new LazyAbortSignal()
     this.delivering.add(ended)
     try {
-      await handler(new M.Received(ended, { topic, from, kind, body }))
+      await handler(new M.ReceivedMessage(ended, { topic, from, kind, body }))
     } catch (error) {
-      this.parts.notifier.fault(error, `the handler of ${topic}`)
+      this.deps.notifier.fault(error, `the handler of ${topic}`)
     } finally {
       this.delivering.delete(ended)
     }
   }
 
   /** Runs the handler for a remote or local call, and resolves with the reply. Never rejects. */
-  async answer(call: Call, from: string, asked: Abortable): Promise<Omit<Reply, 'id'>> {
+  async answer(call: Call, from: string, abortable: Abortable): Promise<Omit<Reply, 'id'>> {
     const { kind, topic, body } = call
     if (kind === KIND.internal) return this.answerInternal(topic, body, from)
     const handler = this.handlers.get(topic)
     if (handler === undefined) return failedReply('NO_HANDLER', `no handler for ${topic}`)
-    this.parts.counters.messagesReceived++
+    this.deps.counters.messagesReceived++
     try {
-      const message = new M.Received(asked, { topic, from, kind: KINDS[kind] ?? 'request', body })
+      const message = new M.ReceivedMessage(abortable, {
+        topic,
+        from,
+        kind: KINDS[kind] ?? 'request',
+        body,
+      })
       const about = { topic, kind: KINDS[kind] ?? 'request', from, peer: from }
-      const { tracing } = this.parts
+      const { tracing } = this.deps
       const reply = await (tracing
-        ? tracing.incoming(about, call.trace as string, async () => M.copied(handler(message)))
-        : M.copied(handler(message)))
-      return replied(answered(topic, reply))
+        ? tracing.incoming(about, call.trace as string, async () => M.copyBytes(handler(message)))
+        : M.copyBytes(handler(message)))
+      return replied(checkResponse(topic, reply))
     } catch (error) {
       return this.failure(topic, error)
     }
@@ -114,11 +119,11 @@ export class Handlers {
    * not reported as local faults.
    */
   private failure(topic: string, error: unknown): Omit<Reply, 'id'> {
-    if (error instanceof RelayedError) {
+    if (error instanceof CallerVisibleError) {
       const { code, message, cause } = error
       return code === 'HANDLER_FAILED' ? thrownReply(cause) : failedReply(code, message)
     }
-    this.parts.notifier.fault(error, `the handler of ${topic}`)
+    this.deps.notifier.fault(error, `the handler of ${topic}`)
     return thrownReply(error)
   }
 

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import type { Roster } from '../members/member-roster.js'
-import type { Handlers } from './handler-registry.js'
+import type { MemberRoster } from '../members/member-roster.js'
+import type { HandlerRegistry } from './handler-registry.js'
 
 const TOPIC = 'token'
 interface TokenMessenger {
   callInternal(to: string, topic: string, body: Uint8Array): Promise<Uint8Array>
-  readonly handlers: Pick<Handlers, 'addInternal'>
+  readonly handlers: Pick<HandlerRegistry, 'addInternal'>
 }
 
 /**
@@ -16,7 +16,7 @@ export class PeerTokens {
   /** This member's token. A request that carries it must have come from a member of the cluster. */
   readonly own: string = randomBytes(18).toString('base64url')
   private readonly messenger: TokenMessenger
-  private readonly roster: Pick<Roster, 'get' | 'live'>
+  private readonly roster: Pick<MemberRoster, 'get' | 'live'>
   /**
    * The cached tokens by member id. Each is stored with an incarnation, because a restarted process
    * has a new token.
@@ -27,7 +27,7 @@ export class PeerTokens {
   >()
 
   /** @internal */
-  constructor(messenger: TokenMessenger, roster: Pick<Roster, 'get' | 'live'>) {
+  constructor(messenger: TokenMessenger, roster: Pick<MemberRoster, 'get' | 'live'>) {
     this.messenger = messenger
     this.roster = roster
     messenger.handlers.addInternal(TOPIC, () => Buffer.from(this.own))

@@ -13,7 +13,7 @@ import {
   type Runtime,
   type TracedCall,
 } from '../../runtime/index.js'
-import { ENVELOPE_BYTES_MAX, ENVELOPE_TOPIC, aborted } from './message.js'
+import { MAX_ENVELOPE_BYTES, ENVELOPE_TOPIC, abortedError } from './message.js'
 import { errorOfReply } from './remote-error.js'
 
 /**
@@ -28,14 +28,14 @@ export const KINDS: readonly TracedCall['kind'][] = ['request', 'send', 'query']
  * Maximum number of calls in flight on a channel, and the maximum total size of their bodies.
  * Beyond these limits, forwarded requests are queued and other calls are rejected.
  */
-const CALLS_MAX = 1_024
-const CALL_BYTES_MAX = 64 * 1_024 * 1_024
+const MAX_CALLS = 1_024
+const MAX_CALL_BYTES = 64 * 1_024 * 1_024
 /**
  * Additional capacity that is reserved for internal calls, so that application calls cannot block
  * broadcasts.
  */
-const INTERNAL_CALLS_MAX = 256
-const INTERNAL_BYTES_MAX = 16 * 1_024 * 1_024
+const RESERVED_INTERNAL_CALLS = 256
+const RESERVED_INTERNAL_BYTES = 16 * 1_024 * 1_024
 
 /** A channel with pending calls is pinged after it has received nothing for this long. */
 const QUIET_MS = 1_000
@@ -48,7 +48,7 @@ const UNPROVEN_MS = 5_000
  * The topic of the liveness ping. It has no handler, because even an error reply proves that the
  * connection works.
  */
-const ALIVE = 'alive'
+const PING_TOPIC = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
 /** A call that waits for its reply. */
@@ -87,13 +87,13 @@ export interface Outgoing {
 }
 
 /** Called once a second while calls with `mayResend` wait on an unresponsive connection. */
-type StrandedListener = (channel: Channel) => void
+type StrandedListener = (channel: RpcChannel) => void
 
 /**
  * Multiplexes concurrent calls to one member over a single connection. Replies may arrive in any
  * order.
  */
-export class Channel {
+export class RpcChannel {
   /** The time at which the channel was last used. */
   usedAt: number
   /**
@@ -101,11 +101,11 @@ export class Channel {
    * that the connection is dead.
    */
   isSilent = false
-  private heardAt: number
+  private lastReceivedAt: number
   private isRetired = false
-  private readonly listening: CoalescingTimer
+  private readonly livenessTimer: CoalescingTimer
   /** The time at which the last liveness ping was sent. */
-  private askedAt = -Infinity
+  private pingedAt = -Infinity
   private ended: Promise<void> | undefined
   private readonly stream: Stream
   private readonly runtime: Runtime
@@ -131,12 +131,12 @@ export class Channel {
     this.stream = stream
     this.runtime = runtime
     this.usedAt = runtime.now()
-    this.heardAt = this.usedAt
-    this.listening = new CoalescingTimer(runtime, () => this.listen())
+    this.lastReceivedAt = this.usedAt
+    this.livenessTimer = new CoalescingTimer(runtime, () => this.checkLiveness())
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
-      this.isSilent ||= this.heardAt <= endsAt - timeoutMs
+      this.isSilent ||= this.lastReceivedAt <= endsAt - timeoutMs
       const sentence = `${peer} has not answered ${topic} within ${timeoutMs} ms`
-      this.cancel(id, isSent ? new GyreError('DEADLINE', sentence) : this.busy())
+      this.cancel(id, isSent ? new GyreError('DEADLINE', sentence) : this.busyError())
     }
     this.deadlines = new DeadlineTimer(runtime, this.waiting, late)
   }
@@ -157,12 +157,12 @@ export class Channel {
   call(outgoing: Outgoing): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const { topic, body, timeoutMs, signal, mayResend } = outgoing
-      if (this.closed) throw this.ungiven()
+      if (this.closed) throw this.notSentError()
       const mayWait = topic.startsWith(ENVELOPE_TOPIC)
       const isSent = !this.isFull(outgoing) && !(mayWait && this.first !== undefined)
-      if (!isSent && !mayWait) throw this.busy()
+      if (!isSent && !mayWait) throw this.busyError()
       const id = (this.calls = (this.calls % 0xffffffff) + 1)
-      const abort = signal && ((): void => this.cancel(id, aborted(topic, signal)))
+      const abort = signal && ((): void => this.cancel(id, abortedError(topic, signal)))
       const endsAt = this.runtime.now() + timeoutMs
       const { length } = body
       const call = {
@@ -179,7 +179,7 @@ export class Channel {
       }
       this.waiting.add(id, call)
       this.deadlines.watch(endsAt)
-      this.listening.schedule(QUIET_MS)
+      this.livenessTimer.schedule(QUIET_MS)
       if (abort !== undefined) signal?.addEventListener('abort', abort)
       if (isSent) this.send(id, outgoing)
       else this.enqueue({ id, outgoing, next: undefined })
@@ -187,8 +187,8 @@ export class Channel {
   }
 
   private isFull({ kind, body }: Outgoing): boolean {
-    const bytesMax = CALL_BYTES_MAX + (kind === KIND.internal ? INTERNAL_BYTES_MAX : 0)
-    return this.sent >= callsMax(kind) || this.bytes + body.length > bytesMax
+    const maxBytes = MAX_CALL_BYTES + (kind === KIND.internal ? RESERVED_INTERNAL_BYTES : 0)
+    return this.sent >= maxCalls(kind) || this.bytes + body.length > maxBytes
   }
 
   private send(id: number, { kind, topic, body, timeoutMs, trace }: Outgoing): void {
@@ -226,18 +226,18 @@ export class Channel {
    * Rejects all queued calls as unsent, so that their callers can retry over another channel or
    * with another member.
    */
-  giveBack(): void {
+  rejectQueued(): void {
     let one = this.first
     this.first = this.last = undefined
-    for (; one !== undefined; one = one.next) this.end(one.id)?.reject(this.ungiven())
+    for (; one !== undefined; one = one.next) this.end(one.id)?.reject(this.notSentError())
   }
 
-  private busy(): GyreError {
+  private busyError(): GyreError {
     return new GyreError('BUSY', `too many calls to ${this.peer} are under way: slow down`)
   }
 
   /** Creates the error for a call that was never sent and is therefore safe to retry. */
-  private ungiven(): GyreError {
+  private notSentError(): GyreError {
     return new GyreError('UNREACHABLE', `the stream to ${this.peer} has ended`)
   }
   /**
@@ -245,15 +245,15 @@ export class Channel {
    * report that on an idle connection.
    */
   get isUnproven(): boolean {
-    return this.waiting.size === 0 && this.heardAt <= this.runtime.now() - UNPROVEN_MS
+    return this.waiting.size === 0 && this.lastReceivedAt <= this.runtime.now() - UNPROVEN_MS
   }
 
   /** Pings the peer, and resolves with whether anything was received in time. */
-  async prove(): Promise<boolean> {
-    const asked = { kind: KIND.internal, topic: ALIVE, body: NO_BYTES, signal: undefined }
-    const from = this.heardAt
+  async ping(): Promise<boolean> {
+    const asked = { kind: KIND.internal, topic: PING_TOPIC, body: NO_BYTES, signal: undefined }
+    const from = this.lastReceivedAt
     await this.call({ ...asked, timeoutMs: QUIET_MS }).catch(() => {})
-    return this.heardAt > from && !this.closed
+    return this.lastReceivedAt > from && !this.closed
   }
 
   /** Reads replies, and resolves when the connection has closed. */
@@ -275,34 +275,34 @@ export class Channel {
   close(): void {
     this.closed = true
     this.stream.close()
-    this.giveBack()
+    this.rejectQueued()
     const gone = new GyreError('CALL_LOST', `the stream to ${this.peer} has ended`)
     for (const id of this.waiting.keys()) this.end(id)?.reject(gone)
     this.deadlines.stop()
-    this.listening.stop()
+    this.livenessTimer.stop()
   }
 
   /**
    * Checks whether the connection still works while calls are pending. Without a ping, a broken
    * link looks the same as a slow call.
    */
-  private listen(): void {
+  private checkLiveness(): void {
     if (this.waiting.size === 0) return
     const now = this.runtime.now()
-    const isQuiet = this.heardAt <= now - QUIET_MS
-    if (isQuiet && this.askedAt > this.heardAt) {
+    const isQuiet = this.lastReceivedAt <= now - QUIET_MS
+    if (isQuiet && this.pingedAt > this.lastReceivedAt) {
       this.isSilent = true
       if (this.resendable().length > 0) this.reportStranded()
     } else if (isQuiet) {
-      this.askedAt = now
-      void this.prove()
+      this.pingedAt = now
+      void this.ping()
     }
-    this.listening.schedule(QUIET_MS)
+    this.livenessTimer.schedule(QUIET_MS)
   }
 
   private reportStranded(): void {
     // A peer that was only paused answers this ping before a new channel opens, so nothing is resent.
-    void this.prove()
+    void this.ping()
     this.stranded?.(this)
   }
 
@@ -347,31 +347,31 @@ export class Channel {
 
   /** Marks the channel as replaced, so that it closes when its last call has finished. */
   retire(): void {
-    this.giveBack()
+    this.rejectQueued()
     this.isRetired = true
     if (this.waiting.size === 0) this.close()
   }
 
   private answer(reply: Reply): void {
-    this.heardAt = this.runtime.now()
+    this.lastReceivedAt = this.runtime.now()
     this.isSilent = false
-    const waiting = this.end(reply.id, this.heardAt)
+    const waiting = this.end(reply.id, this.lastReceivedAt)
     if (reply.failure === '') waiting?.resolve(reply.body)
     else waiting?.reject(errorOfReply(reply, `${this.peer}: `))
   }
 }
 
-function callsMax(kind: number): number {
-  return kind === KIND.internal ? CALLS_MAX + INTERNAL_CALLS_MAX : CALLS_MAX
+function maxCalls(kind: number): number {
+  return kind === KIND.internal ? MAX_CALLS + RESERVED_INTERNAL_CALLS : MAX_CALLS
 }
 
 /** Returns whether an inbound call has an unused id and a body within the size limit. */
-function isFair({ id, body }: Call, running: IntegerMap<Answering>): boolean {
-  return running.get(id) === undefined && body.length <= ENVELOPE_BYTES_MAX
+function isValidCall({ id, body }: Call, running: IntegerMap<InboundCall>): boolean {
+  return running.get(id) === undefined && body.length <= MAX_ENVELOPE_BYTES
 }
 
 /** The abort signal and deadline of an inbound call that is being handled. */
-class Answering extends LazyAbortSignal implements HasDeadline {
+class InboundCall extends LazyAbortSignal implements HasDeadline {
   readonly endsAt: number
 
   constructor(endsAt: number) {
@@ -388,7 +388,7 @@ export type Serve = (call: Call, asked: Abortable) => Promise<Omit<Reply, 'id'>>
  * running.
  */
 export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve): Promise<void> {
-  const running = new IntegerMap<Answering>()
+  const running = new IntegerMap<InboundCall>()
   const cancel = (id: number): void => {
     running.get(id)?.abort()
     running.delete(id)
@@ -396,7 +396,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
   const deadlines = new DeadlineTimer(runtime, running, cancel)
   const begin = async (call: Call): Promise<void> => {
     const { id, timeoutMs } = call
-    const answering = new Answering(runtime.now() + Math.max(1, timeoutMs))
+    const answering = new InboundCall(runtime.now() + Math.max(1, timeoutMs))
     running.add(id, answering)
     stream.inUse = true
     deadlines.watch(answering.endsAt)
@@ -420,14 +420,14 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     const bytes = await stream.receive(Infinity)
     const message = bytes && decodeStream(bytes)
     if (message === undefined) break
-    if ('call' in message && !isFair(message.call, running)) break
+    if ('call' in message && !isValidCall(message.call, running)) break
     if ('cancel' in message) cancel(message.cancel.id)
     else if (!('call' in message)) break
-    else if (running.size < callsMax(message.call.kind)) void begin(message.call)
+    else if (running.size < maxCalls(message.call.kind)) void begin(message.call)
     else {
-      const reason = `${CALLS_MAX} calls are under way`
-      const busy = { failure: 'BUSY', reason, body: new Uint8Array(0) }
-      stream.send(encodeStream({ reply: { id: message.call.id, ...busy } }))
+      const reason = `${MAX_CALLS} calls are under way`
+      const busyError = { failure: 'BUSY', reason, body: new Uint8Array(0) }
+      stream.send(encodeStream({ reply: { id: message.call.id, ...busyError } }))
     }
   }
   deadlines.stop()

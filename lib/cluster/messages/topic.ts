@@ -7,10 +7,10 @@ import {
   type Handler,
   type Message,
   type QueryOptions,
-  Received,
+  ReceivedMessage,
   type SendOptions,
   decodeWith,
-  takeAnswer,
+  mapResult,
 } from './message.js'
 
 /** A message whose body has been decoded to a value. */
@@ -61,8 +61,8 @@ export class Topic<T, R = T> {
     return this.cluster.handle(this.name, async (message) => {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
       const { topic, from, kind } = message
-      const returned = handler(new Received(message, { topic, from, kind, body }))
-      return takeAnswer(returned, (answer) =>
+      const returned = handler(new ReceivedMessage(message, { topic, from, kind, body }))
+      return mapResult(returned, (answer) =>
         answer === undefined ? undefined : this.answers.encode(answer),
       )
     })

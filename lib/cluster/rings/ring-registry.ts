@@ -3,9 +3,9 @@ import { checkOptionNames } from '../../base/option-validation.js'
 import type { RingMessage, VoterMemory } from '../../ownership/index.js'
 import { internalError, sleep } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
-import type { OwnTraits } from '../members/metadata-publisher.js'
+import type { MetadataPublisher } from '../members/metadata-publisher.js'
 import type { RingPart } from '../members/traits.js'
-import type { Reachability } from '../connectivity/reachability-monitor.js'
+import type { ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
 import { ClusterRing } from './cluster-ring.js'
 import type { RingDeps } from './slots/ring-deps.js'
 import {
@@ -28,8 +28,8 @@ import {
 } from './options/ring-settings.js'
 
 interface RingRegistryDeps extends RingDeps {
-  readonly traits: OwnTraits
-  readonly reachability: Pick<Reachability, 'isCutOff'>
+  readonly traits: MetadataPublisher
+  readonly reachability: Pick<ReachabilityMonitor, 'isCutOff'>
 }
 
 /**

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { type Runtime, waitUntil } from '../../runtime/index.js'
-import { CALL_NAMES, type CallOptions, aborted, checkWait } from '../messages/message.js'
+import { CALL_NAMES, type CallOptions, abortedError, checkWait } from '../messages/message.js'
 
 /** The interval at which the condition is checked. */
 const POLL_MS = 20
@@ -26,7 +26,7 @@ export async function waitForRing(
   const isDone = (): boolean => {
     if (condition()) return true
     if (ring.closed) throw new GyreError('CLOSED', `${of} is closed`)
-    if (signal?.aborted) throw aborted(of, signal)
+    if (signal?.aborted) throw abortedError(of, signal)
     return false
   }
   if (await waitUntil(runtime, isDone, { intervalMs: POLL_MS, timeoutMs })) return

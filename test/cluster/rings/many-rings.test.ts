@@ -1,8 +1,8 @@
 import t from 'tap'
 import { GyreError } from '../../../lib/base/error.js'
-import { RingLists } from '../../../lib/cluster/members/ring-list-cache.js'
+import { RingListCache } from '../../../lib/cluster/members/ring-list-cache.js'
 import { encodeRings } from '../../../lib/cluster/members/traits.js'
-import { RingInquiry } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
+import { RingListFetcher } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { partsOf } from '../../base/parts.js'
@@ -75,9 +75,9 @@ t.test(
       since: 5,
       next: '',
     }
-    const lists = new RingLists()
+    const lists = new RingListCache()
     t.notOk(lists.lacks('x'), 'its rings are in its traits')
-    const hash = new RingLists().keep('x', [part])
+    const hash = new RingListCache().keep('x', [part])
     t.same(lists.of('x', hash), [])
     t.ok(lists.lacks('x'))
     t.notOk(lists.take('x', Buffer.of(255, 255)))
@@ -119,8 +119,8 @@ t.test('a request for the ring list of a member is retried if it fails', async (
     since: 5,
     next: '',
   }
-  const [lists, told] = [new RingLists(), [] as string[]]
-  lists.of('x', new RingLists().keep('x', [part]))
+  const [lists, told] = [new RingListCache(), [] as string[]]
+  lists.of('x', new RingListCache().keep('x', [part]))
   let calls = 0
   const callInternal = async (): Promise<Uint8Array> => {
     if (++calls < 3) throw new Error('no answer')
@@ -131,7 +131,7 @@ t.test('a request for the ring list of a member is retried if it fails', async (
     if (ms < 1_000) queueMicrotask(call)
     return () => {}
   }
-  const inquiry = new RingInquiry({
+  const inquiry = new RingListFetcher({
     id: 'self',
     lists,
     runtime: { after: soon },
@@ -142,9 +142,9 @@ t.test('a request for the ring list of a member is retried if it fails', async (
       enqueue: (tell: () => void) => tell(),
       emit: (event: string) => void told.push(event),
     },
-  } as unknown as ConstructorParameters<typeof RingInquiry>[0])
+  } as unknown as ConstructorParameters<typeof RingListFetcher>[0])
   inquiry.follow('x')
-  await inquiry.whole(60_000)
+  await inquiry.waitForAll(60_000)
   t.same([calls, told, lists.last('x')], [3, ['member'], [part]])
   inquiry.stop()
   lists.of('x', 7)

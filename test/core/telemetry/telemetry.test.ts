@@ -2,8 +2,8 @@ import { hash32 } from '../../../lib/base/hash.js'
 import type { EngineLoop } from '../../../lib/cluster/driver/engine-loop.js'
 import {
   explain,
-  explanationOf,
-  toldOf,
+  decodeExplanation,
+  encodeExplanation,
   type Explanation,
 } from '../../../lib/cluster/diagnostics/explain-member.js'
 import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
@@ -108,8 +108,8 @@ t.test(
       ],
     }
     const through = (explanation: Explanation): unknown => {
-      const message = decodeStream(encodeStream({ told: toldOf(explanation) }))
-      return message && 'told' in message && explanationOf(message.told)
+      const message = decodeStream(encodeStream({ told: encodeExplanation(explanation) }))
+      return message && 'told' in message && decodeExplanation(message.told)
     }
     t.same(through(told), told)
     const absent = {
@@ -119,8 +119,8 @@ t.test(
       suspicion: undefined,
     } as const
     t.same(through({ ...absent, events: [] }), { ...absent, events: [] })
-    t.equal(explanationOf({ ...toldOf(told), state: 'undead' }), undefined)
+    t.equal(decodeExplanation({ ...encodeExplanation(told), state: 'undead' }), undefined)
     const event = { agoMs: 0, what: 'a miracle', by: '', rttMs: 0 }
-    t.equal(explanationOf({ ...toldOf(told), events: [event] }), undefined)
+    t.equal(decodeExplanation({ ...encodeExplanation(told), events: [event] }), undefined)
   },
 )

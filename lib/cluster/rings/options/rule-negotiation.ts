@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import type { Participant } from '../../../ownership/index.js'
 import { type Member, isLiveMember } from '../../members/member.js'
-import type { Roster } from '../../members/member-roster.js'
+import type { MemberRoster } from '../../members/member-roster.js'
 import type { RingPart } from '../../members/traits.js'
 import {
   type SentRules,
@@ -62,7 +62,7 @@ function readPart(part: RingPart): ReadPart {
 }
 
 /** Returns the entries of all other live members that have opened the ring. */
-export function otherParticipants(roster: Pick<Roster, 'all'>, name: string): Announcement[] {
+export function otherParticipants(roster: Pick<MemberRoster, 'all'>, name: string): Announcement[] {
   return roster
     .all()
     .filter((member) => isLiveMember(member) && !member.isSelf)

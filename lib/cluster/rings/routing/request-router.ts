@@ -8,12 +8,12 @@ import {
   type CallOptions,
   ENVELOPE_TOPIC,
   type Message,
-  RelayedError,
+  CallerVisibleError,
   TIMEOUT_MS,
-  aborted,
+  abortedError,
   checkBody,
   checkWait,
-  copied,
+  copyBytes,
 } from '../../messages/message.js'
 import type { RingGeneration } from '../slots/ring-generation.js'
 import type { RingDeps } from '../slots/ring-deps.js'
@@ -138,7 +138,7 @@ export class RequestRouter {
     const request: OutboundRequest = {
       route: name,
       // The caller may reuse its buffers before the last attempt.
-      key: copied(givenKey),
+      key: copyBytes(givenKey),
       body: Buffer.from(given),
       hedged: false,
       timeoutMs,
@@ -185,7 +185,7 @@ export class RequestRouter {
   ): string | undefined {
     const { ring, ownerLookup } = this.deps.currentGeneration()
     const slot = ring.slotOf(key)
-    if (signal?.aborted) throw aborted(`slot ${slot}`, signal)
+    if (signal?.aborted) throw abortedError(`slot ${slot}`, signal)
     if (this.closed) throw new GyreError('CLOSED', `ring "${this.name}" is closed`)
     return hint ?? ownerLookup.ownerOfSlot(slot)?.member.id
   }
@@ -201,7 +201,7 @@ export class RequestRouter {
     return reply.catch((error: GyreError) => {
       const { code, message } = error
       // Convert to a plain error, so that a calling handler that rethrows it is reported as failed.
-      if (error instanceof RelayedError) throw new GyreError(code, message)
+      if (error instanceof CallerVisibleError) throw new GyreError(code, message)
       if (!isRetryable(code, request)) throw error
       request.failure = error
       request.mayResend &&= code !== 'CALL_LOST'
@@ -288,7 +288,7 @@ export class RequestRouter {
     } catch (error) {
       if (!(error instanceof GyreError)) throw error
       // The route has reported its handler's errors. Other errors mean that the handler has not run.
-      if (error.code !== 'NOT_OWNER') throw new RelayedError(error.code, error.message, error)
+      if (error.code !== 'NOT_OWNER') throw new CallerVisibleError(error.code, error.message, error)
       const { ring, ownerLookup } = this.deps.currentGeneration()
       const owner = ownerLookup.ownerOfSlot(ring.slotOf(key))?.member.id
       return envelope.encodeForwardReply({ refused: owner ?? '' })

@@ -2,7 +2,7 @@ import { GyreError, errorMessage } from '../../../base/error.js'
 import { type OptionSpecs, resolveOptions } from '../../../base/option-validation.js'
 import type { RingKey } from '../../../ring/index.js'
 import { type Abortable, type EventNotifier, AbortSignalHolder } from '../../../runtime/index.js'
-import { RelayedError, answered, badOption, copied } from '../../messages/message.js'
+import { CallerVisibleError, checkResponse, badOption, copyBytes } from '../../messages/message.js'
 import { propertyOf } from '../../messages/remote-error.js'
 import type { KeyLocks, LockRequest } from '../slots/key-locks.js'
 import type { SlotContext } from '../slots/owned-slot.js'
@@ -75,10 +75,10 @@ export class ServedRoute {
     this.inFlight++
     let answer: Uint8Array
     try {
-      answer = answered('the request', await copied(this.handler(request)))
+      answer = checkResponse('the request', await copyBytes(this.handler(request)))
     } catch (cause) {
       this.inFlight--
-      if (cause instanceof RelayedError) throw cause
+      if (cause instanceof CallerVisibleError) throw cause
       const error = new GyreError('HANDLER_FAILED', errorMessage(cause), { cause })
       if (reportErrors && !isCancellation(cause, request)) this.notifier.fault(error)
       throw error

@@ -1,10 +1,10 @@
 import type { ProtocolOptions, SwimNode } from '../../../core/index.js'
 import type { EventNotifier, Runtime } from '../../../runtime/index.js'
-import type { Driver } from '../../driver/network-driver.js'
-import type { Roster } from '../../members/member-roster.js'
+import type { NetworkDriver } from '../../driver/network-driver.js'
+import type { MemberRoster } from '../../members/member-roster.js'
 import type { OwnershipDriverFactory } from '../driver/ownership-driver.js'
 import type { Messenger } from '../../messages/messenger.js'
-import type { OperatorLog } from '../../members/cluster-event-logger.js'
+import type { ClusterEventLogger } from '../../members/cluster-event-logger.js'
 import type { ActiveRuns } from './active-runs.js'
 import type { VoterStateStore } from '../../joining/voter-state-store.js'
 
@@ -34,11 +34,11 @@ export interface RingDeps {
   aloneUntil(): number
   readonly node: SwimNode
   readonly runtime: Runtime
-  readonly roster: Roster
+  readonly roster: MemberRoster
   readonly messenger: Messenger
-  readonly driver: Pick<Driver, 'post'>
+  readonly driver: Pick<NetworkDriver, 'post'>
   readonly notifier: EventNotifier
-  readonly operatorLog: OperatorLog
+  readonly operatorLog: ClusterEventLogger
   readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly voterMemories: VoterStateStore
   /** The runs in progress in all rings of this member. */

@@ -2,7 +2,7 @@ import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { OwnershipProtocol } from '../../../ownership/index.js'
 import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
-import { aborted, checkSignal, checkWait } from '../../messages/message.js'
+import { abortedError, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotRunGate } from './slot-run-gate.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
@@ -169,7 +169,7 @@ export class SlotRunner {
     this.locks = lock.locks
     return lock.locks.hold(lock, caller, async (identify) => {
       // The caller may have given up between the grant of the lock and this turn of the microtask queue.
-      if (caller?.signal.aborted) throw aborted(`slot ${slot}`, caller.signal)
+      if (caller?.signal.aborted) throw abortedError(`slot ${slot}`, caller.signal)
       const identified = (own: SlotContext): T | Promise<T> => {
         identify()
         return work(own)
@@ -340,7 +340,7 @@ class RunDeadline implements Abortable {
   }
 
   private readonly stop = (): void => {
-    this.end(aborted(this.subject, this.deps.signal))
+    this.end(abortedError(this.subject, this.deps.signal))
   }
 
   /** Rejects the caller's promise with this error, and aborts the run's signal. */

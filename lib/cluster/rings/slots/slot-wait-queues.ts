@@ -1,6 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import type { Abortable } from '../../../runtime/index.js'
-import { aborted } from '../../messages/message.js'
+import { abortedError } from '../../messages/message.js'
 
 /** Starts or rejects a piece of work and returns its outcome. Returns undefined if it must keep waiting. */
 type Attempt<T> = () => Promise<T> | undefined
@@ -27,7 +27,7 @@ export class SlotWaitQueues {
       }
       const giveUp = (): void => {
         leave()
-        reject(aborted(`slot ${slot}`, signal))
+        reject(abortedError(`slot ${slot}`, signal))
       }
       // Whether a run may start depends on the runs that it is nested in, so it keeps its async context.
       const retry = AsyncResource.bind(() => {
