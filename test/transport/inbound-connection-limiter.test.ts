@@ -7,7 +7,7 @@ import { TcpStream } from '../../lib/transport/tcp-stream.js'
 const PLACES = 100
 
 t.test('at the limit, a new connection evicts the least valuable connection', async (t) => {
-  const doorway = new InboundConnectionLimiter(PLACES)
+  const limiter = new InboundConnectionLimiter(PLACES)
   const gone: number[] = []
   const streams = Array.from({ length: PLACES + 4 }, (_, i) => {
     const socket = Object.assign(new EventEmitter(), { remoteAddress: i % 4 === 0 ? 'a' : 'b' })
@@ -17,10 +17,15 @@ t.test('at the limit, a new connection evicts the least valuable connection', as
     }
     return {
       socket: socket as unknown as Socket,
-      stream: { heard: 2, heardAt: i, inUse: i < 2, destroy } as unknown as TcpStream,
+      stream: {
+        receivedCount: 2,
+        lastReceivedAt: i,
+        inUse: i < 2,
+        destroy,
+      } as unknown as TcpStream,
     }
   })
-  const admit = (i: number): void => void doorway.admit(streams[i].stream, streams[i].socket)
+  const admit = (i: number): void => void limiter.admit(streams[i].stream, streams[i].socket)
   streams[7].stream.receivedCount = 0
   streams[8].stream.receivedCount = 1
   streams[9].stream.receivedCount = 1

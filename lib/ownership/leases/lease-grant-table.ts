@@ -60,7 +60,7 @@ export class LeaseGrantTable {
       for (const slot of slots) {
         const grant = this.grants[slot] ?? NO_GRANT
         if (isRenewal(grant, asker, term) || this.canReplace(grant, now, { term, giver, floor })) {
-          assert(term >= grant.term, 'a promise under a term that does not fall', term)
+          assert(term >= grant.term, 'a grant whose term is not below the previous one', term)
           this.grants[slot] = { holder: asker, term, until: now + this.options.takeAfterMs }
           granted.push(slot)
         } else seen = highestOf(seen, grant.term, floor)

@@ -126,12 +126,12 @@ export class PlacementReconciler {
    * the request.
    */
   win(now: number, slots: readonly number[], term: Term, leases: LeaseManager): void {
-    const { id, ownedSlots, takeoverPolicy: successor, receiver, claims } = this.deps
+    const { id, ownedSlots, takeoverPolicy, receiver, claims } = this.deps
     const back: number[] = []
     const handedOff: ReconcileActions['taking'] = new Map()
     const taking: ReconcileActions['taking'] = new Map()
     for (const slot of slots) {
-      const verdict = successor.onWin(now, slot, term)
+      const verdict = takeoverPolicy.onWin(now, slot, term)
       if (verdict === 'drop') leases.drop(slot)
       else if (verdict !== 'take') leases.want([slot], () => claims.term(slot))
       else if (ownedSlots.lapsed.get(slot) === term) back.push(slot)
@@ -144,22 +144,13 @@ export class PlacementReconciler {
     if (back.length > 0) this.acquire(now, back, term, id, 'kept')
     for (const [from, some] of handedOff) this.acquire(now, some, term, from, 'moved')
     for (const [from, some] of taking) {
-      this.acquire(now, some, term, from, successor.reasonOf(from))
+      this.acquire(now, some, term, from, takeoverPolicy.reasonOf(from))
     }
   }
 
   private compare(now: number, slot: number, takes: boolean, found: ReconcileActions): void {
-    const {
-      id,
-      held,
-      view,
-      outgoing,
-      claims,
-      awaited,
-      takeoverPolicy: successor,
-      leases,
-      ownedSlots,
-    } = this.deps
+    const { id, held, view, outgoing, claims, awaited, takeoverPolicy, leases, ownedSlots } =
+      this.deps
     if (held.has(slot)) {
       const target = view.target(slot)
       if (target === undefined || target === id) outgoing.cancelPlan(slot)
@@ -171,7 +162,7 @@ export class PlacementReconciler {
     if (ownedSlots.lapsed.has(slot)) return
     const holder = claims.holder(slot)
     if (!takes || (holder === id && awaited.has(now, slot))) return
-    if (successor.takerOf(now, slot) === id) {
+    if (takeoverPolicy.takerOf(now, slot) === id) {
       if (this.deps.quorum.allows(now, holder)) groupBy(found.taking, holder, slot)
       return
     }
@@ -180,14 +171,14 @@ export class PlacementReconciler {
   }
 
   private act(now: number, { taking, disowned }: ReconcileActions): void {
-    const { id, claims, clock, claimSync, leases, takeoverPolicy: successor } = this.deps
+    const { id, claims, clock, claimSync, leases, takeoverPolicy } = this.deps
     if (disowned.length > 0) claimSync.claim(disowned, undefined, clock.mint())
     for (const [from, slots] of taking) {
       // If the existing claim is already in this member's name, a pending request under the same
       // term is sufficient.
       const own = from === id ? 1n : 0n
       if (leases) leases.want(slots, (slot) => claims.term(slot) - own)
-      else this.acquire(now, slots, clock.mint(), from, successor.reasonOf(from))
+      else this.acquire(now, slots, clock.mint(), from, takeoverPolicy.reasonOf(from))
     }
   }
 }
