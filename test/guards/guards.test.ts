@@ -136,7 +136,7 @@ t.test('the object guard', async (t) => {
     answers.push(200)
     await t.rejects(guard.put(`${url}/c`, 'x', '1'), {
       code: 'BAD_OPTION',
-      message: /strong ETags/,
+      message: /did not return a strong ETag/,
     })
     objects.set('/c', { body: '', version: 1, token: 'mine' })
     await t.rejects(guard.put(`${url}/c`, 'x', '1'), { code: 'BAD_OPTION', message: /"mine"/ })

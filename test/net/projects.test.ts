@@ -57,7 +57,7 @@ t.test('gyre init makes a service that works as it is', async (t) => {
     0,
     /created .*shop\. To try it, run: cd .*shop && npm install && npm test$/,
   ])
-  t.match(await init(cwd), [64, /shop is not empty \[BAD_OPTION\]$/])
+  t.match(await init(cwd), [64, /shop" is not empty; choose a new or empty folder \[BAD_OPTION\]$/])
   t.match(await init(), [64, /expected one folder/])
   t.match(await init('My Shop'), [64, /a folder name of up to 50 lowercase letters/])
   // What `npm install` would do.
