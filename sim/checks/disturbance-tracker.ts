@@ -1,12 +1,11 @@
 import * as core from '../../lib/core/index.js'
-import type { Check, CheckedWorld, RunningCheck } from './check.js'
-import { NodePairTable } from './node-pair-table.js'
+import type { CheckedWorld, RunningCheck } from './check.js'
 
 /**
  * How long a disturbance can still have an effect after it ends. Within this time, every suspicion
  * that it caused is refuted or expires.
  */
-const AFTERMATH_MS = 3_000
+export const AFTERMATH_MS = 3_000
 
 /**
  * Process faults that can make other members suspect the process, or make the process suspect them.
@@ -134,57 +133,4 @@ export class DisturbanceTracker implements RunningCheck {
       now - Math.max(this.nodeDisturbedAt[index], stalledMs) >= AFTERMATH_MS
     )
   }
-}
-
-export const falseDeathCheck: Check = {
-  name: 'S25',
-  says: 'a running member is never declared faulty by a member that could reach it the whole time',
-  frequency: 'second',
-  maxNodes: 64,
-  start({ world, report }) {
-    const tracker = new DisturbanceTracker(world)
-    /**
-     * Holds 1 if the observer's current suspicion of the subject began during a disturbance, and 0
-     * otherwise.
-     */
-    const disturbed = new NodePairTable(world.nodes, 0)
-    /**
-     * The time at which the observer learned of the subject again after forgetting it, or Infinity
-     * while the subject is still forgotten.
-     */
-    const forgottenUntil = new NodePairTable(world.nodes, -Infinity)
-    // A member sends no refutation to an accuser whose tombstone has expired. A suspicion that began in a
-    // partition longer than `tombstoneMs` can therefore run out after the partition has healed.
-    const couldNotRefute = (observer: number, subject: number): boolean =>
-      disturbed.get(observer, subject) === 1 &&
-      world.now - forgottenUntil.get(subject, observer) < AFTERMATH_MS
-    return {
-      booted(index) {
-        tracker.booted(index)
-        forgottenUntil.clear(index)
-      },
-      fault: (name, nodes, begins) => tracker.fault(name, nodes, begins),
-      second: () => tracker.second(),
-      changed(observer, subject, from, to) {
-        if (subject >= world.nodes || from === to) return
-        if (to === core.ABSENT) forgottenUntil.set(observer, subject, Infinity)
-        else if (forgottenUntil.get(observer, subject) === Infinity) {
-          forgottenUntil.set(observer, subject, world.now)
-        }
-        if (to !== core.FAULTY) {
-          const isDisturbed = to === core.SUSPECT && !tracker.isUndisturbed(observer, subject)
-          return disturbed.set(observer, subject, Number(isDisturbed))
-        }
-        const word = world.engine(observer).table.word(subject as core.MemberIndex)
-        if (!world.truth.runsIn(subject, core.incarnationOf(word))) return
-        if (!tracker.isUndisturbed(observer, subject) || couldNotRefute(observer, subject)) return
-        report(
-          'S25',
-          observer,
-          subject,
-          'the member was declared faulty although it was healthy and reachable',
-        )
-      },
-    }
-  },
 }

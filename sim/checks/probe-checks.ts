@@ -15,12 +15,12 @@ export const relayCheck: Check = {
   name: 'S8',
   says: 'an indirect probe uses distinct relays other than the prober and the target, and every ack or nack matches a request',
   frequency: 'packet',
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     /** The target of each indirect probe request, keyed by requester, relay and sequence number. */
     const requests = new Map<string, string>()
     let pending = false
     const recordRequest = (source: number, relay: number, bytes: Uint8Array): void => {
-      const { sequence, targetOffset, targetLength } = wire.packet
+      const { sequence, targetOffset, targetLength } = decoder.packet
       const target = textAt(bytes, targetOffset, targetLength)
       const key = `${source} ${relay} ${sequence}`
       const itself = target === world.id(source) || target === world.id(relay)
@@ -39,9 +39,9 @@ export const relayCheck: Check = {
     }
     return {
       sent(datagram) {
-        if (!wire.read(datagram)) return
+        if (!decoder.read(datagram)) return
         const { source, target, bytes } = datagram
-        const { kind, sequence } = wire.packet
+        const { kind, sequence } = decoder.packet
         if (kind === core.PACKET.pingReq) recordRequest(source, target, bytes)
         if (kind === core.PACKET.nack && !requests.has(`${target} ${source} ${sequence}`)) {
           report('S8', source, target, 'sent a nack that matches no indirect probe request')
@@ -54,8 +54,8 @@ export const relayCheck: Check = {
         const { target, bytes } = datagram
         const node = world.engine(target)
         const { probe } = node.inside
-        if (!pending || probe.pending || !wire.read(datagram)) return
-        const { fromOffset, fromLength, sequence } = wire.packet
+        if (!pending || probe.pending || !decoder.read(datagram)) return
+        const { fromOffset, fromLength, sequence } = decoder.packet
         const from = node.table.find(bytes, fromOffset, fromLength)
         const direct = sequence === probe.directSequence && from === probe.target
         const relayed = sequence === probe.relaySequence && probe.isRelay(from)
@@ -71,7 +71,7 @@ export const probeFairnessCheck: Check = {
   says: 'with m members, at most 2m − 1 regular probes pass between two pings exchanged with the same member',
   frequency: 'packet',
   maxNodes: 64,
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     const probes = new Int32Array(world.nodes)
     /**
      * Returns how many regular, scheduled probes a node has sent. The extra probes that a closed
@@ -105,14 +105,14 @@ export const probeFairnessCheck: Check = {
       ticked: () => void (ticking = -1),
       arrived(datagram) {
         const { source, target } = datagram
-        if (wire.read(datagram) && wire.packet.kind === core.PACKET.ping) {
+        if (decoder.read(datagram) && decoder.packet.kind === core.PACKET.ping) {
           last.set(target, source, regularProbes(target))
         }
       },
       sent(datagram) {
         const { source } = datagram
         if (source !== ticking || world.protocolOf(source).probeOrder === 'random') return
-        if (!wire.read(datagram) || wire.packet.kind !== core.PACKET.ping) return
+        if (!decoder.read(datagram) || decoder.packet.kind !== core.PACKET.ping) return
         // Use the probe's intended target, because another member may have taken over the
         // destination address.
         const subject = world.engine(source).inside.probe.target
@@ -146,7 +146,7 @@ function isProbeCandidate(world: CheckedWorld, source: number, other: number): b
   return endpoint === table.endpoint(member) && world.indexOf(endpoint) === other
 }
 
-export const health: Check = {
+export const localHealthCheck: Check = {
   name: 'S10',
   says: 'the local health score stays within its range, and only a tick can worsen it',
   frequency: 'packet',
@@ -179,14 +179,15 @@ export const buddySystemCheck: Check = {
   name: 'S12',
   says: 'every ping to a suspected member tells that member about the suspicion',
   frequency: 'packet',
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     return {
       sent(datagram) {
         const { source, target, bytes } = datagram
         const { buddy: tells } = world.protocolOf(source)
         const suspected = tells && world.standing(source, target) === core.SUSPECT
-        if (!suspected || !wire.read(datagram) || wire.packet.kind !== core.PACKET.ping) return
-        const update = wire.updateOf(world.id(target), bytes)
+        if (!suspected || !decoder.read(datagram) || decoder.packet.kind !== core.PACKET.ping)
+          return
+        const update = decoder.updateOf(world.id(target), bytes)
         if (update === undefined || core.stateOf(update.word) !== core.SUSPECT) {
           report('S12', source, target, 'pinged a suspected member without including the suspicion')
         }

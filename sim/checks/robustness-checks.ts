@@ -51,13 +51,13 @@ export const malformedDatagramCheck: Check = {
   name: 'S17',
   says: 'a malformed datagram does not change the membership view',
   frequency: 'packet',
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     let before = 0
     return {
       arriving: ({ target }) => void (before = world.engine(target).viewLow),
       arrived(datagram) {
         const node = world.engine(datagram.target)
-        if (node.viewLow === before || wire.read(datagram)) return
+        if (node.viewLow === before || decoder.read(datagram)) return
         report('S17', datagram.target, -1, 'a malformed datagram changed the membership view')
       },
     }
@@ -68,15 +68,15 @@ export const amplificationCheck: Check = {
   name: 'S18',
   says: 'the response to an unknown sender is at most three times as large as its request',
   frequency: 'packet',
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     let unknownSender = -1
     let responseBytes = 0
     return {
       arriving(datagram) {
         const { source, target, bytes } = datagram
         const { table } = world.engine(target)
-        const readable = wire.read(datagram)
-        const { fromOffset, fromLength } = wire.packet
+        const readable = decoder.read(datagram)
+        const { fromOffset, fromLength } = decoder.packet
         const known = readable && table.find(bytes, fromOffset, fromLength) !== core.NO_MEMBER
         unknownSender = known ? -1 : source
         responseBytes = 0

@@ -38,13 +38,14 @@ export class SafetyCheckRunner implements CheckContext {
       world.nodes > MAX_NODES_FOR_PACKET_CHECKS
         ? ['change', 'second', 'end']
         : ['change', 'second', 'end', 'packet']
-    const fits = ({ name, frequency: cost, maxNodes: nodesMax = Infinity }: Check): boolean => {
+    const fits = ({ name, frequency, maxNodes = Infinity }: Check): boolean => {
       if (hasForgedDatagrams && !FORGERY_PROOF_CHECKS.includes(name)) return false
-      return frequencies.includes(cost) && world.nodes <= nodesMax
+      return frequencies.includes(frequency) && world.nodes <= maxNodes
     }
     this.running = checks.filter(fits).map((check) => check.start(this))
-    const forget = (): void => this.decoder.reset()
-    if (frequencies.includes('packet')) world.observe({ sent: forget, arriving: forget })
+    const resetDecoder = (): void => this.decoder.reset()
+    if (frequencies.includes('packet'))
+      world.observe({ sent: resetDecoder, arriving: resetDecoder })
     for (const check of this.running) world.observe(check)
   }
 

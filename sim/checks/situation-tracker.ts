@@ -38,7 +38,7 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
 export class SituationTracker implements RunningCheck {
   readonly met: Set<string> = new Set<string>()
   private readonly world: World
-  private readonly wire = new DatagramDecoder()
+  private readonly decoder = new DatagramDecoder()
   private readonly forgotten = new Set<number>()
   /** True while an engine is handling a datagram or a tick. */
   private isHandlingInput = false
@@ -84,12 +84,12 @@ export class SituationTracker implements RunningCheck {
 
   arriving(datagram: Datagram): void {
     this.isHandlingInput = true
-    this.wire.reset()
-    if (this.forgotten.size === 0 || !this.wire.read(datagram)) return
+    this.decoder.reset()
+    if (this.forgotten.size === 0 || !this.decoder.read(datagram)) return
     for (const key of this.forgotten) {
       if (Math.floor(key / this.world.nodes) !== datagram.target) continue
       const id = this.world.id(key % this.world.nodes)
-      const update = this.wire.updateOf(id, datagram.bytes)
+      const update = this.decoder.updateOf(id, datagram.bytes)
       if (update !== undefined) this.met.add('stale after forgetting')
     }
   }
@@ -133,8 +133,8 @@ export class SituationTracker implements RunningCheck {
   }
 
   private recordFate(datagram: Datagram, how: (typeof PACKET_FATES)[number]): void {
-    this.wire.reset()
-    const name = this.wire.read(datagram) ? PACKET_KINDS[this.wire.packet.kind] : undefined
+    this.decoder.reset()
+    const name = this.decoder.read(datagram) ? PACKET_KINDS[this.decoder.packet.kind] : undefined
     if (name !== undefined) this.met.add(`${name} ${how}`)
   }
 }

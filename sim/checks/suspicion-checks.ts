@@ -9,7 +9,7 @@ export const refutationCheck: Check = {
   name: 'S5',
   says: 'a member raises its incarnation immediately when it is accused, and never without a reason',
   frequency: 'packet',
-  start({ world, report, decoder: wire }) {
+  start({ world, report, decoder }) {
     let accusedIn = -1
     let before = -1
     const own = (index: number): number => {
@@ -26,9 +26,9 @@ export const refutationCheck: Check = {
         const { target, bytes } = datagram
         before = own(target)
         accusedIn = -1
-        const named = wire.read(datagram) && wire.packet.updateCount > 0
-        const heard = named && isAccepted(world, target, wire, bytes)
-        const update = heard ? wire.updateOf(world.id(target), bytes) : undefined
+        const named = decoder.read(datagram) && decoder.packet.updateCount > 0
+        const heard = named && isAccepted(world, target, decoder, bytes)
+        const update = heard ? decoder.updateOf(world.id(target), bytes) : undefined
         if (update === undefined) return
         const state = core.stateOf(update.word)
         const ahead = core.incarnationOf(update.word) - core.incarnationOf(before)
@@ -39,7 +39,7 @@ export const refutationCheck: Check = {
       },
       arrived(datagram) {
         const { target } = datagram
-        wire.read(datagram)
+        decoder.read(datagram)
         const after = own(target)
         const incarnation = core.incarnationOf(after)
         if (accusedIn >= 0 && incarnation <= accusedIn && core.stateOf(after) !== core.LEFT) {
@@ -51,7 +51,7 @@ export const refutationCheck: Check = {
           )
         }
         const raised = incarnation > core.incarnationOf(before)
-        if (raised && (!wire.ok || wire.packet.updateCount === 0)) {
+        if (raised && (!decoder.ok || decoder.packet.updateCount === 0)) {
           report(
             'S5',
             target,
@@ -77,10 +77,10 @@ const MIN_UNANSWERED_MEMBERS = 3
 function isAccepted(
   world: CheckedWorld,
   target: number,
-  wire: DatagramDecoder,
+  decoder: DatagramDecoder,
   bytes: Uint8Array,
 ): boolean {
-  const { kind, label, targetOffset, targetLength } = wire.packet
+  const { kind, label, targetOffset, targetLength } = decoder.packet
   if (label !== core.labelOf(world.clusterOf(target))) return false
   const id = world.id(target)
   return kind !== core.PACKET.ping || textAt(bytes, targetOffset, targetLength) === id

@@ -19,19 +19,19 @@ export class ModelEnvironment {
   hostOf(id: Id): OwnershipHost & SlotWork {
     const noop = (): void => {}
     const queueHook = (what: PendingHook['what'], move: number, from: string): void => {
-      const { pendingHooks: chores } = this.state
-      chores.push({ who: id, what, from, move })
-      chores.sort((a, b) => compare(a.who, b.who))
+      const { pendingHooks } = this.state
+      pendingHooks.push({ who: id, what, from, move })
+      pendingHooks.sort((a, b) => compare(a.who, b.who))
     }
     const send = (to: string, message: RingMessage): void => {
       if (to === id) this.toSelf.push(message)
       else {
-        const { messages: letters, now, dueAt, cutOff } = this.state
+        const { messages, now, dueAt, cutOff } = this.state
         if (cutOff === id || cutOff === to || dueAt[to as Id] < 0) return
-        letters.push({ from: id, to: to as Id, message, dueAt: now })
+        messages.push({ from: id, to: to as Id, message, dueAt: now })
         // Sort the messages so that independent events at two members lead to the same state in
         // either order.
-        letters.sort((a, b) => compare(a.from + a.to, b.from + b.to))
+        messages.sort((a, b) => compare(a.from + a.to, b.from + b.to))
       }
     }
     return {

@@ -38,9 +38,17 @@ export class OwnershipModel implements Model<State> {
   private readonly views: Record<Id, RingView>
 
   constructor(bounds: Bounds) {
-    const { environment: around } = this
-    this.hosts = { a: around.hostOf('a'), b: around.hostOf('b'), c: around.hostOf('c') }
-    this.views = { a: around.viewOf('a'), b: around.viewOf('b'), c: around.viewOf('c') }
+    const { environment } = this
+    this.hosts = {
+      a: environment.hostOf('a'),
+      b: environment.hostOf('b'),
+      c: environment.hostOf('c'),
+    }
+    this.views = {
+      a: environment.viewOf('a'),
+      b: environment.viewOf('b'),
+      c: environment.viewOf('c'),
+    }
     for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), OPTIONS]) {
       this.shared.add(shared)
     }
@@ -84,37 +92,29 @@ export class OwnershipModel implements Model<State> {
 
   /** Yields every move that is possible in this state. */
   *moves(state: State): Generator<Move<State>> {
-    const {
-      messages: letters,
-      pendingHooks: chores,
-      remaining: left,
-      dueAt,
-      gone,
-      cutOff,
-      now,
-    } = state
-    const news = letters.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
+    const { messages, pendingHooks, remaining, dueAt, gone, cutOff, now } = state
+    const news = messages.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
     if (news >= 0)
       return yield ['an ownership update arrives', (next) => this.deliver(next, news, true)]
-    const first = letters.filter((one, i) => {
-      return letters.findIndex(({ from, to }) => from === one.from && to === one.to) === i
+    const first = messages.filter((one, i) => {
+      return messages.findIndex(({ from, to }) => from === one.from && to === one.to) === i
     })
-    for (const letter of first) {
-      const name = `${letter.message.kind} ${letter.from} → ${letter.to}`
-      yield [`${name} arrives`, (next) => this.deliver(next, letters.indexOf(letter), true)]
-      if (left.lost > 0)
-        yield [`${name} is lost`, (next) => this.lose(next, letters.indexOf(letter))]
-      if (left.late > 0 && letter.dueAt <= now) {
-        yield [`${name} is delayed`, (next) => this.delay(next, letters.indexOf(letter))]
+    for (const inFlight of first) {
+      const name = `${inFlight.message.kind} ${inFlight.from} → ${inFlight.to}`
+      yield [`${name} arrives`, (next) => this.deliver(next, messages.indexOf(inFlight), true)]
+      if (remaining.lost > 0)
+        yield [`${name} is lost`, (next) => this.lose(next, messages.indexOf(inFlight))]
+      if (remaining.late > 0 && inFlight.dueAt <= now) {
+        yield [`${name} is delayed`, (next) => this.delay(next, messages.indexOf(inFlight))]
       }
-      if (left.doubled > 0) {
+      if (remaining.doubled > 0) {
         yield [
           `${name} arrives and is duplicated`,
-          (next) => this.duplicate(next, letters.indexOf(letter)),
+          (next) => this.duplicate(next, messages.indexOf(inFlight)),
         ]
       }
     }
-    for (const [i, { who, what }] of chores.entries()) {
+    for (const [i, { who, what }] of pendingHooks.entries()) {
       yield [`${who} has ${what}`, (next) => this.finish(next, i)]
     }
     // Members that are due at the same time tick in a fixed order. Messages can still arrive
@@ -126,13 +126,13 @@ export class OwnershipModel implements Model<State> {
       yield [`the other members declare ${lost} faulty`, (next) => this.markGone(next, lost)]
     for (const id of IDS) {
       if (dueAt[id] < 0) yield [`${id} restarts`, (next) => this.boot(next, id)]
-      else if (left.disasters > 0) {
+      else if (remaining.disasters > 0) {
         yield [`${id} is partitioned`, (next) => this.cut(next, id)]
         yield [`${id} crashes`, (next) => this.crash(next, id)]
       }
     }
-    const isWaiting = letters.some((letter) => letter.dueAt <= now)
-    if (left.steps > 0 && !isWaiting && !ticking)
+    const isWaiting = messages.some((inFlight) => inFlight.dueAt <= now)
+    if (remaining.steps > 0 && !isWaiting && !ticking)
       yield ['time passes', (next) => this.advanceTime(next)]
   }
 

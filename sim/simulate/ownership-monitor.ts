@@ -91,10 +91,10 @@ export class OwnershipMonitor {
         {
           world: this.world,
           slots: settings.ring.slots,
-          sure: settings.mode !== 'available',
-          calm: false,
+          isExclusive: settings.mode !== 'available',
+          isFaultFree: false,
           ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs,
-          actors: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
+          members: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
         },
         this.report,
       ),

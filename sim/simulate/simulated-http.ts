@@ -64,7 +64,7 @@ export class SimulatedHttp implements SocketHost {
   }
 
   accept(end: VirtualSocket): void {
-    end.listener = { heard: (bytes) => void this.respond(end, bytes), ended: () => {} }
+    end.listener = { onData: (bytes) => void this.respond(end, bytes), onClose: () => {} }
   }
 
   /**
@@ -103,12 +103,12 @@ export class SimulatedHttp implements SocketHost {
         unanswered: () => reject(fetchError(`ETIMEDOUT ${hostname}`)),
         opened: (end) => {
           end.listener = {
-            heard: (bytes) => {
+            onData: (bytes) => {
               const { head, body: said } = decodeMessage(bytes)
               resolve(new Response(said, { status: head.status, headers: head.headers }))
               end.close()
             },
-            ended: () => reject(fetchError(`ECONNRESET ${hostname}`)),
+            onClose: () => reject(fetchError(`ECONNRESET ${hostname}`)),
           }
           end.send(message)
         },

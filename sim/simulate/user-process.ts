@@ -162,7 +162,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     this.receiver = undefined
     for (const end of this.ends) {
       end.close()
-      end.listener?.ended()
+      end.listener?.onClose()
     }
     return Promise.resolve()
   }

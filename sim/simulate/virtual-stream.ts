@@ -67,12 +67,12 @@ export class VirtualStream implements Stream, SocketListener {
     this.resolveReceive(undefined)
   }
 
-  heard(bytes: Uint8Array): void {
+  onData(bytes: Uint8Array): void {
     if (this.waiting === undefined) this.inbox.push(bytes)
     else this.resolveReceive(bytes)
   }
 
-  ended(): void {
+  onClose(): void {
     this.isClosed = true
     this.resolveReceive(undefined)
   }

@@ -120,23 +120,23 @@ export class ProcessConnections implements SocketHost, Dialer {
     end.listener = new ConversationSocket(this, end)
   }
 
-  dial(to: Endpoint, opener: Initiator): void {
+  dial(to: Endpoint, initiator: Initiator): void {
     const { process, processes } = this
     const hidden = processes.hiddenAt(to)
     const target = hidden < 0 ? processes.indexOf(to) : hidden
     if (target < 0) return
     const other = hidden < 0 ? this.hostOf(target) : unreachableHost(target)
     const failed = (evidence: Evidence): void => {
-      if (evidence === EVIDENCE.unheard && opener.isPing) {
+      if (evidence === EVIDENCE.unheard && initiator.isPing) {
         for (const one of processes.observers.unheard) one.unheard(process.index, target)
       }
-      opener.failed(this.now, evidence)
+      initiator.failed(this.now, evidence)
     }
-    VirtualSocket.open(processes, this, other, opener.connectTimeoutMs, {
+    VirtualSocket.open(processes, this, other, initiator.connectTimeoutMs, {
       opened: (end) => {
-        const line = new ConversationSocket(this, end)
-        end.listener = line
-        line.open(opener)
+        const socket = new ConversationSocket(this, end)
+        end.listener = socket
+        socket.open(initiator)
       },
       refused: () => failed(EVIDENCE.refused),
       unanswered: () => failed(EVIDENCE.unheard),
@@ -206,14 +206,14 @@ export class ProcessConnections implements SocketHost, Dialer {
 
 /** Connects a conversation (one exchange of protocol messages) to a virtual socket. */
 class ConversationSocket implements Connection, SocketListener {
-  private readonly streams: ProcessConnections
+  private readonly connections: ProcessConnections
   private readonly end: VirtualSocket
   private conversation: Conversation | undefined
   private closed = false
   private cancelWait: () => void = () => {}
 
-  constructor(streams: ProcessConnections, end: VirtualSocket) {
-    this.streams = streams
+  constructor(connections: ProcessConnections, end: VirtualSocket) {
+    this.connections = connections
     this.end = end
   }
 
@@ -221,9 +221,9 @@ class ConversationSocket implements Connection, SocketListener {
     return this.end.isFinished
   }
 
-  open(opener: Initiator): void {
-    this.conversation = opener
-    opener.begin(this.streams.now, this)
+  open(initiator: Initiator): void {
+    this.conversation = initiator
+    initiator.begin(this.connections.now, this)
     this.wait()
   }
 
@@ -237,18 +237,18 @@ class ConversationSocket implements Connection, SocketListener {
     this.end.close()
   }
 
-  heard(bytes: Uint8Array): void {
+  onData(bytes: Uint8Array): void {
     if (this.closed) return
     const message = decodeStream(bytes) as StreamMessage
     // Simulated traffic is not encrypted, so the callback for key changes does nothing.
-    this.conversation ??= this.streams.conversations.createResponder(message, () => {})
+    this.conversation ??= this.connections.conversations.createResponder(message, () => {})
     if (this.conversation === undefined) return this.close()
-    this.conversation.receive(this.streams.now, message, this)
+    this.conversation.receive(this.connections.now, message, this)
     this.wait()
   }
 
-  ended(): void {
-    this.conversation?.receive(this.streams.now, undefined, this)
+  onClose(): void {
+    this.conversation?.receive(this.connections.now, undefined, this)
     this.close()
   }
 
@@ -256,6 +256,6 @@ class ConversationSocket implements Connection, SocketListener {
     this.cancelWait()
     const { receiveTimeoutMs: waitMs } = this.conversation as Conversation
     if (this.closed || waitMs === Infinity) return
-    this.cancelWait = this.streams.after(waitMs, () => this.ended())
+    this.cancelWait = this.connections.after(waitMs, () => this.onClose())
   }
 }

@@ -43,11 +43,11 @@ export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
   }
 
   random(): number {
-    return Math.floor(this.part() * 4_294_967_296) | 0
+    return Math.floor(this.randomFraction() * 4_294_967_296) | 0
   }
 
   /** Returns a random number in [0, 1). */
-  part(): number {
+  randomFraction(): number {
     return draw(this.processes.seed, PURPOSE, this.process.index, this.boot, ++this.drawn)
   }
 

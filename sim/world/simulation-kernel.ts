@@ -200,9 +200,9 @@ export abstract class SimulationKernel {
     length: number,
     isShown: boolean = false,
   ): void {
-    const { sendBuffer: buffer, datagrams: mail } = this
+    const { sendBuffer: buffer, datagrams } = this
     this.cpu.charge(source, CPU_COST_US.send)
-    const place = mail.allocate(length)
+    const place = datagrams.allocate(length)
     buffer.place = place
     buffer.source = source
     buffer.target = target
@@ -222,14 +222,14 @@ export abstract class SimulationKernel {
     }
     if (!passed) {
       for (const one of this.observers.lost) one.lost(buffer)
-      return mail.release(place)
+      return datagrams.release(place)
     }
     buffer.length = packet.length
-    mail.put(place, buffer)
+    datagrams.put(place, buffer)
     const arrival = this.time + packet.delayUs
     for (const extraUs of packet.copies) {
-      const copy = mail.allocate(buffer.length)
-      mail.put(copy, buffer)
+      const copy = datagrams.allocate(buffer.length)
+      datagrams.put(copy, buffer)
       this.scheduler.push(arrival + extraUs, DATAGRAM, copy)
     }
     this.scheduler.push(arrival, DATAGRAM, place)
@@ -274,17 +274,17 @@ export abstract class SimulationKernel {
    * cache.
    */
   private prefetchNext(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
-    const { prefetchedNodes: announced, sources, datagrams: mail, scheduler } = this
-    this.prefetchedCount = scheduler.peek(announced)
+    const { prefetchedNodes, sources, datagrams, scheduler } = this
+    this.prefetchedCount = scheduler.peek(prefetchedNodes)
     let count = 0
     for (let i = 0; i < this.prefetchedCount; i++) {
-      const kind = announced[i] & 3
-      const value = announced[i] >> 2
+      const kind = prefetchedNodes[i] & 3
+      const value = prefetchedNodes[i] >> 2
       if (kind !== TICK && kind !== DATAGRAM) continue
-      announced[count] = kind === TICK ? value : mail.targetOf(value)
-      sources[count++] = kind === TICK ? -1 : mail.sourceOf(value)
+      prefetchedNodes[count] = kind === TICK ? value : datagrams.targetOf(value)
+      sources[count++] = kind === TICK ? -1 : datagrams.sourceOf(value)
     }
-    to(announced, sources, count)
+    to(prefetchedNodes, sources, count)
   }
 
   /** Reads a delivered datagram into a shared buffer, which is valid until the next call. */

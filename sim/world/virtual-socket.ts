@@ -40,12 +40,12 @@ export function unreachableHost(index: number): SocketHost {
 
 /** Receives the data and events of a virtual socket. */
 export interface SocketListener {
-  heard(bytes: Uint8Array): void
+  onData(bytes: Uint8Array): void
   /**
    * Called when the peer has closed the connection or the connection has failed. No more data
    * follows.
    */
-  ended(): void
+  onClose(): void
 }
 
 /** A TCP segment that is queued for the peer. */
@@ -155,9 +155,9 @@ export class VirtualSocket {
 
   send(message: Uint8Array): void {
     const bytes = message.slice()
-    const { kernel: fabric, host, peer } = this
-    fabric.cpu.charge(host.index, CPU_COST_US.send)
-    for (const one of fabric.observers.streamed) one.streamed(host.index, peer.host.index, bytes)
+    const { kernel, host, peer } = this
+    kernel.cpu.charge(host.index, CPU_COST_US.send)
+    for (const one of kernel.observers.streamed) one.streamed(host.index, peer.host.index, bytes)
     const arrived = (): void => this.peer.arrive(bytes)
     this.enqueue({ length: bytes.length, retryUs: DATA_RETRY_US, arrived })
   }
@@ -185,9 +185,9 @@ export class VirtualSocket {
   }
 
   private tell(arrived: () => void): void {
-    const { kernel: fabric, host, peer } = this
-    const delay = fabric.judgeStream(host.index, peer.host.index, 0)
-    if (delay >= 0) fabric.after(delay, arrived)
+    const { kernel, host, peer } = this
+    const delay = kernel.judgeStream(host.index, peer.host.index, 0)
+    if (delay >= 0) kernel.after(delay, arrived)
   }
 
   /** Discards the socket without notifying the peer, as happens when the host crashes. */
@@ -211,10 +211,10 @@ export class VirtualSocket {
   }
 
   private arrive(bytes: Uint8Array): void {
-    const { kernel: fabric, host, peer } = this
+    const { kernel, host, peer } = this
     if ((this.gone || this.isForgotten) && host.answers !== 'nothing') return this.reset()
-    fabric.trace.datagram(fabric.time, peer.host.index, host.index, bytes, bytes.length)
-    this.when(() => this.listener?.heard(bytes))
+    kernel.trace.datagram(kernel.time, peer.host.index, host.index, bytes, bytes.length)
+    this.when(() => this.listener?.onData(bytes))
   }
 
   private finish(): void {
@@ -227,7 +227,7 @@ export class VirtualSocket {
       if (this.closed) return
       this.closed = true
       this.host.ends.delete(this)
-      this.listener?.ended()
+      this.listener?.onClose()
     })
   }
 
@@ -262,19 +262,19 @@ export class VirtualSocket {
    * next one.
    */
   private transmitNext(): void {
-    const { kernel: fabric, host, peer, queue } = this
-    const since = fabric.time
+    const { kernel, host, peer, queue } = this
+    const since = kernel.time
     const attempt = (waitUs: number): void => {
       const [{ length, arrived, opens, left, rejected = () => this.reject() }] = queue
       if (this.gone) return
-      const delay = fabric.judgeStream(host.index, peer.host.index, length, opens)
-      if (delay === REJECTED) return void fabric.after(RESET_US, rejected)
+      const delay = kernel.judgeStream(host.index, peer.host.index, length, opens)
+      if (delay === REJECTED) return void kernel.after(RESET_US, rejected)
       if (delay < 0) {
-        if (fabric.time - since >= RETRANSMISSION_LIMIT_US) return this.end()
-        return void fabric.after(waitUs, () => attempt(2 * waitUs))
+        if (kernel.time - since >= RETRANSMISSION_LIMIT_US) return this.end()
+        return void kernel.after(waitUs, () => attempt(2 * waitUs))
       }
-      this.busyUntil = Math.max(this.busyUntil, fabric.time + delay)
-      fabric.after(this.busyUntil - fabric.time, arrived)
+      this.busyUntil = Math.max(this.busyUntil, kernel.time + delay)
+      kernel.after(this.busyUntil - kernel.time, arrived)
       queue.shift()
       if (queue.length > 0) this.transmitNext()
       left?.()

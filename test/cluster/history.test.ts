@@ -113,7 +113,7 @@ t.test('a member without UDP survives a restart of its TCP proxy', async (t) => 
       guest.refuses = true
       for (const end of guest.ends) {
         end.kill()
-        end.listener?.ended()
+        end.listener?.onClose()
       }
       await world.sleep(400)
       guest.refuses = false

@@ -174,8 +174,8 @@ function streamTo(world: World, heard: string[]): VirtualSocket[] {
   const ends: VirtualSocket[] = []
   const far = world.streamsOf(1)
   const user = (name: string) => ({
-    heard: () => void heard.push(`${name} heard`),
-    ended: () => void heard.push(`${name} ended`),
+    onData: () => void heard.push(`${name} heard`),
+    onClose: () => void heard.push(`${name} ended`),
   })
   far.accept = (end) => {
     heard.push('accepted')
@@ -314,8 +314,8 @@ t.test(
         ...events,
         opened: (end) => {
           end.listener = {
-            heard: () => void heard.push('bytes'),
-            ended: () => void heard.push('ended'),
+            onData: () => void heard.push('bytes'),
+            onClose: () => void heard.push('ended'),
           }
           // The message is sent before the sender can learn that the process has exited.
           world[how](1)

@@ -17,10 +17,17 @@ function actor(index: number, slots: readonly number[], term = 1n): CheckedMembe
   return { index, id: `node-${index}`, ownership, ring, acts: (slot) => heldSlots.has(slot) }
 }
 
-function checked(sure: boolean, actors: readonly CheckedMember[], nodes = 4) {
+function checked(isExclusive: boolean, actors: readonly CheckedMember[], nodes = 4) {
   const found: string[] = []
   const world = new World({ nodes })
-  const scene = { world, slots: 4, sure, calm: false, ownedMs: 10_000, actors: () => actors }
+  const scene = {
+    world,
+    slots: 4,
+    isExclusive,
+    isFaultFree: false,
+    ownedMs: 10_000,
+    members: () => actors,
+  }
   const check = new SlotOwnershipCheck(
     scene,
     (name, one, other) => void found.push(`${name} ${one} ${other}`),

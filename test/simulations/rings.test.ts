@@ -2,7 +2,8 @@ import t from 'tap'
 import type { VoterMemory } from '../../lib/ownership/index.js'
 import { encodeUserPacket } from '../../lib/wire/index.js'
 import { SimulatedRing } from '../../sim/world/rings/simulated-ring.js'
-import { VoterDiskWriter, VoterDisk } from '../../sim/world/rings/voter-disk.js'
+import { VoterDisk } from '../../sim/world/rings/voter-disk.js'
+import { VoterDiskWriter } from '../../sim/world/rings/voter-disk-writer.js'
 import { PlacementCheck } from '../../sim/checks/rings/placement-check.js'
 import { RingInvariantCheck } from '../../sim/checks/rings/ring-invariant-check.js'
 import { DEFAULT_RING, type RingPlan } from '../../sim/plans/ring-plan.js'
@@ -209,11 +210,11 @@ t.test('a process opens the ring only after it has joined the cluster', async (t
 t.test('a power failure discards the voter state that was not synced', async (t) => {
   const steps: (() => void)[] = []
   const runtime = {
-    part: () => 0.5,
+    randomFraction: () => 0.5,
     after: (_ms: number, step: () => void) => (steps.push(step), () => {}),
   }
   const disk = new VoterDisk()
-  const writer = new VoterDiskWriter({ disk, runtime })
+  const writer = new VoterDiskWriter(disk, runtime)
   const memory = (ceiling: bigint): VoterMemory => {
     const voters = { epoch: 0, ids: ['a'], next: [] }
     return { voters, ceiling, promised: 0n, accepted: { ballot: 0n, next: [] } }
@@ -231,7 +232,7 @@ t.test('a power failure discards the voter state that was not synced', async (t)
   steps.shift()?.()
   t.same([disk.synced?.ceiling, kept, writer.isUnwritten], [1n, ['first'], true])
   steps.shift()?.()
-  t.equal(new VoterDiskWriter({ disk, runtime }).isUnwritten, true, 'the next process finds more')
+  t.equal(new VoterDiskWriter(disk, runtime).isUnwritten, true, 'the next process finds more')
   t.equal(disk.found?.ceiling, 2n)
   disk.losePower()
   t.equal(disk.found?.ceiling, 1n)

@@ -19,7 +19,7 @@ interface PlacementSnapshot {
  * nodes.
  */
 export class PlacementCheck {
-  private readonly owners: SimulatedRing
+  private readonly simulatedRing: SimulatedRing
   private readonly report: Report
   private readonly last: (PlacementSnapshot | undefined)[] = []
   /** The nodes whose `minority` flag was wrong at the previous check, one second ago. */
@@ -29,8 +29,8 @@ export class PlacementCheck {
    */
   private readonly fresh = new Map<string, string>()
 
-  constructor(owners: SimulatedRing, report: Report) {
-    this.owners = owners
+  constructor(simulatedRing: SimulatedRing, report: Report) {
+    this.simulatedRing = simulatedRing
     this.report = report
   }
 
@@ -39,9 +39,9 @@ export class PlacementCheck {
       string,
       { readonly node: SimulatedRingMember; readonly owners: string }
     >()
-    for (const node of this.owners.all()) {
+    for (const node of this.simulatedRing.all()) {
       // Skip a node whose ring has not processed the latest membership change yet.
-      if (!this.owners.world.engine(node.index).started || node.isStale) continue
+      if (!this.simulatedRing.world.engine(node.index).started || node.isStale) continue
       const assignment = node.ring.assignment()
       const owners = assignment.owners.join()
       this.checkCoverageAndLoad(node)
@@ -66,7 +66,7 @@ export class PlacementCheck {
    * no member exceeds the load bound (R5).
    */
   private checkCoverageAndLoad(node: SimulatedRingMember): void {
-    const { world } = this.owners
+    const { world } = this.simulatedRing
     const { participants } = node.ringMembers
     for (const id of participants) {
       const subject = world.engine(node.index).table.findId(id)
@@ -102,7 +102,7 @@ export class PlacementCheck {
   private checkMinority({ index, id, ownership, ringMembers }: SimulatedRingMember): void {
     const { voterConfig } = ownership
     if (voterConfig === undefined) return
-    const { world } = this.owners
+    const { world } = this.simulatedRing
     const sees = (voter: string): boolean => {
       const subject = world.engine(index).table.findId(voter)
       return voter === id || (subject >= 0 && !isConsideredGone(world, index, subject))

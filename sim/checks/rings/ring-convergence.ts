@@ -7,17 +7,17 @@ import { canOwn } from './can-own.js'
  * all members know it. A request sent to any member therefore reaches the owner within one hop
  * (R11).
  */
-export function whyNotConverged(owners: SimulatedRing): string | undefined {
-  const { world, plan } = owners
+export function whyNotConverged(simulatedRing: SimulatedRing): string | undefined {
+  const { world, plan } = simulatedRing
   const up = world.running().filter((index) => world.truth.leaving[index] === 0)
-  const nodes = up.map((index) => owners.node(index)).filter((node) => node !== undefined)
+  const nodes = up.map((index) => simulatedRing.node(index)).filter((node) => node !== undefined)
   // If every running member is leaving the ring, there is no member to hand the slots to.
   if (nodes.every((node) => node.ringMembers.participants.length === 0)) return undefined
   if (nodes.some((node) => node.ownership.hasOutgoingHandoffs))
     return 'handoffs are still in progress'
   for (let slot = 0; slot < plan.slots; slot++) {
     const acting = nodes.filter((node) => node.acts(slot))
-    if (canOwn(world, owners.all(), slot) && acting.length !== 1) {
+    if (canOwn(world, simulatedRing.all(), slot) && acting.length !== 1) {
       return `slot ${slot} has ${acting.length} owners`
     }
     const [owner] = acting

@@ -16,7 +16,7 @@ import { ownedMs, SlotOwnershipCheck, type Report } from './slot-ownership-check
  * contains nothing but planned joins and leaves.
  */
 export class RingInvariantCheck implements RunningCheck, RingObserver {
-  private readonly owners: SimulatedRing
+  private readonly simulatedRing: SimulatedRing
   private readonly report: Report
   private readonly placement: PlacementCheck
   private readonly slotOwnership: SlotOwnershipCheck
@@ -27,22 +27,27 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   private votersMs = 0
 
   /** Set `isFaultFree` if the plan contains only planned joins and leaves. */
-  constructor(owners: SimulatedRing, report: Report, calm: boolean, isAgeing: boolean = false) {
-    const { world, plan } = owners
-    this.owners = owners
+  constructor(
+    simulatedRing: SimulatedRing,
+    report: Report,
+    isFaultFree: boolean,
+    isInPrelude: boolean = false,
+  ) {
+    const { world, plan } = simulatedRing
+    this.simulatedRing = simulatedRing
     this.report = report
-    this.placement = new PlacementCheck(owners, report)
-    const sure = plan.mode !== 'available'
-    const scene = {
+    this.placement = new PlacementCheck(simulatedRing, report)
+    const isExclusive = plan.mode !== 'available'
+    const checkedRing = {
       world,
       slots: plan.slots,
-      sure,
-      calm: calm && !isAgeing,
-      isAgeing,
+      isExclusive,
+      isFaultFree: isFaultFree && !isInPrelude,
+      isInPrelude,
       ownedMs: ownedMs(plan.takeAfterMs),
-      actors: () => owners.all(),
+      members: () => simulatedRing.all(),
     }
-    this.slotOwnership = new SlotOwnershipCheck(scene, report)
+    this.slotOwnership = new SlotOwnershipCheck(checkedRing, report)
   }
 
   acquired(
@@ -74,8 +79,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   }
 
   /** Resets the ownership measurements at the end of the prelude. */
-  endPrelude(calm: boolean): void {
-    this.slotOwnership.endPrelude(calm)
+  endPrelude(isFaultFree: boolean): void {
+    this.slotOwnership.endPrelude(isFaultFree)
   }
 
   sample(): void {
@@ -98,13 +103,13 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
 
   /** Measures how long it takes until all members know the voters that were last requested. */
   private measureVoterChange(): void {
-    const { requestedVoters: asked, world } = this.owners
-    if (asked === undefined) return
-    this.votersMs = Math.max(this.votersMs, Math.round((world.time - asked.atUs) / 1_000))
-    const areKnown = this.owners.all().every(({ ownership: { voterConfig } }) => {
-      return String(voterConfig?.voters.ids.toSorted()) === String(asked.ids)
+    const { requestedVoters, world } = this.simulatedRing
+    if (requestedVoters === undefined) return
+    this.votersMs = Math.max(this.votersMs, Math.round((world.time - requestedVoters.atUs) / 1_000))
+    const areKnown = this.simulatedRing.all().every(({ ownership: { voterConfig } }) => {
+      return String(voterConfig?.voters.ids.toSorted()) === String(requestedVoters.ids)
     })
-    if (areKnown) this.owners.requestedVoters = undefined
+    if (areKnown) this.simulatedRing.requestedVoters = undefined
   }
 
   /**
@@ -112,7 +117,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
    * by the slot's first replica (R9).
    */
   private checkFailover(node: SimulatedRingMember, slots: readonly number[], from: string): void {
-    const { world, plan } = this.owners
+    const { world, plan } = this.simulatedRing
     const subject = world.engine(node.index).table.findId(from)
     const isAlive = subject >= 0 && !isConsideredGone(world, node.index, subject)
     if (isAlive && !node.isStale) {

@@ -36,23 +36,23 @@ export interface CheckedRing {
    * True if the ring's mode guarantees at most one active owner per slot, as `majority` and `lease`
    * do.
    */
-  readonly sure: boolean
+  readonly isExclusive: boolean
   /**
    * True if the run has only planned joins and leaves. Slots must then never have zero or two
    * owners.
    */
-  readonly calm: boolean
+  readonly isFaultFree: boolean
   /**
    * True if a prelude (a simulated history of restarts and replacements) runs first. See
    * `endPrelude`.
    */
-  readonly isAgeing?: boolean
+  readonly isInPrelude?: boolean
   /**
    * The time in milliseconds within which every slot must have exactly one owner after a change.
    */
   readonly ownedMs: number
   /** Returns the running members of the ring. */
-  actors(): Iterable<CheckedMember>
+  members(): Iterable<CheckedMember>
 }
 
 /**
@@ -116,7 +116,7 @@ export class SlotOwnershipCheck {
   conflicts = 0
   /** The number of times that a slot was acquired after it had already had an owner. */
   private moves = 0
-  private scene: CheckedRing
+  private checkedRing: CheckedRing
   private readonly report: Report
   /**
    * For each slot, the nodes that own it and the time at which each acquired it. The three arrays
@@ -133,7 +133,9 @@ export class SlotOwnershipCheck {
    */
   private epoch = 0
   private votersMs = 0
+  /** True once any member has opened the ring. */
   private isOpen = false
+  /** Holds 1 for each slot that has not had an owner since the ring was opened. */
   private readonly neverOwned: Uint8Array
   private readonly lastTerm: Term[]
   /**
@@ -147,9 +149,9 @@ export class SlotOwnershipCheck {
   /** Tracks how long the cluster has been fully connected. Undefined in large simulations. */
   private connectivity: ConnectivityTracker | undefined
 
-  constructor(scene: CheckedRing, report: Report) {
-    const { slots } = scene
-    this.scene = scene
+  constructor(checkedRing: CheckedRing, report: Report) {
+    const { slots } = checkedRing
+    this.checkedRing = checkedRing
     this.report = report
     this.holders = Array.from({ length: slots }, () => new Map<number, number>())
     this.unownedSince = new Float64Array(slots).fill(NaN)
@@ -159,22 +161,22 @@ export class SlotOwnershipCheck {
     this.lastTerm = Array<Term>(slots).fill(NO_TERM)
     this.conflictReportedAt = new Float64Array(slots).fill(-Infinity)
     this.supersededAt = new Float64Array(slots).fill(Infinity)
-    if (!scene.isAgeing) this.trackPairs()
+    if (!checkedRing.isInPrelude) this.trackPairs()
   }
 
   /**
    * Resets the measurements at the end of the prelude, and starts the checks that depend on
    * connectivity.
    */
-  endPrelude(calm: boolean): void {
-    this.scene = { ...this.scene, calm }
+  endPrelude(isFaultFree: boolean): void {
+    this.checkedRing = { ...this.checkedRing, isFaultFree }
     for (const name of Object.keys(this.spans) as (keyof OwnershipGaps)[]) this.spans[name] = 0
     this.conflicts = this.moves = 0
     this.trackPairs()
   }
 
   private trackPairs(): void {
-    const { world } = this.scene
+    const { world } = this.checkedRing
     if (world.nodes > MAX_TRACKED_NODES) return
     this.disturbances = new DisturbanceTracker(world)
     this.connectivity = new ConnectivityTracker(world)
@@ -183,34 +185,34 @@ export class SlotOwnershipCheck {
   }
 
   acquired(
-    actor: CheckedMember,
+    member: CheckedMember,
     slots: readonly number[],
     term: Term,
     from: string | undefined,
     reason: Reason,
   ): void {
     // If a handoff was cancelled, the member has been the owner all along.
-    if (reason === 'kept' && this.holders[slots[0]].has(actor.index)) return
-    if (reason === 'failure') this.checkTakeover(actor, slots, from as string)
+    if (reason === 'kept' && this.holders[slots[0]].has(member.index)) return
+    if (reason === 'failure') this.checkTakeover(member, slots, from as string)
     for (const slot of slots) {
       if (this.lastTerm[slot] !== NO_TERM) this.moves++
-      this.checkTermIncreases(actor, slot, term, reason === 'kept')
+      this.checkTermIncreases(member, slot, term, reason === 'kept')
       this.endUnownedPeriod(slot)
-      this.holders[slot].set(actor.index, this.now)
+      this.holders[slot].set(member.index, this.now)
       for (const other of this.holders[slot].keys()) {
-        if (other !== actor.index) this.checkOverlap(actor, other, slot)
+        if (other !== member.index) this.checkOverlap(member, other, slot)
       }
     }
   }
 
   released(
-    actor: CheckedMember,
+    member: CheckedMember,
     slots: readonly HeldSlot[],
     reason: Reason,
     to: string | undefined,
   ): void {
     if (reason === 'superseded') for (const { slot } of slots) this.supersededAt[slot] = this.now
-    for (const { slot } of slots) this.removeOwner(actor.index, slot, reason === 'moved' && !!to)
+    for (const { slot } of slots) this.removeOwner(member.index, slot, reason === 'moved' && !!to)
   }
 
   /** Records that a member was notified of a competing claim on one of its slots. */
@@ -224,18 +226,19 @@ export class SlotOwnershipCheck {
    * owner should have been reachable.
    */
   ownerNotFound(index: number, slot: number, waitedMs: number): void {
-    const { scene, connectivity: reach } = this
+    const { checkedRing, connectivity } = this
     const [owner, another] = this.holders[slot].keys()
     // A slot with no owner or with two owners is reported by check R18 instead.
-    if (reach === undefined || owner === undefined || another !== undefined) return
-    if (waitedMs < MIN_LOOKUP_MS || reach.stableMs < scene.ownedMs + waitedMs) return
+    if (connectivity === undefined || owner === undefined || another !== undefined) return
+    if (waitedMs < MIN_LOOKUP_MS || connectivity.stableMs < checkedRing.ownedMs + waitedMs) return
     const what = `a request did not find the owner of slot ${slot} within ${Math.round(waitedMs)} ms`
     this.report('R19', index, owner, `${what}, although all members can reach each other`)
   }
 
   /** Records that a member's process has exited, so that it no longer owns any slot. */
-  gone(actor: CheckedMember): void {
-    for (let slot = 0; slot < this.scene.slots; slot++) this.removeOwner(actor.index, slot, false)
+  gone(member: CheckedMember): void {
+    for (let slot = 0; slot < this.checkedRing.slots; slot++)
+      this.removeOwner(member.index, slot, false)
   }
 
   /**
@@ -243,11 +246,11 @@ export class SlotOwnershipCheck {
    * expire without any change of owner. Called several times per second.
    */
   sample(): void {
-    const { scene, disturbances: touch } = this
+    const { checkedRing, disturbances } = this
     if (!this.isOpen) this.open()
-    if (scene.sure) return this.checkSingleOwner()
-    if (touch === undefined) return
-    for (let slot = 0; slot < scene.slots; slot++) {
+    if (checkedRing.isExclusive) return this.checkSingleOwner()
+    if (disturbances === undefined) return
+    for (let slot = 0; slot < checkedRing.slots; slot++) {
       // `dualSince` is NaN unless the slot has two owners, so this comparison skips all other
       // slots.
       if (!(this.now - this.dualSince[slot] > MAX_OVERLAP_MS)) continue
@@ -256,7 +259,9 @@ export class SlotOwnershipCheck {
       )
       const owners = holders.map(([index]) => index)
       for (const one of owners) {
-        const other = owners.find((index) => index > one && touch.wasNeverDisturbed(one, index))
+        const other = owners.find(
+          (index) => index > one && disturbances.wasNeverDisturbed(one, index),
+        )
         if (other === undefined) continue
         this.report(
           'R15',
@@ -272,9 +277,9 @@ export class SlotOwnershipCheck {
     this.disturbances?.second()
     this.connectivity?.second()
     this.checkAllSlotsOwned()
-    if (!this.scene.sure) this.checkConflictsReported()
-    for (const actor of this.scene.actors()) this.checkHigherClaimsRespected(actor)
-    if (this.scene.calm) this.checkHandoffsArrive()
+    if (!this.checkedRing.isExclusive) this.checkConflictsReported()
+    for (const member of this.checkedRing.members()) this.checkHigherClaimsRespected(member)
+    if (this.checkedRing.isFaultFree) this.checkHandoffsArrive()
   }
 
   /** The ownership measurements that are included in the outcome of the run. */
@@ -292,15 +297,15 @@ export class SlotOwnershipCheck {
   }
 
   private get now(): number {
-    return this.scene.world.time / 1_000
+    return this.checkedRing.world.time / 1_000
   }
 
   /** Starts measuring the time without an owner as soon as the first member has opened the ring. */
   private open(): void {
-    const [first] = this.scene.actors()
+    const [first] = this.checkedRing.members()
     if (first === undefined) return
     this.isOpen = true
-    for (let slot = 0; slot < this.scene.slots; slot++) {
+    for (let slot = 0; slot < this.checkedRing.slots; slot++) {
       if (this.lastTerm[slot] !== NO_TERM) continue
       this.neverOwned[slot] = 1
       this.unownedSince[slot] = this.now
@@ -313,22 +318,22 @@ export class SlotOwnershipCheck {
    */
   private checkSingleOwner(): void {
     const acting = new Map<number, CheckedMember>()
-    for (const actor of this.scene.actors()) {
-      for (const { slot, term } of actor.ownership.heldSlots.values()) {
-        if (!this.mayAct(actor, slot)) continue
+    for (const member of this.checkedRing.members()) {
+      for (const { slot, term } of member.ownership.heldSlots.values()) {
+        if (!this.mayAct(member, slot)) continue
         const other = acting.get(slot)
-        acting.set(slot, actor)
+        acting.set(slot, member)
         if (other !== undefined) {
           this.report(
             'R8',
-            actor.index,
+            member.index,
             other.index,
             `both members may act as the owner of slot ${slot} at the same time`,
           )
         }
         if (term < this.lastTerm[slot]) {
           const what = `the member owns slot ${slot} with term ${term}, which is lower than the earlier term ${this.lastTerm[slot]}`
-          this.report('R7', actor.index, -1, what)
+          this.report('R7', member.index, -1, what)
         }
       }
     }
@@ -338,19 +343,19 @@ export class SlotOwnershipCheck {
    * Returns true if the member acts as the slot's owner. A member whose clocks were recently frozen
    * is exempt, because it cannot know that its lease has expired.
    */
-  private mayAct(actor: CheckedMember, slot: number): boolean {
-    return !this.wasRecentlyFrozen(actor) && actor.acts(slot)
+  private mayAct(member: CheckedMember, slot: number): boolean {
+    return !this.wasRecentlyFrozen(member) && member.acts(slot)
   }
 
   /**
    * Verifies that slots are never taken over from a running member that has always been reachable
    * (R14).
    */
-  private checkTakeover(actor: CheckedMember, slots: readonly number[], from: string): void {
-    const subject = this.scene.world.engine(actor.index).table.findId(from)
-    if (subject < 0 || this.disturbances?.wasNeverDisturbed(actor.index, subject) !== true) return
+  private checkTakeover(member: CheckedMember, slots: readonly number[], from: string): void {
+    const subject = this.checkedRing.world.engine(member.index).table.findId(from)
+    if (subject < 0 || this.disturbances?.wasNeverDisturbed(member.index, subject) !== true) return
     const what = `took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
-    this.report('R14', actor.index, subject, what)
+    this.report('R14', member.index, subject, what)
   }
 
   /**
@@ -358,21 +363,21 @@ export class SlotOwnershipCheck {
    * look valid to it.
    */
   private wasRecentlyFrozen({ index }: CheckedMember): boolean {
-    const { time, truth } = this.scene.world
+    const { time, truth } = this.checkedRing.world
     return truth.blindUntil[index] > time
   }
 
   /**
    * Verifies that no other node may still act for a slot that has just been acquired (R8 and R12).
    */
-  private checkOverlap(actor: CheckedMember, other: number, slot: number): void {
-    const { sure, calm, world } = this.scene
-    const before = [...this.scene.actors()].find(({ index }) => index === other)
+  private checkOverlap(member: CheckedMember, other: number, slot: number): void {
+    const { isExclusive, isFaultFree, world } = this.checkedRing
+    const before = [...this.checkedRing.members()].find(({ index }) => index === other)
     if (Number.isNaN(this.dualSince[slot])) this.dualSince[slot] = this.now
-    if (before === undefined || this.wasRecentlyFrozen(actor) || !this.mayAct(before, slot)) return
-    const what = `"${actor.id}" acquired slot ${slot} while "${world.id(other)}" could still act as its owner`
-    if (sure) this.report('R8', actor.index, other, what)
-    else if (calm) this.report('R12', actor.index, other, what)
+    if (before === undefined || this.wasRecentlyFrozen(member) || !this.mayAct(before, slot)) return
+    const what = `"${member.id}" acquired slot ${slot} while "${world.id(other)}" could still act as its owner`
+    if (isExclusive) this.report('R8', member.index, other, what)
+    else if (isFaultFree) this.report('R12', member.index, other, what)
   }
 
   /**
@@ -380,28 +385,32 @@ export class SlotOwnershipCheck {
    * long enough (R18).
    */
   private checkAllSlotsOwned(): void {
-    const { scene, connectivity: reach } = this
-    const actors = [...scene.actors()]
+    const { checkedRing, connectivity } = this
+    const members = [...checkedRing.members()]
     const epoch = Math.max(
       0,
-      ...actors.map(({ ownership }) => ownership.voterConfig?.voters.epoch ?? 0),
+      ...members.map(({ ownership }) => ownership.voterConfig?.voters.epoch ?? 0),
     )
     if (epoch !== this.epoch) this.votersMs = this.now
     this.epoch = epoch
     // A change of voters that was requested during the faults may complete after they end, so the
     // wait restarts with each change.
     const votersMs = this.now - this.votersMs
-    if (reach === undefined || !(Math.min(reach.stableMs, votersMs) > scene.ownedMs)) return
-    for (let slot = 0; slot < scene.slots; slot++) {
+    if (
+      connectivity === undefined ||
+      !(Math.min(connectivity.stableMs, votersMs) > checkedRing.ownedMs)
+    )
+      return
+    for (let slot = 0; slot < checkedRing.slots; slot++) {
       const owners = [...this.holders[slot].keys()]
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
       // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
-      const isWanted = actors.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
-      if (!isWanted || !canOwn(scene.world, actors, slot)) continue
+      const isWanted = members.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
+      if (!isWanted || !canOwn(checkedRing.world, members, slot)) continue
       const [one = -1, other = -1] = owners
       const what = `slot ${slot} has ${owners.length} owners, although all members can reach each other`
-      this.report('R18', one, other, `${what} and have been stable for ${reach.stableMs} ms`)
+      this.report('R18', one, other, `${what} and have been stable for ${connectivity.stableMs} ms`)
     }
   }
 
@@ -410,7 +419,7 @@ export class SlotOwnershipCheck {
    * two owners after a partition, but the application must be notified.
    */
   private checkConflictsReported(): void {
-    for (let slot = 0; slot < this.scene.slots; slot++) {
+    for (let slot = 0; slot < this.checkedRing.slots; slot++) {
       const at = this.supersededAt[slot]
       if (at === Infinity) continue
       this.supersededAt[slot] = Infinity
@@ -447,17 +456,17 @@ export class SlotOwnershipCheck {
    * its lease and no other member has owned the slot in between, so the term may stay the same.
    */
   private checkTermIncreases(
-    actor: CheckedMember,
+    member: CheckedMember,
     slot: number,
     term: Term,
     isSame: boolean,
   ): void {
-    const { sure, calm } = this.scene
+    const { isExclusive, isFaultFree } = this.checkedRing
     const isHigh = term > this.lastTerm[slot] || (isSame && term === this.lastTerm[slot])
-    if ((sure || calm) && !isHigh && !this.wasRecentlyFrozen(actor)) {
+    if ((isExclusive || isFaultFree) && !isHigh && !this.wasRecentlyFrozen(member)) {
       this.report(
         'R7',
-        actor.index,
+        member.index,
         -1,
         `slot ${slot} was acquired with term ${term}, which is not higher than the earlier term ${this.lastTerm[slot]}`,
       )
@@ -472,7 +481,7 @@ export class SlotOwnershipCheck {
     if (holders.size > 0) return
     this.unownedSince[slot] = this.now
     this.inFlight[slot] = isHandoff ? 1 : 0
-    if (this.scene.calm && !isHandoff) {
+    if (this.checkedRing.isFaultFree && !isHandoff) {
       this.report(
         'R12',
         index,

@@ -26,7 +26,8 @@ import type { World } from '../world.js'
 import { isLeaving } from '../leaving.js'
 import { detour } from './fallback-path.js'
 import type { FakeLeaseStore } from './fake-lease-store.js'
-import { VoterDiskWriter, type VoterDisk } from './voter-disk.js'
+import type { VoterDisk } from './voter-disk.js'
+import { VoterDiskWriter } from './voter-disk-writer.js'
 
 /** The dependencies of a `SimulatedRingMember`. */
 export interface RingMemberDeps {
@@ -90,7 +91,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     this.protocol = world.protocol
     this.runtime = new ProcessRuntime(this.process, world)
     this.disk = deps.disks[index]
-    this.writer = new VoterDiskWriter({ disk: this.disk, runtime: this.runtime })
+    this.writer = new VoterDiskWriter(this.disk, this.runtime)
     this.ownershipDriver = new OwnershipDriver(this, {
       name: RING_NAME,
       wireName: RING_NAME,
@@ -185,15 +186,15 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   post(to: string, bytes: Uint8Array): void {
     const { process } = this
     const { table } = process.running
-    const slot = table.findId(to)
-    if (slot === core.NO_MEMBER || !core.isLive(table.word(slot))) return
-    this.deps.world.input(process, 0, (now) => process.running.message(now, slot, bytes))
+    const member = table.findId(to)
+    if (member === core.NO_MEMBER || !core.isLive(table.word(member))) return
+    this.deps.world.input(process, 0, (now) => process.running.message(now, member, bytes))
   }
 
   /** Sends a message to a member over the TCP fallback path, either directly or through a relay. */
   sendViaFallback(to: string, bytes: Uint8Array): void {
-    const slot = this.process.running.table.findId(to)
-    if (slot !== core.NO_MEMBER) detour(this.deps.world, this.index, slot, bytes)
+    const member = this.process.running.table.findId(to)
+    if (member !== core.NO_MEMBER) detour(this.deps.world, this.index, member, bytes)
   }
 
   // The methods below implement the application's handoff hooks. In the simulation, they do no work
@@ -201,7 +202,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
 
   prepare(from: string, move: number): void {
     const { runtime, ownershipDriver } = this
-    runtime.after(runtime.part() * this.deps.plan.prepareMs, () => {
+    runtime.after(runtime.randomFraction() * this.deps.plan.prepareMs, () => {
       ownershipDriver.prepared(from, move)
     })
   }
@@ -213,11 +214,11 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   drain(move: number, slots: readonly number[]): void {
     const { runtime, ownershipDriver } = this
     const drained = (ended: readonly number[]): void => ownershipDriver.drained(move, ended)
-    const free = slots.filter(() => runtime.part() < 0.5)
+    const free = slots.filter(() => runtime.randomFraction() < 0.5)
     if (free.length > 0) runtime.soon(() => drained(free))
     for (const slot of slots) {
       if (free.includes(slot)) continue
-      runtime.after(runtime.part() * this.deps.plan.drainMs, () => drained([slot]))
+      runtime.after(runtime.randomFraction() * this.deps.plan.drainMs, () => drained([slot]))
     }
   }
 
@@ -260,11 +261,11 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     const { table } = this.process.running
     const { participants } = this.deps.plan
     const all: Participant[] = []
-    for (let slot = 0 as core.MemberIndex; slot < table.bound; slot++) {
-      if (!table.has(slot)) continue
-      const opened = participants?.includes(slot) === false ? 'out' : 'in'
-      const part = isLeaving(table.meta(slot)) ? 'leaving' : opened
-      all.push({ id: table.id(slot), state: STATES[core.stateOf(table.word(slot))], part })
+    for (let member = 0 as core.MemberIndex; member < table.bound; member++) {
+      if (!table.has(member)) continue
+      const opened = participants?.includes(member) === false ? 'out' : 'in'
+      const part = isLeaving(table.meta(member)) ? 'leaving' : opened
+      all.push({ id: table.id(member), state: STATES[core.stateOf(table.word(member))], part })
     }
     return all
   }
