@@ -1,11 +1,12 @@
-// Half-broken networks, and whether a ring works in them all the same: whole clusters in virtual time. For each kind of
-// network, moment and mode it prints the seconds until each slot had one owner, the requests that failed after 10 s, and
-// the faults that members reported.
+// Tests whether a ring keeps working in partially broken networks, using complete clusters in
+// virtual time. For each combination of network fault, start time and ring mode, the script prints
+// the seconds until every slot had one owner, the requests that failed after 10 s, and the faults
+// that members reported.
 //
 //     node test/simulations/broken-networks.js [--seed 1] [--short] [--only 'wrong address'] [--build DIRECTORY]
 //
-// A cell is well if each slot has one owner within 10 s, no request fails after that, and a member that is concerned
-// reports a fault. Ends with 1 if a cell is not.
+// A combination passes if every slot has one owner within 10 s, no request fails after that, and an
+// affected member reports a fault. The script exits with 1 if any combination fails.
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -22,26 +23,36 @@ const { simulate } = await import(pathToFileURL(resolve(values.build, 'dist/sim/
 
 const NODES = 5
 const SLOTS = 16
-/** So many that each member owns some of them. */
+/** Enough routing keys for every member to own some of them. */
 const KEYS = 24
-/** Within this time each slot must have one owner. */
+/** Every slot must have exactly one owner within this time. */
 const WITHIN_MS = 10_000
-/** Each cell is watched for this long after its last change: members need a while to name a cause. */
+/**
+ * How long each run is observed after its last change. Members need some time to diagnose the cause
+ * of a fault.
+ */
 const WATCHED_MS = 40_000
 const LOOK_MS = 100
 const REQUEST_MS = 5_000
-/** In a rolling restart: how long a member may take to leave, and how long until the next one. */
+/**
+ * In a rolling restart, the time that a member may take to leave, and the pause before the next
+ * member leaves.
+ */
 const LEAVE_MS = 10_000
 const BETWEEN_MS = 4_000
-/** Faults that do not name a cause in the network. */
+/** Fault codes that do not identify a network problem. */
 const OTHER_FAULTS = new Set(['HANDLER_FAILED', 'BROKEN', 'SLOTS_LEFT', 'STATE_LOST'])
 
 const everyone = Array.from({ length: NODES }, (_, i) => i)
 
-/** The networks, by name; the seed chooses the members. `concerned`: of these at least one must name the cause. */
+/**
+ * Returns the broken networks by name. The seed selects the affected members. At least one member
+ * in `concerned` must report the cause.
+ */
 function networksOf(seed) {
   const pairs = everyone.flatMap((a) => everyone.slice(a + 1).map((b) => [a, b]))
-  // The link between the first member and the fourth comes first: only links of the lowest id keep a ring from beginning.
+  // The default seed selects the link between the first and the fourth member, because only the
+  // links of the member with the lowest id can prevent a ring from starting.
   const [a, b] = pairs[(seed + 1) % pairs.length]
   const one = (seed + 2) % NODES
   const joint = (seed + 1) % NODES
@@ -64,7 +75,10 @@ function networksOf(seed) {
   }
 }
 
-/** When the fault begins, and when the ring is opened, in virtual milliseconds. */
+/**
+ * For each case, the virtual times in milliseconds at which the fault begins and at which the ring
+ * is opened.
+ */
 const MOMENTS = {
   'at the start': { faultMs: 0, openMs: 0 },
   'when the ring opens': { faultMs: 8_000, openMs: 8_000 },
@@ -75,7 +89,7 @@ const MODES = ['available', 'majority', 'lease']
 
 const KEY_NAMES = Array.from({ length: KEYS }, (_, i) => `key ${i}`)
 
-/** One run: a ring in one mode, and a network that breaks at one moment. */
+/** One run of the test matrix, for one network fault, start time and ring mode. */
 class Cell {
   constructor(network, moment, mode) {
     this.network = network
@@ -83,10 +97,10 @@ class Cell {
     this.mode = mode
     this.inRing = everyone.filter((i) => i !== network.outside)
     this.generation = 0
-    /** The ring of each member that has opened it, and when the last one did. */
+    /** The ring of each member that has opened it, and the time at which the last member did so. */
     this.rings = new Map()
     this.openedMs = 0
-    /** When a slot was last seen without an owner, or with two. */
+    /** The last time at which any slot had no owner or two owners. */
     this.brokenMs = 0
     this.faults = new Set()
     this.errors = []
@@ -105,7 +119,7 @@ class Cell {
     return simulate(options, (world) => this.watch(world))
   }
 
-  /** The program of each process. */
+  /** The program that each simulated process runs. */
   async member(node) {
     const { mode, moment, inRing, generation } = this
     const cluster = await node.join()
@@ -143,7 +157,7 @@ class Cell {
     this.ownedMs = this.isWhole ? Math.max(0, this.brokenMs - fromMs) : Infinity
   }
 
-  /** A rolling restart with other options of the ring. */
+  /** Performs a rolling restart that changes the ring's options. */
   async deploy() {
     const { world } = this
     await world.sleep(5_000)
@@ -166,13 +180,13 @@ class Cell {
     this.world.after(1_000 * LOOK_MS, () => this.look())
   }
 
-  /** Whether each slot has one owner. */
+  /** True if every slot has exactly one owner. */
   get isWhole() {
     const owned = [...this.rings.values()].flatMap((ring) => ring.owned)
     return owned.length === SLOTS && new Set(owned).size === SLOTS
   }
 
-  /** Whether a member that is concerned names the cause. */
+  /** True if an affected member has reported the cause of the network problem. */
   get isNamed() {
     return [...this.faults].some((fault) => {
       const [code, index] = fault.split(' at ')
@@ -185,7 +199,7 @@ class Cell {
     return all && this.ownedMs <= WITHIN_MS && this.errors.length === 0 && this.isNamed
   }
 
-  /** What the table shows. */
+  /** The columns of this run's row in the result table. */
   get columns() {
     const { ownedMs, errors, asked, faults, rings, inRing } = this
     const missing = inRing.length - rings.size

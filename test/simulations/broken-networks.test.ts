@@ -8,10 +8,13 @@ import '../base/children.js'
 
 const run = promisify(execFile)
 
-t.test('a ring works in every half-broken network, and the cause is named', async (t) => {
-  const table = run(process.execPath, ['test/simulations/broken-networks.js', '--short'])
-  const { stdout } = await table.catch((error: { readonly stdout: string }) => error)
-  const cells = stdout.trimEnd().split('\n').slice(1)
-  t.equal(cells.length, 28)
-  for (const cell of cells) t.match(cell, /^well/, cell)
-})
+t.test(
+  'a ring works in every partially broken network, and a member reports the cause',
+  async (t) => {
+    const table = run(process.execPath, ['test/simulations/broken-networks.js', '--short'])
+    const { stdout } = await table.catch((error: { readonly stdout: string }) => error)
+    const cells = stdout.trimEnd().split('\n').slice(1)
+    t.equal(cells.length, 28)
+    for (const cell of cells) t.match(cell, /^well/, cell)
+  },
+)
