@@ -1,5 +1,5 @@
 import t from 'tap'
-import { simulate, type SimulatedNode } from '../../sim/index.js'
+import { simulate, type SimulatedNode } from '../../../sim/index.js'
 
 // Regression tests in which correct programs must not trigger any check.
 

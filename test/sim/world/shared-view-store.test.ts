@@ -1,8 +1,8 @@
-import { Directory, type Endpoint, NO_MEMBER, type MemberIndex } from '../../lib/core/index.js'
-import { endpointAt, indexAt } from '../../sim/world/address-table.js'
-import { SimulatedMachine } from '../../sim/world/simulated-machine.js'
-import { SharedMemberTable } from '../../sim/world/shared-member-table.js'
-import { SharedViewStore } from '../../sim/world/shared-view-store.js'
+import { Directory, type Endpoint, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
+import { endpointAt, indexAt } from '../../../sim/world/address-table.js'
+import { SimulatedMachine } from '../../../sim/world/simulated-machine.js'
+import { SharedMemberTable } from '../../../sim/world/shared-member-table.js'
+import { SharedViewStore } from '../../../sim/world/shared-view-store.js'
 import t from 'tap'
 
 // Unit tests of the building blocks of a simulated world.

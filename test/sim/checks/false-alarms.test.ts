@@ -1,5 +1,5 @@
 import t from 'tap'
-import { planOf, run, shippedScenarios, type Scenario } from '../../sim/index.js'
+import { planOf, run, shippedScenarios, type Scenario } from '../../../sim/index.js'
 
 // Regression seeds in which the engine behaves as designed, but in ways that a check could mistake
 // for a violation.

@@ -1,15 +1,15 @@
 import { gyre } from '#proto/gyre'
-import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../lib/core/index.js'
+import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../../lib/core/index.js'
 import {
   type RunSummary,
   LIVENESS,
   SAFETY,
   type CheckContext,
   SituationTracker,
-} from '../../sim/checks/index.js'
-import { DatagramDecoder } from '../../sim/checks/datagram-decoder.js'
-import { EMPTY_PLAN, type Plan, run, World } from '../../sim/index.js'
-import { injectBug } from '../../sim/plants/index.js'
+} from '../../../sim/checks/index.js'
+import { DatagramDecoder } from '../../../sim/checks/datagram-decoder.js'
+import { EMPTY_PLAN, type Plan, run, World } from '../../../sim/index.js'
+import { injectBug } from '../../../sim/plants/index.js'
 import t from 'tap'
 
 t.test('the liveness checks report a cluster that never settles', async (t) => {

@@ -1,7 +1,14 @@
 import { gyre } from '#proto/gyre'
-import { ABSENT, ALIVE, type Endpoint, FAULTY, LEFT, type Standing } from '../../lib/core/index.js'
-import { DROP, World } from '../../sim/index.js'
-import { endpointAt } from '../../sim/world/address-table.js'
+import {
+  ABSENT,
+  ALIVE,
+  type Endpoint,
+  FAULTY,
+  LEFT,
+  type Standing,
+} from '../../../lib/core/index.js'
+import { DROP, World } from '../../../sim/index.js'
+import { endpointAt } from '../../../sim/world/address-table.js'
 import t from 'tap'
 
 const everySees = (world: World, count: number): boolean => {
