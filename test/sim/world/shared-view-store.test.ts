@@ -1,38 +1,8 @@
-import { Directory, type Endpoint, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
-import { endpointAt, indexAt } from '../../../sim/world/address-table.js'
-import { SimulatedMachine } from '../../../sim/world/simulated-machine.js'
+import { Directory, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
+import { endpointAt } from '../../../sim/world/address-table.js'
 import { SharedMemberTable } from '../../../sim/world/shared-member-table.js'
 import { SharedViewStore } from '../../../sim/world/shared-view-store.js'
 import t from 'tap'
-
-// Unit tests of the building blocks of a simulated world.
-
-t.test('a paused machine queues its inputs until the receive buffer is full', async (t) => {
-  const machine = new SimulatedMachine()
-  const done: number[] = []
-  machine.frozenUntil = 100
-  t.ok(machine.isBusy(50))
-  for (let i = 0; i < 300; i++) machine.defer(100, () => done.push(i))
-  t.equal(machine.overflowed, 300 - Math.floor(212_992 / 768))
-  t.notOk(machine.catchUp(50))
-  t.ok(machine.catchUp(100))
-  t.equal(done.length, 277)
-  machine.slowUs = 10
-  machine.frozenUntil = 0
-  machine.defer(1, () => done.push(-1))
-  machine.defer(1, () => done.push(-2))
-  t.notOk(machine.catchUp(200), 'busy with the first')
-  t.equal(done.at(-1), -1)
-  machine.clear()
-  t.notOk(machine.isBusy(300))
-  t.ok(machine.takesTime(300))
-})
-
-t.test('a default endpoint encodes the index of its node', async (t) => {
-  for (const index of [0, 1, 255, 256, 65_536, 99_999]) t.equal(indexAt(endpointAt(index)), index)
-  t.equal(indexAt('192.168.0.1:7946' as Endpoint), -1)
-  t.equal(indexAt('10.0.0.1:80' as Endpoint), -1)
-})
 
 t.test('shared member tables behave like separate tables', async (t) => {
   const directory = new Directory(true)
