@@ -92,7 +92,7 @@ t.test('a graceful leave hands off running work without leaving a slot unowned',
     t.notOk(own?.check())
     await t.rejects(
       leaver.run('x', () => 1),
-      { code: 'NOT_OWNER', message: /owned by node-/ },
+      { code: 'NOT_OWNER', message: /owned by "node-/ },
     )
   })
 })
@@ -200,7 +200,7 @@ t.test(
       for (const ring of rings) ring.handle('do', () => {})
       await t.rejects(rings[0].forward('do', 'a', new Uint8Array(0), { timeoutMs: 100 }), {
         code: 'UNOWNED',
-        message: /this member sees 2 of 5/,
+        message: /it sees only 2 of 5/,
       })
       heal()
       await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 60_000 })))

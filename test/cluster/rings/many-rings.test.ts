@@ -32,7 +32,7 @@ t.test(`a member takes part in ${COUNT} rings, and still has metadata`, async (t
     )
 
     const waiting = world.until(() => false, 10)
-    await t.rejects(waiting, { message: /; owns \d of 8 slots, .* those of \d+ more rings\n/ })
+    await t.rejects(waiting, { message: /; owns \d of 8 slots, .* slots in \d+ more rings\n/ })
 
     const late = await world.join(3)
     t.equal(late.member('node-0')?.rings.length, COUNT, 'known as soon as it has joined')
