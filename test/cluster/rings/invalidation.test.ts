@@ -223,8 +223,8 @@ t.test('the invalidate hook runs before new runs start', async (t) => {
     )
     await ring.runSlot(hangs, () => {})
     t.match(faults.sort(), [
-      `invalidate() for slot ${throws} of ring "jobs" threw: no`,
-      `invalidate() for slot ${hangs} of ring "jobs" did not finish within drainMs (400 ms)`,
+      `the invalidate() hook for slot ${throws} of ring "jobs" threw: no`,
+      `the invalidate() hook for slot ${hangs} of ring "jobs" did not finish within drainMs (400 ms)`,
     ])
   })
 })
