@@ -299,7 +299,7 @@ t.test('errors of the sockets, and streams over the limit, are counted', async (
   t.equal(one.failures.socketErrors, 1)
   const { ip, port } = splitEndpoint(one.endpoint)
   one.start({ datagram: () => {}, stream: () => {} })
-  Object.assign(one, { doorway: new InboundConnectionLimiter(PLACES) })
+  Object.assign(one, { limiter: new InboundConnectionLimiter(PLACES) })
   const silent = Array.from({ length: PLACES + 5 }, () => connect(port, ip))
   t.teardown(() => silent.forEach((one) => one.destroy()))
   let closed = 0
