@@ -95,7 +95,7 @@ function setAll({ state }) {
 
 /** Gives all members the states of all others, as if these had been spread long ago. */
 function tellAll(clusters) {
-  const states = clusters.map(({ state }) => state.parts.spreader.states)
+  const states = clusters.map(({ state }) => state.parts.disseminator.states)
   const facts = states.map((own, i) => own.of(clusters[i].id).after(0))
   for (const own of states) {
     for (const one of facts) if (own.judge(one) === 'fits') own.take(one)

@@ -55,8 +55,8 @@ export interface InboundDispatcherDeps {
   readonly relayServer: RelayServer
   readonly rings: RingRegistry
   readonly messenger: Messenger
-  readonly spreader: GossipDisseminator
-  readonly inquiry: RingListFetcher
+  readonly disseminator: GossipDisseminator
+  readonly ringListFetcher: RingListFetcher
   readonly snapshot: SnapshotFile | undefined
   readonly notifier: EventNotifier
   readonly operatorLog: ClusterEventLogger
@@ -83,7 +83,7 @@ export class InboundDispatcher implements DriverListener {
    * Prepares the announcements that the heartbeat thread sends during a stall. Undefined without
    * that thread.
    */
-  stallRecords: StallAnnouncer | undefined
+  stallAnnouncer: StallAnnouncer | undefined
   private readonly deps: InboundDispatcherDeps
   private wasAlone = false
   private pollAt = 0
@@ -122,11 +122,11 @@ export class InboundDispatcher implements DriverListener {
   }
 
   changed(memberIndex: MemberIndex, from: Standing, to: Standing): void {
-    const { roster, messenger, spreader, snapshot, notifier, operatorLog } = this.deps
+    const { roster, messenger, disseminator, snapshot, notifier, operatorLog } = this.deps
     if (to === ABSENT) {
       const gone = roster.remove(memberIndex)
       messenger.disconnect(gone.id, false)
-      spreader.forget(gone.id)
+      disseminator.forget(gone.id)
       notifier.enqueue(() => notifier.emit('forgotten', gone))
       return
     }
@@ -138,11 +138,11 @@ export class InboundDispatcher implements DriverListener {
       if (hasSlowed) operatorLog.degraded(member)
     })
     const hasJumped = before !== undefined && member.incarnation > before.incarnation + 1
-    if (member.isSelf && hasJumped) spreader.advanceRun(member.incarnation)
+    if (member.isSelf && hasJumped) disseminator.advanceRun(member.incarnation)
     const wasLive = before !== undefined && isLiveMember(before)
-    if (isLiveMember(member) && !wasLive) spreader.joined(member.id)
+    if (isLiveMember(member) && !wasLive) disseminator.joined(member.id)
     if (from === ABSENT) this.deps.met()
-    this.deps.inquiry.follow(member.id)
+    this.deps.ringListFetcher.follow(member.id)
     if (!isLiveMember(member)) messenger.disconnect(member.id, member.state === 'left')
     else if (before && before.endpoint !== member.endpoint) messenger.disconnect(member.id, false)
     else if (before && before.incarnation < member.incarnation) messenger.redial(member.id)
@@ -156,7 +156,7 @@ export class InboundDispatcher implements DriverListener {
 
   settled(): void {
     const { notifier, rings, driver } = this.deps
-    this.stallRecords?.look()
+    this.stallAnnouncer?.look()
     if (driver.loop.latest >= this.pollAt) {
       this.pollAt = driver.loop.latest + POLL_INTERVAL_MS
       const now = this.deps.runtime.now()
@@ -209,8 +209,8 @@ export class InboundDispatcher implements DriverListener {
   }
 
   /** Writes a log entry on behalf of an adapter or operator. */
-  log(level: LogLevel, fields: LogFields, sentence: string): void {
-    this.deps.notifier.log(level, fields, sentence)
+  log(level: LogLevel, fields: LogFields, message: string): void {
+    this.deps.notifier.log(level, fields, message)
   }
 
   /**
@@ -236,7 +236,9 @@ export class InboundDispatcher implements DriverListener {
   }
 
   keyChange(change: KeyChange): Promise<string> {
-    return this.deps.keys?.change(change) ?? Promise.resolve('we have no keys')
+    return (
+      this.deps.keys?.change(change) ?? Promise.resolve('encryption is not enabled on this member')
+    )
   }
 
   /** Handles a packet that was sent over TCP because datagrams do not get through. */
@@ -249,7 +251,7 @@ export class InboundDispatcher implements DriverListener {
 
   /** Decodes and dispatches an application packet from a live member. */
   private receive(from: string, bytes: Uint8Array, isDetoured: boolean): void {
-    const { messenger, rings, spreader } = this.deps
+    const { messenger, rings, disseminator } = this.deps
     const packet = decodeUserPacket(bytes)
     if (packet === undefined) {
       messenger.counters.messagesMalformed++
@@ -261,7 +263,7 @@ export class InboundDispatcher implements DriverListener {
     if (reverse) void this.deps.relayServer.answerReverse(from, reverse)
     if (ring && !rings.receive(from, ring.name, ring.message, isDetoured))
       messenger.counters.messagesUnhandled++
-    spreader.receive(from, packet)
+    disseminator.receive(from, packet)
   }
 
   private reportDescriptorShortage(): void {
@@ -271,8 +273,8 @@ export class InboundDispatcher implements DriverListener {
     const { streamsUnopened } = driver.transport.failures
     const count = streamsUnopened - this.unopened.count
     this.unopened = { count: streamsUnopened, toldMs: now }
-    const sentence = `no file descriptor was left for ${count} streams to other members`
-    notifier.fault(new GyreError('NO_DESCRIPTORS', `${sentence}: raise the limit (ulimit -n)`))
+    const message = `ran out of file descriptors while opening ${count} connections to other members`
+    notifier.fault(new GyreError('NO_DESCRIPTORS', `${message}; raise the limit with ulimit -n`))
   }
 
   private watchAlone(): void {
@@ -281,7 +283,7 @@ export class InboundDispatcher implements DriverListener {
     if (alone && !this.wasAlone) {
       joiner.keepTrying()
       runtime.soon(() => {
-        notifier.log('info', { event: 'alone' }, 'no other member can be reached: trying again')
+        notifier.log('info', { event: 'alone' }, 'no other member is reachable; retrying')
         notifier.emit('alone')
       })
     }

@@ -42,8 +42,8 @@ interface ShutdownCoordinatorDeps {
   readonly rings: RingRegistry
   readonly messenger: Messenger
   readonly roster: Pick<MemberRoster, 'supersede'>
-  readonly spreader: GossipDisseminator
-  readonly inquiry: RingListFetcher
+  readonly disseminator: GossipDisseminator
+  readonly ringListFetcher: RingListFetcher
   readonly snapshot: SnapshotFile | undefined
   readonly notifier: EventNotifier
   readonly operatorLog: ClusterEventLogger
@@ -84,7 +84,7 @@ export class ShutdownCoordinator {
   leave(): Promise<void> {
     if (this.leaving === undefined) {
       this.leaving = this.leaveGracefully()
-      this.deps.notifier.log('info', { event: 'leaving' }, 'this member leaves')
+      this.deps.notifier.log('info', { event: 'leaving' }, 'this member is leaving the cluster')
     }
     return this.leaving
   }
@@ -102,11 +102,11 @@ export class ShutdownCoordinator {
     this.successor = by
     this.deps.snapshot?.giveUp()
     this.leaving ??= Promise.resolve().then(() => this.closing)
-    const why = reason ?? `${by} has taken the id ${id}`
+    const why = reason ?? `the process at ${by} has taken over the member id "${id}"`
     rings.close(true, why)
     roster.supersede(by)
     notifier.emit('superseded', by)
-    notifier.fault(new GyreError('SUPERSEDED', `${why}: this member has ended`))
+    notifier.fault(new GyreError('SUPERSEDED', `${why}; this member has shut down`))
     void this.closeAll()
   }
 
@@ -126,7 +126,7 @@ export class ShutdownCoordinator {
    * Throws unless the member may still send messages.
    * @throws GyreError `SUPERSEDED`, `CLOSED`
    */
-  checkTalks(): void {
+  assertCanSend(): void {
     if (!this.draining) this.checkOpen()
   }
 
@@ -137,10 +137,13 @@ export class ShutdownCoordinator {
   checkOpen(): void {
     const { id, name } = this.deps
     if (this.successor !== undefined) {
-      throw new GyreError('SUPERSEDED', `${this.successor} has taken the id ${id}`)
+      throw new GyreError(
+        'SUPERSEDED',
+        `the process at ${this.successor} has taken over the member id "${id}"`,
+      )
     }
     if (this.leaving !== undefined) {
-      throw new GyreError('CLOSED', `${id} has left the cluster ${name}`)
+      throw new GyreError('CLOSED', `member "${id}" has left the cluster "${name}"`)
     }
   }
 
@@ -155,7 +158,7 @@ export class ShutdownCoordinator {
     this.draining = false
     rings.close(false)
     // Flush broadcasts first, because peers ignore messages from a member that has left.
-    await this.deps.spreader.flush(FLUSH_TIMEOUT_MS)
+    await this.deps.disseminator.flush(FLUSH_TIMEOUT_MS)
     await sayGoodbye(driver.loop, runtime, protocol, this)
     await this.finishCalls()
     await this.closeAll()
@@ -192,19 +195,19 @@ export class ShutdownCoordinator {
   }
 
   private async closeEach(): Promise<void> {
-    const { joiner, messenger, spreader, inquiry, rings, driver, snapshot } = this.deps
+    const { joiner, messenger, disseminator, ringListFetcher, rings, driver, snapshot } = this.deps
     const { notifier, operatorLog, reachability } = this.deps
     joiner.stop()
     reachability.stop()
     messenger.stop()
-    spreader.stop()
-    inquiry.stop()
+    disseminator.stop()
+    ringListFetcher.stop()
     rings.close(true)
     driver.stop()
     await snapshot?.stop()
     await this.awaitTransport('close', CLOSE_TIMEOUT_MS)
     operatorLog.flush()
-    notifier.log('info', { event: 'closed' }, 'this member has ended')
+    notifier.log('info', { event: 'closed' }, 'this member has shut down')
     notifier.emit('closed')
   }
 }

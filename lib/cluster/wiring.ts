@@ -46,7 +46,7 @@ export interface Parts extends InboundDispatcherDeps {
   readonly versions: WireVersions
   readonly traits: MetadataPublisher
   readonly inbound: InboundDispatcher
-  readonly forceLeave: MemberEvictor
+  readonly evictor: MemberEvictor
   readonly packets: PacketWatcher
 }
 
@@ -113,7 +113,7 @@ export function createComponents(
     notifier,
     tracing,
   })
-  const spreader = new GossipDisseminator({
+  const disseminator = new GossipDisseminator({
     id,
     incarnation,
     runtime,
@@ -123,10 +123,18 @@ export function createComponents(
     messenger,
     notifier,
   })
-  const inquiry = new RingListFetcher({ id, runtime, messenger, roster, lists, driver, notifier })
+  const ringListFetcher = new RingListFetcher({
+    id,
+    runtime,
+    messenger,
+    roster,
+    lists,
+    driver,
+    notifier,
+  })
   const given = settings.discovery
   const expectsOthers = (): boolean => joiner.expectsOthers
-  const encounters = new MergeDetector({
+  const mergeDetector = new MergeDetector({
     id,
     node,
     driver,
@@ -134,7 +142,7 @@ export function createComponents(
     roster,
     notifier,
     messenger,
-    spreader,
+    disseminator,
     expectsOthers,
   })
   const remembered = new RememberedPeers(given, past)
@@ -143,7 +151,7 @@ export function createComponents(
     driver,
     roster,
     notifier,
-    encounters,
+    mergeDetector,
     given,
     remembered,
     discovery: remembered.discovery,
@@ -215,8 +223,8 @@ export function createComponents(
     rings,
     messenger,
     roster,
-    spreader,
-    inquiry,
+    disseminator,
+    ringListFetcher,
     snapshot,
     notifier,
     operatorLog,
@@ -238,8 +246,8 @@ export function createComponents(
     relayServer,
     rings,
     messenger,
-    spreader,
-    inquiry,
+    disseminator,
+    ringListFetcher,
     snapshot,
     notifier,
     operatorLog,
@@ -255,6 +263,6 @@ export function createComponents(
   driver.listen(inbound)
 
   const packets = new PacketWatcher({ driver, runtime, notifier })
-  const forceLeave = new MemberEvictor({ driver, roster, name, identity })
-  return { ...inboundParts, packets, forceLeave, settings, versions, traits: ownTraits, inbound }
+  const evictor = new MemberEvictor({ driver, roster, name, identity })
+  return { ...inboundParts, packets, evictor, settings, versions, traits: ownTraits, inbound }
 }

@@ -53,10 +53,10 @@ t.test('a bug in what a timer does closes the member too, also after a wait', as
       b.on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
       b.state.set('load', Buffer.from('1'))
       b.broadcast('news', Buffer.from('1'))
-      const { spreader } = partsOf(b) as unknown as {
-        spreader: Record<string, Record<string, () => never>>
+      const { disseminator } = partsOf(b) as unknown as {
+        disseminator: Record<string, Record<string, () => never>>
       }
-      spreader[part][method] = fails
+      disseminator[part][method] = fails
       await world.until(() => b.closed, 60_000)
       t.same(faults, ['BROKEN'], `${part}.${method}`)
       t.notOk(a.closed)

@@ -285,7 +285,7 @@ t.test('A channel', async (t) => {
       const call = channels.call('b', outgoing)
       await turns()
       stream.give(answer)
-      await t.rejects(call, /opens no channel/)
+      await t.rejects(call, /did not accept the connection/)
     }
     channels.stop()
     await t.rejects(channels.call('b', outgoing), { code: 'UNKNOWN_MEMBER' })

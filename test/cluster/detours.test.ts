@@ -70,8 +70,7 @@ t.test('A member of the first release gets datagrams, whatever becomes of them',
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 20_000)
     const { messenger } = (a as never as { parts: { messenger: Messenger } }).parts
-    const { roster } = (messenger as never as { parts: { roster: { get(id: string): object } } })
-      .parts
+    const { roster } = (a as never as { parts: { roster: { get(id: string): object } } }).parts
     const { get } = roster
     roster.get = (id) => ({ ...get.call(roster, id), relays: undefined })
     const heard: string[] = []
@@ -88,8 +87,8 @@ t.test(
     await simulate({ nodes: 2, checks: false }, async (world) => {
       const [a] = await world.joinAll()
       await world.until(() => a.members.length === 2, 20_000)
-      const { spreader, driver } = partsOf(a)
-      const inside = spreader as never as {
+      const { disseminator, driver } = partsOf(a)
+      const inside = disseminator as never as {
         broadcasts: { waiting?: boolean }
         gossip(broadcast: object): void
       }

@@ -68,10 +68,10 @@ t.test('a member whose UDP port is closed is named, and gets all state and news'
       const { endpoint } = clusters[3].self
       const port = endpoint.split(':')[1]
       for (const one of clusters.slice(0, 3)) {
-        t.same(sentences(one), [`node-3 answers over TCP only: open its port ${port} for UDP`])
+        t.same(sentences(one), [`node-3 responds over TCP only; open its port ${port} for UDP`])
       }
       t.same(sentences(clusters[3]), [
-        `others reach this member over TCP only: open its port ${port} for UDP`,
+        `other members can reach this member over TCP only; open its port ${port} for UDP`,
       ])
       t.same(
         told.toSorted(),
@@ -90,7 +90,7 @@ t.test('a member whose UDP port is closed is named, and gets all state and news'
   )
 })
 
-t.test('a broken link is named at both ends, with the member that calls go over', async (t) => {
+t.test('a broken link is named at both ends, with the relay that requests use', async (t) => {
   let isBroken = true
   await among(
     4,
@@ -105,7 +105,10 @@ t.test('a broken link is named at both ends, with the member that calls go over'
       await world.until(() => clusters[0].faults.length > 0, 20_000)
       const port = clusters[1].self.endpoint.split(':')[1]
       const [sentence] = sentences(clusters[0])
-      t.match(sentence, /^node-1 takes no streams from us: calls go over (others|node-[23]), open/)
+      t.match(
+        sentence,
+        /^node-1 does not accept TCP connections from this member, so requests are relayed through (other members|node-[23]); open/,
+      )
       t.match(sentence, `open its port ${port} for TCP`)
       t.same(codes(clusters[2]), [])
       isBroken = false
@@ -132,12 +135,12 @@ t.test('a member that others do not reach at its address is named by all', async
       await world.until(() => clusters.every(({ faults }) => faults.length > 0), 60_000)
       for (const one of clusters) t.same(codes(one), ['NOT_REACHED node-2'])
       t.match(sentences(clusters[2]), [
-        /^others do not reach this member at 10\.99\.0\.1:7946: set adv/,
+        /^other members cannot reach this member at 10\.99\.0\.1:7946; correct the adv/,
       ])
       t.match(sentences(clusters[0]), [
-        /^node-2 is reached by no other member at 10\.99\.0\.1:7946: set its adv/,
+        /^node-2 cannot be reached by any member at 10\.99\.0\.1:7946; correct its adv/,
       ])
-      t.equal(lines.filter((line) => line.includes('others do not reach')).length, 1)
+      t.equal(lines.filter((line) => line.includes('other members cannot reach')).length, 1)
     },
     (index) => (index === 2 ? { advertise: '10.99.0.1:7946', logger } : {}),
   )
@@ -158,7 +161,7 @@ t.test('a member whose TCP port is closed later notices it by itself', async (t)
       isClosed = true
       await world.until(() => clusters[3].faults.length > 0, 180_000)
       t.match(sentences(clusters[3]), [
-        /^others reach this member over UDP only: open its port \d+ for TCP$/,
+        /^other members can reach this member over UDP only; open its port \d+ for TCP$/,
       ])
       await t.rejects(clusters[0].request('node-3', 'ask', Buffer.of()), { code: 'UNREACHABLE' })
       await world.until(() => clusters[0].faults.length > 0, 20_000)
@@ -216,10 +219,10 @@ t.test('members of two versions of IP are told so', async (t) => {
     return judged.present.map(({ sentence }) => sentence)
   }
   t.same(await judge('[fd00::1]', { datagrams: false, streams: true }), [
-    'others reach this member over TCP only, since they speak IPv4: bind it to an IPv4 address',
+    'other members can reach this member over TCP only, because they use IPv4; bind it to an IPv4 address',
   ])
   t.same(await judge('10.0.0.1', { datagrams: true, streams: true }), [
-    'c answers over TCP only: it speaks IPv6, and this member IPv4',
+    'c responds over TCP only; it uses IPv6 and this member uses IPv4, so bind both to the same IP version',
   ])
   t.equal(faults.length, 2)
 })
@@ -235,7 +238,7 @@ t.test('a clock that was set wrongly is told by its member, until it is right', 
     for (const apart of ['30 hours ahead of', '60 minutes behind']) {
       await world.until(() => clusters[0].faults.length > 0, 35_000)
       t.match(sentences(clusters[0]).join(), `the clock of this member is ${apart} the clocks of `)
-      t.match(sentences(clusters[0]).join(), /node-[12] and node-[12]: set it$/)
+      t.match(sentences(clusters[0]).join(), /node-[12] and node-[12]; correct it$/)
       await world.until(() => clusters[0].faults.length === 0, 35_000)
     }
     t.same(clusters.slice(1).flatMap(codes), [])
@@ -287,8 +290,8 @@ t.test('of two members, both tell that their clocks are apart', async (t) => {
     const clusters = await world.joinAll()
     await world.until(() => clusters.every(({ faults }) => faults.length > 0), 180_000)
     t.same(clusters.flatMap(sentences), [
-      'the clock of this member is 100 seconds behind the clock of node-1: set the wrong one',
-      'the clock of this member is 100 seconds ahead of the clock of node-0: set the wrong one',
+      'the clock of this member is 100 seconds behind the clock of node-1; correct whichever is wrong',
+      'the clock of this member is 100 seconds ahead of the clock of node-0; correct whichever is wrong',
     ])
     world.kill(1)
     await world.until(() => clusters[0].faults.length === 0, 20_000)
@@ -314,7 +317,7 @@ t.test('an address that the machine has lost is a fault, where it has got anothe
       addresses = ['10.1.1.1']
       await world.until(() => two.faults.length > 0, 20_000)
       t.same(sentences(two), [
-        `this machine no longer has the address that it advertises, ${old}: restart this member`,
+        `this machine no longer has its advertised address ${old}; restart this member`,
       ])
       await clusters[0].leave()
       await world.sleep(20_000)
@@ -359,7 +362,7 @@ t.test('two members that advertise one address are named', async (t) => {
       const one = clusters.find(hasFault) as Cluster
       t.match(
         sentences(one).join(),
-        /two members advertise one address, 10\.99\.0\.1:7946: node-1 and node-2: set/,
+        /two members advertise the same address 10\.99\.0\.1:7946 \(node-1 and node-2\); give each/,
       )
     },
     (index) => (index > 0 ? { advertise: '10.99.0.1:7946' } : {}),

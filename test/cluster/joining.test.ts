@@ -50,7 +50,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
     roster: {
       live: () => state.known.map((endpoint) => ({ endpoint })),
     } as unknown as MemberRoster,
-    encounters: { stop: () => {} },
+    mergeDetector: { stop: () => {} },
     remembered: { expectedAt: () => undefined },
     notifier: { fault: (error) => void reported.push((error as GyreError).code) },
   })
@@ -190,9 +190,11 @@ t.test('a seed that somebody names is tried once, and its fault is told', async 
   }
   await t.rejects(joiner.joinVia(lost), {
     code: 'SEED_UNREACHED',
-    message: /cannot be looked up: gone/,
+    message: /could not be resolved: gone/,
   })
-  await t.rejects(joiner.joinVia(seeds[1]), { message: '10.0.0.2:1 does not answer' })
+  await t.rejects(joiner.joinVia(seeds[1]), {
+    message: '10.0.0.2:1 did not respond; check the address and that the member is running',
+  })
   t.same(tried, [seeds[1]])
 })
 

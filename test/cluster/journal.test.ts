@@ -34,12 +34,15 @@ t.test('the log tells the life of a cluster, for people and for programs', async
   })
   const INFO = 30
   const told = lines.filter(({ level }) => level === INFO).map(({ msg }) => msg)
-  t.match(told.slice(0, 2), [/^gyre: joined as .*, 1 live$/, /^gyre: no other member/])
+  t.match(told.slice(0, 2), [
+    /^gyre: joined the cluster at .* \(live members: 1\)$/,
+    /^gyre: no other member/,
+  ])
   t.ok(told.includes('gyre: b: absent → alive'))
   t.ok(told.includes('gyre: b: suspect → faulty'))
-  t.match(told.join('\n'), /the ring jobs: \d+ slots released \(moved\)/)
-  t.match(told.join('\n'), /the ring jobs: \d+ slots acquired \(failure\)/)
-  t.same(told.slice(-1), ['gyre: this member has ended'])
+  t.match(told.join('\n'), /ring "jobs": \d+ slots released \(moved\)/)
+  t.match(told.join('\n'), /ring "jobs": \d+ slots acquired \(failure\)/)
+  t.same(told.slice(-1), ['gyre: this member has shut down'])
   const death = lines.find(({ state }) => state === 'faulty')
   t.match(death, { cluster: 'shop', by: 'a', event: 'member', member: 'b', was: 'suspect' })
 })
@@ -134,7 +137,7 @@ t.test('a console gets sentences', async (t) => {
   const text = String(written.read())
   t.match(
     text,
-    /^gyre: 10.0.0.0:7946 is open to the network, .*\ngyre: joined as .*\ngyre: a detail\n/,
+    /^gyre: 10.0.0.0:7946 is open to the network, .*\ngyre: joined the cluster at .*\ngyre: a detail\n/,
   )
   t.match(text, /\ngyre: a listener of "closed" threw: mine\n/)
 })

@@ -44,24 +44,20 @@ const CASES: readonly (readonly [
   [{ phase: 'closed' }, ['CLOSED', true, /^a has ended/]],
   [{ alone: true }, ['ALONE', true, /^a is alone/]],
   [{ health: 2 }],
-  [{ health: 3 }, ['SLOW', false, /^a itself is slow/]],
+  [{ health: 3 }, ['SLOW', false, /^a is slow/]],
   [
     { members: [a, b, lost('c', 5_000)] },
-    [
-      'MEMBERS_FAULTY',
-      true,
-      /^c is missing.*every slot has an owner.*start it again at 10.*forget c$/,
-    ],
+    ['MEMBERS_FAULTY', true, /^c is missing.*every slot has an owner.*restart it at 10.*forget c$/],
   ],
   [
     { members: [a, lost('b', 9_000), lost('c', 5_000)], rings: [ringOf({ unowned: 1 })] },
-    ['MEMBERS_FAULTY', true, /^c is missing others take their slots over/],
+    ['MEMBERS_FAULTY', true, /^c is missing other members are taking over their slots/],
     ['MEMBERS_FAULTY', true, /^b is missing/],
-    ['SLOTS_UNOWNED', false, /^a slot of the ring jobs has no owner .* wait some seconds/],
+    ['SLOTS_UNOWNED', false, /^one slot of ring "jobs" has no owner .* wait a few seconds/],
   ],
   [
     { members: [a, ...['b', 'c', 'd', 'e', 'f'].map((id, i) => lost(id, 2_000 * i, 'north'))] },
-    ['MEMBERS_FAULTY', true, /^5 of 6 members are missing: all of the zone north .*done twice/],
+    ['MEMBERS_FAULTY', true, /^5 of 6 members are missing: all of zone "north" .*done twice/],
   ],
   [
     { members: [a, b, lost('c', 1), lost('d', 2)], rings: [ringOf({ mode: 'lease' })] },
@@ -74,7 +70,7 @@ const CASES: readonly (readonly [
   ],
   [
     { members: [memberOf('a', { zone: 'south' }), lost('b', 5_000, 'north')] },
-    ['MEMBERS_FAULTY', true, /^b is missing it goes on, every slot/],
+    ['MEMBERS_FAULTY', true, /^b is missing work continues, and every slot/],
   ],
   [
     { members: [a, ...[10, 9, 3, 2, 1].map((i) => lost(`l${i}`, 5_000))] },
@@ -89,7 +85,7 @@ const CASES: readonly (readonly [
   ],
   [
     { members: [a, b, memberOf('c', { state: 'suspect', sinceMs: 800 })] },
-    ['MEMBERS_SUSPECT', false, /^c does not answer/],
+    ['MEMBERS_SUSPECT', false, /^c is not responding/],
   ],
   [
     { members: [a, memberOf('b', { state: 'suspect' }), memberOf('c', { state: 'suspect' })] },
@@ -100,13 +96,13 @@ const CASES: readonly (readonly [
     [
       'SLOTS_UNOWNED',
       true,
-      /^64 slots of the ring jobs have no owner .* start a member that takes part/,
+      /^64 slots of ring "jobs" have no owner .* start a member that takes part/,
     ],
   ],
   [
     { members: [a], rings: [ringOf({ mode: 'majority', unowned: 40, voters, minority: true })] },
     ['SLOTS_UNOWNED', true, /^40 slots .* start b and c again, with their snapshots/],
-    ['VOTERS_FEW', true, /^only 1 of 3 voters of the ring jobs answer/],
+    ['VOTERS_FEW', true, /^only 1 of 3 voters of ring "jobs" are responding/],
   ],
   [
     { rings: [ringOf({ mode: 'majority', unowned: 40, voters })] },
@@ -114,8 +110,8 @@ const CASES: readonly (readonly [
   ],
   [
     { rings: [ringOf({ mode: 'lease', unowned: 2, storeDown: true })] },
-    ['SLOTS_UNOWNED', true, /check the store of leases/],
-    ['STORE_DOWN', true, /^the store of leases of the ring jobs does not answer/],
+    ['SLOTS_UNOWNED', true, /check the lease store/],
+    ['STORE_DOWN', true, /^the lease store of ring "jobs" is not responding/],
   ],
   [
     { rings: [ringOf({ minority: true, unowned: 9 })] },
@@ -135,7 +131,7 @@ const CASES: readonly (readonly [
       ],
     },
     ['CLOCK_SKEW', true, /^the clock of this member/],
-    ['NO_STREAMS', false, /^b takes no streams from us the work goes on by a detour/],
+    ['NO_STREAMS', false, /^b takes no streams from us work continues over a fallback path/],
   ],
 ]
 
@@ -209,10 +205,15 @@ t.test('a trouble says for how long it has been noticed', async (t) => {
   now += 12_000
   await judging.agree()
   t.match(judging.troubles(statusOf()), [
-    { code: 'VIEWS_DIFFER', sinceMs: 12_000, members: ['c'], message: /^c sees other members/ },
+    {
+      code: 'VIEWS_DIFFER',
+      sinceMs: 12_000,
+      members: ['c'],
+      message: /^c sees a different member list/,
+    },
   ])
   judging['compared'].others = ['c', 'd']
-  t.match(judging.troubles(statusOf()), [{ message: /^c and d see other members/ }])
+  t.match(judging.troubles(statusOf()), [{ message: /^c and d see a different member list/ }])
   now += 61_000
   t.same(since(statusOf()), [], 'nobody has compared them for long')
   await judging.agree()
@@ -237,7 +238,7 @@ t.test('a member notices by itself that another one keeps seeing other members',
     await world.until(() => differing(all[2]).length > 0, 30_000)
     const [{ sinceMs, sentence, members }] = differing(all[2])
     t.ok(sinceMs >= 10_000 && members.includes(all[2].id), `${sentence}, ${members.join()}`)
-    t.match(sentence, /^\S+ and \S+ see different members$/)
+    t.match(sentence, /^\S+ and \S+ see different member lists$/)
     await world.until(() => all.slice(0, 2).every((one) => differing(one).length > 0), 60_000)
     await late.leave()
     await world.until(() => all.every((one) => differing(one).length === 0), 5_000)

@@ -79,7 +79,8 @@ t.test(
       const next = newKey()
       await t.rejects(clusters[0].keys!.rotate(next), {
         code: 'KEYS_INCOMPLETE',
-        message: /could not install key .* at node-1 \(cannot write .*1\/keys: ENOENT\)/,
+        message:
+          /could not complete the "install" step for key .* on node-1 \(cannot write .*1\/keys: ENOENT\)/,
       })
       for (const one of clusters) t.equal(one.keys?.used, used)
       await t.rejects(clusters[1].keys!.rotate(next), { code: 'KEYRING_UNWRITABLE' })

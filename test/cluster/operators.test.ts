@@ -72,7 +72,10 @@ t.test('a change that failed half-way is taken up again, by any member', async (
       },
     },
   })
-  await t.rejects(keys.rotate(next.bytes), { code: 'KEYS_INCOMPLETE', message: /could not use/ })
+  await t.rejects(keys.rotate(next.bytes), {
+    code: 'KEYS_INCOMPLETE',
+    message: /could not complete the "use" step/,
+  })
   t.same([keys.ids, keys.used], [[old.id, next.id], next.id], 'the old one is still understood')
   deaf = false
   await keys.rotate(next.bytes)

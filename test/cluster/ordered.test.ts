@@ -136,7 +136,7 @@ t.test('a broadcast waits for those before it, but not for ever', async (t) => {
     return () => void timers.delete(callback)
   }
   const asked: string[] = []
-  const inTurn = new OrderedDelivery({
+  const orderedDelivery = new OrderedDelivery({
     runtime: { after },
     handOn: ({ run, sequence }) => void got.push(`${run}:${sequence}`),
     ask: (origin) => void asked.push(origin),
@@ -144,7 +144,7 @@ t.test('a broadcast waits for those before it, but not for ever', async (t) => {
   })
   const take = (sequence: number, before: number, run = 1, length = 1): string[] => {
     const body = new Uint8Array(length)
-    inTurn.take({ origin: 'a', run, sequence, after: before, topic: 't', body })
+    orderedDelivery.take({ origin: 'a', run, sequence, after: before, topic: 't', body })
     return got.splice(0)
   }
   t.same(take(3, 1), [])
@@ -168,34 +168,34 @@ t.test('a broadcast waits for those before it, but not for ever', async (t) => {
   t.same(take(5, 4, 2), ['1:20'], 'an earlier run is over')
   t.same(take(7, 6, 2, 2 ** 24), ['2:5', '2:7'], 'memory has an end')
   t.same(take(9, 8, 2), [])
-  inTurn.stop()
+  orderedDelivery.stop()
   t.equal(timers.size, 0)
-  inTurn.forget('a')
-  inTurn.forget('b')
+  orderedDelivery.forget('a')
+  orderedDelivery.forget('b')
   t.same(got.splice(0), ['2:9'])
   asked.length = 0
   t.same([take(8, 7), take(6, 5), take(5, 3)], [[], [], []])
-  t.same([asked, inTurn.waits('a'), inTurn.waits('b')], [['a'], true, false])
+  t.same([asked, orderedDelivery.waits('a'), orderedDelivery.waits('b')], [['a'], true, false])
   const place = { origin: 'a', run: 1, sequence: 5 }
   for (const wrong of [{ run: 2 }, { sequence: 0 }, { origin: 'b' }]) {
-    inTurn.enter({ ...place, ...wrong })
+    orderedDelivery.enter({ ...place, ...wrong })
     t.same(got.splice(0), [])
   }
-  inTurn.enter(place)
+  orderedDelivery.enter(place)
   t.same(got.splice(0), ['1:6'], 'the fifth was sent before our time, the seventh is on its way')
-  inTurn.enter(place)
+  orderedDelivery.enter(place)
   t.same(got.splice(0), [], 'we are further')
   t.same(take(4, 3), [], 'from before our time')
   t.same(take(7, 6), ['1:7', '1:8'])
   t.same(take(20, 19), [])
   t.same(asked, ['a'], 'gossip has missed one')
-  inTurn.meet('a')
-  inTurn.meet('b')
+  orderedDelivery.meet('a')
+  orderedDelivery.meet('b')
   t.same([take(30, 29), asked.length], [[], 1], 'it still waits')
-  inTurn.enter({ ...place, sequence: 25 })
+  orderedDelivery.enter({ ...place, sequence: 25 })
   t.same(got.splice(0), ['1:20'])
   t.same(take(29, 25), ['1:29', '1:30'])
-  inTurn.meet('a')
+  orderedDelivery.meet('a')
   t.same([take(40, 39), asked.length], [[], 2])
 })
 

@@ -75,7 +75,7 @@ t.test('With an exhausted budget', async (t) => {
     const before = a.stats.datagramsSent
     await relayServer.answerReverse(b.id, { number: 1 })
     const dialBack = {
-      label: (paths as never as { parts: { label: number } }).parts.label,
+      label: (paths as never as { deps: { label: number } }).deps.label,
       from: Buffer.from(b.id),
       number: 1,
     }

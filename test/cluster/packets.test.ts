@@ -66,7 +66,7 @@ t.test('a member shows its datagrams, and no more than can be read', async (t) =
       pings.some(({ sent, target, peer }) => sent && target === b.id && peer === b.self.endpoint),
     )
     t.ok(pings.some(({ sent, target }) => !sent && target === a.id))
-    t.match(faults[0], /a listener for packets threw: a bug/)
+    t.match(faults[0], /a packet listener threw: a bug/)
     endBad()
     b.handle('hint', () => {})
     seen.length = 0

@@ -102,10 +102,10 @@ t.test('A member is reached', async (t) => {
       await world.sleep(10_000)
       t.same(await ask(clusters), [])
       t.match(told.toSorted(), [
-        /^node-0 NOT_REACHED: node-3 is reached by no other member at/,
-        /^node-1 NOT_REACHED: node-3 is reached by no other member at/,
-        /^node-2 NOT_REACHED: node-3 is reached by no other member at/,
-        /^node-3 NOT_REACHED: others do not reach this member at .*: set advertise/,
+        /^node-0 NOT_REACHED: node-3 cannot be reached by any member at/,
+        /^node-1 NOT_REACHED: node-3 cannot be reached by any member at/,
+        /^node-2 NOT_REACHED: node-3 cannot be reached by any member at/,
+        /^node-3 NOT_REACHED: other members cannot reach this member at .*; correct the advertise address/,
       ])
       const states = clusters.flatMap(({ members }) => members.map(({ state }) => state))
       t.same(new Set(states), new Set(['alive']), 'and it stays alive')
@@ -128,7 +128,7 @@ t.test(
     await inNetwork([], async (world, _clusters, told) => {
       world.rule(blockTcp({ to: [3], ways: 'one' }, 'stay'))
       await world.until(() => told.length > 0, 180_000)
-      t.match(told, [/^node-3 NO_STREAMS: others reach this member over UDP only/])
+      t.match(told, [/^node-3 NO_STREAMS: other members can reach this member over UDP only/])
     })
   },
 )
@@ -158,32 +158,35 @@ t.test('Without any stream', async (t) => {
     return clusters.map((cluster) => cluster.ring('jobs', { slots }).owned.length)
   }
 
-  t.test('a member says so, and others have its slots until streams pass again', async (t) => {
-    await inNetwork(
-      [{ ...notcp, from: [3], forMs: 55_000 }],
-      async (world, clusters, told) => {
-        countsOf(clusters)
-        const carrier = { release: () => bytes('state'), acquire: () => {} }
-        for (const cluster of clusters) cluster.ring('jobs').carry(carrier)
-        await world.sleep(4_000)
-        t.notOk(countsOf(clusters).includes(0), 'each has some')
-        await world.sleep(15_000)
-        const [a, b, c, d] = countsOf(clusters)
-        t.same([a + b + c, d], [slots, 0])
-        const causes = told.filter((fault) => !fault.includes('STATE_LOST'))
-        t.match(causes, [/^node-3 NO_STREAMS: no stream opens between this member and any other/])
-        t.ok(causes.length < told.length, 'there is no way for what slots carry')
-        await ask(clusters)
-        const isSaid = ({ sentence }: { readonly sentence: string }): boolean =>
-          /^node-3 takes .*: others have its slots/.test(sentence)
-        await world.until(() => clusters[0].faults.some(isSaid), 30_000)
-        await world.sleep(50_000)
-        t.notOk(countsOf(clusters).includes(0), 'it has some again')
-        t.same(clusters[3].faults, [])
-      },
-      20_000,
-    )
-  })
+  t.test(
+    'a member says so, and other members have taken over its slots until streams pass again',
+    async (t) => {
+      await inNetwork(
+        [{ ...notcp, from: [3], forMs: 55_000 }],
+        async (world, clusters, told) => {
+          countsOf(clusters)
+          const carrier = { release: () => bytes('state'), acquire: () => {} }
+          for (const cluster of clusters) cluster.ring('jobs').carry(carrier)
+          await world.sleep(4_000)
+          t.notOk(countsOf(clusters).includes(0), 'each has some')
+          await world.sleep(15_000)
+          const [a, b, c, d] = countsOf(clusters)
+          t.same([a + b + c, d], [slots, 0])
+          const causes = told.filter((fault) => !fault.includes('STATE_LOST'))
+          t.match(causes, [/^node-3 NO_STREAMS: this member cannot open or accept TCP connections/])
+          t.ok(causes.length < told.length, 'there is no way for what slots carry')
+          await ask(clusters)
+          const isSaid = ({ sentence }: { readonly sentence: string }): boolean =>
+            /^node-3 takes .*: other members have taken over its slots/.test(sentence)
+          await world.until(() => clusters[0].faults.some(isSaid), 30_000)
+          await world.sleep(50_000)
+          t.notOk(countsOf(clusters).includes(0), 'it has some again')
+          t.same(clusters[3].faults, [])
+        },
+        20_000,
+      )
+    },
+  )
 
   t.test('between any two, one of them all has the slots', async (t) => {
     await inNetwork(

@@ -28,7 +28,7 @@ t.test('a member asks where to go on until its sender knows it', async (t) => {
     } as never,
     broadcasts: { place: { origin: 'them', run: 3, sequence: 7 } },
     recover: async () => recover(),
-    inTurn: { waits: () => waits, enter: (place) => void entered.push(place) },
+    orderedDelivery: { waits: () => waits, enter: (place) => void entered.push(place) },
   })
   answers.push(
     () => {

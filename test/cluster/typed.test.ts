@@ -68,7 +68,7 @@ t.test('what a codec cannot read is told on both sides', async (t) => {
     b.handle('odd', () => Buffer.from('{'))
     await t.rejects(a.topic<string>('sum').request('node-1', 'x'), {
       code: 'HANDLER_FAILED',
-      message: /sum from node-0: its codec cannot read 3 bytes/,
+      message: /sum from node-0: the codec could not decode 3 bytes/,
     })
     t.match(faults, [{ code: 'BAD_BODY' }])
     await t.rejects(a.topic<string>('odd').request('node-1', 'x'), { code: 'BAD_BODY' })

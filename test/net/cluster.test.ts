@@ -116,7 +116,7 @@ t.test('A cluster', async (t) => {
     t.equal((await joining).members.length, 3)
     await t.rejects(join(t, { id: 'd', minMembers: 2, joinTimeoutMs: 50 }), {
       code: 'SEED_UNREACHED',
-      message: /expected 2 live members within 50 ms, see 1/,
+      message: /timed out after 50 ms waiting for 2 members \(minMembers\); found 1/,
     })
   })
 })

@@ -96,7 +96,7 @@ t.test('gyre', async (t) => {
     silent.start({ datagram: () => {}, stream: (stream) => stream.close() })
     t.match(await call('explain', '--member', silent.endpoint), {
       code: 1,
-      errors: [/gives no explanation/],
+      errors: [/did not return an explanation/],
     })
   })
 
@@ -245,7 +245,7 @@ t.test('gyre agent', async (t) => {
     t.equal(await code, 1)
     t.match(
       terminal.lines.join('\n'),
-      /is shutting down because the process at 127.*\n.*reported an error: 127.* has taken the id a/,
+      /is shutting down because the process at 127.*\n.*reported an error: the process at 127.* has taken over the member id "a"/,
     )
   })
 

@@ -104,8 +104,8 @@ t.test('networks that carry too little, other clusters, and clocks', async (t) =
     await examine('--seed', other.self.endpoint),
     /different cluster, "shop"\n +to join that cluster, pass --cluster/,
   )
-  const inside = partsOf(other) as unknown as { inbound: { parts: { runtime: Runtime } } }
-  const { runtime } = inside.inbound.parts
+  const inside = partsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
+  const { runtime } = inside.inbound.deps
   const { wallMs } = runtime
   Object.assign(runtime, { wallMs: () => wallMs() + 120_000 })
   const late = await examine('--seed', other.self.endpoint, '--cluster', 'shop')
@@ -123,11 +123,11 @@ t.test('whether others reach this host is known by its member, or tried', async 
     await examine('--seed', seeds[0]),
     new RegExp(`^0\n[^]*ok +other members can reach m2 at ${at}`),
   )
-  const sentence = 'others reach this member over TCP only: open its port'
+  const sentence = 'other members can reach this member over TCP only: open its port'
   Object.assign(networkFaults, { present: [{ code: 'NO_DATAGRAMS', member: 'm2', sentence }] })
   t.match(
     await examine('--seed', seeds[0]),
-    /^1\n[^]*FAIL +m2: others reach this member over TCP only: open its port/,
+    /^1\n[^]*FAIL +m2: other members can reach this member over TCP only: open its port/,
   )
   const { inbound } = partsOf(seed)
   const answer = inbound.statusAsJson.bind(inbound)
@@ -187,7 +187,7 @@ t.test('gyre top looks again and again, until it is interrupted', async (t) => {
   await until(() => terminal.lines.length > 0)
   terminal.interrupt()
   await ended
-  t.match(terminal.lines[0], /127.0.0.1:1 does not answer/)
+  t.match(terminal.lines[0], /cannot connect to 127.0.0.1:1/)
 })
 
 t.test('gyre top is steered by keys, and keeps what a member saw that ends', async (t) => {

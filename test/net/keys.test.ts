@@ -105,7 +105,7 @@ t.test('keys come from files, and are changed by a command', async (t) => {
   t.match(again, { code: 1, errors: [/no matching encryption key .* \[KEYS_INCOMPLETE\]/] })
   const gone = ['keys', 'rotate', '--member', '127.0.0.1:1', '--key-file', old]
   const unreached = await call(...gone, '--new-key-file', next)
-  t.match(unreached, { code: 1, errors: [/127.0.0.1:1 does not answer \[SEED_UNREACHED\]/] })
+  t.match(unreached, { code: 1, errors: [/cannot connect to 127.0.0.1:1; .* \[SEED_UNREACHED\]/] })
   const six = ['keys', 'rotate', '--member', '[::1]:1', '--key-file', old, '--new-key-file', next]
   t.match(await call(...six), { code: 1, errors: [/SEED_UNREACHED|BIND_FAILED/] })
   t.match(agent.events('keys'), [{ op: 'install' }, { op: 'use' }, { op: 'only' }])
@@ -256,7 +256,7 @@ t.test('who has no key cannot give members another one', async (t) => {
   const outside = { cluster: 'gyre', keys: [] }
   await t.rejects(askKeyChange(to, outside, 'install', newKey(), false), {
     code: 'KEYS_INCOMPLETE',
-    message: /this stream is not encrypted/,
+    message: /key changes require an encrypted connection/,
   })
   const transport = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => transport.close())

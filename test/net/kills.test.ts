@@ -15,7 +15,7 @@ import { until } from './until.js'
 // What the machine may do to a process: kill it at any moment, and run out of file descriptors or disk space.
 
 const WRITER = `
-import { Snapshot, readSnapshot } from './lib/cluster/joining/snapshot.js'
+import { SnapshotFile, readSnapshot } from './lib/cluster/joining/snapshot-file.js'
 import { systemRuntime as runtime } from './lib/runtime/index.js'
 import { parseKey, newKey, writeKeyring } from './lib/encryption/index.js'
 const [folder] = process.argv.slice(1)
@@ -26,7 +26,7 @@ let { incarnation } = past
 const endpoints = Array.from({ length: 100 }, (_, i) => '10.0.0.1:' + (i + 1))
 const roster = { remember: () => ({ incarnation: ++incarnation, genesis: 7, endpoints }) }
 const rings = { latestTermMs: 0, voters: new Map() }
-const snapshot = new Snapshot({ runtime, roster, rings, notifier }, { path, cluster: 'gyre', past })
+const snapshot = new SnapshotFile({ runtime, roster, rings, notifier }, { path, cluster: 'gyre', past })
 for (;;) {
   await snapshot.keep()
   writeKeyring(folder + '/keys', Array.from({ length: 1 + (incarnation % 8) }, () => parseKey(newKey())))
@@ -117,8 +117,8 @@ t.test('a full disk has room for a small snapshot: that of the last one', async 
   const faults: string[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))
   t.teardown(() => cluster.close())
-  const inside = partsOf(cluster) as unknown as { inbound: { parts: { snapshot: SnapshotFile } } }
-  const { snapshot } = inside.inbound.parts
+  const inside = partsOf(cluster) as unknown as { inbound: { deps: { snapshot: SnapshotFile } } }
+  const { snapshot } = inside.inbound.deps
   t.ok(await snapshot.keep())
   const kept = readFileSync(path, 'utf8')
   // Whatever is written there finds no space. `test/net/disks.test.ts` has disks that are full.

@@ -127,6 +127,9 @@ t.test('NODE_DEBUG shows the log of a member that has no logger', async (t) => {
     ],
     { env: { ...process.env, NODE_DEBUG: 'gyre' } },
   )
-  t.match(stderr, /^GYRE \d+: gyre: joined as 127.0.0.1:\d+, 1 live {"cluster":"gyre","by":/m)
-  t.match(stderr, /gyre: this member has ended/)
+  t.match(
+    stderr,
+    /^GYRE \d+: gyre: joined the cluster at 127.0.0.1:\d+ (live members: 1) {"cluster":"gyre","by":/m,
+  )
+  t.match(stderr, /gyre: this member has shut down/)
 })

@@ -71,7 +71,9 @@ t.test('Refusals', async (t) => {
       const thief = await join(t, { id: 'm1', seeds: [first.self.endpoint] })
       t.same(await superseded, [thief.self.endpoint])
       await closed
-      t.match(await fault, [{ code: 'SUPERSEDED', message: /has taken the id m1: this member/ }])
+      t.match(await fault, [
+        { code: 'SUPERSEDED', message: /has taken over the member id "m1"; this member/ },
+      ])
       t.same(ring.owned, [])
       const owners = Array.from({ length: ring.slots }, (_, slot) => ring.ownerOfSlot(slot)?.member)
       const rival = owners.find((member) => member?.id === 'm1')

@@ -195,7 +195,8 @@ t.test('Keys', async (t) => {
     const before = keys.used
     await t.rejects(keys.rotate(newKey()), {
       code: 'KEYS_INCOMPLETE',
-      message: /could not install key [0-9a-f]{8} at deaf \(it does not answer\)/,
+      message:
+        /could not complete the "install" step for key [0-9a-f]{8} on deaf \(it does not answer\)/,
     })
     t.same(asked, ['install', 'install', 'install', 'install'])
     t.equal(keys.used, before)
@@ -304,7 +305,7 @@ t.test('Keys', async (t) => {
     const open = await bound.connect(plain.self.endpoint, 999)
     const plainly = Buffer.from('plain')
     const both = [hello, { ...change, target: plainly }]
-    t.same(await asking(open, ...both), ['', 'we have no keys'])
+    t.same(await asking(open, ...both), ['', 'encryption is not enabled on this member'])
     t.equal(plain.keys, undefined)
   })
 

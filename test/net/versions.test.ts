@@ -43,7 +43,8 @@ t.test('members are updated one by one, and then all use the later version', asy
   // A seed that would let it in does not hide that another member is too old for it.
   await t.rejects(join(t, LATER, { id: 'd', seeds: [early.self.endpoint] }), {
     code: 'JOIN_REFUSED',
-    message: /we speak the wire versions 2…3, and a at most 1: update it first/,
+    message:
+      /this member supports wire versions 2 to 3, but "a" supports at most version 1; upgrade that member first/,
   })
   await second.leave()
   await first.leave()

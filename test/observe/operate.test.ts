@@ -146,7 +146,10 @@ t.test('messages and state from a terminal', async (t) => {
   t.match(await act('query', 'bytes'), { out: /m0: failed: no handler for bytes/ })
   t.match(await act('query', 'none'), { code: 1, out: /m0: failed: no handler for none/ })
   t.match(await act('query', 'bytes'), { code: 0, out: /m1: \/w==/ })
-  t.match(await act('send', 'nobody', 'say'), { code: 1, err: /nobody is no live member/ })
+  t.match(await act('send', 'nobody', 'say'), {
+    code: 1,
+    err: /member "nobody" is unknown or no longer alive/,
+  })
 
   t.match(await act('set', 'load', '0.7'), { code: 0 })
   t.match(await ask('state'), { out: /m0 +load +3 bytes/ })

@@ -49,7 +49,7 @@ t.test('a kill is understood from the page alone', { skip }, async (t) => {
   others[2].child.kill('SIGKILL')
   await page.getByRole('status').getByText('m3 is missing').waitFor()
   await titled(page, 'gyre: m3 is missing')
-  await page.getByText(/What to do: start it again at 127\.0\.0\.1:\d+/).waitFor()
+  await page.getByText(/What to do: restart it at 127\.0\.0\.1:\d+/).waitFor()
   await page.getByRole('listitem').getByText('m3 was declared faulty').waitFor()
   await page.getByText('all slots are settled').waitFor()
   // By keyboard: the first button is about the member with trouble.

@@ -41,7 +41,7 @@ t.test('gyre status', async (t) => {
   const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
   t.equal((await ask(...member)).code, 0, 'that member has no such ring')
   const troubles =
-    /m2: 4 slots of the ring own have no owner: .*\nm2: only 1 of 3 voters of the ring own answer: /
+    /m2: 4 slots of ring "own" have no owner: .*\nm2: only 1 of 3 voters of ring "own" are responding: /
   t.match(await ask(...member, '--all'), { code: 1, out: troubles })
   await third.close()
   await all[2].close()
@@ -49,12 +49,12 @@ t.test('gyre status', async (t) => {
   await until(() => all[0].member('m2')?.state === 'faulty')
   t.match(await ask(...member), {
     code: 1,
-    out: /\nm2 is missing.*: start it again[^]*\n +m2 +faulty/,
+    out: /\nm2 is missing.*: restart it[^]*\n +m2 +faulty/,
   })
   const silent = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => silent.close())
   silent.start({ datagram: () => {}, stream: (stream) => stream.close() })
-  t.match(await ask('--member', silent.endpoint), { code: 1, err: /gives no status/ })
+  t.match(await ask('--member', silent.endpoint), { code: 1, err: /did not return a status/ })
   const key = newKey()
   const sealed = await join(t, { id: 'sealed', keys: key })
   const file = pathTo(t.testdir({ key }), 'key')
@@ -74,7 +74,7 @@ t.test(
       return { code, out: terminal.lines.join('\n'), err: terminal.errors.join('\n') }
     }
     t.match(await ask('links'), { code: 0, out: /^ {2}from +m0 +m1 .*\n {2}m0 +ok +ok +ok +ok\n/ })
-    const told4 = 'm4 answers over TCP only: open its port'
+    const told4 = 'm4 responds over TCP only; open its port'
     const say = (
       by: number,
       code: NetworkFault['code'],
@@ -88,7 +88,7 @@ t.test(
       })
     }
     for (const by of [0, 1, 2, 3]) say(by, 'NO_DATAGRAMS', 'm4')
-    const told = 'm0, m1, m2 and 1 more: m4 answers over TCP only: open its port'
+    const told = 'm0, m1, m2 and 1 more: m4 responds over TCP only; open its port'
     t.match(await ask('status', '--all'), { code: 0, out: told }, 'it works, by a detour')
     t.match(await ask('links'), { code: 0, out: /m0 +ok +ok +ok +TCP only\n/ })
     say(4, 'NOT_REACHED', 'm4', 'others do not reach this member')

@@ -26,7 +26,7 @@ type Step = 'install' | 'use' | 'only' | 'remove'
 
 const NO_KEY = new Uint8Array(0)
 const FAULTY_MEMBER_REASON =
-  'it is faulty, may only be cut off, and would be locked out: force leaves it behind'
+  'the member is unreachable and would be locked out if it comes back; use force to change keys without it'
 
 export interface KeyOptions {
   /**
@@ -122,7 +122,10 @@ export class ClusterKeys {
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     const { active: used } = this.deps.keyring
     if (parseKey(key).id === used.id) {
-      throw new GyreError('BAD_OPTION', `keys: ${used.id} is in use: have another one used first`)
+      throw new GyreError(
+        'BAD_OPTION',
+        `keys: cannot remove key ${used.id} because it is in use; switch to another key first`,
+      )
     }
     await this.use(used.bytes, options)
     await this.runOnAllMembers(['remove'], key, options)
@@ -178,8 +181,8 @@ export class ClusterKeys {
     const { changing } = this
     const now = this.deps.runtime.now()
     if (changing !== undefined && changing.id !== id && now < changing.until) {
-      const sentence = `a change to another key, ${changing.id}, is under way: try again later`
-      throw new GyreError('KEYS_INCOMPLETE', sentence)
+      const message = `a change to another key (${changing.id}) is in progress; retry when it has finished`
+      throw new GyreError('KEYS_INCOMPLETE', message)
     }
     this.changing = { id, until: now + CHANGE_TIMEOUT_MS }
   }
@@ -236,7 +239,10 @@ export class ClusterKeys {
       if (failures.size === 0) return
     }
     const who = [...failures].map(([id, why]) => `${id} (${why})`).join(', ')
-    throw new GyreError('KEYS_INCOMPLETE', `could not ${steps.at(-1)} key ${change.id} at ${who}`)
+    throw new GyreError(
+      'KEYS_INCOMPLETE',
+      `could not complete the "${steps.at(-1)}" step for key ${change.id} on ${who}`,
+    )
   }
 
   /**

@@ -26,9 +26,11 @@ export class MemberEvictor {
   forget(id: string, given?: string): void {
     const { name, roster, identity } = this.deps
     const member = roster.get(id)
-    if (member === undefined) throw new GyreError('UNKNOWN_MEMBER', `${id} is not known`)
+    if (member === undefined)
+      throw new GyreError('UNKNOWN_MEMBER', `cannot forget "${id}": no such member is known`)
     const { state, incarnation } = member
-    if (state !== 'faulty') throw badOption(`${id}: expected a faulty member, it is ${state}`)
+    if (state !== 'faulty')
+      throw badOption(`cannot forget "${id}": expected a faulty member, but its state is ${state}`)
     this.retire(
       id,
       identity && operatorSigner(id, identity, leaveText(name, id, incarnation), given),
@@ -42,9 +44,10 @@ export class MemberEvictor {
   trust(trusted: TrustedKeys): void {
     const { expelled } = this
     const { identity, roster } = this.deps
-    if (identity === undefined) throw badOption('trust: expected a member with an identity')
+    if (identity === undefined)
+      throw badOption('trust: this member has no identity; set the identity option first')
     if (typeof trusted !== 'object' || trusted === null || Array.isArray(trusted)) {
-      throw badOption("trust: expected an object with public keys, by the members' ids")
+      throw badOption('trust: expected an object that maps member ids to public keys')
     }
     identity.trust(trusted)
     for (const { id, state } of roster.all().filter((member) => !member.isSelf)) {
@@ -75,17 +78,17 @@ function operatorSigner(
 ): Pick<SigningIdentity, 'prove'> {
   if (given === undefined) {
     throw badOption(
-      `${id}: with identities, only it can say that it has left, or the operator's secret`,
+      `cannot forget "${id}": this cluster uses signed identities, so the operator's secret or signature is required`,
     )
   }
   const proof = Buffer.from(given, 'base64')
   if (proof.length === PROOF_BYTES) {
     if (identity.isOperators(proof, text)) return { prove: () => proof }
     throw badOption(
-      `operator: expected a signature of the cluster's operator for ${id} as it is now: sign again`,
+      `operator: the signature is not the operator's or does not match the current incarnation of "${id}"; sign again`,
     )
   }
   const operator = new SigningIdentity({ secret: given })
   if (operator.publicKey === identity.operator) return operator
-  throw badOption("operator: expected the secret that belongs to this cluster's option operator")
+  throw badOption('operator: the secret does not match the operator public key of this cluster')
 }

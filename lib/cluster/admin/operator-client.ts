@@ -73,7 +73,11 @@ export function askExplanation(
     const message = await sendRequest(member, stream, { about: Buffer.from(about), status: false })
     const explanation = message && 'told' in message && decodeExplanation(message.told)
     if (explanation) return explanation
-    throw new GyreError('SEED_UNREACHED', `${member} gives no explanation`, { endpoint: member })
+    throw new GyreError(
+      'SEED_UNREACHED',
+      `${member} did not return an explanation; check that it is a running gyre member`,
+      { endpoint: member },
+    )
   })
 }
 
@@ -92,7 +96,11 @@ export function askStatus(
     const status = message && 'status' in message && readStatus(message.status.json, member)
     // Members of the first release ignore `of` and always return their own status.
     if (status && (of === '' || of === status.id)) return status
-    throw new GyreError('SEED_UNREACHED', `${member} gives no status`, { endpoint: member })
+    throw new GyreError(
+      'SEED_UNREACHED',
+      `${member} did not return a status; check that it is a running gyre member`,
+      { endpoint: member },
+    )
   })
 }
 
@@ -182,10 +190,14 @@ async function withConnection<T>(
   const transport = await outside(member, client)
   try {
     const stream = await transport.connect(member, CONNECT_TIMEOUT_MS).catch((cause: unknown) => {
-      throw new GyreError('SEED_UNREACHED', `${member} does not answer`, {
-        cause,
-        endpoint: member,
-      })
+      throw new GyreError(
+        'SEED_UNREACHED',
+        `cannot connect to ${member}; check the address and that the member is running`,
+        {
+          cause,
+          endpoint: member,
+        },
+      )
     })
     return await run(stream)
   } finally {

@@ -88,7 +88,7 @@ function closed(stream: Stream): boolean {
 }
 
 /** The error for a peer that received a request to connect to this member but could not do so. */
-const REVERSE_FAILED = new Error('the member cannot open a stream to us')
+const REVERSE_FAILED = new Error('the peer could not connect back to this member')
 
 /**
  * Opens connections to other members over the first path that works:
@@ -246,7 +246,7 @@ export class PeerDialer {
     for (;;) {
       const endpoint = roster.endpointOf(id)
       if (endpoint === undefined || this.stopped) {
-        throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
+        throw new GyreError('UNKNOWN_MEMBER', `member "${id}" is unknown or no longer alive`)
       }
       const dialing = this.budget.spend('connect', id, () =>
         racePaths(runtime, this.attemptsTo(id, greet)),
@@ -254,7 +254,10 @@ export class PeerDialer {
       if (dialing !== undefined) {
         return dialing.catch((cause: unknown) => {
           this.recordDirectFailure(id)
-          const why = cause instanceof GyreError ? cause.message : 'cannot be reached'
+          const why =
+            cause instanceof GyreError
+              ? cause.message
+              : 'cannot be reached directly or through a relay'
           throw new GyreError('UNREACHABLE', `${id} at ${endpoint} ${why}`, { cause })
         })
       }
@@ -386,7 +389,7 @@ export class PeerDialer {
       const { runtime } = this.deps
       const stopTimer = runtime.after(HOP_TIMEOUT_MS, () => {
         stopExpecting()
-        reject(new Error('no stream has come back'))
+        reject(new Error('the peer did not connect back in time'))
       })
       const { number, stopExpecting } = this.expect(id, (stream) => {
         stopTimer()
@@ -425,7 +428,7 @@ export class PeerDialer {
     const message = bytes && decodeStream(bytes)
     if (message && 'relayOpened' in message && message.relayOpened.refusal === '') return stream
     stream.close()
-    throw new Error(`${relay} does not reach ${id}`)
+    throw new Error(`relay "${relay}" cannot reach "${id}"`)
   }
 
   /**

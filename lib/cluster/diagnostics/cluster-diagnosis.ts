@@ -248,14 +248,18 @@ export class ClusterDiagnosis {
     if (now <= at + COMPARISON_TTL_MS && now >= since + CONVERGENCE_MS) {
       const see = others.length > 1 ? 'see' : 'sees'
       return [
-        viewsDiffer(`${formatIds(others)} ${see} other members than most do`, now - since, others),
+        viewsDiffer(
+          `${formatIds(others)} ${see} a different member list from the majority`,
+          now - since,
+          others,
+        ),
       ]
     }
     const { node } = this.deps
     const met = node.difference(now)
     if (met === undefined || met.until < met.since + CONVERGENCE_MS) return []
     const both = [id, node.table.id(met.member)]
-    return [viewsDiffer(`${formatIds(both)} see different members`, now - met.since, both)]
+    return [viewsDiffer(`${formatIds(both)} see different member lists`, now - met.since, both)]
   }
 }
 
@@ -266,8 +270,8 @@ function viewsDiffer(message: string, sinceMs: number, members: readonly string[
     alert: 'GyreViewsDiffer',
     message,
     sinceMs,
-    effect: 'members that are cut off from each other may do the same work twice',
-    help: 'see who sees whom with gyre status --all; check firewalls between them, for UDP and TCP',
+    effect: 'members on different sides of a partition may do the same work twice',
+    help: 'compare their views with gyre status --all, and check that firewalls between them allow UDP and TCP',
     members,
   }
 }
@@ -295,15 +299,16 @@ const MAX_HEALTHY_SCORE = 2
 export function diagnose(seen: DiagnosedStatus): Trouble[] {
   const { id, phase, alone, health, members } = seen
   if (phase === 'closed') {
-    const message = `${id} has ended`
-    const effect = 'others have its work; what is shown here is as it was then'
+    const message = `${id} has shut down`
+    const effect =
+      'other members have taken over its work, and this status is from the time of the shutdown'
     return [
       toTrouble({
         ...PROBLEM_DEFAULTS,
         code: 'CLOSED',
         message,
         effect,
-        help: 'start it again',
+        help: 'restart the member',
         members: [id],
       }),
     ]
@@ -317,9 +322,9 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       ...PROBLEM_DEFAULTS,
       code: 'ALONE',
       alert: 'GyreAlone',
-      message: `${id} is alone: none of the others answers`,
-      effect: 'it knows nothing of the work of others, which may go on without it',
-      help: 'check its seeds, its port for UDP and TCP, and the name and key of the cluster',
+      message: `${id} is alone because no other member responds`,
+      effect: 'the rest of the cluster may be running without this member',
+      help: 'check its seeds, the cluster name and the encryption key, and that its port is open for UDP and TCP',
       members: [id],
     })
   }
@@ -329,9 +334,9 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       code: 'SLOW',
       urgent: false,
       alert: 'GyreSlow',
-      message: `${id} itself is slow, or badly connected`,
-      effect: 'it may take others for dead too late, and others may take it for dead',
-      help: 'look for lost packets, a busy processor or a blocked event loop there',
+      message: `${id} is slow or has a poor network connection`,
+      effect: 'it may detect failures late, and may wrongly be declared faulty',
+      help: 'check that member for packet loss, high CPU load or a blocked event loop',
       members: [id],
     })
   }
@@ -361,10 +366,10 @@ function memberProblems({ members: all, rings }: DiagnosedStatus): Problem[] {
     ...PROBLEM_DEFAULTS,
     code: 'MEMBERS_SUSPECT',
     urgent: false,
-    message: `${formatIds(members)} ${members.length > 1 ? 'do' : 'does'} not answer`,
+    message: `${formatIds(members)} ${members.length > 1 ? 'are' : 'is'} not responding`,
     sinceMs: Math.max(...doubtful.map((one) => one.sinceMs)),
-    effect: 'work waits there until there is an answer, or others take it over',
-    help: 'wait some seconds',
+    effect: 'work on a suspect member is delayed until it responds or another member takes over',
+    help: 'wait a few seconds for the suspicion to be confirmed or refuted',
     members,
   }
   return [...troubles, suspicion]
@@ -406,21 +411,21 @@ function faultyMembersProblem(
   const more = lost.length > MAX_NAMED_MEMBERS ? `: ${formatIds(members)}` : ''
   const isOwned = rings.every(({ unowned }) => unowned === 0)
   const isTaken = rings.every(({ mode, unowned }) => unowned === 0 || mode === 'available')
-  const lacking = isTaken ? 'others take their slots over' : 'some slots have no owner'
-  const work = isOwned ? 'it goes on, every slot has an owner' : lacking
+  const lacking = isTaken ? 'other members are taking over their slots' : 'some slots have no owner'
+  const work = isOwned ? 'work continues, and every slot has an owner' : lacking
   const isTwice = rings.some(({ mode }) => mode === 'available')
   const twice = isTwice ? ', and the same work is done twice' : ''
-  const cut = `if only the network to them is cut, they still run${twice}`
+  const cut = `if this is a network partition, they are still running${twice}`
   return {
     ...PROBLEM_DEFAULTS,
     code: 'MEMBERS_FAULTY',
     alert: 'GyreMembersFaulty',
-    message: `${names} ${isOne ? 'is' : 'are'} missing${isZone ? `: all of the zone ${zone}` : more}`,
+    message: `${names} ${isOne ? 'is' : 'are'} missing${isZone ? `: all of zone "${zone}"` : more}`,
     sinceMs,
     effect: isOne ? work : `${work}; ${cut}`,
     help: isOne
-      ? `start it again at ${endpoint}; if it will not come back: gyre forget ${shellQuote(id)}`
-      : 'see whether they run: if so, mend the network to them, and they come back; if not, start them',
+      ? `restart it at ${endpoint}, or if it will not return, run gyre forget ${shellQuote(id)}`
+      : 'check whether they are running; if so, fix the network and they will rejoin, otherwise restart them',
     members,
   }
 }
@@ -433,20 +438,20 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
   }
   const missing = voters.filter((id) => !isLive(id))
   const answering = voters.length - missing.length
-  const voterHelp = `start ${formatIds(missing)} again, with their snapshots`
+  const voterHelp = `restart ${formatIds(missing)} with their snapshot files`
   if (unowned > 0) {
     const comesBack = mode === 'available' && shares.length > 0
     const starts =
       missing.length > 0
         ? voterHelp
-        : 'wait some seconds: voters that have just started grant nothing yet'
+        : 'wait a few seconds, because voters grant no leases just after they start'
     const takeover = minority
-      ? 'takeovers wait for minorityWaitMs in a minority; if the missing members are dead, run gyre forget'
-      : 'wait some seconds: others take them over'
+      ? 'this member is in a minority and waits minorityWaitMs before taking over; if the missing members are dead, run gyre forget'
+      : 'wait a few seconds for other members to take them over'
     const help = {
-      available: comesBack ? takeover : 'start a member that takes part in the ring',
+      available: comesBack ? takeover : 'start a member that joins this ring',
       majority: starts,
-      lease: 'check the store of leases',
+      lease: 'check the lease store',
     }
     troubles.push({
       ...PROBLEM_DEFAULTS,
@@ -456,9 +461,9 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       alert: 'GyreSlotsUnowned',
       message:
         unowned > 1
-          ? `${unowned} slots of the ring ${name} have no owner`
-          : `a slot of the ring ${name} has no owner`,
-      effect: 'no member does their work',
+          ? `${unowned} slots of ring "${name}" have no owner`
+          : `one slot of ring "${name}" has no owner`,
+      effect: 'requests and jobs for these slots are not being processed',
       help: help[mode],
     })
   }
@@ -467,7 +472,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'WORKERS_STUCK',
       ring: name,
-      message: `${ring.stuckWorkers} of the workers of the ring ${name} did not stop within drainMs`,
+      message: `${ring.stuckWorkers} of the workers of ring "${name}" did not stop within drainMs`,
       effect: 'they may overlap with the workers that replaced them',
       help: 'restart this member, and pass own.signal or a timeout to everything that workers await',
     })
@@ -477,9 +482,9 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'STORE_DOWN',
       ring: name,
-      message: `the store of leases of the ring ${name} does not answer`,
+      message: `the lease store of ring "${name}" is not responding`,
       effect: 'its slots lose their owners within seconds, and no other member can take them over',
-      help: 'bring the store back: members go on by themselves',
+      help: 'restore the lease store, and the members will recover automatically',
     })
   }
   if (minority && voters.length > 0) {
@@ -487,8 +492,8 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'VOTERS_FEW',
       ring: name,
-      message: `only ${answering} of ${voters.length} voters of the ring ${name} answer`,
-      effect: 'this member can own none of its slots; nor can others, unless they see more voters',
+      message: `only ${answering} of ${voters.length} voters of ring "${name}" are responding`,
+      effect: 'no member can own slots of this ring unless it reaches a quorum of voters',
       help: voterHelp,
       members: missing,
     })
@@ -497,11 +502,11 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'MINORITY',
       ring: name,
-      message: `this member sees fewer than half of the members of the ring ${name}`,
+      message: `this member sees fewer than half of the members of ring "${name}"`,
       effect:
         mode === 'available'
-          ? 'if the others live, they own the same slots, and their work is done twice'
-          : 'if the others live, they have its slots',
+          ? 'if the missing members are still running, they own the same slots and work is done twice'
+          : 'if the missing members are still running, they have taken over the slots of this member',
       help: 'check the network to the missing members; if they are dead, restart them or run gyre forget',
       members: all.filter(isFaulty).map(({ id }) => id),
     })
@@ -521,9 +526,9 @@ function networkProblem({ code, member, sentence: message }: NetworkFault): Prob
     alert: 'GyreDetour',
     message,
     effect: isDetour
-      ? 'the work goes on by a detour, or with other members'
-      : 'others may not reach it, or refuse what it sends',
-    help: 'gyre links shows which members reach each other, and how',
+      ? 'work continues over a fallback path or on other members'
+      : 'other members may be unable to reach this member, or may reject its messages',
+    help: 'run gyre links to see which members can reach each other',
     members: [member],
   }
 }

@@ -37,7 +37,7 @@ interface MergeDetectorDeps {
   readonly runtime: Runtime
   readonly roster: MemberRoster
   readonly messenger: Messenger
-  readonly spreader: Pick<GossipDisseminator, 'broadcast'>
+  readonly disseminator: Pick<GossipDisseminator, 'broadcast'>
   readonly notifier: EventNotifier
 }
 
@@ -89,7 +89,11 @@ export class MergeDetector {
     for (const [at, oldest] of pending) {
       const [ours, theirs] = await Promise.all(oldest.map((id) => this.originOf(id)))
       if (!ours.hasMerged || !theirs.hasMerged) continue
-      void this.deps.spreader.broadcast(MERGED_TOPIC, Buffer.from(`${at} ${theirs.members}`), false)
+      void this.deps.disseminator.broadcast(
+        MERGED_TOPIC,
+        Buffer.from(`${at} ${theirs.members}`),
+        false,
+      )
     }
   }
 
@@ -139,8 +143,8 @@ export class MergeDetector {
     // To a member that has just started, every peer looks new, so use the count from the report
     // instead of our own.
     const count = this.isYoung ? Number(members) : this.newcomers.length
-    const met = `another cluster of this name was met through seed ${parseEndpoint(seed)}: ${count} members`
-    const advice = `${by} has that seed; docs/operations/operations.md says how to part them`
+    const met = `merged with another cluster of the same name through seed ${parseEndpoint(seed)}, which added ${count} members`
+    const advice = `the seed is configured on "${by}"; see docs/operations/operations.md for how to separate the clusters`
     this.deps.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
   }
 }

@@ -166,7 +166,7 @@ export class NetworkDiagnosis {
         notifier.log('info', { event: 'network', code, member }, sentence)
     }
     for (const { code, member, sentence } of without(before, this.present)) {
-      notifier.log('info', { event: 'network', code, member }, `no longer: ${sentence}`)
+      notifier.log('info', { event: 'network', code, member }, `resolved: ${sentence}`)
     }
   }
 
@@ -189,7 +189,7 @@ export class NetworkDiagnosis {
    */
   private rejectedHandoffFaults(): NetworkFault[] {
     return [...new Set(this.deps.rings.refusers)].map((member) => {
-      const sentence = `${member} takes no slots from us: their terms are a day ahead of its clock`
+      const sentence = `${member} rejects slots from this member because their terms are a day ahead of its clock; synchronise the clocks`
       return { code: 'CLOCK_SKEW', member, sentence }
     })
   }
@@ -223,7 +223,8 @@ export class NetworkDiagnosis {
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
     const apart = `${formatDuration(seconds)} ${seconds > 0 ? 'behind' : 'ahead of'} the clock`
-    const help = clocks.length > 1 ? `s of ${names}: set it` : ` of ${names}: set the wrong one`
+    const help =
+      clocks.length > 1 ? `s of ${names}; correct it` : ` of ${names}; correct whichever is wrong`
     return [{ code: 'CLOCK_SKEW', member, sentence: `the clock of this member is ${apart}${help}` }]
   }
 
@@ -237,7 +238,7 @@ export class NetworkDiagnosis {
     const isNew = (one: string): boolean =>
       isIpv6(one) === isIpv6(ip) && !this.addresses.includes(one)
     if (now.includes(ip) || !now.some(isNew)) return []
-    const sentence = `this machine no longer has the address that it advertises, ${ip}: restart this member`
+    const sentence = `this machine no longer has its advertised address ${ip}; restart this member`
     return [{ code: 'ADDRESS_LOST', member, sentence }]
   }
 
@@ -255,7 +256,7 @@ export class NetworkDiagnosis {
       const holder = holders.get(endpoint)
       if (holder === undefined) holders.set(endpoint, id)
       else {
-        const sentence = `two members advertise one address, ${endpoint}: ${holder} and ${id}: set advertise`
+        const sentence = `two members advertise the same address ${endpoint} (${holder} and ${id}); give each its own advertise address`
         faults.push({ code: 'ADDRESS_SHARED', member: id, sentence })
       }
     }
@@ -272,23 +273,27 @@ export class NetworkDiagnosis {
     const other = others.every((one) => isIpv6(one.endpoint) !== isIpv6(endpoint))
     const version = `IPv${isIpv6(endpoint) ? 4 : 6}`
     const fault = (code: NetworkFault['code'], what: string, help: string): NetworkFault[] => {
-      const versions = `, since they speak ${version}: bind it to an ${version} address`
-      return [{ code, member, sentence: `${what}${other ? versions : `: ${help}`}` }]
+      const versions = `, because they use ${version}; bind it to an ${version} address`
+      return [{ code, member, sentence: `${what}${other ? versions : `; ${help}`}` }]
     }
     if (streams) {
-      const what = 'others reach this member over TCP only'
+      const what = 'other members can reach this member over TCP only'
       return fault('NO_DATAGRAMS', what, `open its port ${port} for UDP`)
     }
     if (reachability.isCutOff) {
-      const what = 'no stream opens between this member and any other, and no request reaches it'
+      const what = 'this member cannot open or accept TCP connections, so no requests reach it'
       return fault('NO_STREAMS', what, `open its port ${port} for TCP`)
     }
     if (datagrams) {
-      const what = 'others reach this member over UDP only'
+      const what = 'other members can reach this member over UDP only'
       return fault('NO_STREAMS', what, `open its port ${port} for TCP`)
     }
-    const what = `others do not reach this member at ${endpoint}`
-    return fault('NOT_REACHED', what, `set advertise, or open port ${port} for UDP and TCP`)
+    const what = `other members cannot reach this member at ${endpoint}`
+    return fault(
+      'NOT_REACHED',
+      what,
+      `correct the advertise address, or open port ${port} for UDP and TCP`,
+    )
   }
 
   /** Returns the faults for peers that are reachable only over a fallback path. */
@@ -302,8 +307,8 @@ export class NetworkDiagnosis {
       if (state === 'suspect') return this.present.filter((fault) => fault.member === member)
       const { port } = splitEndpoint(endpoint)
       if (dialer.hasStandby(member)) {
-        const help = `set its advertise, or open its port ${port}`
-        const sentence = `${member} is reached by no other member at ${endpoint}: ${help}`
+        const help = `correct its advertise address, or open its port ${port}`
+        const sentence = `${member} cannot be reached by any member at ${endpoint}; ${help}`
         return [{ code: 'NOT_REACHED', member, sentence }]
       }
       const last = this.pathTests.get(member)
@@ -311,10 +316,14 @@ export class NetworkDiagnosis {
       if (ways?.streams === false && own?.streams) {
         const relay = dialer.relayTo(member)
         const isAside = rings.some(({ hanging }) => hanging)
-        const way = isAside ? 'others have its slots' : `calls go over ${relay ?? 'others'}`
+        const way = isAside
+          ? 'other members have taken over its slots'
+          : `requests are relayed through ${relay ?? 'other members'}`
         // If UDP fails as well, the link is down and opening a port would not help.
-        const help = ways.datagrams ? `, open its port ${port} for TCP` : ''
-        const sentence = `${member} takes no streams from us: ${way}${help}`
+        const help = ways.datagrams
+          ? `; open its port ${port} for TCP`
+          : '; check the network between the two members'
+        const sentence = `${member} does not accept TCP connections from this member, so ${way}${help}`
         return [{ code: 'NO_STREAMS', member, sentence }]
       }
       // The UDP test relies on the peer connecting back, so it is valid only if this member is
@@ -324,9 +333,9 @@ export class NetworkDiagnosis {
       const help =
         theirs === ours
           ? `open its port ${port} for UDP`
-          : `it speaks ${theirs}, and this member ${ours}`
+          : `it uses ${theirs} and this member uses ${ours}, so bind both to the same IP version`
       return [
-        { code: 'NO_DATAGRAMS', member, sentence: `${member} answers over TCP only: ${help}` },
+        { code: 'NO_DATAGRAMS', member, sentence: `${member} responds over TCP only; ${help}` },
       ]
     })
   }

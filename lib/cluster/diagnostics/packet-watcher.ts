@@ -74,7 +74,7 @@ export class PacketWatcher {
     try {
       listener(packet)
     } catch (error) {
-      this.deps.notifier.fault(error, 'a listener for packets')
+      this.deps.notifier.fault(error, 'a packet listener')
     }
   }
 }

@@ -17,7 +17,7 @@ interface BroadcastJoinOffsetsDeps {
   readonly runtime: Runtime
   readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
   readonly broadcasts: Pick<BroadcastBuffer, 'place'>
-  readonly inTurn: Pick<OrderedDelivery, 'waits' | 'enter'>
+  readonly orderedDelivery: Pick<OrderedDelivery, 'waits' | 'enter'>
   /** Fetches the broadcasts that a sender still retains. Resolves with false if that fails. */
   readonly recover: (origin: string) => Promise<boolean>
 }
@@ -47,14 +47,14 @@ export class BroadcastJoinOffsets {
 
   /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
   async ask(origin: string): Promise<void> {
-    const { runtime, messenger, inTurn, recover } = this.deps
-    for (let tries = 0; tries < MAX_ATTEMPTS && inTurn.waits(origin); tries++) {
+    const { runtime, messenger, orderedDelivery, recover } = this.deps
+    for (let tries = 0; tries < MAX_ATTEMPTS && orderedDelivery.waits(origin); tries++) {
       if (tries > 0) await sleep(runtime, RETRY_DELAY_MS)
       const asked = messenger.callInternal(origin, OFFSET_TOPIC, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
       if (place === undefined || !(await recover(origin))) continue
       // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
-      if (inTurn.waits(origin)) inTurn.enter({ ...place, origin })
+      if (orderedDelivery.waits(origin)) orderedDelivery.enter({ ...place, origin })
       return
     }
   }

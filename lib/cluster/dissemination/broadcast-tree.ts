@@ -114,8 +114,8 @@ export class BroadcastTree {
    */
   checkRoom(): void {
     if (this.queuedBytes < MAX_QUEUED_BYTES) return
-    const sentence = `${MAX_QUEUED_BYTES} bytes of broadcasts wait to be sent: await each broadcast`
-    throw new GyreError('BUSY', sentence)
+    const message = `${MAX_QUEUED_BYTES} bytes of broadcasts are already queued; await each broadcast() call before sending the next`
+    throw new GyreError('BUSY', message)
   }
 
   /** Queues a local broadcast. Resolves when there is room for the next one. */

@@ -7,13 +7,13 @@ import type { GossipDisseminator } from './gossip-disseminator.js'
  * so a member starts with none after a restart.
  */
 export class ClusterState {
-  private readonly spreader: GossipDisseminator
-  private readonly shutdown: { checkTalks(): void }
+  private readonly disseminator: GossipDisseminator
+  private readonly shutdown: { assertCanSend(): void }
   private readonly self: string
 
   /** @internal Use `cluster.state`. */
-  constructor(id: string, spreader: GossipDisseminator, shutdown: { checkTalks(): void }) {
-    this.spreader = spreader
+  constructor(id: string, disseminator: GossipDisseminator, shutdown: { assertCanSend(): void }) {
+    this.disseminator = disseminator
     this.shutdown = shutdown
     this.self = id
   }
@@ -27,7 +27,7 @@ export class ClusterState {
    * @throws GyreError `STATE_FULL`, `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
    */
   set(key: string, value: Uint8Array): void {
-    this.change(() => this.spreader.states.set(key, value))
+    this.change(() => this.disseminator.states.set(key, value))
   }
 
   /**
@@ -35,7 +35,7 @@ export class ClusterState {
    * @throws GyreError `BAD_OPTION`, `CLOSED`, `SUPERSEDED`
    */
   delete(key: string): void {
-    this.change(() => this.spreader.states.delete(key))
+    this.change(() => this.disseminator.states.delete(key))
   }
 
   /**
@@ -46,20 +46,20 @@ export class ClusterState {
    * const version = cluster.state.get('version', 'api-2')
    */
   get(key: string, member: string = this.self): Uint8Array | undefined {
-    const value = this.spreader.states.of(member)?.get(key)
+    const value = this.disseminator.states.of(member)?.get(key)
     return value && Uint8Array.from(value)
   }
 
   /** Returns a copy of all entries of the given member. */
   of(member: string): ReadonlyMap<string, Uint8Array> {
-    const entries = [...(this.spreader.states.of(member)?.entries() ?? [])]
+    const entries = [...(this.disseminator.states.of(member)?.entries() ?? [])]
     return new Map(entries.map(([key, value]) => [key, Uint8Array.from(value)]))
   }
 
   /** Returns the value of a key on every live member that has set it, by member id. */
   holders(key: string): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>()
-    for (const id of this.spreader.liveIds) {
+    for (const id of this.disseminator.liveIds) {
       const value = this.get(key, id)
       if (value !== undefined) found.set(id, value)
     }
@@ -80,9 +80,9 @@ export class ClusterState {
   }
 
   private change(run: () => boolean): void {
-    this.shutdown.checkTalks()
-    const { upto } = this.spreader.states.known(this.self)
-    if (run()) this.spreader.spreadState(upto)
+    this.shutdown.assertCanSend()
+    const { upto } = this.disseminator.states.known(this.self)
+    if (run()) this.disseminator.spreadState(upto)
   }
 }
 

@@ -73,10 +73,10 @@ export class GossipDisseminator {
   private readonly counters: MessageCounters
   private readonly broadcasts: BroadcastBuffer
   private readonly tree: BroadcastTree
-  private readonly inTurn: OrderedDelivery
+  private readonly orderedDelivery: OrderedDelivery
   private readonly joinOffsets: BroadcastJoinOffsets
   private readonly rumours: StateGossipQueue
-  private readonly catchUp: SharedStateSync
+  private readonly stateSync: SharedStateSync
   /**
    * The members whose state arrived in a full fetch. That state is gossiped only if it later
    * arrives by gossip too.
@@ -100,7 +100,7 @@ export class GossipDisseminator {
       this.wake()
       return isNew
     }
-    this.catchUp = new SharedStateSync({ runtime, roster, messenger, states: this.states, learn })
+    this.stateSync = new SharedStateSync({ runtime, roster, messenger, states: this.states, learn })
     const handOn = ({ topic, body, origin }: codec.Broadcast): void => {
       void this.deps.messenger.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
     }
@@ -111,12 +111,12 @@ export class GossipDisseminator {
         'so later ones are delivered without them; reload any state that is built from them'
       deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
     }
-    this.inTurn = new OrderedDelivery({ runtime, handOn, ask, skipped })
+    this.orderedDelivery = new OrderedDelivery({ runtime, handOn, ask, skipped })
     this.joinOffsets = new BroadcastJoinOffsets({
       runtime,
       messenger,
       broadcasts: this.broadcasts,
-      inTurn: this.inTurn,
+      orderedDelivery: this.orderedDelivery,
       recover: (origin) => this.recover(origin),
     })
     const takeIn = (broadcast: codec.Broadcast): void => {
@@ -138,7 +138,7 @@ export class GossipDisseminator {
   start(): void {
     this.rumours.queue(this.deps.id, 0)
     this.wake()
-    this.catchUp.start()
+    this.stateSync.start()
   }
 
   /**
@@ -203,32 +203,32 @@ export class GossipDisseminator {
     for (const broadcast of packet.broadcasts) this.takeIn(broadcast, { passOn: true })
     for (const facts of packet.facts) this.learn(facts, from)
     const { stateLow, stateHigh } = packet
-    if (stateLow !== 0 || stateHigh !== 0) this.catchUp.compare(from, stateLow, stateHigh)
+    if (stateLow !== 0 || stateHigh !== 0) this.stateSync.compare(from, stateLow, stateHigh)
     this.wake()
   }
 
   /** Records that a member has joined or rejoined. */
   joined(id: string): void {
     this.joinOffsets.note(id)
-    this.inTurn.meet(id)
+    this.orderedDelivery.meet(id)
   }
 
   /** Discards everything that is stored about a member that has been forgotten. */
   forget(id: string): void {
     this.broadcasts.forget(id)
-    this.inTurn.forget(id)
+    this.orderedDelivery.forget(id)
     this.joinOffsets.forget(id)
     this.states.forget(id)
     this.rumours.drop(id)
     this.notYetGossiped.delete(id)
-    this.catchUp.forget(id)
+    this.stateSync.forget(id)
   }
 
   stop(): void {
     for (const job of Object.values(this.jobs)) job.stop()
-    this.catchUp.stop()
+    this.stateSync.stop()
     this.tree.stop()
-    this.inTurn.stop()
+    this.orderedDelivery.stop()
   }
 
   /**
@@ -314,7 +314,7 @@ export class GossipDisseminator {
     const now = this.deps.runtime.now()
     if (passOn) this.broadcasts.spread(now, broadcast, this.arrival(isLate))
     else this.broadcasts.retain(now, broadcast, this.arrival(isLate))
-    this.inTurn.take(broadcast)
+    this.orderedDelivery.take(broadcast)
     return true
   }
 
@@ -328,9 +328,10 @@ export class GossipDisseminator {
   /** Fetches all the broadcasts that their sender still retains for us. Resolves with false if that fails. */
   private async recover(origin: string): Promise<boolean> {
     // A starting cluster would give a newcomer the whole history, but ordered delivery starts at its join.
-    if (this.inTurn.isNewcomer(origin) && this.arrival().isEarly) return true
+    if (this.orderedDelivery.isNewcomer(origin) && this.arrival().isEarly) return true
     const isFetched = await this.fetchMissed(origin)
-    if (this.inTurn.isNewcomer(origin) || !this.inTurn.waits(origin)) return isFetched
+    if (this.orderedDelivery.isNewcomer(origin) || !this.orderedDelivery.waits(origin))
+      return isFetched
     // The sender withholds its latest broadcasts, which it assumes to be in flight.
     await sleep(this.deps.runtime, IN_FLIGHT_MS)
     return this.fetchMissed(origin)
@@ -371,13 +372,13 @@ export class GossipDisseminator {
     if (!this.deps.roster.isKnown(owner) || !this.isPlausibleRun(facts.run)) return false
     if (owner === this.deps.id && this.states.supersedeForeignCopy(facts)) this.spreadState(0)
     const verdict = this.states.classify(facts)
-    if (verdict === 'gap') this.catchUp.lacks(owner, from)
+    if (verdict === 'gap') this.stateSync.lacks(owner, from)
     if (verdict === 'wrong') this.counters.messagesMalformed++
     // This state was fetched before it arrived by gossip. Forward it now, as if the gossip had
     // arrived first.
     if (verdict === 'old' && passOn && this.notYetGossiped.delete(owner)) this.forwardState(facts)
     if (verdict !== 'fits') return false
-    this.catchUp.changed()
+    this.stateSync.changed()
     for (const change of this.states.merge(facts)) {
       this.counters.stateChanges++
       const { value } = change

@@ -210,7 +210,7 @@ export class NetworkDriver implements Outbox {
     const refused = await this.lines.dialAndWait(to, opener, keyId)
     if (refused !== undefined) {
       const { reason, message: sentence } = refused
-      throw new GyreError('JOIN_REFUSED', `${to} refused us (${reason}): ${sentence}`, {
+      throw new GyreError('JOIN_REFUSED', `${to} rejected this member (${reason}): ${sentence}`, {
         endpoint: to,
       })
     }

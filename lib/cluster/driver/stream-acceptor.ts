@@ -76,7 +76,11 @@ export class StreamAcceptor {
     // Plaintext peers are accepted while encryption is being rolled out, but they must not be able
     // to change our keys.
     const changeKeys: ChangeKeys = async (change, done) => {
-      done(stream.isClear ? 'this stream is not encrypted' : await services.keyChange(change))
+      done(
+        stream.isClear
+          ? 'key changes require an encrypted connection'
+          : await services.keyChange(change),
+      )
     }
     const answerer = this.deps.conversations.createResponder(message, changeKeys)
     if (answerer !== undefined) await this.deps.lines.answer(stream, answerer, message)

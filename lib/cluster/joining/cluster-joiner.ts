@@ -32,7 +32,7 @@ interface ClusterJoinerDeps {
   readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>
   /** The merge detector, which stops together with the joiner. */
-  readonly encounters: { stop(): void }
+  readonly mergeDetector: { stop(): void }
 }
 
 /**
@@ -154,7 +154,10 @@ export class ClusterJoiner {
     const [refusal] = result.values()
     if (refusal !== undefined) throw refusal
     const [cause] = failures
-    const why = cause === undefined ? 'does not answer' : `cannot be looked up: ${cause.message}`
+    const why =
+      cause === undefined
+        ? 'did not respond; check the address and that the member is running'
+        : `could not be resolved: ${cause.message}`
     throw new GyreError('SEED_UNREACHED', `${String(seed)} ${why}`, { cause })
   }
 
@@ -194,7 +197,7 @@ export class ClusterJoiner {
 
   stop(): void {
     this.stopped = true
-    this.deps.encounters.stop()
+    this.deps.mergeDetector.stop()
     this.cancelRetry()
     this.cancelWatch()
     for (const runCleanup of [this.stopDiscovery, this.withdraw]) this.runCleanup(runCleanup)
@@ -209,7 +212,7 @@ export class ClusterJoiner {
     try {
       call?.()
     } catch (error) {
-      this.deps.notifier.fault(error, 'a discovery')
+      this.deps.notifier.fault(error, 'a discovery source')
     }
   }
 

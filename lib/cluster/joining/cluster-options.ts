@@ -390,8 +390,8 @@ function isMixed({ unencrypted = 'refuse', keys, keyring }: ClusterOptions): boo
 function identityOf(options: ClusterOptions): SigningIdentity | undefined {
   const { identity, trusted, operator } = options
   if (identity !== undefined) return new SigningIdentity({ secret: identity, trusted, operator })
-  if (trusted !== undefined) throw badOption('trusted: expected identity too')
-  if (operator !== undefined) throw badOption('operator: expected identity too')
+  if (trusted !== undefined) throw badOption('trusted: requires the identity option')
+  if (operator !== undefined) throw badOption('operator: requires the identity option')
   return undefined
 }
 

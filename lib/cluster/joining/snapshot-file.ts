@@ -46,7 +46,7 @@ export function readSnapshot(
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return NOTHING
-    const sentence = `${path} is ignored: ${message}`
+    const sentence = `ignoring the snapshot file ${path}: ${message}`
     notifier.fault(new GyreError('SNAPSHOT_DAMAGED', sentence, { cause }))
     return NOTHING
   }
@@ -65,7 +65,7 @@ function parseSnapshot(text: string, cluster: string): SnapshotContent {
     Number.isSafeInteger(termMs) &&
     Array.isArray(endpoints)
   if (!known) throw new Error('unknown snapshot format')
-  if (name !== cluster) throw new Error(`it is of the cluster ${String(name)}`)
+  if (name !== cluster) throw new Error(`it belongs to the cluster "${String(name)}"`)
   return {
     incarnation: incarnation as number,
     genesis: genesis as number,
@@ -116,7 +116,7 @@ function parseVoters(found: object): Map<string, VoterMemory> {
       const { epoch, ids, next } = voters
       const areLists = [ids, next, accepted.next].every((list) => isList(list))
       if (!areLists || !Number.isSafeInteger(epoch))
-        throw new Error(`voters of the ring ${ring}: invalid`)
+        throw new Error(`the voter state of ring "${ring}" is invalid`)
       const vote = { ballot: BigInt(accepted.ballot), next: accepted.next }
       const terms = { ceiling: BigInt(ceiling), promised: BigInt(promised) }
       return [ring, { voters: { epoch, ids, next }, ...terms, accepted: vote }]

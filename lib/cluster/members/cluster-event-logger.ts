@@ -42,8 +42,8 @@ export class ClusterEventLogger {
   /** Logs that this member has joined, and enables logging of member changes. */
   open({ endpoint }: Member, members: number): void {
     this.isOpen = true
-    const sentence = `joined as ${endpoint}, ${members} live`
-    this.deps.notifier.log('info', { event: 'joined', endpoint, members }, sentence)
+    const message = `joined the cluster at ${endpoint} (live members: ${members})`
+    this.deps.notifier.log('info', { event: 'joined', endpoint, members }, message)
   }
 
   /** Logs a change of another member's state. */
@@ -65,8 +65,8 @@ export class ClusterEventLogger {
   /** Logs slots that this member has acquired or released, or that another member also claims. */
   slots(ring: string, what: SlotEvent, count: number, reason: string): void {
     this.count(`${ring} ${what} ${reason}`, count, (slots) => {
-      const sentence = `the ring ${ring}: ${slots} slots ${what} (${reason})`
-      this.deps.notifier.log('info', { event: 'ring', ring, what, slots, reason }, sentence)
+      const message = `ring "${ring}": ${slots} slots ${what} (${reason})`
+      this.deps.notifier.log('info', { event: 'ring', ring, what, slots, reason }, message)
     })
   }
 
@@ -91,8 +91,8 @@ export class ClusterEventLogger {
       return this.deps.notifier.log(level, fields, `${fields.member}: ${what}`)
     }
     this.count(what, 1, (members) => {
-      const sentence = `${members} more members: ${what}`
-      this.deps.notifier.log(level, { event: 'members', what, members }, sentence)
+      const message = `${members} more members: ${what}`
+      this.deps.notifier.log(level, { event: 'members', what, members }, message)
     })
   }
 

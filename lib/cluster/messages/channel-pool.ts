@@ -54,7 +54,7 @@ function newOpening(id: string): Opening {
     fail(error)
   }
   const drop = (): void => {
-    lose(new GyreError('UNREACHABLE', `${id} is no live member any more`))
+    lose(new GyreError('UNREACHABLE', `member "${id}" is no longer alive`))
     winner?.close()
   }
   return { channel, drop, race: (attempt) => void attempt.then(win, lose) }
@@ -191,7 +191,7 @@ export class ChannelPool {
         fail(abortedError(topic, signal))
       }
       const stopTimer = this.deps.runtime.after(timeoutMs, () => {
-        fail(new GyreError('UNREACHABLE', `no channel to ${id} could be opened in ${timeoutMs} ms`))
+        fail(new GyreError('UNREACHABLE', `timed out connecting to "${id}" after ${timeoutMs} ms`))
       })
       signal?.addEventListener('abort', abort)
       opening.finally(stop).then(resolve, reject)
@@ -228,7 +228,8 @@ export class ChannelPool {
 
   private async connect(id: string): Promise<RpcChannel> {
     const { label, paths, runtime } = this.deps
-    if (this.stopped) throw new GyreError('UNKNOWN_MEMBER', `${id} is no live member`)
+    if (this.stopped)
+      throw new GyreError('UNKNOWN_MEMBER', `member "${id}" is unknown or no longer alive`)
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
     const stream = await paths.connect(id, async (opened) => {
       opened.send(encodeStream({ channelOpen: { label: label >>> 0, from, target } }))
@@ -236,7 +237,7 @@ export class ChannelPool {
       const message = bytes && decodeStream(bytes)
       const isOpened = message && 'channelOpened' in message
       const { refusal, byTarget } = isOpened ? message.channelOpened : SILENCE
-      const why = `opens no channel: ${refusal}`
+      const why = `did not accept the connection: ${refusal}`
       if (byTarget) throw new GyreError('UNREACHABLE', why)
       if (refusal !== '') throw new Error(why)
     })

@@ -38,7 +38,8 @@ export class HandlerRegistry {
    */
   add(topic: string, handler: M.Handler): () => void {
     checkTopic(topic)
-    if (this.handlers.has(topic)) throw badOption(`the topic ${topic} has a handler already`)
+    if (this.handlers.has(topic))
+      throw badOption(`topic "${topic}" already has a handler; remove it before adding another`)
     this.handlers.set(topic, handler)
     // Comparing handlers would not be enough, because the same function may be registered again.
     let isRegistered = true

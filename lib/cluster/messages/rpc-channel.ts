@@ -135,8 +135,8 @@ export class RpcChannel {
     this.livenessTimer = new CoalescingTimer(runtime, () => this.checkLiveness())
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
       this.isSilent ||= this.lastReceivedAt <= endsAt - timeoutMs
-      const sentence = `${peer} has not answered ${topic} within ${timeoutMs} ms`
-      this.cancel(id, isSent ? new GyreError('DEADLINE', sentence) : this.busyError())
+      const message = `member "${peer}" did not respond to "${topic}" within ${timeoutMs} ms`
+      this.cancel(id, isSent ? new GyreError('DEADLINE', message) : this.busyError())
     }
     this.deadlines = new DeadlineTimer(runtime, this.waiting, late)
   }
@@ -233,12 +233,15 @@ export class RpcChannel {
   }
 
   private busyError(): GyreError {
-    return new GyreError('BUSY', `too many calls to ${this.peer} are under way: slow down`)
+    return new GyreError(
+      'BUSY',
+      `too many calls to "${this.peer}" are in flight; reduce the request rate or retry later`,
+    )
   }
 
   /** Creates the error for a call that was never sent and is therefore safe to retry. */
   private notSentError(): GyreError {
-    return new GyreError('UNREACHABLE', `the stream to ${this.peer} has ended`)
+    return new GyreError('UNREACHABLE', `the connection to "${this.peer}" was closed`)
   }
   /**
    * Whether the channel has been idle for so long that the link may have broken. TCP does not
@@ -276,7 +279,7 @@ export class RpcChannel {
     this.closed = true
     this.stream.close()
     this.rejectQueued()
-    const gone = new GyreError('CALL_LOST', `the stream to ${this.peer} has ended`)
+    const gone = new GyreError('CALL_LOST', `the connection to "${this.peer}" was closed`)
     for (const id of this.waiting.keys()) this.end(id)?.reject(gone)
     this.deadlines.stop()
     this.livenessTimer.stop()

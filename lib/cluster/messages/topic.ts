@@ -80,7 +80,7 @@ export class Topic<T, R = T> {
    */
   async request(to: Member | string, value: T, options: CallOptions = {}): Promise<R> {
     const answer = await this.cluster.request(to, this.name, this.codec.encode(value), options)
-    return decodeWith(this.answers, answer, `the answer to ${this.name}`)
+    return decodeWith(this.answers, answer, `the response to "${this.name}"`)
   }
 
   /** Sends a message to every live member. See `Cluster.broadcast`. */
@@ -99,7 +99,11 @@ export class Topic<T, R = T> {
 
   private answerOf(member: string, bytes: Uint8Array): TypedAnswer<R> {
     try {
-      const body = decodeWith(this.answers, bytes, `the answer of ${member} to ${this.name}`)
+      const body = decodeWith(
+        this.answers,
+        bytes,
+        `the response from "${member}" to "${this.name}"`,
+      )
       return { member, body }
     } catch (error) {
       return { member, error: error as Error }

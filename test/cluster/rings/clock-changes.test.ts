@@ -153,7 +153,7 @@ t.test(
       const second = await world.join(1)
       rings.push(second.ring('jobs', { slots: 64 }))
       await world.until(() => first.faults.length > 0, 30_000)
-      t.match(first.faults, [{ code: 'CLOCK_SKEW', member: 'node-1', sentence: /takes no slots/ }])
+      t.match(first.faults, [{ code: 'CLOCK_SKEW', member: 'node-1', sentence: /rejects slots/ }])
       rings[0].handle('who', () => Buffer.from(first.id))
       t.same(String(await rings[1].forward('who', 'key', Buffer.of())), 'node-0')
       t.same(

@@ -131,7 +131,7 @@ t.test('a request for the ring list of a member is retried if it fails', async (
     if (ms < 1_000) queueMicrotask(call)
     return () => {}
   }
-  const inquiry = new RingListFetcher({
+  const ringListFetcher = new RingListFetcher({
     id: 'self',
     lists,
     runtime: { after: soon },
@@ -143,12 +143,12 @@ t.test('a request for the ring list of a member is retried if it fails', async (
       emit: (event: string) => void told.push(event),
     },
   } as unknown as ConstructorParameters<typeof RingListFetcher>[0])
-  inquiry.follow('x')
-  await inquiry.waitForAll(60_000)
+  ringListFetcher.follow('x')
+  await ringListFetcher.waitForAll(60_000)
   t.same([calls, told, lists.last('x')], [3, ['member'], [part]])
-  inquiry.stop()
+  ringListFetcher.stop()
   lists.of('x', 7)
-  inquiry.follow('x')
+  ringListFetcher.follow('x')
   t.equal(calls, 3, 'nobody is asked after the end')
 })
 

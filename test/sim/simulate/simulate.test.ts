@@ -158,7 +158,7 @@ t.test('key rotation during a partition behaves the same way in every run', asyn
       return told
     })
   const first = await story()
-  t.match(first[0], /could not install key .* \(it is faulty, may only be cut off/)
+  t.match(first[0], /could not complete the "install" step for key .* \(the member is unreachable/)
   t.equal(new Set(first.slice(1)).size, 1)
   t.match(first[1], /^5 /, 'whoever was cut off is there again, with the new key')
   t.same(await story(), first)
