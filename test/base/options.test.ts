@@ -46,8 +46,14 @@ t.test('the comment of each option states its range and default', async (t) => {
         continue
       }
       const { text, byDefault } = comment
-      if ('range' in row)
-        t.ok(text.includes(`Range ${rangeOf(row)}`), `${name}: Range ${rangeOf(row)}`)
+      if ('range' in row) {
+        const inWords = rangeOf(row).replace('…', ' to ')
+        const forms = [`Range ${rangeOf(row)}`, `range is ${inWords}`, `from ${inWords}`]
+        t.ok(
+          forms.some((form) => text.includes(form)),
+          `${name}: ${forms[0]}`,
+        )
+      }
       const said = byDefault.split(/[\s:(]/)[0]
       if (row.default === undefined)
         t.ok(byDefault.length > 0, `${name}: what its default follows from`)
