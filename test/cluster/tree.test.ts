@@ -55,7 +55,7 @@ t.test('what comes from a member that we do not know yet waits for it', async (t
   const after = (_ms: number, then: () => void): (() => void) => (queueMicrotask(then), () => {})
   const tree = new BroadcastTree({
     id: 'b',
-    runtime: { after } as Runtime,
+    runtime: { after, now: () => 0 } as Runtime,
     roster: { version: 1, live: () => [], isKnown: () => ++looks > 3 } as never,
     messenger: {
       handlers: { addInternal: (_topic: string, handler: typeof answer) => (answer = handler) },
