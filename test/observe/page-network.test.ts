@@ -43,7 +43,7 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
     if (to === undefined) return
     // On a busy machine members say that they are slow, which is not what the picture is about.
     await page
-      .getByText('is slow, or badly connected')
+      .getByText('is slow or has a poor network connection')
       .first()
       .waitFor({ state: 'detached', timeout: 120_000 })
     await page.setViewportSize(size)
