@@ -11,12 +11,6 @@ const filesIn = (...folders) => {
   return testFiles.filter((file) => folders.includes(file.slice(0, file.lastIndexOf('/'))))
 }
 
-/**
- * Simulations allocate many short-lived objects. A large young generation saves them about a fifth of
- * their CPU time. Tests that depend on real time keep the default heap, as in production.
- */
-const LARGE_YOUNG_GENERATION = ['--min-semi-space-size=64', '--max-semi-space-size=64']
-
 /** Top-level test files that are too slow for `npm test`. The long suite runs them instead. */
 const SLOW_FILES = ['test/cluster-slow.test.ts', 'test/sim-slow.test.ts', 'test/snippets.test.ts']
 
@@ -53,20 +47,15 @@ const cpuBoundFiles = [
  * @typedef Phase
  * @property {readonly string[]} files
  * @property {readonly string[]} [tapFlags] Additional flags for tap.
- * @property {readonly string[]} [nodeFlags] Additional flags for the Node.js process of each file.
  */
 
 /** @type {Readonly<Record<string, { env?: Record<string, string>, phases: readonly Phase[] }>>} */
 export const SUITES = {
-  quick: { phases: [{ files: quickFiles, nodeFlags: LARGE_YOUNG_GENERATION }] },
+  quick: { phases: [{ files: quickFiles }] },
   long: {
     env: { TEST_ROUNDS: 'all' },
     phases: [
-      {
-        files: [...new Set(cpuBoundFiles)],
-        tapFlags: ['--timeout=1800'],
-        nodeFlags: LARGE_YOUNG_GENERATION,
-      },
+      { files: [...new Set(cpuBoundFiles)], tapFlags: ['--timeout=1800'] },
       // These files are the most sensitive to load, so each file in test/long runs alone.
       { files: realTimeFiles, tapFlags: ['--timeout=1800', '--serial=test/long'] },
     ],
