@@ -192,7 +192,7 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
       'service: { url: x }',
       /gyre.yaml:1:17: url: expected http:\/\/HOST:PORT or unix:\/PATH, got "x"/,
     ],
-    ['service:\n  url: http://a:1', /gyre.yaml:2:3: service: expected key/],
+    ['service:\n  url: http://a:1', /gyre.yaml:2:3: service: the required key "key" is missing/],
     [`${taken}, slots: 3 }`, /slots: expected a power of two, such as 2 or 4, got 3/],
     [`${taken}, health: well }`, /health: expected a path that starts with \//],
     [`${taken}, health: { timeout: 2s } }`, /health: expected a path/],

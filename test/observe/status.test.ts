@@ -41,7 +41,7 @@ t.test('gyre status', async (t) => {
   const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
   t.equal((await ask(...member)).code, 0, 'that member has no such ring')
   const troubles =
-    /m2: 4 slots of ring "own" have no owner: .*\nm2: only 1 of 3 voters of ring "own" are responding: /
+    /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters of ring "own" are responding.*; /
   t.match(await ask(...member, '--all'), { code: 1, out: troubles })
   await third.close()
   await all[2].close()
@@ -49,7 +49,7 @@ t.test('gyre status', async (t) => {
   await until(() => all[0].member('m2')?.state === 'faulty')
   t.match(await ask(...member), {
     code: 1,
-    out: /\nm2 is missing.*: restart it[^]*\n +m2 +faulty/,
+    out: /\nm2 is missing.*; restart it[^]*\n +m2 +faulty/,
   })
   const silent = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => silent.close())
