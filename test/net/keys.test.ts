@@ -74,7 +74,7 @@ t.test('a key is written into a new file that only its owner can read', async (t
     errors: [/could not restrict access to .*open, so anyone .*: .*ENOENT/],
   })
   writeFileSync(path('icacls'), '#!/bin/sh\necho denied >&2\nexit 5\n', { mode: 0o755 })
-  t.match(await onWindows(() => call('keygen', path('half'))), { errors: [/it, too: denied/] })
+  t.match(await onWindows(() => call('keygen', path('half'))), { errors: [/can read it: denied/] })
   writeFileSync(path('icacls'), `#!/bin/sh\necho "$@" > ${path('rights')}\n`, { mode: 0o755 })
   t.match(await onWindows(() => call('keygen', path('closed'))), { code: 0, errors: [] })
   t.equal(
@@ -149,7 +149,7 @@ t.test('a key is changed step by step, and a list shows how far it is', async (t
     lines: [/key +used by +missing on/, `${a}  2 of 2   none`],
   })
   t.match(await keys('install', '--new-key-file', nextFile), {
-    lines: [`all members now understand key ${b}`],
+    lines: [`all members now accept key ${b}`],
   })
   t.same([second.keys?.ids, second.keys?.used], [[a, b], a])
   t.match(await keys('remove', '--new-key-file', oldFile), { code: 1, errors: [/is in use/] })
