@@ -1,169 +1,179 @@
-// Real `gyre agent` processes on loopback: how fast they find each other, how fast a killed one is known to all, in
-// the first minute of a cluster and later, how a leave looks, and what an idle member costs. The same with memberlist,
-// if it is installed.
+// Measures clusters of real processes on loopback: the time to form a cluster, the time to detect a
+// crash or a graceful leave, and the resources that an idle member uses. memberlist and Serf are
+// measured in the same run if they are installed.
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { Agent, Fleet, Told } from './agent.js'
+import { AgentProcess } from './agent-process.js'
+import { MemberProcess } from './member-process.js'
 import { buildMemberlist } from './memberlist/build.js'
-import { inOwnNetwork } from './own-network.js'
-import { median, percentile, sleep, table } from './report.js'
+import { canCreateNamespace, runInNamespace } from './network-namespace.js'
+import { ProcessCluster } from './process-cluster.js'
+import { formatNumber, median, percentile, sleep, table } from './report.js'
+import { findSerfVersion, SerfProcess } from './serf-process.js'
 
-/** Seconds by which gyre starts later: its 32 starts would slow down those of memberlist. */
-const HEAD_START_SECONDS = 3
+/** Delay between the starts of two clusters, so that one does not slow down the other's start. */
+const STAGGER_MS = 3_000
 
 /**
- * Measures both side by side, since what a wake-up costs differs from one minute to the next.
+ * Measures gyre, memberlist and Serf concurrently, because on a shared machine the CPU cost of
+ * waking an idle process varies from one minute to the next.
  * @param {{ nodes?: number, kills?: number, earlyKills?: number, leaves?: number, minuteSeconds?: number,
  *   profile?: string }} sizes
  */
 export async function benchAgents(sizes = {}) {
   const { nodes = 32, kills = 100, earlyKills = 40, leaves = 10 } = sizes
   const { minuteSeconds = 60, profile = 'lan' } = sizes
-  const each = { nodes, kills, earlyKills, leaves, minuteSeconds, profile }
-  const apart = (one) => inOwnNetwork(import.meta.url, 'measureAgents', one)
-  const other = await buildMemberlist()
-  if (other === undefined) return apart(each)
-  const { program, version } = other
-  // It does not tell a leave from a death, and a death takes it 8 s.
-  const fewer = { kills: Math.min(kills, 5), earlyKills: Math.min(earlyKills, 3), leaves: 0 }
+  const settings = { nodes, kills, earlyKills, leaves, minuteSeconds, profile }
+  // memberlist and Serf get fewer trials, because each trial takes them many seconds and all trials
+  // should finish before the second idle measurement. Leaves are measured only for gyre.
+  const fewer = { kills: Math.min(kills, 15), earlyKills: Math.min(earlyKills, 3), leaves: 0 }
+  const memberlist = await buildMemberlist()
+  const serfVersion = (await canCreateNamespace()) ? await findSerfVersion() : undefined
+  const systems = [
+    memberlist && { system: 'memberlist', ...fewer, ...memberlist },
+    serfVersion && { system: 'serf', ...fewer, version: serfVersion },
+    { system: 'gyre' },
+  ].filter(Boolean)
   try {
-    const [gyre, memberlist] = await Promise.all([
-      sleep(1_000 * HEAD_START_SECONDS).then(() => apart(each)),
-      apart({ ...each, ...fewer, program }),
-    ])
-    return { ...gyre, memberlist: { version, ...memberlist } }
+    const runs = systems.map(async ({ version, ...own }, i) => {
+      await sleep(i * STAGGER_MS)
+      const results = await runInNamespace(import.meta.url, 'measureSystem', {
+        ...settings,
+        ...own,
+      })
+      return [own.system, { version, ...results }]
+    })
+    const { gyre, ...peers } = Object.fromEntries(await Promise.all(runs))
+    return { ...gyre, profile, ...peers }
   } finally {
-    rmSync(dirname(program), { recursive: true })
+    if (memberlist !== undefined) rmSync(dirname(memberlist.program), { recursive: true })
   }
 }
 
-/** Measures `gyre agent`, or the `program` of memberlist. */
-export async function measureAgents(sizes) {
-  const { nodes, minuteSeconds, profile, program } = sizes
+/** Measures one system, which is `gyre`, `memberlist` or `serf`. */
+export async function measureSystem(settings) {
+  const { system, nodes, minuteSeconds, profile, program } = settings
   let port = 20_000 + Math.floor(Math.random() * 10_000)
-  const start = (id, seed) => {
-    if (program === undefined) return new Agent(id, seed, profile)
-    return new Told(id, program, [id, `${port++}`].concat(seed ?? []))
-  }
-  // Members go on trying those that were killed: a cluster that has lost some is not idle. So kills have their own.
-  return withFleet(start, async (fleet) => {
-    const joinMs = await fleet.fill(nodes)
-    const started = performance.now()
-    const idleIn = async (from, to) => {
-      await sleep(Math.max(0, started + 1_000 * from * minuteSeconds - performance.now()))
-      return idle(fleet.agents, (to - from) * minuteSeconds)
+  const startMember = {
+    gyre: (id, seed) => new AgentProcess(id, seed, profile),
+    memberlist: (id, seed) => new MemberProcess(id, program, [id, `${port++}`].concat(seed ?? [])),
+    serf: (id, seed) => new SerfProcess(id, port++, seed),
+  }[system]
+  return withCluster(startMember, async (idleCluster) => {
+    const joinMs = await idleCluster.growTo(nodes)
+    const startedAt = performance.now()
+    const measureIdleBetween = async (fromMinute, toMinute) => {
+      await sleep(Math.max(0, startedAt + 1_000 * fromMinute * minuteSeconds - performance.now()))
+      return measureIdle(idleCluster.members, (toMinute - fromMinute) * minuteSeconds)
     }
-    // V8 compiles for minutes, and gives back the memory of the start.
-    const young = await idleIn(1 / 3, 1)
-    const losses = await withFleet(start, (other) => losing(other, sizes))
-    // All that a member does regularly, it does within two minutes.
-    const atRest = await idleIn(6, 8)
-    return { nodes, joinMs, youngIdleCpuPercent: young.idleCpuPercent, ...atRest, ...losses }
+    // Idle cost is measured twice, because V8 keeps compiling code and releasing start-up memory for
+    // several minutes.
+    const early = await measureIdleBetween(1 / 3, 1)
+    // Crashes are measured in a second cluster. Members keep trying to reconnect to killed members,
+    // so a cluster that has lost members is not idle.
+    const failures = await withCluster(startMember, (cluster) => measureFailures(cluster, settings))
+    // A window of two minutes includes every periodic task of a member.
+    const late = await measureIdleBetween(6, 8)
+    return { nodes, joinMs, youngIdleCpuPercent: early.idleCpuPercent, ...late, ...failures }
   })
 }
 
-async function losing(fleet, { nodes, kills, earlyKills, leaves }) {
-  await fleet.fill(nodes)
-  const early = await fleet.loseInTurn({ rounds: earlyKills })
-  const late = await fleet.loseInTurn({ rounds: kills })
-  const figures = {
+async function measureFailures(cluster, { nodes, kills, earlyKills, leaves }) {
+  await cluster.growTo(nodes)
+  const early = await cluster.measureDetection({ rounds: earlyKills })
+  const late = await cluster.measureDetection({ rounds: kills })
+  const results = {
     earlyKills,
     earlyKillMedianMs: median(early),
     earlyKillP99Ms: percentile(early, 0.99),
     kills,
     killMedianMs: median(late),
     killP99Ms: percentile(late, 0.99),
-    falseFaulty: fleet.falseFaulty,
+    falseFaulty: cluster.falseFaulty,
     missed: [...early, ...late].filter((ms) => ms === Infinity).length,
   }
-  return leaves === 0 ? figures : { ...figures, ...(await leaving(fleet, leaves)) }
+  return leaves === 0 ? results : { ...results, ...(await measureLeaves(cluster, leaves)) }
 }
 
-async function withFleet(start, work) {
-  const fleet = new Fleet(start)
+async function withCluster(startMember, work) {
+  const cluster = new ProcessCluster(startMember)
   try {
-    return await work(fleet)
+    return await work(cluster)
   } finally {
-    await fleet.stop()
+    await cluster.stop()
   }
 }
 
-async function leaving(fleet, rounds) {
+async function measureLeaves(cluster, leaves) {
   const leavers = new Set()
-  const end = ({ id, child }) => {
+  const remove = ({ id, child }) => {
     leavers.add(id)
     child.kill('SIGTERM')
   }
-  const times = await fleet.loseInTurn({ rounds, end, state: 'left' })
-  const isDoubt = ({ member, state }) => state === 'suspect' && leavers.has(member)
-  const leaverSuspected = fleet.agents.flatMap(({ events }) => events).filter(isDoubt).length
-  return { leaveMedianMs: median(times), leaverSuspected }
+  const times = await cluster.measureDetection({ rounds: leaves, remove, state: 'left' })
+  const suspectsLeaver = ({ member, state }) => state === 'suspect' && leavers.has(member)
+  const suspicions = cluster.members.flatMap(({ events }) => events).filter(suspectsLeaver)
+  return { leaves, leaveMedianMs: median(times), leaverSuspected: suspicions.length }
 }
 
-/** What an idle member costs, in processor time, memory and bytes on the network. */
-async function idle(agents, seconds) {
-  const before = agents.map((agent) => agent.cpuSeconds())
-  const sent = bytesSent()
-  const started = performance.now()
+/** Measures the CPU time, memory and network traffic of idle members. */
+async function measureIdle(members, seconds) {
+  const cpuBefore = members.map((member) => member.cpuSeconds())
+  const bytesBefore = bytesSent()
+  const startedAt = performance.now()
   await sleep(seconds * 1_000)
-  const elapsed = (performance.now() - started) / 1_000
-  const cpu = agents.map((agent, i) => (agent.cpuSeconds() - before[i]) / elapsed)
+  const elapsed = (performance.now() - startedAt) / 1_000
+  const cpu = members.map((member, i) => (member.cpuSeconds() - cpuBefore[i]) / elapsed)
   return {
     idleCpuPercent: 100 * (cpu.reduce((a, b) => a + b) / cpu.length),
-    idleIpBytesPerSecond: (bytesSent() - sent) / agents.length / elapsed,
-    residentMb: Math.max(...agents.map((agent) => agent.residentMb())),
+    idleIpBytesPerSecond: (bytesSent() - bytesBefore) / members.length / elapsed,
+    residentMb: Math.max(...members.map((member) => member.residentMb())),
   }
 }
 
-/** Bytes that the kernel has sent in this network namespace, with the headers of IP, UDP and TCP. */
+/** Returns the number of bytes sent in this network namespace, including IP, UDP and TCP headers. */
 function bytesSent() {
   const lines = readFileSync('/proc/net/netstat', 'utf8').split('\n')
   const [names, values] = lines.filter((line) => line.startsWith('IpExt:')).map((l) => l.split(' '))
   return Number(values[names.indexOf('OutOctets')])
 }
 
-/**
- * `kill −9 known to all` of others, measured in the same way on such a machine. Where memberlist is installed, it is
- * measured in the same run.
- */
-export const OTHERS = { memberlist: 8_300, serf: 8_100, ringpop: 5_600, swim: 11_100 }
+/** Returns the results of each system that was measured, with a label that includes its version. */
+export function listSystems({ memberlist, serf, ...gyre }) {
+  return [
+    { ...gyre, label: 'gyre' },
+    memberlist && { ...memberlist, label: `memberlist ${memberlist.version}` },
+    serf && { ...serf, label: `Serf ${serf.version}` },
+  ].filter(Boolean)
+}
 
-/** The figures as a table. */
-export function describeAgents({ memberlist: beside, ...gyre }) {
-  const { memberlist, serf, ringpop, swim } = OTHERS
-  const row = (name, figure, digits, known = []) => {
-    if (gyre[figure] === undefined) return []
-    const there = beside?.[figure]?.toFixed(digits) ?? known[0] ?? ''
-    const [, ...others] = known.length > 0 ? known : ['', '', '', '']
-    return [name, gyre[figure].toFixed(digits), there, ...others]
+export function describeAgents(results) {
+  const systems = listSystems(results)
+  const head = ['Measurement', ...systems.map(({ label }) => label)]
+  const row = (label, field, digits) => {
+    return [label, ...systems.map((system) => formatNumber(system[field], digits))]
   }
-  const version = beside === undefined ? '0.6' : beside.version
-  const killed = [memberlist, serf, ringpop, swim].map(String)
-  const lines = table(
-    `${gyre.nodes} processes on one machine`,
-    [
-      ['', 'gyre', `memberlist ${version}`, 'serf', 'ringpop', 'npm swim'],
-      row('all see all, ms after the last start', 'joinMs', 0),
-      row('kill −9 in the first minute known to all, median ms', 'earlyKillMedianMs', 0),
-      row('  p99', 'earlyKillP99Ms', 0),
-      row('  kills', 'earlyKills', 0),
-      row('kill −9 known to all, median ms', 'killMedianMs', 0, killed),
-      row('  p99', 'killP99Ms', 0),
-      row('  kills', 'kills', 0),
-      row('healthy members declared dead', 'falseFaulty', 0),
-      row('kills that a survivor missed', 'missed', 0),
-      row('leave seen by all, median ms', 'leaveMedianMs', 0),
-      row('leavers suspected', 'leaverSuspected', 0),
-      row('idle: % of a core, from 20 to 60 s after the start', 'youngIdleCpuPercent', 3),
-      row('idle: % of a core, from 6 to 8 minutes after it', 'idleCpuPercent', 3, [
-        '0.16',
-        '',
-        '0.96',
-        '',
-      ]),
-      row('idle: bytes sent a second, as the kernel counts them', 'idleIpBytesPerSecond', 0),
-      row('resident MB', 'residentMb', 0, ['', '', '58', '51']),
-    ].filter((cells) => cells.length > 0),
-  )
-  return gyre.note === undefined ? lines : [...lines, gyre.note]
+  return [
+    table(`Failure detection in a cluster of ${results.nodes} processes`, [
+      head,
+      row('Crash detected by every survivor, median (ms)', 'killMedianMs'),
+      row('Crash detected by every survivor, p99 (ms)', 'killP99Ms'),
+      row('Number of crashes', 'kills'),
+      row('Crash in a new cluster detected, median (ms)', 'earlyKillMedianMs'),
+      row('Crash in a new cluster detected, p99 (ms)', 'earlyKillP99Ms'),
+      row('Number of crashes in a new cluster', 'earlyKills'),
+      row('Crashes that a survivor did not detect', 'missed'),
+      row('Healthy members declared faulty', 'falseFaulty'),
+      row('Graceful leave seen by every member, median (ms)', 'leaveMedianMs'),
+      row('Suspicions of a leaving member', 'leaverSuspected'),
+    ]),
+    table('Cluster formation and idle cost per member', [
+      head,
+      row('Cluster formed after the last process was spawned (ms)', 'joinMs'),
+      row('Idle CPU after 20 to 60 s (% of a core)', 'youngIdleCpuPercent', 2),
+      row('Idle CPU after 6 to 8 minutes (% of a core)', 'idleCpuPercent', 2),
+      row('Idle traffic, including IP headers (bytes/s)', 'idleIpBytesPerSecond'),
+      row('Resident memory of the largest member (MB)', 'residentMb'),
+    ]),
+  ].flat()
 }

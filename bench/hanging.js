@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { Agent, until } from './agent.js'
-import { sleep, table } from './report.js'
+import { AgentProcess } from './agent-process.js'
+import { sleep, table, waitUntil } from './report.js'
 
 const RINGS = ['--ring', 'patient:256', '--ring', 'quick:256']
 const MEMBER = fileURLToPath(new URL('./hanging-member.js', import.meta.url))
@@ -18,11 +18,11 @@ export async function benchHanging(sizes = {}) {
     const agents = []
     const children = []
     try {
-      agents.push(new Agent('agent-0', undefined, profile, ...RINGS))
-      await until(() => agents[0].endpoint !== undefined)
+      agents.push(new AgentProcess('agent-0', undefined, profile, ...RINGS))
+      await waitUntil(() => agents[0].endpoint !== undefined)
       const { endpoint } = agents[0]
       for (let i = 1; i < nodes; i++) {
-        agents.push(new Agent(`agent-${i}`, endpoint, profile, ...RINGS))
+        agents.push(new AgentProcess(`agent-${i}`, endpoint, profile, ...RINGS))
       }
       for (let i = 0; i < hanging; i++) {
         const args = [MEMBER, `hangs-${i}`, endpoint, profile, String(thread)]
@@ -50,7 +50,7 @@ export async function benchHanging(sizes = {}) {
     } finally {
       for (const child of children) child.kill('SIGKILL')
       for (const { child } of agents) child.kill('SIGKILL')
-      await Promise.all(agents.map((agent) => agent.gone))
+      await Promise.all(agents.map((agent) => agent.exited))
     }
   }
   return figures

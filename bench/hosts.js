@@ -3,7 +3,9 @@
 // first release, its hosts are unplugged in the same run.
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { Fleet, MAIN, Told } from './agent.js'
+import { CLI_PATH } from './agent-process.js'
+import { MemberProcess } from './member-process.js'
+import { ProcessCluster } from './process-cluster.js'
 import { median, percentile, table } from './report.js'
 
 const RELEASE = '3a62dcc'
@@ -62,7 +64,12 @@ class Network {
     const flags = ['--id', id, '--bind', `${host.address}:7946`, ...(seed ? ['--seed', seed] : [])]
     const program = [process.execPath, this.#main, 'agent', '--json', ...flags]
     // Each would warn that it has no key.
-    return (host.agent = new Told(id, 'ip', ['netns', 'exec', host.name, ...program], 'ignore'))
+    return (host.agent = new MemberProcess(
+      id,
+      'ip',
+      ['netns', 'exec', host.name, ...program],
+      'ignore',
+    ))
   }
 
   /** From now on nothing reaches the agent's host, and nothing leaves it. */
@@ -79,20 +86,20 @@ class Network {
 /** Has `work` do something to a cluster of `nodes` hosts. It resolves with lists of times, by name. */
 async function onHosts(nodes, main, work) {
   const network = new Network(nodes, main)
-  const fleet = new Fleet(network.start)
+  const cluster = new ProcessCluster(network.start)
   try {
     network.build()
-    await fleet.fill(nodes)
-    const lists = Object.entries(await work(fleet, network))
+    await cluster.growTo(nodes)
+    const lists = Object.entries(await work(cluster, network))
     return lists.map(([name, times]) => ({
       name,
       rounds: times.length,
       p50Ms: median(times),
       p99Ms: percentile(times, 0.99),
-      falseFaulty: fleet.falseFaulty,
+      falseFaulty: cluster.falseFaulty,
     }))
   } finally {
-    await fleet.stop()
+    await cluster.stop()
     network.remove()
   }
 }
@@ -105,28 +112,30 @@ export async function benchHosts(sizes = {}) {
   const { nodes = 32, earlyKills = 40, kills = 100, pairs = 10 } = sizes
   const { most = 63, masses = 3, few = 16, unplugs = 30 } = sizes
   if (process.getuid?.() !== 0) throw new Error('only root may make network namespaces')
-  const killed = await onHosts(nodes, MAIN, async (fleet) => ({
-    [`1 of ${nodes} killed, in the first minute`]: await fleet.loseInTurn({ rounds: earlyKills }),
-    [`1 of ${nodes} killed, later`]: await fleet.loseInTurn({ rounds: kills }),
+  const killed = await onHosts(nodes, CLI_PATH, async (cluster) => ({
+    [`1 of ${nodes} killed, in the first minute`]: await cluster.measureDetection({
+      rounds: earlyKills,
+    }),
+    [`1 of ${nodes} killed, later`]: await cluster.measureDetection({ rounds: kills }),
   }))
-  const ofTwo = await onHosts(2, MAIN, async (fleet) => ({
-    '1 of 2 killed': await fleet.loseInTurn({ rounds: pairs }),
+  const ofTwo = await onHosts(2, CLI_PATH, async (cluster) => ({
+    '1 of 2 killed': await cluster.measureDetection({ rounds: pairs }),
   }))
-  const ofMany = await onHosts(most, MAIN, async (fleet) => ({
+  const ofMany = await onHosts(most, CLI_PATH, async (cluster) => ({
     // So many starts on few cores make all members slow to accuse, for some seconds.
-    [`${most - 3} of ${most} killed`]: await fleet.loseInTurn({
+    [`${most - 3} of ${most} killed`]: await cluster.measureDetection({
       rounds: masses,
       count: most - 3,
       restMs: 100 * most,
     }),
   }))
   const unplug = (title, main) => {
-    return onHosts(few, main, async (fleet, network) => ({
-      [title]: await fleet.loseInTurn({ rounds: unplugs, end: network.unplug }),
+    return onHosts(few, main, async (cluster, network) => ({
+      [title]: await cluster.measureDetection({ rounds: unplugs, remove: network.unplug }),
     }))
   }
   const unplugged = await Promise.all([
-    unplug(`1 of ${few} unplugged`, MAIN),
+    unplug(`1 of ${few} unplugged`, CLI_PATH),
     existsSync(RELEASED_MAIN) ? unplug(`  the same with ${RELEASE}`, RELEASED_MAIN) : [],
   ])
   return [...killed, ...ofTwo, ...ofMany, ...unplugged.flat()]

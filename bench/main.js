@@ -1,10 +1,14 @@
-// Measures what is named, or what takes about a quarter of an hour:
-//     npm run bench [-- NAME…] [--tiny] [--json]
-// With `--json > bench/results/2026-12-21.json` and `npm run docs`, docs/reference/benchmarks.md and README.md have the new figures.
+// Runs the named benchmarks, or a default selection that takes about 15 minutes.
+//
+//     npm run bench -- [NAME...] [--tiny] [--json] [--save]
+//
+// `--save` stores the results in bench/results, from which `npm run docs` generates the benchmarks page
+// and the table in README.md. `--tiny` uses sizes that only show whether a benchmark runs.
 import { parseArgs } from 'node:util'
 import { BENCHMARKS } from './benchmarks.js'
+import { describeEnvironment, saveRun } from './results.js'
 
-const USUAL = [
+const DEFAULT_BENCHMARKS = [
   'ring',
   'ring-refresh',
   'forward',
@@ -18,20 +22,25 @@ const USUAL = [
 ]
 
 const { values, positionals } = parseArgs({
-  options: { tiny: { type: 'boolean' }, json: { type: 'boolean' } },
+  options: { tiny: { type: 'boolean' }, json: { type: 'boolean' }, save: { type: 'boolean' } },
   allowPositionals: true,
 })
-const wanted = positionals.length > 0 ? positionals : USUAL
-const unknown = wanted.find((name) => !(name in BENCHMARKS))
+const names = positionals.length > 0 ? positionals : DEFAULT_BENCHMARKS
+const unknown = names.find((name) => !(name in BENCHMARKS))
 if (unknown !== undefined) {
-  console.error(`expected one of ${Object.keys(BENCHMARKS).join(', ')}, got ${unknown}`)
+  console.error(`expected one of ${Object.keys(BENCHMARKS).join(', ')}, got "${unknown}"`)
+  process.exit(64)
+}
+if (values.tiny && values.save) {
+  console.error('cannot save a --tiny run, because its results are not meaningful; omit one flag')
   process.exit(64)
 }
 
-const results = {}
-for (const name of wanted) {
+const run = { environment: describeEnvironment() }
+for (const name of names) {
   const { measure, describe, tiny } = BENCHMARKS[name]
-  results[name] = await measure(values.tiny ? tiny : {})
-  if (!values.json) console.log(describe(results[name]).join('\n'))
+  run[name] = await measure(values.tiny ? tiny : {})
+  if (!values.json) console.log(describe(run[name]).join('\n'))
 }
-if (values.json) console.log(JSON.stringify(results))
+if (values.json) console.log(JSON.stringify(run))
+if (values.save) console.error(`saved to ${await saveRun(run)}; run "npm run docs" to publish it`)

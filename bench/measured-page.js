@@ -2,7 +2,6 @@
 // `npm run docs`.
 // Without --write it only says whether they are as it would make them.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { OTHERS } from './agents.js'
 import { BENCHMARKS } from './benchmarks.js'
 import { span } from './sharding.js'
 
@@ -45,7 +44,7 @@ const rows = [
   [
     `\`kill -9\` of one of ${agents.nodes} processes known to all`,
     `${whole(agents.killMedianMs)} ms`,
-    `memberlist ${whole(memberlist.killMedianMs)}, Serf ${whole(OTHERS.serf)}, ringpop ${whole(OTHERS.ringpop)}`,
+    `memberlist ${whole(memberlist.killMedianMs)}${agents.serf ? `, Serf ${whole(agents.serf.killMedianMs)}` : ''}`,
   ],
   [
     'healthy members declared dead meanwhile',

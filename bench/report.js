@@ -39,3 +39,15 @@ export function cpuSeconds() {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6
 }
+
+/** Formats a number with thousands separators. Returns a dash if the value was not measured. */
+export function formatNumber(value, digits = 0) {
+  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits }
+  return value?.toLocaleString('en', options) ?? '–'
+}
+
+/** Polls until the condition is true or the timeout expires. A timeout is not an error. */
+export async function waitUntil(condition, timeoutMs = 30_000) {
+  const deadline = performance.now() + timeoutMs
+  while (!condition() && performance.now() <= deadline) await sleep(10)
+}

@@ -1,7 +1,7 @@
 // What it costs a process to load gyre, and an agent to be there, beside a Node that does nothing.
 import { execFileSync } from 'node:child_process'
-import { Agent, until } from './agent.js'
-import { median, sleep, table } from './report.js'
+import { AgentProcess } from './agent-process.js'
+import { median, sleep, table, waitUntil } from './report.js'
 
 const TELL = `
 const { user, system } = process.cpuUsage()
@@ -14,14 +14,14 @@ function costOf(code) {
 }
 
 async function freshAgentMb() {
-  const agent = new Agent('fresh', undefined, 'lan')
+  const agent = new AgentProcess('fresh', undefined, 'lan')
   try {
-    await until(() => agent.endpoint !== undefined)
+    await waitUntil(() => agent.endpoint !== undefined)
     await sleep(500)
     return agent.residentMb()
   } finally {
     agent.child.kill('SIGKILL')
-    await agent.gone
+    await agent.exited
   }
 }
 

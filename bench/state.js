@@ -3,8 +3,7 @@
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { until } from './agent.js'
-import { median, percentile, sleep, table } from './report.js'
+import { median, percentile, sleep, table, waitUntil } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./state-member.js', import.meta.url))
 
@@ -16,7 +15,7 @@ class Member {
     this.id = id
     const args = [MEMBER, id, seed ?? '', String(everyMs)]
     this.child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-    this.gone = new Promise((resolve) => this.child.once('close', resolve))
+    this.exited = new Promise((resolve) => this.child.once('close', resolve))
     createInterface({ input: this.child.stdout }).on('line', (line) => this.hear(JSON.parse(line)))
   }
 
@@ -35,11 +34,11 @@ export async function benchState(sizes = {}) {
   try {
     const started = performance.now()
     members.push(new Member('m0', undefined, everyMs))
-    await until(() => members[0].endpoint !== undefined)
+    await waitUntil(() => members[0].endpoint !== undefined)
     while (members.length < nodes) {
       members.push(new Member(`m${members.length}`, members[0].endpoint, everyMs))
     }
-    await until(() => members.every(({ whole }) => whole === nodes), 120_000)
+    await waitUntil(() => members.every(({ whole }) => whole === nodes), 120_000)
     const spreadMs = performance.now() - started
     const missing = members.filter(({ whole }) => whole < nodes).length
     const times = []
@@ -51,7 +50,7 @@ export async function benchState(sizes = {}) {
       victim.child.kill('SIGKILL')
       const saw = ({ events }) =>
         events.find(({ member, state }) => member === victim.id && state === 'faulty')
-      await until(() => members.every(saw), 20_000)
+      await waitUntil(() => members.every(saw), 20_000)
       times.push(...members.map((member) => (saw(member)?.t ?? Infinity) - at))
     }
     const events = members.flatMap((member) => member.events)
@@ -69,7 +68,7 @@ export async function benchState(sizes = {}) {
     }
   } finally {
     for (const { child } of members) child.kill('SIGKILL')
-    await Promise.all(members.map((member) => member.gone))
+    await Promise.all(members.map((member) => member.exited))
   }
 }
 

@@ -2,8 +2,8 @@
 // seconds, one blocks its own event loop. A member that runs must never be declared dead.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { Agent, until } from './agent.js'
-import { sleep, table } from './report.js'
+import { AgentProcess } from './agent-process.js'
+import { sleep, table, waitUntil } from './report.js'
 
 const BUSY = fileURLToPath(new URL('./busy-member.js', import.meta.url))
 
@@ -17,18 +17,19 @@ export async function benchStopped(sizes = {}) {
   const agents = []
   let busy
   try {
-    const first = new Agent('agent-0', undefined, profile)
+    const first = new AgentProcess('agent-0', undefined, profile)
     agents.push(first)
-    await until(() => first.endpoint !== undefined)
-    for (let i = 1; i < nodes; i++) agents.push(new Agent(`agent-${i}`, first.endpoint, profile))
+    await waitUntil(() => first.endpoint !== undefined)
+    for (let i = 1; i < nodes; i++)
+      agents.push(new AgentProcess(`agent-${i}`, first.endpoint, profile))
     const ids = agents.map(({ id }) => id)
-    await until(() => agents.every((agent) => agent.sees(ids)), 60_000)
+    await waitUntil(() => agents.every((agent) => agent.seesAlive(ids)), 60_000)
     busy = spawn(process.execPath, [BUSY, first.endpoint, profile], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     let said = ''
     busy.stdout.on('data', (piece) => (said += piece))
-    await until(() => agents.every((agent) => agent.states.get('busy') === 'alive'))
+    await waitUntil(() => agents.every((agent) => agent.states.get('busy') === 'alive'))
     // At first no other process is stopped: so the busy one has no good reason to accuse any.
     await sleep((seconds / 2) * 1_000)
     busy.kill('SIGTERM')
@@ -60,7 +61,7 @@ export async function benchStopped(sizes = {}) {
   } finally {
     busy?.kill('SIGKILL')
     for (const { child } of agents) child.kill('SIGKILL')
-    await Promise.all(agents.map((agent) => agent.gone))
+    await Promise.all(agents.map((agent) => agent.exited))
   }
 }
 

@@ -18,6 +18,11 @@ t.test('the benchmarks run, tiny', async (t) => {
   t.match(figures, { ring: { lookups: { best: Number } }, simulator: [{ violations: 0 }] })
   t.ok(figures.start.loaded.residentMb > figures.start.bare.residentMb)
   t.match(figures.agents, { falseFaulty: 0, missed: 0, leaverSuspected: 0, killMedianMs: Number })
+  t.match(figures.environment, { node: process.versions.node, versions: { moleculer: String } })
+  if (existsSync('/usr/bin/serf') && !withoutNamespaces()) {
+    t.match(figures.agents.serf, { version: /^\d+\.\d+/, kills: 1, missed: 0, falseFaulty: 0 })
+    t.ok(figures.agents.serf.killMedianMs > 0)
+  }
   const lines = await run(process.execPath, [
     '--import=./test/typescript.mjs',
     'bench/main.js',

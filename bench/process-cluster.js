@@ -1,0 +1,100 @@
+import { sleep, waitUntil } from './report.js'
+
+/** Time after which the failure detector is certain to be monitoring a new member. */
+const SETTLE_MS = 500
+
+const kill = ({ child }) => child.kill('SIGKILL')
+
+/** A cluster of child processes that measures how quickly the removal of a member is detected. */
+export class ProcessCluster {
+  members = []
+  /** The removed members and the times of their removal, by member id. */
+  #removed = new Map()
+  #startMember
+
+  /** `startMember(id, seed)` must start a `MemberProcess` that joins the cluster through `seed`. */
+  constructor(startMember) {
+    this.#startMember = startMember
+  }
+
+  /**
+   * Starts processes until the cluster has `count` members. Resolves with the time in milliseconds
+   * from the start of the last process until every member sees all other members.
+   */
+  async growTo(count) {
+    const { members } = this
+    while (members.length < count) {
+      const id = `agent-${members.length + this.#removed.size + 1}`
+      members.push(this.#startMember(id, members[0]?.endpoint))
+      await waitUntil(() => members[0].endpoint !== undefined)
+    }
+    const startedAt = performance.now()
+    const ids = members.map(({ id }) => id)
+    const hasConverged = () => members.every((member) => member.seesAlive(ids))
+    await waitUntil(hasConverged, 120_000)
+    if (!hasConverged()) throw new Error(`${count} members did not form a cluster within 120 s`)
+    return performance.now() - startedAt
+  }
+
+  /**
+   * Calls `remove` on random members, except the first member, which is the seed. Resolves with the
+   * time until every survivor has reported every removed member in the given state, or with Infinity
+   * if a report is still missing after a minute.
+   */
+  async #removeMembers(count, remove, state) {
+    const { members } = this
+    const pick = () => members.splice(1 + Math.floor(Math.random() * (members.length - 1)), 1)[0]
+    const victims = Array.from({ length: count }, pick)
+    const removedAt = performance.timeOrigin + performance.now()
+    for (const member of victims) {
+      this.#removed.set(member.id, { member, removedAt })
+      remove(member)
+    }
+    const hasDetected = (member) => victims.every(({ id }) => member.states.get(id) === state)
+    await waitUntil(() => members.every(hasDetected), 60_000)
+    for (const victim of victims) kill(victim)
+    await Promise.all(victims.map(({ exited }) => exited))
+    const detectedAt = ({ events }, { id }) => {
+      return events.find((event) => event.member === id && event.state === state)?.t ?? Infinity
+    }
+    const times = members.flatMap((member) => victims.map((victim) => detectedAt(member, victim)))
+    return Math.max(...times) - removedAt
+  }
+
+  /**
+   * Removes and replaces `count` members in each round. Resolves with the detection time of each
+   * round in milliseconds.
+   */
+  async measureDetection({
+    rounds,
+    count = 1,
+    remove = kill,
+    state = 'faulty',
+    restMs = SETTLE_MS,
+  }) {
+    const size = this.members.length
+    const times = []
+    while (times.length < rounds) {
+      await sleep(restMs)
+      times.push(await this.#removeMembers(count, remove, state))
+      await this.growTo(size)
+    }
+    return times
+  }
+
+  /** Number of times that a running member has declared another running member faulty. */
+  get falseFaulty() {
+    const wasRunning = (id, at) => at < (this.#removed.get(id)?.removedAt ?? Infinity) - 1
+    const all = [...this.members, ...[...this.#removed.values()].map(({ member }) => member)]
+    return all.flatMap(({ id, events }) => {
+      return events.filter(
+        ({ state, member, t }) => state === 'faulty' && wasRunning(id, t) && wasRunning(member, t),
+      )
+    }).length
+  }
+
+  async stop() {
+    for (const member of this.members) kill(member)
+    await Promise.all(this.members.map(({ exited }) => exited))
+  }
+}

@@ -1,0 +1,63 @@
+// Reads and writes the files in bench/results. Each file holds one run: the results of each benchmark
+// under the benchmark's name, and a description of the machine and software under `environment`.
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { availableParallelism, cpus, totalmem } from 'node:os'
+import { format, resolveConfig } from 'prettier'
+
+const FOLDER = 'bench/results'
+/** The npm packages that the benchmarks compare gyre with, by the folder that they are installed in. */
+const PEER_PACKAGES = {
+  node_modules: ['consistent-hash', 'hashring', 'http-proxy-3', 'moleculer'],
+  'bench/peers/node_modules': ['@effect/cluster', '@grpc/grpc-js', 'nats', 'zeromq'],
+}
+
+const readJson = (path) => JSON.parse(readFileSync(path, 'utf8'))
+
+/** Describes the current machine and the installed versions of the packages that are compared. */
+export function describeEnvironment() {
+  const versions = {}
+  for (const [folder, names] of Object.entries(PEER_PACKAGES)) {
+    for (const name of names) {
+      const path = `${folder}/${name}/package.json`
+      if (existsSync(path)) versions[name] = readJson(path).version
+    }
+  }
+  return {
+    date: new Date().toISOString().slice(0, 10),
+    commit: currentCommit(),
+    node: process.versions.node,
+    platform: `${process.platform} ${process.arch}`,
+    cpu: cpus()[0]?.model,
+    cores: availableParallelism(),
+    memoryGb: Math.round(totalmem() / 2 ** 30),
+    versions,
+  }
+}
+
+function currentCommit() {
+  try {
+    const options = { encoding: 'utf8', stdio: 'pipe' }
+    return execFileSync('git', ['rev-parse', '--short', 'HEAD'], options).trim()
+  } catch {
+    return undefined
+  }
+}
+
+/** Formats the text as Prettier would format the file at `path`, so that the linter accepts it. */
+export async function formatFile(path, text) {
+  return format(text, { ...(await resolveConfig(path)), filepath: path })
+}
+
+/** Writes a run to a new file that is named after the current time, and returns the file's path. */
+export async function saveRun(run) {
+  const path = `${FOLDER}/${new Date().toISOString().slice(0, 19).replaceAll(':', '')}.json`
+  writeFileSync(path, await formatFile(path, JSON.stringify(run, null, 2)))
+  return path
+}
+
+/** Returns all stored runs, oldest first. */
+export function readRuns() {
+  const files = readdirSync(FOLDER).filter((name) => name.endsWith('.json'))
+  return files.toSorted().map((name) => readJson(`${FOLDER}/${name}`))
+}
