@@ -1,25 +1,27 @@
-// Members that talk to each other: requests, broadcasts, queries, and what each says of itself.
-// Three of them in one process, so that one command shows it all: node examples/messages.js
+// Demonstrates requests, queries, broadcasts and shared state. All three members run in one
+// process, so a single command runs the whole example:
+//
+//     node examples/messages.js
 import { joinCluster } from 'gyre'
 
 const text = (bytes) => Buffer.from(bytes).toString()
 
-async function member(id, seeds) {
+async function startMember(id, seeds) {
   const cluster = await joinCluster({ id, seeds, profile: 'local', minMembers: seeds.length + 1 })
-  // One handler a topic: what it returns answers a request or a query.
+  // Each topic has one handler. Its return value is the response to a request or a query.
   cluster.handle('greet', ({ body, from }) =>
     Buffer.from(`${id} greets ${text(body)}, sent by ${from}`),
   )
   cluster.handle('news', ({ body, from, kind }) =>
-    console.log(`${id} hears ${text(body)} (${kind} of ${from})`),
+    console.log(`${id} received ${text(body)} (${kind} from ${from})`),
   )
   cluster.state.set('colour', Buffer.from(id === 'b' ? 'blue' : 'red'))
   return cluster
 }
 
-const a = await member('a', [])
-const b = await member('b', [a.self.endpoint])
-const c = await member('c', [a.self.endpoint, b.self.endpoint])
+const a = await startMember('a', [])
+const b = await startMember('b', [a.self.endpoint])
+const c = await startMember('c', [a.self.endpoint, b.self.endpoint])
 
 console.log(text(await a.request('b', 'greet', Buffer.from('Ann'), { timeoutMs: 500 })))
 try {
@@ -29,7 +31,7 @@ try {
 }
 
 for await (const { member: id, body } of c.query('greet', Buffer.from('all'))) {
-  console.log(`${id} answers: ${text(body)}`)
+  console.log(`${id} responded: ${text(body)}`)
 }
 
 a.broadcast('news', Buffer.from('rain'))

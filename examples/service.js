@@ -1,4 +1,5 @@
-// A small service: each key is handled only by its owner on the ring.
+// A minimal service for the simulator examples. Each key is handled only by the member that owns
+// it.
 export class Service {
   handled = []
   #ring
@@ -7,7 +8,7 @@ export class Service {
     this.#ring = cluster.ring('work', { slots: 64 })
   }
 
-  /** Handles a key if we own it. Returns the id of its owner in either case. */
+  /** Handles a key if this member owns it. Always returns the id of the key's owner. */
   handle(key) {
     const owner = this.#ring.owner(key)?.member.id
     if (this.#ring.owns(key)) this.handled.push(key)

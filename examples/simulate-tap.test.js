@@ -1,9 +1,10 @@
-// The same service losing a process, with tap: `node examples/simulate-tap.test.js`.
+// Tests the service during a simulated process crash, using tap. Run it with `node
+// examples/simulate-tap.test.js`.
 import t from 'tap'
 import { simulate } from 'gyre/sim'
 import { Service } from './service.js'
 
-t.test('another process takes over from one that dies, and its handler is the one called', (t) => {
+t.test('another process handles a key after its owner is killed', (t) => {
   return simulate({ nodes: 3, seed: 2, profile: 'local' }, async (world) => {
     const clusters = await world.joinAll()
     const services = clusters.map((cluster) => new Service(cluster))

@@ -1,10 +1,10 @@
-// A worker that does its share of 1,024 kinds of work. Start the first one, then more of them in
-// other terminals; kill one and watch the others take over:
+// A worker that processes its share of a ring's 1,024 slots. Start one worker, then start more in
+// other terminals. Kill a worker to see the others take over its slots:
 //
 //     node examples/worker.js --bind 127.0.0.1:7001
 //     node examples/worker.js --seed 127.0.0.1:7001
 //
-// To encrypt their traffic, set GYRE_KEY to the same key (made by `gyre keygen`) for all of them.
+// To encrypt the traffic, create a key with `gyre keygen` and set GYRE_KEY to it for every worker.
 import { joinCluster } from 'gyre'
 import { parseArgs } from 'node:util'
 
@@ -20,8 +20,10 @@ const cluster = await joinCluster({
   seeds: values.seed,
   keys: process.env.GYRE_KEY,
 })
-console.log(`${cluster.id} listens at ${cluster.self.endpoint}`)
-cluster.on('member', (member, was) => console.log(`${member.id}: ${was} → ${member.state}`))
+console.log(`${cluster.id} is listening on ${cluster.self.endpoint}`)
+cluster.on('member', (member, previous) =>
+  console.log(`${member.id}: ${previous} → ${member.state}`),
+)
 
 const jobs = cluster.ring('jobs')
 let done = 0
@@ -29,14 +31,16 @@ const work = setInterval(() => {
   for (const slot of jobs.owned) if (slot >= 0) done++
 }, 100)
 jobs.on('change', ({ gained, lost, members }) => {
-  const mine = `${jobs.owned.length} of ${jobs.slots} slots`
-  console.log(`+${gained.length} −${lost.length}: now ${mine}, ${members} members, ${done} done`)
+  const share = `${jobs.owned.length} of ${jobs.slots} slots`
+  const change = `gained ${gained.length} and lost ${lost.length} slots`
+  console.log(`${change}; this worker owns ${share} (${members} members, ${done} jobs done)`)
 })
 
+// `leave` hands off this worker's slots before it closes the cluster.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
-  process.on(signal, () => cluster.leave()) // hands over its slots first
+  process.on(signal, () => cluster.leave())
 }
 cluster.on('closed', () => {
   clearInterval(work)
-  console.log(`left after ${done} pieces of work`)
+  console.log(`left the cluster after completing ${done} jobs`)
 })

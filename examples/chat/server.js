@@ -1,62 +1,75 @@
-// One process of a chat with rooms. Start several, and open any of them in a browser:
+// A chat server with rooms. Start several processes, and open any of them in a browser:
 //
 //     node examples/chat/server.js --port 8001 --bind 127.0.0.1:7601
 //     node examples/chat/server.js --port 8002 --seed 127.0.0.1:7601
 //
-// Each room lives in the memory of one process, its owner, wherever its people have come in. When the owner stops, the room
-// goes on at another one, with what was said; its WebSockets are closed with 1012, and the page connects again.
+// Each room is held in the memory of one process, its owner, and the other processes proxy their
+// WebSocket connections to that owner. When the owner shuts down, the room and its history move to
+// another process. The WebSockets are closed with code 1012 (service restart), and the page
+// reconnects.
 import { httpOnRing } from 'gyre/http'
 import { WebSocketServer } from 'ws'
-import { isOwnPage, join, leaveAndEnd, listen, readOptions, readPage, serve } from '../member.js'
+import {
+  announceReady,
+  isSameOrigin,
+  join,
+  leaveAndExit,
+  listen,
+  readOptions,
+  readPage,
+} from '../member.js'
 
-const values = readOptions({ port: { type: 'string', default: '0' } })
-const { server, port } = await listen(values.port)
-const cluster = await join(values, { meta: Buffer.from(`127.0.0.1:${port}`) })
+const options = readOptions({ port: { type: 'string', default: '0' } })
+const { server, port } = await listen(options.port)
+const cluster = await join(options, { meta: Buffer.from(`127.0.0.1:${port}`) })
 const ring = cluster.ring('rooms', { slots: 256 })
 
-const KEPT = 50
-/** By room: what was said last, and who listens. */
+/** Maximum number of messages that a room retains. */
+const MAX_HISTORY = 50
+/** The recent messages and the connected clients of each room, by room name. */
 const rooms = new Map()
-const roomOf = (name) => {
-  if (!rooms.has(name)) rooms.set(name, { said: [], people: new Set() })
+const getOrCreateRoom = (name) => {
+  if (!rooms.has(name)) rooms.set(name, { history: [], clients: new Set() })
   return rooms.get(name)
 }
 
-// What was said in the rooms of a slot goes with it.
+// When a slot moves, transfer the message history of its rooms to the new owner.
 ring.carry({
   release({ slot }) {
-    const going = [...rooms].filter(([name]) => ring.slotOf(name) === slot)
-    for (const [name] of going) rooms.delete(name)
-    return Buffer.from(JSON.stringify(going.map(([name, { said }]) => [name, said])))
+    const released = [...rooms].filter(([name]) => ring.slotOf(name) === slot)
+    for (const [name] of released) rooms.delete(name)
+    return Buffer.from(JSON.stringify(released.map(([name, { history }]) => [name, history])))
   },
   acquire(_own, state) {
-    for (const [name, said] of JSON.parse(state === undefined ? '[]' : Buffer.from(state)))
-      roomOf(name).said = said
+    for (const [name, history] of JSON.parse(state === undefined ? '[]' : Buffer.from(state)))
+      getOrCreateRoom(name).history = history
   },
 })
 
-const nameOf = (request) => new URL(request.url, 'http://x').searchParams.get('room') ?? undefined
+const roomNameOf = (request) =>
+  new URL(request.url, 'http://x').searchParams.get('room') ?? undefined
 const sockets = new WebSocketServer({ noServer: true })
 const page = readPage(new URL('./page.html', import.meta.url))
 
 const listener = httpOnRing(
   ring,
   {
-    // The page itself belongs to no room: whoever is asked has it.
-    keyOf: nameOf,
+    // A request for the HTML page names no room, so the process that receives it serves it locally.
+    keyOf: roomNameOf,
     addressOf: (member) => Buffer.from(member.meta).toString(),
     upgrade(request, socket, head) {
-      if (!isOwnPage(request)) return socket.destroy()
-      const room = roomOf(nameOf(request))
-      sockets.handleUpgrade(request, socket, head, (person) => {
-        room.people.add(person)
-        person.on('error', () => {}) // a broken frame ends this connection, not the process
-        person.on('close', () => room.people.delete(person))
-        for (const text of room.said) person.send(text)
-        person.on('message', (bytes) => {
+      if (!isSameOrigin(request)) return socket.destroy()
+      const room = getOrCreateRoom(roomNameOf(request))
+      sockets.handleUpgrade(request, socket, head, (client) => {
+        room.clients.add(client)
+        // Without an error listener, an invalid WebSocket frame would crash the process.
+        client.on('error', () => {})
+        client.on('close', () => room.clients.delete(client))
+        for (const text of room.history) client.send(text)
+        client.on('message', (bytes) => {
           const text = JSON.stringify({ text: String(bytes).slice(0, 500), by: cluster.id })
-          room.said = [...room.said, text].slice(-KEPT)
-          for (const one of room.people) one.send(text)
+          room.history = [...room.history, text].slice(-MAX_HISTORY)
+          for (const recipient of room.clients) recipient.send(text)
         })
       })
     },
@@ -67,4 +80,4 @@ const listener = httpOnRing(
 server.on('request', listener)
 server.on('upgrade', listener.upgrade)
 await ring.settled()
-serve(cluster, () => leaveAndEnd(cluster, server), { port })
+announceReady(cluster, () => leaveAndExit(cluster, server), { port })

@@ -1,21 +1,25 @@
-// Part of a Monte-Carlo job: how much of a square does its circle cover? Start several; kill some:
+// Estimates pi with a distributed Monte Carlo simulation. Start several workers, then kill some:
 //
 //     node examples/compute/worker.js --bind 127.0.0.1:7401
 //     node examples/compute/worker.js --seed 127.0.0.1:7401
 //
-// The job is cut into chunks. Each has its own random numbers, so its result is the same on every
-// member. The ring says which member works on which chunks, and members tell each other their results.
-// When a member dies, the new owners do the chunks again whose results it had not told yet.
-import { join, readOptions, serve } from '../member.js'
+// The job is split into chunks. Each chunk has its own random seed, so its result is the same on
+// every member. The ring assigns the chunks to members, which publish their results in the shared
+// state. If a member crashes, the new owners recompute the chunks whose results it had not
+// published.
+import { announceReady, join, readOptions } from '../member.js'
 
-const values = readOptions({
+const options = readOptions({
   chunks: { type: 'string', default: '256' },
   points: { type: 'string', default: '200000' },
 })
-const [chunks, points] = [Number(values.chunks), Number(values.points)]
+const [chunks, points] = [Number(options.chunks), Number(options.points)]
 
-/** Points of a chunk that fall into the circle. A xorshift generator, seeded by the chunk. */
-function hitsOf(chunk) {
+/**
+ * Counts how many of a chunk's random points fall inside the unit circle. The points come from an
+ * xorshift generator that is seeded with the chunk number.
+ */
+function countHits(chunk) {
   let state = (chunk + 1) * 2_654_435_761
   const random = () => {
     state ^= state << 13
@@ -28,35 +32,36 @@ function hitsOf(chunk) {
   return hits
 }
 
-const cluster = await join(values)
+const cluster = await join(options)
 
-/** The results by chunk: told by other members, or worked out here. */
-const known = new Map()
+/** The number of hits in each finished chunk, whether it was computed here or by another member. */
+const results = new Map()
 let worked = 0
-const learn = (chunk, hits) => {
-  if (known.has(chunk)) return
-  known.set(chunk, hits)
-  if (known.size < chunks) return
-  const total = [...known.values()].reduce((sum, one) => sum + one, 0)
+const recordResult = (chunk, hits) => {
+  if (results.has(chunk)) return
+  results.set(chunk, hits)
+  if (results.size < chunks) return
+  const total = [...results.values()].reduce((sum, count) => sum + count, 0)
   console.log(JSON.stringify({ total, pi: (4 * total) / (chunks * points), worked }))
 }
-const told = (key, value) => {
-  if (key.startsWith('chunk:')) learn(Number(key.slice(6)), Number(Buffer.from(value).toString()))
+const onStateChange = (key, value) => {
+  if (key.startsWith('chunk:'))
+    recordResult(Number(key.slice(6)), Number(Buffer.from(value).toString()))
 }
-cluster.on('state', ({ key, value }) => value && told(key, value))
+cluster.on('state', ({ key, value }) => value && onStateChange(key, value))
 
 const ring = cluster.ring('chunks', { slots: 64 })
 ring.each(async (own) => {
   for (let chunk = own.slot; chunk < chunks; chunk += ring.slots) {
-    // Let the event loop run between chunks: news has to come in, and a member that
-    // answers late is suspected.
+    // Yield to the event loop between chunks, so that this member receives other members' results
+    // and responds to probes in time. A member that responds late is suspected of having failed.
     await new Promise((resolve) => setTimeout(resolve, 5))
     if (own.signal.aborted) return
-    if (known.has(chunk)) continue
-    const hits = hitsOf(chunk)
+    if (results.has(chunk)) continue
+    const hits = countHits(chunk)
     worked++
     cluster.state.set(`chunk:${chunk}`, Buffer.from(String(hits)))
-    learn(chunk, hits)
+    recordResult(chunk, hits)
   }
 })
-serve(cluster, () => cluster.leave())
+announceReady(cluster, () => cluster.leave())

@@ -1,14 +1,15 @@
-// A job that runs every second, on one member of the cluster. Start several; kill the one that runs it:
+// Runs a cron job every second on one member of the cluster. Start several processes, then kill the
+// one that runs the job to see another take over:
 //
 //     node examples/cron/scheduler.js --bind 127.0.0.1:7301
 //     node examples/cron/scheduler.js --seed 127.0.0.1:7301
 import { runsOnRing } from 'gyre/cron'
 import cron from 'node-cron'
-import { join, readOptions, serve } from '../member.js'
+import { announceReady, join, readOptions } from '../member.js'
 
-const values = readOptions()
+const options = readOptions()
 
-const cluster = await join(values)
+const cluster = await join(options)
 const ring = cluster.ring('schedules', { slots: 64 })
 await ring.settled()
 
@@ -25,4 +26,4 @@ const stop = async () => {
   await task.destroy()
   await cluster.leave()
 }
-serve(cluster, stop)
+announceReady(cluster, stop)

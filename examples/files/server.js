@@ -1,37 +1,41 @@
-// A small file service: two members keep each file, and any member can be asked for it.
+// A replicated file service. Each file is stored on two members, and any member accepts requests.
 //
 //     node examples/files/server.js --dir files-a --port 8001 --bind 127.0.0.1:7501
 //     node examples/files/server.js --dir files-b --port 8002 --seed 127.0.0.1:7501
 //     curl -T README.md localhost:8001/README.md
 //     curl localhost:8002/README.md
 //
-// The owner of a file's name writes the file, and its replica has a copy. When members join or die,
-// files are copied and deleted until each one is on its present owner and replica only.
+// The member that owns a file's name writes the file and copies it to a replica. When members join
+// or fail, a repair pass copies and deletes files until each file is stored only on its current
+// owner and replica.
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { httpOnRing } from 'gyre/http'
-import { join, listen, readOptions, serve } from '../member.js'
+import { announceReady, join, listen, readOptions } from '../member.js'
 
-const values = readOptions({
+const options = readOptions({
   dir: { type: 'string', default: 'files' },
   port: { type: 'string', default: '0' },
 })
-mkdirSync(values.dir, { recursive: true })
+mkdirSync(options.dir, { recursive: true })
 
-/** How often a file is copied anew when a member that should have it does not answer. */
-const SHARE_TRIES = 5
+/** Maximum number of retries when a file cannot be copied to a replica. */
+const MAX_REPLICATION_RETRIES = 5
 
-/** The path of a file, by a hash of its name, so that two names never share a path. */
-const pathOf = (name) => path.join(values.dir, createHash('sha256').update(name).digest('hex'))
+/**
+ * Returns the path of a file on disk. The name is hashed so that any name gives a safe, unique
+ * path.
+ */
+const pathOf = (name) => path.join(options.dir, createHash('sha256').update(name).digest('hex'))
 
-// The format of a file, on disk and between members: a line of JSON with name and
-// version, then its bytes.
+// A file is stored and transferred as a record: one line of JSON with the name and version,
+// followed by the file's contents.
 const pack = (name, version, bytes) =>
   Buffer.concat([Buffer.from(`${JSON.stringify({ name, version })}\n`), bytes])
-const unpack = (whole) => {
-  const end = whole.indexOf(10)
-  return { ...JSON.parse(whole.subarray(0, end).toString()), bytes: whole.subarray(end + 1) }
+const unpack = (record) => {
+  const end = record.indexOf(10)
+  return { ...JSON.parse(record.subarray(0, end).toString()), bytes: record.subarray(end + 1) }
 }
 const read = (name) => {
   try {
@@ -41,66 +45,77 @@ const read = (name) => {
   }
 }
 /**
- * Keeps a version, unless that one or a later one is there. It is renamed into place, so
- * that there are only whole files.
+ * Writes a record to disk, unless the same or a newer version is already stored. The record is
+ * written to a temporary file and then renamed, so that readers never see a partial file.
  */
-const keep = (whole) => {
-  const { name, version } = unpack(whole)
+const store = (record) => {
+  const { name, version } = unpack(record)
   if ((read(name)?.version ?? 0) >= version) return
-  writeFileSync(`${pathOf(name)}.part`, whole)
+  writeFileSync(`${pathOf(name)}.part`, record)
   renameSync(`${pathOf(name)}.part`, pathOf(name))
 }
 
-const { server, port } = await listen(values.port)
-const cluster = await join(values, { meta: Buffer.from(`127.0.0.1:${port}`) })
-cluster.handle('keep', ({ body }) => keep(Buffer.from(body)))
+const { server, port } = await listen(options.port)
+const cluster = await join(options, { meta: Buffer.from(`127.0.0.1:${port}`) })
+cluster.handle('keep', ({ body }) => store(Buffer.from(body)))
 const ring = cluster.ring('files', { slots: 128, replicas: 2 })
 
-const copy = async (to, whole) => {
-  await cluster.send(to, 'keep', whole, { reliable: true, timeoutMs: 5_000 })
+const copy = async (to, record) => {
+  await cluster.send(to, 'keep', record, { reliable: true, timeoutMs: 5_000 })
 }
-const isOurs = (name) => ring.preferenceList(name).some((member) => member.isSelf)
-const others = (name) => ring.preferenceList(name).filter((member) => !member.isSelf)
-/** Resolves once the other owners have a file, whoever owns it by then: one may die meanwhile. */
-async function share(name, whole) {
-  for (let triesLeft = SHARE_TRIES; ; triesLeft--) {
-    const copied = await Promise.allSettled(others(name).map((member) => copy(member, whole)))
+const belongsHere = (name) => ring.preferenceList(name).some((member) => member.isSelf)
+const otherReplicas = (name) => ring.preferenceList(name).filter((member) => !member.isSelf)
+/**
+ * Copies a record to the file's other replicas. A replica may fail during the copy, so each retry
+ * waits for the ring to settle and looks up the replicas again.
+ */
+async function replicate(name, record) {
+  for (let retriesLeft = MAX_REPLICATION_RETRIES; ; retriesLeft--) {
+    const copied = await Promise.allSettled(
+      otherReplicas(name).map((member) => copy(member, record)),
+    )
     const failed = copied.find(({ status }) => status === 'rejected')
     if (failed === undefined) return
-    if (triesLeft === 0) throw failed.reason
+    if (retriesLeft === 0) throw failed.reason
     await ring.settled()
   }
 }
-const all = () =>
-  readdirSync(values.dir)
+const readAllFiles = () =>
+  readdirSync(options.dir)
     .filter((file) => !file.endsWith('.part'))
-    .map((file) => unpack(readFileSync(path.join(values.dir, file))))
+    .map((file) => unpack(readFileSync(path.join(options.dir, file))))
 
-// Before slots move to another member, it gets their files.
+// Before slots move to another member, copy their files to that member.
 ring.on('release', async ({ slots, to, reason }) => {
   if (reason !== 'moved') return
-  for (const { name, version, bytes } of all()) {
+  for (const { name, version, bytes } of readAllFiles()) {
     if (slots.includes(ring.slotOf(name))) await copy(to, pack(name, version, bytes))
   }
 })
 
-/** Copies each file to the members that should have it; then deletes it here if we should not. */
+/**
+ * Copies each local file to the members that should store it, and then deletes the local copy if
+ * this member is not one of them.
+ */
 async function repair() {
-  for (const { name, version, bytes } of all()) {
-    const whole = pack(name, version, bytes)
-    const wasOurs = isOurs(name)
-    const copied = await Promise.allSettled(others(name).map((member) => copy(member, whole)))
-    const safe = copied.every(({ status }) => status === 'fulfilled') && copied.length > 0
-    // Meanwhile it may have become ours, and been written anew.
-    if (safe && !wasOurs && !isOurs(name)) rmSync(pathOf(name))
+  for (const { name, version, bytes } of readAllFiles()) {
+    const record = pack(name, version, bytes)
+    const belongedHere = belongsHere(name)
+    const copied = await Promise.allSettled(
+      otherReplicas(name).map((member) => copy(member, record)),
+    )
+    const isReplicated = copied.every(({ status }) => status === 'fulfilled') && copied.length > 0
+    // Check again, because the file may have been assigned to this member and rewritten during the
+    // copy.
+    if (isReplicated && !belongedHere && !belongsHere(name)) rmSync(pathOf(name))
   }
 }
 let repairing = Promise.resolve()
-const repairSoon = () => {
+const scheduleRepair = () => {
   repairing = repairing.then(() => ring.settled()).then(repair, () => {})
 }
-ring.on('change', repairSoon)
-setInterval(repairSoon, 5_000).unref()
+ring.on('change', scheduleRepair)
+setInterval(scheduleRepair, 5_000).unref()
 
 const nameOf = ({ url }) => decodeURIComponent(url.split('?')[0].slice(1))
 const listener = httpOnRing(
@@ -109,12 +124,12 @@ const listener = httpOnRing(
   async (request, response) => {
     const name = nameOf(request)
     if (request.method === 'PUT') {
-      const parts = []
-      for await (const part of request) parts.push(part)
+      const chunks = []
+      for await (const chunk of request) chunks.push(chunk)
       const version = Math.max(Date.now(), 1 + (read(name)?.version ?? 0))
-      const whole = pack(name, version, Buffer.concat(parts))
-      keep(whole)
-      await share(name, whole)
+      const record = pack(name, version, Buffer.concat(chunks))
+      store(record)
+      await replicate(name, record)
       response.writeHead(201).end()
     } else {
       const file = read(name)
@@ -131,4 +146,4 @@ const stop = async () => {
   server.closeAllConnections()
   process.exit(0)
 }
-serve(cluster, stop, { port })
+announceReady(cluster, stop, { port })

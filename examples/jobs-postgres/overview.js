@@ -1,17 +1,22 @@
-// The page of the workers: what waits, who has done how much, and which parts of the queue each has now.
+// Serves a dashboard that shows the number of pending jobs, and each worker's slots and finished
+// jobs.
 import { listen, readPage } from '../member.js'
 
-const counts = `select coalesce(done_by, '') as worker, count(*)::int as jobs
+const COUNT_JOBS = `select coalesce(done_by, '') as worker, count(*)::int as jobs
   from jobs group by 1 order by 1`
-const add = 'insert into jobs (slot, payload) select i % $1, i from generate_series(1, $2) i'
+const INSERT_JOBS =
+  'insert into jobs (slot, payload) select i % $1, i from generate_series(1, $2) i'
 
-/** Any worker has the page; all show the same. Returns its server and port. */
-export async function serveOverview(wantedPort, { pool, cluster, ring }) {
-  const { server, port } = await listen(wantedPort)
+/**
+ * Starts the dashboard's HTTP server and resolves with the server and its port. Every worker serves
+ * the same dashboard.
+ */
+export async function serveOverview(requestedPort, { pool, cluster, ring }) {
+  const { server, port } = await listen(requestedPort)
   const page = readPage(new URL('./page.html', import.meta.url))
 
   async function overview() {
-    const { rows } = await pool.query(counts)
+    const { rows } = await pool.query(COUNT_JOBS)
     const parts = new Map()
     for (let slot = 0; slot < ring.slots; slot++) {
       const owner = ring.ownerOfSlot(slot)?.member.id ?? 'nobody'
@@ -28,16 +33,16 @@ export async function serveOverview(wantedPort, { pool, cluster, ring }) {
     return { waiting: rows.find(({ worker }) => worker === '')?.jobs ?? 0, workers }
   }
 
-  async function answer({ method, url }, response) {
+  async function respond({ method, url }, response) {
     if (url !== '/jobs') {
       return response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(page)
     }
-    if (method === 'POST') await pool.query(add, [ring.slots, 1_000])
-    const said = JSON.stringify(await overview())
-    response.writeHead(200, { 'content-type': 'application/json' }).end(said)
+    if (method === 'POST') await pool.query(INSERT_JOBS, [ring.slots, 1_000])
+    const body = JSON.stringify(await overview())
+    response.writeHead(200, { 'content-type': 'application/json' }).end(body)
   }
   server.on('request', (request, response) => {
-    answer(request, response).catch((error) => response.writeHead(503).end(`${error.message}\n`))
+    respond(request, response).catch((error) => response.writeHead(503).end(`${error.message}\n`))
   })
   return { server, port }
 }

@@ -9,7 +9,7 @@ FROM node:22-slim
 WORKDIR /service
 COPY --from=build /service .
 USER node
-# Others than this container may ask.
+# Listen on all interfaces so that the service is reachable from outside the container.
 ENV HOST=0.0.0.0
-# As process 1 it gets SIGTERM itself, and leaves the cluster.
+# Run node directly as PID 1, so that it receives SIGTERM and leaves the cluster gracefully.
 CMD ["node", "dist/src/main.js"]

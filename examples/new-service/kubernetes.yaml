@@ -1,4 +1,4 @@
-# Three copies:
+# Runs three replicas of the service. To deploy them, run:
 #   docker build -t new-service .
 #   kubectl create secret generic new-service --from-file=cluster.key
 #   kubectl apply -f kubernetes.yaml
@@ -10,13 +10,14 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: 3000 }
 ---
-# Where members look for each other.
+# Members discover each other through the DNS records of this headless Service.
 apiVersion: v1
 kind: Service
 metadata: { name: new-service-members }
 spec:
   clusterIP: None
-  # A member must find the others before it is ready: otherwise the first ones wait for each other.
+  # Members must discover each other before they are ready. Otherwise, the first pods would wait for
+  # each other forever.
   publishNotReadyAddresses: true
   selector: { app: new-service }
   ports:
@@ -34,14 +35,15 @@ spec:
   template:
     metadata: { labels: { app: new-service } }
     spec:
-      # Longer than NOTICE_MS, the last answers and a leave (the option leaveMs) may take together.
+      # This period must be longer than NOTICE_MS, the time to drain requests (DRAIN_TIMEOUT_MS) and
+      # the time to leave the cluster (the leaveMs option) combined.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
-      # So that a node that fails takes only its share along.
+      # Spread the pods across nodes, so that a node failure affects as few pods as possible.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -52,10 +54,11 @@ spec:
           image: new-service
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           resources: { requests: { cpu: 100m, memory: 128Mi } }
-          # The image of this machine; leave this out with a registry.
+          # Use the locally built image. Remove this setting if you pull the image from a registry.
           imagePullPolicy: IfNotPresent
           env:
-            # Clusters of one name become one if they ever meet.
+            # Give each cluster a unique name, because clusters with the same name merge if they
+            # ever connect.
             - { name: CLUSTER, value: new-service }
             - { name: MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
@@ -74,6 +77,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: new-service }
 spec:
-  # One at a time, so that its users have moved before the next one goes.
+  # Evict one pod at a time, so that each pod hands off its users before the next one stops.
   maxUnavailable: 1
   selector: { matchLabels: { app: new-service } }

@@ -1,16 +1,19 @@
-"""A counter for each user, in memory: GET /count counts the user's requests. It knows nothing of clusters.
+"""An in-memory counter service that has no clustering code. GET /count counts a user's requests.
 
-gyre agent beside each copy brings all requests of a user to one of them, and carries the counters along when
-others take over. Start three copies, each with an agent of its own, so six terminals; this is the first copy:
+A `gyre agent` sidecar runs next to each instance. The agents route all of a user's requests to one
+instance, and transfer the counters when another instance takes over. Start three instances and
+three agents, in six terminals. These commands start the first pair:
 
     python3 examples/sidecar/counter.py 3001
     npx gyre agent --config examples/sidecar/gyre.yaml --env N=1
 
-On Windows python3 is called py. The other copies have 3002 and N=2, 3003 and N=3. Ask any agent:
+For the other pairs, use 3002 with N=2, and 3003 with N=3. On Windows, use `py` instead of
+`python3`. Then send a request to any agent:
 
     curl -H "x-user: ann" http://127.0.0.1:8082/count
 
-Kubernetes stops both at the same moment. So after SIGTERM it goes on until the agent has fetched all counters.
+Kubernetes sends SIGTERM to the service and its agent at the same time, so the service keeps running
+until the agent has collected all of its counters.
 """
 
 import json
@@ -21,7 +24,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlsplit
 
-COUNTS = {}  # by slot: the counters of its users
+COUNTS = {}  # Maps each slot to the request counts of its users.
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -30,26 +33,30 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         if self.path == "/healthz":
-            return self.answer(b"well")
+            return self.respond(b"well")
         user, slot = self.headers["x-user"], self.headers["gyre-slot"]
         counts = COUNTS.setdefault(slot, {})
         counts[user] = counts.get(user, 0) + 1
-        said = {"user": user, "count": counts[user], "port": self.server.server_port}
-        self.answer(json.dumps(said).encode())
+        body = {"user": user, "count": counts[user], "port": self.server.server_port}
+        self.respond(json.dumps(body).encode())
 
     def do_POST(self):
         url = urlsplit(self.path)
         [slot] = parse_qs(url.query)["slot"]
         state = self.rfile.read(int(self.headers["content-length"] or 0))
-        if "gyre-agent" not in self.headers:  # a client: the agent's own calls have this header
-            return self.answer(b"only the agent may ask for this", 403)
-        if url.path == "/slots/release":  # another member takes over: what is in the answer goes there
-            return self.answer(json.dumps(COUNTS.pop(slot, {})).encode())
-        # What is still here is from before a crash of the agent: newer counters take its place.
+        # Only the agent's own calls have this header, so clients cannot reach the state transfer
+        # hooks.
+        if "gyre-agent" not in self.headers:
+            return self.respond(b"only the agent may ask for this", 403)
+        # The slot is moving. The agent delivers this response body to the new owner.
+        if url.path == "/slots/release":
+            return self.respond(json.dumps(COUNTS.pop(slot, {})).encode())
+        # The slot is being acquired. Any counters that are still here predate a crash of the agent,
+        # so the incoming counters overwrite them.
         COUNTS.setdefault(slot, {}).update(json.loads(state or "{}"))
-        self.answer(b"")
+        self.respond(b"")
 
-    def answer(self, body, status=200):
+    def respond(self, body, status=200):
         self.send_response(status)
         self.send_header("content-length", str(len(body)))
         self.end_headers()
@@ -59,17 +66,18 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
 
-def end(server):
+def shut_down(server):
+    """Waits up to 25 seconds for the agent to collect the counters, then stops the server."""
     for _ in range(250):
         if not any(COUNTS.values()):
             break
         time.sleep(0.1)
-    time.sleep(0.5)  # for requests under way
+    time.sleep(0.5)  # Let in-flight requests finish.
     server.shutdown()
 
 
 if __name__ == "__main__":
     ThreadingHTTPServer.daemon_threads = True
     server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
-    signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=end, args=[server]).start())
+    signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=shut_down, args=[server]).start())
     server.serve_forever()

@@ -1,4 +1,5 @@
-# A million seeds of a scenario, on 64 pods. When the Job has ended: gyre sim merge results/*.json
+# Runs a simulator scenario with a million seeds on 64 pods. When the Job has finished, combine the
+# results with `gyre sim merge results/*.json`.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -13,11 +14,12 @@ spec:
       restartPolicy: Never
       containers:
         - name: sweep
-          # An image of your own, in which gyre is installed.
+          # Replace this with your own image that has gyre installed.
           image: your-registry/gyre:latest
           command: [sh, -c]
-          # Indexes begin at 0, shards at 1. A sweep that finds something ends with a code above 0: the Job goes on,
-          # and merge tells.
+          # Job indexes start at 0, but shard numbers start at 1. A sweep that finds a failure exits
+          # with a non-zero code, so `|| true` keeps the Job running. `gyre sim merge` reports the
+          # failures.
           args:
             - >-
               npx gyre sim sweep swarm --seeds 1..1000000 --wall 5m

@@ -1,16 +1,18 @@
 import type { Cluster } from 'gyre'
 
 /**
- * Counts the visits of each user in memory. Whichever process is asked, the one that owns the user counts; when
- * a process stops or starts, the counts move along with the users.
+ * Counts each user's visits in memory. Any process accepts a visit and forwards it to the process
+ * that owns the user. When a process joins or leaves, the counts move to their new owners.
  */
 export class Visits {
-  /** The counts of the users of each slot that we own. */
+  /** The visit counts of the slots that this process owns, by slot and then by user. */
   private readonly slots = new Map<number, Map<string, number>>()
   private readonly route
 
   constructor(cluster: Cluster) {
     const users = cluster.ring('users', { slots: 256 })
+    // When a slot moves, `release` serialises its counts and `acquire` restores them on the new
+    // owner.
     users.carry({
       release: ({ slot }) => Buffer.from(JSON.stringify([...this.countsOf(slot)])),
       acquire: ({ slot }, state) => {
@@ -27,7 +29,7 @@ export class Visits {
     })
   }
 
-  /** Counts a visit, and resolves with how many it makes. */
+  /** Records a visit and resolves with the user's total number of visits. */
   count(user: string): Promise<number> {
     return this.route.forward(user, null)
   }

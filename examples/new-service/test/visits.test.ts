@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { simulate } from 'gyre/sim'
 import { Visits } from '../src/visits.js'
 
-test('no visit is forgotten when processes stop one after the other', async () => {
+test('no visits are lost when processes leave one after another', async () => {
   await simulate({ nodes: 3, seed: 1 }, async (world) => {
     const clusters = await world.joinAll()
     const [first, second, third] = clusters.map((cluster) => new Visits(cluster))
