@@ -34,22 +34,22 @@ t.test('pages', { skip }, async (t) => {
     const [north, south] = await startTwo(t, 'presence/server.js')
     const ann = await open(north, '#Ann')
     const bob = await open(south, '#Bob')
-    await ann.getByText('2 online; you are at north').waitFor()
-    await ann.getByText('Bob at south').waitFor()
+    await ann.getByText('2 online. You are connected to north').waitFor()
+    await ann.getByText('Bob on south').waitFor()
     await fits(ann)
     await ann.getByLabel('Your name').fill('Anna')
     await ann.getByLabel('Your name').press('Enter')
-    await bob.getByText('Anna at north').waitFor()
+    await bob.getByText('Anna on north').waitFor()
     await stopExample(south, 'SIGKILL')
-    await ann.getByText('1 online; you are at north').waitFor()
-    await bob.getByText('connecting').waitFor()
+    await ann.getByText('1 online. You are connected to north').waitFor()
+    await bob.getByText('Connecting…').waitFor()
   })
 
   await t.test('prices: each is loaded once, whichever process is asked', async (t) => {
     const both = await startTwo(t, 'prices/server.js')
     for (const one of both) {
       const page = await open(one)
-      await page.getByText('Answered by').waitFor()
+      await page.getByText('Served by').waitFor()
       await fits(page)
     }
     const { port } = both[0].ready
@@ -62,10 +62,10 @@ t.test('pages', { skip }, async (t) => {
   await t.test('chat: what one says, the other reads', async (t) => {
     const [north, south] = await startTwo(t, 'chat/server.js')
     const [ann, bob] = [await open(north, '#tea'), await open(south, '#tea')]
-    await ann.getByText('connected').waitFor()
-    await bob.getByText('connected').waitFor()
-    await ann.getByLabel('Say something').fill('hello')
-    await ann.getByLabel('Say something').press('Enter')
+    await ann.getByText('Connected').waitFor()
+    await bob.getByText('Connected').waitFor()
+    await ann.getByLabel('Message').fill('hello')
+    await ann.getByLabel('Message').press('Enter')
     await bob.getByText('hello').waitFor()
     await fits(bob)
   })

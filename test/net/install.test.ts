@@ -163,7 +163,8 @@ t.test(
     })
     t.teardown(() => child.kill('SIGKILL'))
     let said = ''
-    while (!said.includes('in the cluster as')) said += String(await once(child.stdout, 'data'))
+    while (!said.includes('the cluster endpoint is'))
+      said += String(await once(child.stdout, 'data'))
     child.kill('SIGTERM')
     t.same(await once(child, 'exit'), [0, null])
   },

@@ -78,8 +78,8 @@ t.test('the example of messages shows them all', async (t) => {
   for (const line of [
     /^b greets Ann, sent by a$/m,
     /^NO_HANDLER: b: no handler for sing$/m,
-    /^c answers: c greets all, sent by c$/m,
-    /^b hears rain \(broadcast of a\)$/m,
+    /^c responded: c greets all, sent by c$/m,
+    /^b received rain \(broadcast from a\)$/m,
     /^a sees that b is blue$/m,
   ]) {
     t.match(stdout, line)
@@ -108,12 +108,12 @@ t.test('the example of the README works with its neighbours, and leaves', async 
   }
   const first = start()
   await until(() => first.lines.length > 0)
-  const [, endpoint] = /listens at (\S+)/.exec(first.lines[0])!
+  const [, endpoint] = /is listening on (\S+)/.exec(first.lines[0])!
   const second = start('--seed', endpoint)
   await until(() => first.lines.some((line) => line.includes('2 members')))
   second.child.kill('SIGTERM')
   await once(second.child, 'close')
-  t.match(second.lines.at(-1), /left after \d+ pieces of work/)
+  t.match(second.lines.at(-1), /left the cluster after completing \d+ jobs/)
   await until(() => first.lines.some((line) => line.endsWith('alive → left')))
 })
 

@@ -82,9 +82,9 @@ t.test('gyre init makes a service that works as it is', async (t) => {
     t.teardown(() => child.kill('SIGKILL'))
     let said = ''
     child.stdout.on('data', (data) => (said += String(data)))
-    const ready = /(http:\S+), in the cluster as/
+    const ready = /listening on (http:\S+); the cluster endpoint is/
     while (!ready.test(said)) await once(child.stdout, 'data')
-    const [, page = ''] = /the cluster: (http:\S+)/.exec(said) ?? []
+    const [, page = ''] = /status page: (http:\S+)/.exec(said) ?? []
     return { child, url: ready.exec(said)![1], page }
   }
   const [one, two] = [await start(commands[0]), await start(commands[1])]
