@@ -1,5 +1,6 @@
-// Tests the service during a simulated process crash, using tap. Run it with `node
-// examples/simulate-tap.test.js`.
+// Tests the service during a simulated process crash, using tap. To run the test:
+//
+//     node examples/simulate-tap.test.js
 import t from 'tap'
 import { simulate } from 'gyre/sim'
 import { Service } from './service.js'
