@@ -21,7 +21,7 @@ const SIMULATIONS_GROUP = 'test/simulations.test.ts'
 const LOAD_TOLERANT_FILES = [
   'test/long/aged-cluster.test.ts',
   'test/long/consumers.test.ts',
-  'test/long/controls.test.ts',
+  'test/long/negative-controls.test.ts',
   'test/long/documents.test.ts',
   'test/long/rings.test.ts',
   'test/long/site.test.ts',

@@ -1,8 +1,8 @@
 import t from 'tap'
 import '../base/children.js'
-import { cables } from '../net/cables.js'
-import { halves } from '../net/halves.js'
-import { lossy } from '../net/lossy.js'
+import { cables } from '../net/unplugged-host.js'
+import { halves } from '../net/network-partition.js'
+import { lossy } from '../net/packet-loss.js'
 import { withoutNamespaces } from '../net/namespace.js'
 
 // Real processes behind a real firewall. `npm run test:networks` has each fault last for minutes.

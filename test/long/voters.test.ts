@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { directory, RIGHTS, votingNode } from '../net/new-voters.js'
+import { directory, RIGHTS, votingNode } from '../net/voting-nodes.js'
 import { until } from '../net/until.js'
 
 t.test('voters start again one after the other, and no other member loses a slot', async (t) => {

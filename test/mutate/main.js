@@ -55,7 +55,7 @@ function testsOf(layer) {
 async function verdictOf(mutant) {
   const [, layer] = mutant.file.split('/')
   const tests = testsOf(layer)
-  if (values.only !== 'sweeps' && (await notices('test/mutate/together.js', mutant, tests)))
+  if (values.only !== 'sweeps' && (await notices('test/mutate/run-test-files.js', mutant, tests)))
     return 'tests'
   if (values.only !== 'tests' && (await notices('test/mutate/sweeps.js', mutant, [layer])))
     return 'sweeps'
@@ -80,7 +80,7 @@ const chosen =
 // What fails without any fault would count each of them as noticed.
 for (const layer of new Set(chosen.map(({ file }) => file.split('/')[1]))) {
   const scripts = [
-    ['tests', 'test/mutate/together.js', testsOf(layer)],
+    ['tests', 'test/mutate/run-test-files.js', testsOf(layer)],
     ['sweeps', 'test/mutate/sweeps.js', [layer]],
   ]
   for (const [kind, script, args] of scripts) {

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
 import { replaceFile, replaceFileSync } from '../../lib/files/replace-file.js'
-import { votingNode } from './new-voters.js'
+import { votingNode } from './voting-nodes.js'
 import { until } from './until.js'
 
 // What members have kept, on disks that lose power, are full, or are a single mounted file.

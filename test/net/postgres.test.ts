@@ -4,7 +4,7 @@ import t from 'tap'
 import { joinCluster, type GyreError } from '../../lib/index.js'
 import { postgresLeases } from '../../lib/adapters/postgres.js'
 import { startExample, stopExample } from './example-process.js'
-import { keepsLeases, outlastsItsClock } from './leases.js'
+import { keepsLeases, outlastsItsClock } from './lease-store-contract.js'
 import { noPostgres, startPostgres } from './postgres.js'
 import { until } from './until.js'
 

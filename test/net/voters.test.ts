@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { ClusterRing } from '../../lib/index.js'
-import { directory, votingNode as node } from './new-voters.js'
+import { directory, votingNode as node } from './voting-nodes.js'
 import { until } from './until.js'
 
 // The voters of a ring are replaced while it runs.

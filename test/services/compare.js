@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { visitInPage } from './browser.js'
 import { balancerOf, copiesOf, SERVICES, startAlone } from './cluster.js'
-import { Client, THINGS } from './things.js'
+import { Client, THINGS } from './client-scenarios.js'
 
 const { values, positionals } = parseArgs({
   options: { short: { type: 'boolean', default: false } },

@@ -9,7 +9,7 @@ import {
 } from '../../sim/experiments/experiment.js'
 import { EXPERIMENTS, PLANTS } from '../../sim/index.js'
 
-// Only a sample of the bugs is shrunk here. test/long/controls.test.ts shrinks all of them.
+// Only a sample of the bugs is shrunk here. test/long/negative-controls.test.ts shrinks all of them.
 t.test('a small sweep detects each injected bug with the intended check', async (t) => {
   const controls = EXPERIMENTS.find(({ name }) => name === 'negative-controls')!
   const rows = await controls.measure({ ...controls.takes, shrinkEach: 60 }, 1)
