@@ -1,6 +1,6 @@
 // This group runs the faster simulations in one process for `npm run test:systems`.
 // `npm run test:long` runs each of these files separately, with all of its rounds.
-import './cluster/tree.test.js'
+import './cluster/dissemination/broadcast-tree.test.js'
 import './ownership/claims.test.js'
 import './sim/runs/run.test.js'
 import './simulations/playground.test.js'

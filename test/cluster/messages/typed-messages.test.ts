@@ -1,6 +1,6 @@
 import t from 'tap'
-import { json, type Codec, type GyreError } from '../../lib/index.js'
-import { simulate } from '../../sim/index.js'
+import { json, type Codec, type GyreError } from '../../../lib/index.js'
+import { simulate } from '../../../sim/index.js'
 
 // Messages, requests and state with values instead of bytes.
 

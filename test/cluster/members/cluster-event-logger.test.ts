@@ -3,11 +3,11 @@ import { EventEmitter } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { pino } from 'pino'
 import t from 'tap'
-import type { Member } from '../../lib/cluster/members/member.js'
-import { ClusterEventLogger } from '../../lib/cluster/members/cluster-event-logger.js'
-import type { LogFields, Logger } from '../../lib/index.js'
-import { systemRuntime, EventNotifier } from '../../lib/runtime/index.js'
-import { simulate } from '../../sim/index.js'
+import type { Member } from '../../../lib/cluster/members/member.js'
+import { ClusterEventLogger } from '../../../lib/cluster/members/cluster-event-logger.js'
+import type { LogFields, Logger } from '../../../lib/index.js'
+import { systemRuntime, EventNotifier } from '../../../lib/runtime/index.js'
+import { simulate } from '../../../sim/index.js'
 
 /** A logger of pino, and the lines that it has written, without what pino adds. */
 function log(): { readonly logger: Logger; readonly lines: LogFields[] } {

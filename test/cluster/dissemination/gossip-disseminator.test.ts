@@ -1,17 +1,20 @@
-import type { Cluster } from '../../lib/cluster/index.js'
-import { BroadcastBuffer, MAX_SEQUENCE } from '../../lib/cluster/dissemination/broadcast-buffer.js'
-import { SequenceDeduplicator } from '../../lib/cluster/dissemination/sequence-deduplicator.js'
-import type { StateChange } from '../../lib/state/index.js'
+import type { Cluster } from '../../../lib/cluster/index.js'
+import {
+  BroadcastBuffer,
+  MAX_SEQUENCE,
+} from '../../../lib/cluster/dissemination/broadcast-buffer.js'
+import { SequenceDeduplicator } from '../../../lib/cluster/dissemination/sequence-deduplicator.js'
+import type { StateChange } from '../../../lib/state/index.js'
 import {
   decodeBroadcasts,
   decodeFactsPage,
   encodeUserPacket,
-} from '../../lib/wire/user-packet-codec.js'
-import { simulate, type SimulatedWorld } from '../../sim/index.js'
+} from '../../../lib/wire/user-packet-codec.js'
+import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { partsOf } from '../base/parts.js'
-import { isWhole } from '../base/rounds.js'
+import { partsOf } from '../../base/parts.js'
+import { isWhole } from '../../base/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 

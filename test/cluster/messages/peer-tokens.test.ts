@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PeerTokens } from '../../lib/cluster/messages/peer-tokens.js'
+import { PeerTokens } from '../../../lib/cluster/messages/peer-tokens.js'
 
 t.test('the last token that a member has told holds until it tells another one', async (t) => {
   const asked: { tell(token: string): void; fail(): void }[] = []

@@ -1,14 +1,14 @@
-import type { Member } from '../../lib/cluster/members/member.js'
-import { NO_TRAITS } from '../../lib/cluster/members/traits.js'
+import type { Member } from '../../../lib/cluster/members/member.js'
+import { NO_TRAITS } from '../../../lib/cluster/members/traits.js'
 import {
   agree,
   handleViewRequest,
   VIEW_TOPIC,
-} from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
-import { ClusterKeys } from '../../lib/cluster/admin/cluster-keys.js'
-import { type Runtime, systemRuntime } from '../../lib/runtime/index.js'
-import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
-import { endpoint } from '../core/rig.js'
+} from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
+import { ClusterKeys } from '../../../lib/cluster/admin/cluster-keys.js'
+import { type Runtime, systemRuntime } from '../../../lib/runtime/index.js'
+import { parseKey, Keyring, newKey } from '../../../lib/encryption/index.js'
+import { endpoint } from '../../core/rig.js'
 import t from 'tap'
 
 /** A runtime in which no pause takes any time. */

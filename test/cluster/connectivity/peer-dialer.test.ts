@@ -1,12 +1,12 @@
-import type { Cluster } from '../../lib/cluster/index.js'
-import { PeerDialer } from '../../lib/cluster/connectivity/peer-dialer.js'
-import { systemRuntime } from '../../lib/runtime/index.js'
-import { decodeStream, encodeStream } from '../../lib/wire/index.js'
-import { simulate, type SimulatedWorld } from '../../sim/index.js'
-import { blockTcp } from '../../sim/network/rules.js'
-import { HandStream, turns } from './hand-stream.js'
+import type { Cluster } from '../../../lib/cluster/index.js'
+import { PeerDialer } from '../../../lib/cluster/connectivity/peer-dialer.js'
+import { systemRuntime } from '../../../lib/runtime/index.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
+import { simulate, type SimulatedWorld } from '../../../sim/index.js'
+import { blockTcp } from '../../../sim/network/rules.js'
+import { HandStream, turns } from '../../base/hand-stream.js'
 import t from 'tap'
-import { RelayServer } from '../../lib/cluster/connectivity/relay-server.js'
+import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 

@@ -1,5 +1,5 @@
-import type { Answer, Cluster, Message } from '../../lib/cluster/index.js'
-import { simulate, type SimulatedWorld } from '../../sim/index.js'
+import type { Answer, Cluster, Message } from '../../../lib/cluster/index.js'
+import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)

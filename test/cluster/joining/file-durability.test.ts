@@ -15,7 +15,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
-import { NOTHING, readSnapshot, SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
+import { NOTHING, readSnapshot, SnapshotFile } from '../../../lib/cluster/joining/snapshot-file.js'
 import {
   parseKey,
   KeyringFile,
@@ -23,10 +23,10 @@ import {
   newKey,
   readKeyring,
   writeKeyring,
-} from '../../lib/encryption/index.js'
-import { fileSeeds } from '../../lib/discovery/file.js'
-import { systemRuntime } from '../../lib/runtime/index.js'
-import { onWindows, posix } from '../base/systems.js'
+} from '../../../lib/encryption/index.js'
+import { fileSeeds } from '../../../lib/discovery/file.js'
+import { systemRuntime } from '../../../lib/runtime/index.js'
+import { onWindows, posix } from '../../base/systems.js'
 
 // A file that a member says it has kept must be there after a loss of power: its text, and its name.
 

@@ -1,5 +1,5 @@
-import { OrderedDelivery } from '../../lib/cluster/dissemination/ordered-delivery.js'
-import { simulate } from '../../sim/index.js'
+import { OrderedDelivery } from '../../../lib/cluster/dissemination/ordered-delivery.js'
+import { simulate } from '../../../sim/index.js'
 import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)

@@ -1,13 +1,13 @@
-import { RpcChannel } from '../../lib/cluster/messages/rpc-channel.js'
-import { PeerDialer } from '../../lib/cluster/connectivity/peer-dialer.js'
-import type { Messenger } from '../../lib/cluster/messages/messenger.js'
-import { systemRuntime } from '../../lib/runtime/index.js'
-import { simulate } from '../../sim/index.js'
-import { encodeStream, encodeUserPacket } from '../../lib/wire/index.js'
-import { partsOf } from '../base/parts.js'
-import { HandStream, turns } from './hand-stream.js'
+import { RpcChannel } from '../../../lib/cluster/messages/rpc-channel.js'
+import { PeerDialer } from '../../../lib/cluster/connectivity/peer-dialer.js'
+import type { Messenger } from '../../../lib/cluster/messages/messenger.js'
+import { systemRuntime } from '../../../lib/runtime/index.js'
+import { simulate } from '../../../sim/index.js'
+import { encodeStream, encodeUserPacket } from '../../../lib/wire/index.js'
+import { partsOf } from '../../base/parts.js'
+import { HandStream, turns } from '../../base/hand-stream.js'
 import t from 'tap'
-import { RelayServer } from '../../lib/cluster/connectivity/relay-server.js'
+import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 

@@ -1,7 +1,7 @@
 import t from 'tap'
-import type { SequencePoint } from '../../lib/cluster/dissemination/ordered-delivery.js'
-import { BroadcastJoinOffsets } from '../../lib/cluster/dissemination/broadcast-join-offsets.js'
-import type { Runtime } from '../../lib/runtime/index.js'
+import type { SequencePoint } from '../../../lib/cluster/dissemination/ordered-delivery.js'
+import { BroadcastJoinOffsets } from '../../../lib/cluster/dissemination/broadcast-join-offsets.js'
+import type { Runtime } from '../../../lib/runtime/index.js'
 
 t.test('a member asks where to go on until its sender knows it', async (t) => {
   let answer = (_from: string): Uint8Array => Buffer.of()

@@ -11,16 +11,16 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
-import { joinCluster, newKey } from '../../lib/index.js'
-import { KeyringFile, readKeyring, writeKeyring } from '../../lib/encryption/index.js'
-import { simulate } from '../../sim/index.js'
-import { onWindows, posix } from '../base/systems.js'
+import { joinCluster, newKey } from '../../../lib/index.js'
+import { KeyringFile, readKeyring, writeKeyring } from '../../../lib/encryption/index.js'
+import { simulate } from '../../../sim/index.js'
+import { onWindows, posix } from '../../base/systems.js'
 
 // The file in which a member keeps its encryption keys.
 
 /**
  * Has members stand still while they write their keys: they are simulated, and their time would not wait for a real
- * disk. test/cluster/files.test.ts has disks that take their time.
+ * disk. test/cluster/joining/file-durability.test.ts has disks that take their time.
  */
 function standStill(t: Test): void {
   const { persist: keep } = KeyringFile.prototype

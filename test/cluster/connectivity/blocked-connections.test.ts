@@ -1,7 +1,7 @@
-import type { Cluster } from '../../lib/cluster/index.js'
-import { simulate } from '../../sim/index.js'
-import { blockTcp } from '../../sim/network/rules.js'
-import { partsOf } from '../base/parts.js'
+import type { Cluster } from '../../../lib/cluster/index.js'
+import { simulate } from '../../../sim/index.js'
+import { blockTcp } from '../../../sim/network/rules.js'
+import { partsOf } from '../../base/parts.js'
 import t from 'tap'
 
 const SLOTS = 64

@@ -1,8 +1,8 @@
 import t from 'tap'
-import type { GyreError } from '../../lib/base/error.js'
-import { type Cluster, type ClusterOptions, joinCluster, newKey } from '../../lib/index.js'
-import { parseKey } from '../../lib/encryption/index.js'
-import { simulate } from '../../sim/index.js'
+import type { GyreError } from '../../../lib/base/error.js'
+import { type Cluster, type ClusterOptions, joinCluster, newKey } from '../../../lib/index.js'
+import { parseKey } from '../../../lib/encryption/index.js'
+import { simulate } from '../../../sim/index.js'
 
 // Changes of the cluster's key that get into each other's way.
 

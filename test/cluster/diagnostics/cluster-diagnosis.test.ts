@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import type { Cluster, ClusterStatus, MemberStatus, RingStatus } from '../../lib/index.js'
+import type { Cluster, ClusterStatus, MemberStatus, RingStatus } from '../../../lib/index.js'
 import {
   ClusterDiagnosis,
   handleViewRequest,
   diagnose,
   type Trouble,
-} from '../../lib/cluster/diagnostics/cluster-diagnosis.js'
-import { readStatus } from '../../lib/cluster/diagnostics/status.js'
-import { simulate } from '../../sim/index.js'
-import { endpoint } from '../core/rig.js'
+} from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
+import { readStatus } from '../../../lib/cluster/diagnostics/status.js'
+import { simulate } from '../../../sim/index.js'
+import { endpoint } from '../../core/rig.js'
 
 // The one judgement of a cluster: page, /status and commands tell what it says.
 

@@ -1,12 +1,12 @@
-import { blockTcp, blockUdp } from '../../sim/network/rules.js'
+import { blockTcp, blockUdp } from '../../../sim/network/rules.js'
 import t from 'tap'
-import type { Cluster } from '../../lib/cluster/index.js'
-import { simulate, type SimulatedWorld } from '../../sim/index.js'
-import { BroadcastTree } from '../../lib/cluster/dissemination/broadcast-tree.js'
-import { BroadcastBuffer } from '../../lib/cluster/dissemination/broadcast-buffer.js'
-import type { Runtime } from '../../lib/runtime/index.js'
-import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../lib/wire/index.js'
-import { isWhole } from '../base/rounds.js'
+import type { Cluster } from '../../../lib/cluster/index.js'
+import { simulate, type SimulatedWorld } from '../../../sim/index.js'
+import { BroadcastTree } from '../../../lib/cluster/dissemination/broadcast-tree.js'
+import { BroadcastBuffer } from '../../../lib/cluster/dissemination/broadcast-buffer.js'
+import type { Runtime } from '../../../lib/runtime/index.js'
+import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../../lib/wire/index.js'
+import { isWhole } from '../../base/rounds.js'
 
 // Broadcasts that are too many, or too long, for gossip; and who gets them.
 

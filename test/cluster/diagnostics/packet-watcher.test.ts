@@ -1,9 +1,9 @@
 import { gyre } from '#proto/gyre'
 import t from 'tap'
-import type { SeenPacket } from '../../lib/cluster/index.js'
-import { LEFT, wordOf } from '../../lib/core/index.js'
-import { digestOf, encodeUserPacket } from '../../lib/wire/index.js'
-import { simulate } from '../../sim/index.js'
+import type { SeenPacket } from '../../../lib/cluster/index.js'
+import { LEFT, wordOf } from '../../../lib/core/index.js'
+import { digestOf, encodeUserPacket } from '../../../lib/wire/index.js'
+import { simulate } from '../../../sim/index.js'
 
 // Datagrams, decoded for people.
 
