@@ -41,7 +41,7 @@ export interface ClusterEnvironment {
 }
 
 /** The components that make up one member. */
-export interface Parts extends InboundDispatcherDeps {
+export interface ClusterComponents extends InboundDispatcherDeps {
   readonly settings: Settings
   readonly versions: WireVersions
   readonly traits: MetadataPublisher
@@ -59,7 +59,7 @@ export function createComponents(
   environment: ClusterEnvironment,
   emitter: EventEmitter,
   met: () => void,
-): Parts {
+): ClusterComponents {
   const { transport, engineOf, ownershipDriverOf, versions = WIRE_VERSIONS } = environment
   const { cluster: name, protocol, keyring, identity, snapshot: path } = settings
   const runtime = guardRuntime(environment.runtime, (error) => shutdown.fail(error))
@@ -233,7 +233,7 @@ export function createComponents(
   const hasSeeds = settings.hasSeeds || past.endpoints.length > 0
   const judge = new ClusterDiagnosis({ runtime, roster, node, messenger })
   const open = isOpen(settings, transport.endpoint)
-  const inboundParts = {
+  const inboundDeps = {
     id,
     name,
     incarnation,
@@ -259,10 +259,10 @@ export function createComponents(
     judge,
     met,
   }
-  const inbound = new InboundDispatcher(inboundParts)
+  const inbound = new InboundDispatcher(inboundDeps)
   driver.listen(inbound)
 
   const packets = new PacketWatcher({ driver, runtime, notifier })
   const evictor = new MemberEvictor({ driver, roster, name, identity })
-  return { ...inboundParts, packets, evictor, settings, versions, traits: ownTraits, inbound }
+  return { ...inboundDeps, packets, evictor, settings, versions, traits: ownTraits, inbound }
 }

@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import t from 'tap'
 import type { LeaseStore } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 
 // What members lost, or kept for themselves, in rough or merely unusual times.
 
@@ -43,7 +43,7 @@ t.test('calls go on after 2³² of them', async (t) => {
     b.handle('echo', ({ body }) => body)
     const ask = (): Promise<Uint8Array> => a.request(b.id, 'echo', Buffer.of(7))
     await ask()
-    const { channels } = partsOf(a).messenger as unknown as {
+    const { channels } = componentsOf(a).messenger as unknown as {
       channels: { opened: Map<string, { calls: number }> }
     }
     channels.opened.get(b.id)!.calls = 2 ** 32 - 3
@@ -183,7 +183,7 @@ t.test('a stream that is dead without a word is replaced', async (t) => {
     }
     await ask(1, 500)
     await world.sleep(1_000)
-    const { channels } = partsOf(a).messenger as unknown as {
+    const { channels } = componentsOf(a).messenger as unknown as {
       channels: { opened: Map<string, { stream: { send(): void } }> }
     }
     const slow = ask(9, 5_000)

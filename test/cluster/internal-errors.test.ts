@@ -3,12 +3,12 @@ import { assert } from '../../lib/base/error.js'
 import type { NetworkDriver } from '../../lib/cluster/driver/network-driver.js'
 import type { RingGeneration } from '../../lib/cluster/rings/slots/ring-generation.js'
 import type { Cluster, ClusterRing } from '../../lib/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { simulate } from '../../sim/index.js'
 
 // What happens when gyre itself has a bug: an assertion fails in the engine, or in one ring.
 
-const driverOf = (cluster: Cluster): NetworkDriver => partsOf(cluster).driver
+const driverOf = (cluster: Cluster): NetworkDriver => componentsOf(cluster).driver
 const partOf = (ring: ClusterRing): RingGeneration['ownershipDriver'] => {
   return (ring as unknown as { generation: RingGeneration }).generation.ownershipDriver
 }
@@ -53,7 +53,7 @@ t.test('a bug in what a timer does closes the member too, also after a wait', as
       b.on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
       b.state.set('load', Buffer.from('1'))
       b.broadcast('news', Buffer.from('1'))
-      const { disseminator } = partsOf(b) as unknown as {
+      const { disseminator } = componentsOf(b) as unknown as {
         disseminator: Record<string, Record<string, () => never>>
       }
       disseminator[part][method] = fails

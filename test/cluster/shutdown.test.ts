@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { GyreError } from '../../lib/base/error.js'
 import { simulate } from '../../sim/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 
 // How a membership ends.
 
@@ -115,7 +115,7 @@ t.test('a leave that takes too long is cut off, and says so', async (t) => {
 t.test('a transport that never closes does not keep a member from ending', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll()
-    const { transport } = partsOf(cluster).driver
+    const { transport } = componentsOf(cluster).driver
     transport.close = () => new Promise(() => {})
     const began = world.now
     await cluster.leave()

@@ -173,7 +173,7 @@ t.test(
     const { node } = new Rig().start('b')
     const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
     const stallRecords = new StallAnnouncer({
-      deputy: { setStages: (stages, told) => void said.push({ stages, told }) },
+      heartbeatThread: { setStages: (stages, told) => void said.push({ stages, told }) },
       driver: { node, loop: { input: (act) => act(0) } },
       cluster: 'gyre',
       identity: undefined,

@@ -18,7 +18,7 @@ import {
 } from '../../lib/index.js'
 import { parseKey, Keyring, EncryptedTransport } from '../../lib/encryption/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
 // What somebody may try against a cluster. Each attack is aimed at one member; no member's view of
@@ -205,7 +205,7 @@ t.test('a member of a wrong version', async (t) => {
   const peer = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => peer.close())
   const stream = await peer.connect(parseEndpoint(all[0].self.endpoint), 1_000)
-  const { driver } = partsOf(all[1]) as unknown as {
+  const { driver } = componentsOf(all[1]) as unknown as {
     driver: { node: { syncOffer(joining: boolean): object } }
   }
   const offer = { ...driver.node.syncOffer(true), version: 99 } as never

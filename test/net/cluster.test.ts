@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cluster, join } from './real-cluster.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import t from 'tap'
 
 t.test('A cluster', async (t) => {
@@ -258,7 +258,9 @@ t.test('Noise from the network', async (t) => {
     const [first, second] = await cluster(t, 2)
     const states: string[] = []
     first.on('member', ({ state }) => void states.push(state))
-    const { driver } = partsOf(second) as unknown as { driver: { transport: { send: () => void } } }
+    const { driver } = componentsOf(second) as unknown as {
+      driver: { transport: { send: () => void } }
+    }
     driver.transport.send = () => {}
     await until(() => first.stats.probesRelayed >= 2)
     t.same(states, [])

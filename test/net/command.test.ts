@@ -11,7 +11,7 @@ import { VERSION } from '../../lib/cluster/diagnostics/status.js'
 import { joinCluster, newKey } from '../../lib/index.js'
 import { bindUdp } from '../../lib/transport/index.js'
 import { FakeTerminal } from '../cli/terminal.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
 t.test('gyre', async (t) => {
@@ -67,7 +67,7 @@ t.test('gyre', async (t) => {
       const terminal = new FakeTerminal()
       return Object.assign(terminal, { code: await run(args, terminal) })
     }
-    const { driver } = partsOf(sealed)
+    const { driver } = componentsOf(sealed)
     driver.loop.input((now) => {
       const { membership } = driver.node as unknown as { membership: Membership }
       membership.own.setDegraded(now, true)

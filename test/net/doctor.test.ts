@@ -8,7 +8,7 @@ import { joinCluster, newKey, type Cluster, type ClusterOptions } from '../../li
 import type { Runtime } from '../../lib/runtime/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
 import { FakeTerminal } from '../cli/terminal.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { onWindows } from '../base/systems.js'
 import { until } from './until.js'
 
@@ -104,7 +104,7 @@ t.test('networks that carry too little, other clusters, and clocks', async (t) =
     await examine('--seed', other.self.endpoint),
     /different cluster, "shop"\n +to join that cluster, pass --cluster/,
   )
-  const inside = partsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
+  const inside = componentsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
   const { runtime } = inside.inbound.deps
   const { wallMs } = runtime
   Object.assign(runtime, { wallMs: () => wallMs() + 120_000 })
@@ -116,7 +116,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
   const seed = await join(t)
   const seeds = [seed.self.endpoint]
   const two = await join(t, { id: 'm2', seeds })
-  const { networkFaults, reachability } = partsOf(two)
+  const { networkFaults, reachability } = componentsOf(two)
   await until(() => reachability.reached !== undefined)
   const at = two.self.endpoint
   t.match(
@@ -129,7 +129,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
     await examine('--seed', seeds[0]),
     /^1\n[^]*FAIL +m2: other members can reach this member over TCP only: open its port/,
   )
-  const { inbound } = partsOf(seed)
+  const { inbound } = componentsOf(seed)
   const answer = inbound.statusAsJson.bind(inbound)
   let asked = 0
   inbound.statusAsJson = async () => (asked++ === 0 ? answer() : Buffer.from(''))
@@ -145,7 +145,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
     return bound
   }
   const far = await join(t, { id: 'far', advertise: '192.0.2.1:1', transport })
-  const own = partsOf(far).driver.transport.endpoint
+  const own = componentsOf(far).driver.transport.endpoint
   const free = await bindUdp('127.0.0.1:0' as Endpoint)
   await free.close()
   const port = free.endpoint.split(':')[1]
@@ -159,7 +159,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
   for (const kind of ['UDP', 'TCP']) {
     t.match(closed, `FAIL   far cannot reach port ${port} of this host over ${kind}`)
   }
-  partsOf(far).relayServer.serve = () => Promise.resolve(false)
+  componentsOf(far).relayServer.serve = () => Promise.resolve(false)
   t.notMatch(await examine(...args), 'this host', 'a member of an earlier release')
   t.notMatch(await examine('--seed', own), 'this host')
   t.notMatch(await examine('--seed', own, '--bind', '127.0.0.1:0'), 'this host')

@@ -9,7 +9,7 @@ import '../base/children.js'
 import { readSnapshot, type SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
 import { joinCluster } from '../../lib/index.js'
 import { readKeyring } from '../../lib/encryption/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
 // What the machine may do to a process: kill it at any moment, and run out of file descriptors or disk space.
@@ -117,7 +117,9 @@ t.test('a full disk has room for a small snapshot: that of the last one', async 
   const faults: string[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))
   t.teardown(() => cluster.close())
-  const inside = partsOf(cluster) as unknown as { inbound: { deps: { snapshot: SnapshotFile } } }
+  const inside = componentsOf(cluster) as unknown as {
+    inbound: { deps: { snapshot: SnapshotFile } }
+  }
   const { snapshot } = inside.inbound.deps
   t.ok(await snapshot.keep())
   const kept = readFileSync(path, 'utf8')

@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { observe } from '../../lib/adapters/observe/index.js'
 import type { Cluster, NetworkFault } from '../../lib/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
 
@@ -33,7 +33,7 @@ t.test('health fails for what a restart mends, and for nothing else', async (t) 
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
   const info = `gyre_info{cluster="gyre",version="${version}",id="a"} 1\n`
   t.ok((await get('metrics')).text.includes(info), info)
-  const { networkFaults } = partsOf(one)
+  const { networkFaults } = componentsOf(one)
   const has = (code: NetworkFault['code'], member: string): void => {
     const present = [{ code, member, sentence: 'restart this member' }]
     Object.assign(networkFaults, { present, dueAt: 1e15 })

@@ -8,7 +8,7 @@ import { renderStatus } from '../../lib/cli/status-view.js'
 import { disagreementNotes } from '../../lib/cli/status.js'
 import { noResponseNote } from '../../lib/cli/top.js'
 import { newKey, type MemberStatus, type NetworkFault } from '../../lib/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { bindUdp } from '../../lib/transport/index.js'
 import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
@@ -82,7 +82,7 @@ t.test(
       sentence: string = told4,
     ): void => {
       // Nothing changes it: these members look no more.
-      Object.assign(partsOf(all[by]).networkFaults, {
+      Object.assign(componentsOf(all[by]).networkFaults, {
         present: [{ code, member, sentence }],
         dueAt: 1e15,
       })
@@ -99,14 +99,14 @@ t.test(
     say(4, 'NO_STREAMS', 'm3')
     t.match(await ask('links'), { code: 0, out: /m4 +ok +ok +ok +detour\n/ })
 
-    const { rings } = partsOf(all[1])
+    const { rings } = componentsOf(all[1])
     const jobs = all.map((one) => one.ring('jobs', { slots: 16 }))
     await Promise.all(jobs.map((ring) => ring.settled()))
     t.match(await ask('status', '--all'), { code: 0 })
     const statuses = rings.statuses.bind(rings)
     const shares = [{ id: 'm1', owned: 16, due: 3 }]
     rings.statuses = () => [{ ...statuses()[0], shares }]
-    const others = partsOf(all[2]).rings
+    const others = componentsOf(all[2]).rings
     const theirs = others.statuses.bind(others)
     others.statuses = () => [{ ...theirs()[0], shares: [] }]
     t.match(await ask('status', '--all'), {
@@ -115,7 +115,7 @@ t.test(
     })
 
     // Where the host that asks does not reach a member, another member asks it.
-    const { inbound } = partsOf(all[2])
+    const { inbound } = componentsOf(all[2])
     const statusAsJson = inbound.statusAsJson.bind(inbound)
     let asked = 0
     inbound.statusAsJson = async (of) => (asked++ === 0 ? Buffer.from('') : statusAsJson(of))
@@ -125,7 +125,7 @@ t.test(
     t.match(await ask('links'), { code: 1, err: /^no response from m2: / })
 
     // Of many members only those that not all reach.
-    const first = partsOf(all[0]).inbound
+    const first = componentsOf(all[0]).inbound
     const status = first.status()
     const lost = Array.from({ length: 15 }, (_, i): MemberStatus => {
       return { ...status.members[0], id: `x${i}`, state: 'faulty' }
@@ -249,7 +249,7 @@ t.test('eighty members and two rings fit into a window of 80 x 24', async (t) =>
 
 t.test('a trouble names who tells it, unless all do, or it is about that member', async (t) => {
   const all = await cluster(t, 3)
-  const { inbound } = partsOf(all[1])
+  const { inbound } = componentsOf(all[1])
   const status = inbound.status()
   const slow = {
     code: 'SLOW',

@@ -1,4 +1,4 @@
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import type { Script } from './transcript.js'
 
 // Scripts for the membership protocol: probes, suspicions, joins, leaves and repairs.
@@ -116,7 +116,7 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
     more: 1,
     only: '⇒',
     async play({ world, clusters, begin, say, join }) {
-      const { driver } = partsOf(clusters[0])
+      const { driver } = componentsOf(clusters[0])
       const meta = new Uint8Array(1_000)
       const records = Array.from({ length: 2_500 }, (_, i) => {
         const endpoint = Uint8Array.of(10, 1, i >> 8, i & 255, 1, 1)
@@ -135,7 +135,7 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
     options: { keys: [Buffer.alloc(32, 1)] },
     async play({ clusters, begin, say }) {
       for (const cluster of clusters) {
-        const { inbound } = partsOf(cluster)
+        const { inbound } = componentsOf(cluster)
         const change = inbound.keyChange.bind(inbound)
         inbound.keyChange = (asked) => {
           say(`${cluster.id} is asked: ${asked.op}`)

@@ -4,7 +4,7 @@ import type { StreamMessage } from '../../lib/conversations/index.js'
 import { incarnationOf, NOTES, STATE_NAMES, stateOf, type Journal } from '../../lib/core/index.js'
 import type { RingMessage } from '../../lib/ownership/index.js'
 import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
-import { partsOf } from '../base/parts.js'
+import { componentsOf } from '../base/parts.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 
 // Records the events in a small simulated cluster as a transcript, with one line per event:
@@ -129,7 +129,7 @@ class Writer {
 
   /** Records the observations that a member's protocol engine makes about other members. */
   attend(cluster: Cluster): void {
-    const { journal, node } = partsOf(cluster).driver
+    const { journal, node } = componentsOf(cluster).driver
     const note = journal.note.bind(journal)
     const heard: Journal['note'] = (now, kind, slot, detail) => {
       note(now, kind, slot, detail)

@@ -32,7 +32,7 @@ const SLOW_MS = 30_000
 
 export type TrafficKind = keyof typeof COST_MS
 
-interface TrafficBudgetParts {
+interface TrafficBudgetDeps {
   readonly id: string
   readonly runtime: Pick<Runtime, 'now'>
   readonly roster: Pick<MemberRoster, 'get'>
@@ -46,19 +46,19 @@ interface TrafficBudgetParts {
  * The tables hold only members that were contacted within the last minute of activity.
  */
 export class TrafficBudget {
-  private readonly parts: TrafficBudgetParts
+  private readonly deps: TrafficBudgetDeps
   /** The time at which each bucket is full again. A bucket without an entry is full. */
   private readonly fullAt = new Map<string, number>()
   private readonly slowUntil = new Map<string, number>()
   private pruneAt = 0
 
-  constructor(parts: TrafficBudgetParts) {
-    this.parts = parts
+  constructor(deps: TrafficBudgetDeps) {
+    this.deps = deps
   }
 
   /** Whether a member reports that it is slow, or has recently responded late. */
   isSlow(id: string): boolean {
-    const { roster, runtime } = this.parts
+    const { roster, runtime } = this.deps
     return (
       roster.get(id)?.degraded === true || runtime.now() < (this.slowUntil.get(id) ?? -Infinity)
     )
@@ -66,25 +66,25 @@ export class TrafficBudget {
 
   /** Whether traffic with a member is restricted, because that member or this one is slow. */
   isRestricted(id: string): boolean {
-    return this.isSlow(id) || this.isSlow(this.parts.id)
+    return this.isSlow(id) || this.isSlow(this.deps.id)
   }
 
   /** Records whether a member's latest response was late. */
   recordResponse(id: string, isLate: boolean): void {
-    if (isLate) this.slowUntil.set(id, this.parts.runtime.now() + SLOW_MS)
+    if (isLate) this.slowUntil.set(id, this.deps.runtime.now() + SLOW_MS)
     else this.slowUntil.delete(id)
   }
 
   /** Pays for one attempt and returns a function that refunds it, or undefined if the budget is spent. */
   take(kind: TrafficKind, id: string): (() => void) | undefined {
-    const now = this.parts.runtime.now()
+    const now = this.deps.runtime.now()
     if (now >= this.pruneAt) this.prune(now)
     const costs = new Map([
       [`${kind} ${id}`, COST_MS[kind] * (this.isRestricted(id) ? SLOW_FACTOR : 1)],
     ])
     // First connections are not extra traffic: a query opens one to every member.
     if (kind !== 'connect')
-      costs.set(TOTAL, TOTAL_COST_MS * (this.isSlow(this.parts.id) ? SLOW_FACTOR : 1))
+      costs.set(TOTAL, TOTAL_COST_MS * (this.isSlow(this.deps.id) ? SLOW_FACTOR : 1))
     const fullAt = (key: string): number => Math.max(now, this.fullAt.get(key) ?? now)
     for (const [key, ms] of costs) if (fullAt(key) + ms > now + CAPACITY_MS) return undefined
     for (const [key, ms] of costs) this.fullAt.set(key, fullAt(key) + ms)

@@ -234,7 +234,7 @@ export function readStatus(json: Uint8Array, from: string): ClusterStatus {
       // Members of the first release report neither faults nor problems, so the problems are
       // derived here.
       const seen = { ...status, faults: faultsIn(status) }
-      return { ...seen, troubles: troublesIn(status) ?? diagnose(seen) }
+      return { ...seen, troubles: problemsIn(status) ?? diagnose(seen) }
     }
   } catch {
     // Invalid JSON is reported in the same way as an unknown version.
@@ -248,8 +248,8 @@ function faultsIn({ faults }: Partial<ClusterStatus>): readonly NetworkFault[] {
     : []
 }
 
-function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | undefined {
-  const trouble = {
+function problemsIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | undefined {
+  const problem = {
     code: '',
     sentence: '',
     effect: '',
@@ -258,7 +258,7 @@ function troublesIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
     sinceMs: 0,
     urgent: true,
   }
-  if (!matchesTemplate({ troubles }, { troubles: [trouble] })) return undefined
+  if (!matchesTemplate({ troubles }, { troubles: [problem] })) return undefined
   // Members of earlier releases send only `sentence`.
   return (troubles as readonly Trouble[]).map((one) =>
     Object.assign(one, { message: one.sentence }),

@@ -29,11 +29,11 @@ export class SequenceDeduplicator {
     const at = this.gaps.findLastIndex(({ from }) => from <= number)
     const gap = this.gaps[at]
     if (gap === undefined || gap.to < number) return false
-    const parts = [
+    const remainingGaps = [
       { from: gap.from, to: number - 1 },
       { from: number + 1, to: gap.to },
     ]
-    this.gaps.splice(at, 1, ...parts.filter(({ from, to }) => from <= to))
+    this.gaps.splice(at, 1, ...remainingGaps.filter(({ from, to }) => from <= to))
     return true
   }
 }

@@ -252,8 +252,8 @@ export class ClusterJoiner {
 
   private scheduleRetry(): void {
     // Add jitter so that the members of a starting cluster do not all retry at the same time.
-    const spread = 0.5 + (this.deps.runtime.random() >>> 0) / 2 ** 32
-    this.cancelRetry = this.deps.runtime.after(this.backoff.next() * spread, () => this.retry())
+    const jitter = 0.5 + (this.deps.runtime.random() >>> 0) / 2 ** 32
+    this.cancelRetry = this.deps.runtime.after(this.backoff.next() * jitter, () => this.retry())
   }
 
   private async retry(): Promise<void> {

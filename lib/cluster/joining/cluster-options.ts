@@ -277,7 +277,7 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly protocol: ProtocolOptions
   readonly traits: Traits
   /** The heartbeat thread, if the `thread` option is set. */
-  readonly deputy: HeartbeatThread | undefined
+  readonly heartbeatThread: HeartbeatThread | undefined
   readonly networks: Networks | undefined
   readonly logger: Logger
   readonly keyring: Keyring | undefined
@@ -363,7 +363,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     ...waiting,
     transport: options.transport,
     networks: options.networks && new Networks(options.networks),
-    deputy: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,
+    heartbeatThread: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,
     signal: options.signal,
     logger: adaptConsole(options.logger ?? defaultLogger),
     tracing: options.tracing,

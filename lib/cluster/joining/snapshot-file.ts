@@ -46,8 +46,8 @@ export function readSnapshot(
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return NOTHING
-    const sentence = `ignoring the snapshot file ${path}: ${message}`
-    notifier.fault(new GyreError('SNAPSHOT_DAMAGED', sentence, { cause }))
+    const faultMessage = `ignoring the snapshot file ${path}: ${message}`
+    notifier.fault(new GyreError('SNAPSHOT_DAMAGED', faultMessage, { cause }))
     return NOTHING
   }
 }
@@ -257,8 +257,8 @@ export class SnapshotFile {
 
   /** Reports a failed write, unless the previous write failed too. */
   private fail(why: string, cause?: unknown): void {
-    const sentence = `cannot write ${this.options.path}: ${why}`
-    const error = new GyreError('SNAPSHOT_UNWRITABLE', sentence, { cause })
+    const faultMessage = `cannot write ${this.options.path}: ${why}`
+    const error = new GyreError('SNAPSHOT_UNWRITABLE', faultMessage, { cause })
     if (!this.failing) this.deps.notifier.fault(error)
     this.failing = true
   }

@@ -14,7 +14,7 @@ import type { MetadataPublisher } from './metadata-publisher.js'
 const REFUTATIONS_PER_STAGE = 4
 
 interface StallAnnouncerDeps {
-  readonly deputy: Pick<HeartbeatThread, 'setStages'>
+  readonly heartbeatThread: Pick<HeartbeatThread, 'setStages'>
   readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
   /** The name of the cluster. */
   readonly cluster: string
@@ -71,7 +71,7 @@ export class StallAnnouncer {
   }
 
   private setStages(stages: readonly BlockedStage[]): void {
-    const { deputy, driver } = this.deps
+    const { heartbeatThread: deputy, driver } = this.deps
     deputy.setStages(stages, (incarnation) => {
       driver.loop.input((now) => driver.node.outbid(now, incarnation))
     })

@@ -22,7 +22,7 @@ interface ChannelPoolDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly paths: Pick<PeerDialer, 'connect'>
+  readonly dialer: Pick<PeerDialer, 'connect'>
 }
 
 /** A channel that is open, or being opened. */
@@ -227,7 +227,7 @@ export class ChannelPool {
   }
 
   private async connect(id: string): Promise<RpcChannel> {
-    const { label, paths, runtime } = this.deps
+    const { label, dialer: paths, runtime } = this.deps
     if (this.stopped)
       throw new GyreError('UNKNOWN_MEMBER', `member "${id}" is unknown or no longer alive`)
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { simulate } from '../../../sim/index.js'
 import { blockTcp } from '../../../sim/network/rules.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import t from 'tap'
 
 const SLOTS = 64
@@ -62,7 +62,7 @@ t.test('A member keeps its slots if connections fail because the other host is g
     let wasCutOff = false
     for (let i = 0; i < 75; i++) {
       await world.sleep(200)
-      wasCutOff ||= partsOf(survivor).reachability.isCutOff
+      wasCutOff ||= componentsOf(survivor).reachability.isCutOff
     }
     t.notOk(wasCutOff)
     t.equal(survivor.ring('carts').owned.length, SLOTS)

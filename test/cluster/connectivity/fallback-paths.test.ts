@@ -4,7 +4,7 @@ import type { Messenger } from '../../../lib/cluster/messages/messenger.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'
 import { encodeStream, encodeUserPacket } from '../../../lib/wire/index.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import { HandStream, turns } from '../../base/hand-stream.js'
 import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
@@ -87,7 +87,7 @@ t.test(
     await simulate({ nodes: 2, checks: false }, async (world) => {
       const [a] = await world.joinAll()
       await world.until(() => a.members.length === 2, 20_000)
-      const { disseminator, driver } = partsOf(a)
+      const { disseminator, driver } = componentsOf(a)
       const inside = disseminator as never as {
         broadcasts: { waiting?: boolean }
         gossip(broadcast: object): void
@@ -125,7 +125,7 @@ t.test('A member that nothing reaches closes its standby streams when it ends', 
     // One of the others cannot be reached, either.
     world.partition([[3], [0]])
     await world.sleep(20_000)
-    const { standbys } = partsOf(clusters[3]).reachability as never as {
+    const { standbys } = componentsOf(clusters[3]).reachability as never as {
       standbys: Map<string, object>
     }
     t.ok(standbys.size > 0, [...standbys.keys()].join())

@@ -4,7 +4,7 @@ import { simulate } from '../../../sim/index.js'
 import { blockTcp } from '../../../sim/network/rules.js'
 import type { Fault } from '../../../sim/plans/plan.js'
 import { World } from '../../../sim/world/world.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import { HandStream } from '../../base/hand-stream.js'
 import t from 'tap'
 
@@ -25,7 +25,7 @@ t.test('An overloaded cluster recovers within ten seconds after the cause has go
     const [target, ...others] = await world.joinAll()
     target.handle('echo', ({ body }) => body)
     await world.sleep(10_000 - world.now)
-    for (const one of others) partsOf(one).messenger.disconnect(target.id, false)
+    for (const one of others) componentsOf(one).messenger.disconnect(target.id, false)
     const answered: number[] = []
     for (let second = 0; second < 16; second++) {
       const requests = others.map((one) =>
@@ -47,13 +47,13 @@ t.test(
       const clusters = await world.joinAll()
       clusters[7].handle('echo', ({ body }) => body)
       await world.sleep(10_000)
-      const { messenger } = partsOf(clusters[6])
+      const { messenger } = componentsOf(clusters[6])
       messenger.disconnect('node-7', false)
-      const responses = t.capture(messenger.paths.budget, 'recordResponse', () => {})
+      const responses = t.capture(messenger.dialer.budget, 'recordResponse', () => {})
       world.stall(7, 1_500)
       await clusters[6].request('node-7', 'echo', Buffer.of())
       await world.sleep(1_000)
-      t.equal(messenger.paths.detours, 0)
+      t.equal(messenger.dialer.detours, 0)
       t.same(responses()[0].args, ['node-7', true], 'the first response is recorded as late')
     })
   },
@@ -64,8 +64,8 @@ t.test('With an exhausted budget', async (t) => {
     const [a, b] = await world.joinAll()
     b.handle('echo', ({ body }) => body)
     await world.sleep(10_000)
-    const { messenger, reachability, relayServer } = partsOf(a)
-    const { paths } = messenger
+    const { messenger, reachability, relayServer } = componentsOf(a)
+    const { dialer: paths } = messenger
     const exhaust = (kind: Parameters<TrafficBudget['take']>[0], id: string): void => {
       while (paths.budget.take(kind, id));
     }
@@ -119,10 +119,10 @@ t.test('A slow member that cannot be reached is tried via two relays only', asyn
     const [caller, target, ...relays] = await world.joinAll()
     await world.sleep(10_000)
     world.rule(blockTcp({ from: [1], ways: 'both' }, 'lost'))
-    const { messenger } = partsOf(caller)
+    const { messenger } = componentsOf(caller)
     let relayed = 0
     for (const relay of relays) {
-      const { relayServer } = partsOf(relay)
+      const { relayServer } = componentsOf(relay)
       const serve = relayServer.serve.bind(relayServer)
       relayServer.serve = (stream, first) => {
         if ('relayOpen' in first && String(Buffer.from(first.relayOpen.from)) === caller.id)
@@ -131,7 +131,7 @@ t.test('A slow member that cannot be reached is tried via two relays only', asyn
       }
     }
     messenger.disconnect(target.id, false)
-    messenger.paths.budget.recordResponse(target.id, true)
+    messenger.dialer.budget.recordResponse(target.id, true)
     await t.rejects(caller.request(target.id, 'echo', Buffer.of(), { timeoutMs: 4_000 }))
     t.equal(relayed, 2)
   })
@@ -143,7 +143,7 @@ t.test('The relay that worked last is used again without drawing on the budget',
     target.handle('echo', ({ body }) => body)
     await world.sleep(10_000)
     world.partition([[0], [1]])
-    const { messenger } = partsOf(caller)
+    const { messenger } = componentsOf(caller)
     const reconnect = async (): Promise<number> => {
       const startedAt = world.now
       messenger.disconnect(target.id, false)
@@ -151,7 +151,7 @@ t.test('The relay that worked last is used again without drawing on the budget',
       return world.now - startedAt
     }
     t.ok((await reconnect()) >= 300)
-    while (messenger.paths.budget.take('relay', target.id));
+    while (messenger.dialer.budget.take('relay', target.id));
     t.ok((await reconnect()) < 50)
   })
 })
@@ -160,7 +160,7 @@ t.test('Fallbacks stop when the member is declared faulty', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const [caller, target] = await world.joinAll()
     await world.sleep(10_000)
-    const { paths } = partsOf(caller).messenger
+    const { dialer: paths } = componentsOf(caller).messenger
     // The greeting fails only after the member has been declared faulty.
     const connecting = paths.connect(target.id, async () => {
       world.kill(1)
@@ -180,7 +180,7 @@ t.test('No fallback is tried if the member itself rejects the connection', async
     const [caller, target] = await world.joinAll()
     await world.sleep(10_000)
     let greetings = 0
-    const connecting = partsOf(caller).messenger.paths.connect(target.id, async () => {
+    const connecting = componentsOf(caller).messenger.dialer.connect(target.id, async () => {
       greetings++
       throw new GyreError('UNREACHABLE', 'rejects the caller')
     })

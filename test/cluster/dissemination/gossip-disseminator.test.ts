@@ -13,7 +13,7 @@ import {
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import { isWhole } from '../../base/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
@@ -290,7 +290,7 @@ t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
   t.same(decodeBroadcasts(junk), [])
   t.same(decodeFactsPage(junk), { facts: [], all: false })
   await inCluster(2, async (world, [a, b]) => {
-    const { driver } = partsOf(a)
+    const { driver } = componentsOf(a)
     driver.post('node-1', junk)
     const strange = { run: 1, since: 0, upto: 1, facts: [] }
     driver.post('node-1', encodeUserPacket({ facts: [{ owner: 'nobody', ...strange }] }))
@@ -309,7 +309,7 @@ t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
     driver.post('node-1', encodeUserPacket({ broadcasts: [{ origin: 'node-1', ...origin }] }))
     const ring = { name: 'not here', message: { kind: 'ready', move: 1 } } as const
     driver.post('node-1', encodeUserPacket({ ring }))
-    const { messenger } = partsOf(a)
+    const { messenger } = componentsOf(a)
     const unknown = messenger.callInternal('node-1', 'of a later version', junk)
     await t.rejects(unknown, { code: 'NO_HANDLER' })
     await world.sleep(1_000)
@@ -317,7 +317,7 @@ t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
     t.equal(b.stats.messagesMalformed, 4)
     t.same([...b.state.of('node-0')], [])
     t.equal(b.stats.broadcastsRepeated, 2)
-    t.equal(partsOf(b).roster.seen('nobody').runAt, Infinity)
+    t.equal(componentsOf(b).roster.seen('nobody').runAt, Infinity)
     t.same([...b.state.of('nobody')], [])
   })
 })
@@ -330,7 +330,7 @@ t.test('who is spoken for by another member is heard again', async (t) => {
       one.handle('t', ({ body }) => void heard.push(Buffer.from(body).toString()))
     victim.state.set('load', bytes('30'))
     await world.sleep(500)
-    const { driver } = partsOf(liar)
+    const { driver } = componentsOf(liar)
     const { incarnation } = victim.self
     for (const run of [incarnation, incarnation + 80_000]) {
       const fact = { key: 'load', version: 9_000, value: Buffer.from('forged'), deleted: false }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Cluster, ClusterOptions } from '../../../lib/cluster/index.js'
 import { RememberedPeers } from '../../../lib/cluster/joining/remembered-peers.js'
-import type { Parts } from '../../../lib/cluster/wiring.js'
+import type { ClusterComponents } from '../../../lib/cluster/wiring.js'
 import { LEFT, parseEndpoint } from '../../../lib/core/index.js'
 import { simulate } from '../../../sim/index.js'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -126,7 +126,7 @@ t.test('a member without UDP survives a restart of its TCP proxy', async (t) => 
 t.test('status() lists the 256 latest departures and counts the rest', async (t) => {
   await simulate({ nodes: 1, checks: false }, async (world) => {
     const cluster = await world.join(0, { seeds: [] })
-    const { node, loop } = (cluster as unknown as { parts: Parts }).parts.driver
+    const { node, loop } = (cluster as unknown as { parts: ClusterComponents }).parts.driver
     for (let n = 0; n < 300; n++) {
       const record = { ...node.record, id: Buffer.from(`pod-${n}`) }
       loop.input((now) => node.learn(now, [record, { ...record, word: record.word | LEFT }]))

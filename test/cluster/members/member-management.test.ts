@@ -7,7 +7,7 @@ import { leaveText } from '../../../lib/core/index.js'
 import { joinCluster, newIdentity, newKey, type Cluster } from '../../../lib/index.js'
 import { SigningIdentity } from '../../../lib/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import t from 'tap'
 
 t.test('traits that a listener changes are those that hold', async (t) => {
@@ -136,7 +136,7 @@ t.test('missing file descriptors are told once a minute', async (t) => {
     const [one] = await world.joinAll()
     const faults: string[] = []
     one.on('fault', ({ message }) => void faults.push(message))
-    const { transport } = partsOf(one).driver
+    const { transport } = componentsOf(one).driver
     for (let i = 0; i < 8; i++) {
       transport.failures.streamsUnopened += 2
       await world.sleep(10_000)

@@ -111,7 +111,7 @@ t.test('A channel', async (t) => {
       runtime: systemRuntime,
       id: 'a',
       label: 1,
-      paths: {
+      dialer: {
         connect: async (to, greet) => {
           const stream = new HandStream()
           stream.give(encodeStream({ channelOpened: { refusal: '' } }))
@@ -150,7 +150,7 @@ t.test('A channel', async (t) => {
       return stream
     }
     const runtime = { ...systemRuntime, now: () => now }
-    const channels = new ChannelPool({ runtime, id: 'a', label: 1, paths: { connect } })
+    const channels = new ChannelPool({ runtime, id: 'a', label: 1, dialer: { connect } })
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000, signal: undefined }
     const answer = async (stream: HandStream, id: number): Promise<void> => {
       now += 1
@@ -278,7 +278,7 @@ t.test('A channel', async (t) => {
       runtime: systemRuntime,
       id: 'a',
       label: 1,
-      paths: { connect: (_to, greet) => greet(stream).then(() => stream) },
+      dialer: { connect: (_to, greet) => greet(stream).then(() => stream) },
     })
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 1_000, signal: undefined }
     for (const answer of [encodeStream({ channelOpened: { refusal: 'this is c' } }), undefined]) {

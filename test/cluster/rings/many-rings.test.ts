@@ -5,7 +5,7 @@ import { encodeRings } from '../../../lib/cluster/members/traits.js'
 import { RingListFetcher } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import { isWhole } from '../../base/rounds.js'
 
 // Tests members that have more rings than fit into their metadata.
@@ -98,7 +98,7 @@ t.test('a ring that cannot be published to the other members is not opened', asy
       world.until(() => false, 10),
       { message: /node-0 sees node-0$/ },
     )
-    const { traits } = partsOf(one)
+    const { traits } = componentsOf(one)
     const tell = traits.changeRings.bind(traits)
     traits.changeRings = () => {
       throw new GyreError('META_TOO_OFTEN', 'not now')

@@ -15,7 +15,7 @@ import {
   encodeForwardReply,
 } from '../../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import t from 'tap'
 
 // Tests that a request sent to any member is handled by the owner of its key.
@@ -308,7 +308,7 @@ t.test('the response of an owner is validated before it is used', async (t) => {
     await routed(2, telling, { idempotent }, async (_world, [ring], [a, b]) => {
       const key = keyOf(ring, 'node-1')
       const lie: Uint8Array[] = []
-      const { messenger } = partsOf(b) as unknown as {
+      const { messenger } = componentsOf(b) as unknown as {
         messenger: { handlers: { handlers: Map<string, Handler> } }
       }
       const honest = messenger.handlers.handlers.get('route:jobs:do') as Handler

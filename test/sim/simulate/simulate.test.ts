@@ -4,7 +4,7 @@ import { labelOf, type Endpoint, type MemberIndex } from '../../../lib/core/inde
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'
-import { partsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/parts.js'
 import { injectBug } from '../../../sim/plants/index.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {
@@ -167,7 +167,7 @@ t.test('key rotation during a partition behaves the same way in every run', asyn
 t.test('a member that joins a large cluster receives the member list in pages', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const first = await world.join(0, { seeds: [] })
-    const { driver } = partsOf(first)
+    const { driver } = componentsOf(first)
     driver.loop.input((now) => {
       const records = Array.from({ length: 3_000 }, (_, i) => ({
         word: 40,
@@ -190,7 +190,7 @@ t.test('Two clusters with the same name', async (t) => {
   const foreign = { protocol: { foreignGenesis: 'refuse' as const } }
   const seedOf = (cluster: Cluster): string[] => [cluster.self.endpoint]
   const genesis = (cluster: Cluster): number => {
-    const { driver } = partsOf(cluster)
+    const { driver } = componentsOf(cluster)
     return driver.node.genesis
   }
 
@@ -219,8 +219,8 @@ t.test('Two clusters with the same name', async (t) => {
       t.equal(lost.members.length, 2)
       t.equal(one.members.length, 2)
       const before = one.stats.droppedLabel
-      const { driver } = partsOf(other)
-      const { driver: ours } = partsOf(one)
+      const { driver } = componentsOf(other)
+      const { driver: ours } = componentsOf(one)
       await t.rejects(driver.syncWith(one.self.endpoint, false), {
         code: 'JOIN_REFUSED',
         message: /FOREIGN_GENESIS/,
@@ -327,7 +327,7 @@ t.test('The safety checks', async (t) => {
       { message: /^S16 \(.*\) at 0 ms: so; seed 1$/ },
     )
     await simulate({ nodes: 1 }, async (one) => {
-      const { driver } = partsOf(await one.join(0, { seeds: [] }))
+      const { driver } = componentsOf(await one.join(0, { seeds: [] }))
       const stranger = '9.9.9.9:1' as Endpoint
       driver.loop.input((now) => driver.node.receive(now, stranger, Uint8Array.of(1), 1))
       t.equal(driver.node.counters.droppedMalformed, 1)
@@ -335,7 +335,7 @@ t.test('The safety checks', async (t) => {
     const lying = simulate({ nodes: 3 }, async (one) => {
       const clusters = await one.joinAll()
       await one.sleep(2_000)
-      const { driver } = partsOf(clusters[0])
+      const { driver } = componentsOf(clusters[0])
       // Corrupt the member table without emitting an event, which only the final check can detect.
       driver.node.table.setWord(1 as MemberIndex, driver.node.table.word(1 as MemberIndex) | 2)
     })

@@ -31,7 +31,7 @@ export interface Announcement extends ReadPart {
 }
 
 /** This member's own entry for a ring, in the form in which other members receive it. */
-type OwnPart = Pick<Announcement, 'member' | 'rules' | 'voters' | 'since' | 'sent'>
+type OwnAnnouncement = Pick<Announcement, 'member' | 'rules' | 'voters' | 'since' | 'sent'>
 
 /** The result of comparing the ring options of all members. */
 export interface EffectiveRules {
@@ -78,8 +78,11 @@ export function otherParticipants(roster: Pick<MemberRoster, 'all'>, name: strin
  * member cannot close the ring on all the others. The initial voter list is part of the comparison
  * unless the voters have been changed since.
  */
-export function findEffectiveRules(own: OwnPart, parts: readonly Announcement[]): EffectiveRules {
-  const areChanged = [own, ...parts].some(({ sent, voters }) => {
+export function findEffectiveRules(
+  own: OwnAnnouncement,
+  announcements: readonly Announcement[],
+): EffectiveRules {
+  const areChanged = [own, ...announcements].some(({ sent, voters }) => {
     return voters === '' && sent.mode === 'majority'
   })
   const withVoters = <P extends Pick<ReadPart, 'rules' | 'sent' | 'voters'>>(part: P): P => {
@@ -92,7 +95,7 @@ export function findEffectiveRules(own: OwnPart, parts: readonly Announcement[])
     }
   }
   const ours = withVoters(own)
-  const other = findOverrulingMember(ours, parts.map(withVoters))
+  const other = findOverrulingMember(ours, announcements.map(withVoters))
   const { key } = (other ?? ours).sent
   return { other, ours: ours.rules, holds: (part) => withVoters(part).sent.key === key }
 }
@@ -108,7 +111,7 @@ export function findLeadingMember(others: readonly Announcement[]): Announcement
 }
 
 function findOverrulingMember(
-  own: OwnPart,
+  own: OwnAnnouncement,
   others: readonly Announcement[],
 ): Announcement | undefined {
   const isOurs = ({ sent }: Announcement): boolean => sent.key === own.sent.key

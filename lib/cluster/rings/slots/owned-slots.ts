@@ -75,9 +75,9 @@ export class OwnedSlots {
   }
 
   /** Registers state transfer hooks for the slots that this member owns now or acquires later. */
-  carry(carrier: StateTransferHooks): () => void {
+  carry(hooks: StateTransferHooks): () => void {
     const { states, ownership, runtime } = this.deps
-    const remove = states.carry(carrier)
+    const remove = states.carry(hooks)
     // Restart any handoff in progress, because it would move the slot without calling the new
     // `release` hook.
     ownership.restartHandoffs(this.slots)

@@ -223,7 +223,7 @@ export class StateSender {
 
   private timeLeft(endsAt: number): number {
     const { messenger, runtime } = this.deps
-    return Math.min(endsAt, messenger.paths.cutOffAt + CUT_OFF_MS) - runtime.now()
+    return Math.min(endsAt, messenger.dialer.cutOffAt + CUT_OFF_MS) - runtime.now()
   }
 
   private expire(): void {

@@ -63,7 +63,7 @@ export class StateTransfer {
   private readonly deps: StateTransferDeps
 
   private readonly calls: StateHookRunner
-  private carrier: RegisteredHooks | undefined
+  private registeredHooks: RegisteredHooks | undefined
   private readonly custody = new Map<number, Custody>()
   /** The last unfinished step for each slot. The steps of one slot run in order, and each is bounded. */
   private readonly steps = new Map<number, Promise<unknown>>()
@@ -82,26 +82,26 @@ export class StateTransfer {
   }
 
   get hasHooks(): boolean {
-    return this.carrier !== undefined
+    return this.registeredHooks !== undefined
   }
 
   /**
    * Registers the state transfer hooks, and returns a function that removes them.
    * @throws GyreError `BAD_OPTION`
    */
-  carry(carrier: StateTransferHooks): () => void {
+  carry(registeredHooks: StateTransferHooks): () => void {
     const { exchange } = this.deps
-    if (this.carrier !== undefined) {
+    if (this.registeredHooks !== undefined) {
       throw badOption(
         `ring "${this.deps.name}" already has state transfer hooks; remove them before calling carry() again`,
       )
     }
-    const registered = this.calls.register(carrier)
-    this.carrier = registered
+    const registered = this.calls.register(registeredHooks)
+    this.registeredHooks = registered
     exchange.acceptStates()
     return () => {
-      if (this.carrier !== registered) return
-      this.carrier = undefined
+      if (this.registeredHooks !== registered) return
+      this.registeredHooks = undefined
       exchange.refuseStates()
     }
   }
@@ -194,7 +194,7 @@ export class StateTransfer {
       custody.isSaved = false
       if (custody.transfer !== undefined) this.deps.exchange.sender.cancel(custody.transfer)
       custody.transfer = undefined
-      if (!this.hasHooks || custody.holder === this.carrier) return
+      if (!this.hasHooks || custody.holder === this.registeredHooks) return
       await this.pack(own, custody)
       const { packed, failure } = custody
       if (packed === undefined && failure !== undefined && this.isCurrent(own.slot, custody)) {
@@ -229,7 +229,7 @@ export class StateTransfer {
    */
   async invalidate(own: OwnedSlot): Promise<void> {
     const custody = this.custody.get(own.slot)
-    if (custody === undefined || this.carrier?.carrier.invalidate === undefined) return
+    if (custody === undefined || this.registeredHooks?.carrier.invalidate === undefined) return
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
   }
 
@@ -303,7 +303,7 @@ export class StateTransfer {
       const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }
       await waitUntil(runtime, () => this.hasHooks || !isNeeded(), polling)
     }
-    const { carrier } = this
+    const { registeredHooks: carrier } = this
     if (carrier === undefined) {
       return faults.stateLost(
         [own.slot],
