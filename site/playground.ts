@@ -1,5 +1,5 @@
-import { nameOf, PLACES, PlayedCluster, SLOTS } from './played-cluster.js'
-import { Visit } from './visit.js'
+import { nameOf, PLACES, PlayedCluster, SLOTS } from './playground-cluster.js'
+import { Visit } from './action-narrator.js'
 
 // The playground on a page: a picture of the ring, a table of its members, and what a visitor can do with them.
 

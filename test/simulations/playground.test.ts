@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
-import { PlayedCluster } from '../../site/played-cluster.js'
-import { Visit } from '../../site/visit.js'
+import { PlayedCluster } from '../../site/playground-cluster.js'
+import { Visit } from '../../site/action-narrator.js'
 
 // The cluster that visitors of the site play with, and what the page says about it.
 

@@ -1,4 +1,4 @@
-import { nameOf, SLOTS, type PlayedCluster } from './played-cluster.js'
+import { nameOf, SLOTS, type PlayedCluster } from './playground-cluster.js'
 
 /** A cut link has shown by then whom it keeps apart. */
 const CUT_SHOWS_MS = 3_000
