@@ -1,198 +1,226 @@
-import { nameOf, SLOTS, type PlayedCluster } from './playground-cluster.js'
+import { nameOf, SLOTS, type PlaygroundCluster } from './playground-cluster.js'
 
-/** A cut link has shown by then whom it keeps apart. */
-const CUT_SHOWS_MS = 3_000
-const NUMBERS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight']
+/** Time after which it is clear whether cutting a link has partitioned the cluster. */
+const CUT_DETECTION_MS = 3_000
+const NUMBER_WORDS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight']
 
-const slotsOf = (count: number): string => `${count} ${count === 1 ? 'slot' : 'slots'}`
+const formatSlots = (count: number): string => `${count} ${count === 1 ? 'slot' : 'slots'}`
 
-/** Last action of a visitor. */
-interface Deed {
-  readonly kind: 'start' | 'kill' | 'leave' | 'join' | 'cut' | 'heal' | 'hang'
-  readonly who: readonly number[]
+/** An action that the user performed in the playground. */
+interface Action {
+  readonly kind: 'start' | 'kill' | 'leave' | 'join' | 'cut' | 'heal' | 'pause'
+  readonly members: readonly number[]
   readonly atMs: number
-  /** The owner of each slot before. */
-  readonly before: readonly number[]
+  /** The owner of each slot before the action. */
+  readonly ownersBefore: readonly number[]
 }
 
-/** Actions of a visitor on the cluster, and what has come of the last one, in words. */
-export class Visit {
-  private readonly cluster: PlayedCluster
-  private deed: Deed
-  /** Time until each slot had an owner again; undefined: not yet. */
+/**
+ * Applies the user's actions to the playground's cluster, and describes the outcome of the latest
+ * action in words.
+ */
+export class ActionNarrator {
+  private readonly cluster: PlaygroundCluster
+  private action: Action
+  /**
+   * Time from the latest action until every slot had an owner again, or undefined if some slots
+   * still have no owner.
+   */
   private ownedAfterMs: number | undefined
-  /** Whether the cluster has come to rest since. */
-  private isOver = false
+  /** Whether the cluster has converged since the latest action. */
+  private hasConverged = false
 
-  constructor({ cluster }: { readonly cluster: PlayedCluster }) {
+  constructor(cluster: PlaygroundCluster) {
     this.cluster = cluster
-    this.deed = this.begin('start')
+    this.action = this.startAction('start')
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time by `ms` milliseconds. */
   run(ms: number): void {
-    const { cluster, deed } = this
+    const { cluster, action } = this
     cluster.run(ms)
-    if (!cluster.holders.includes(-1)) this.ownedAfterMs ??= cluster.world.now - deed.atMs
-    this.isOver ||= cluster.isAtRest
+    if (!cluster.slotOwners.includes(-1)) this.ownedAfterMs ??= cluster.world.now - action.atMs
+    this.hasConverged ||= cluster.isConverged
   }
 
   kill(index: number): void {
-    this.deed = this.begin('kill', index)
+    this.action = this.startAction('kill', index)
     this.cluster.kill(index)
   }
 
   leave(index: number): void {
-    this.deed = this.begin('leave', index)
+    this.action = this.startAction('leave', index)
     this.cluster.leave(index)
   }
 
   join(index: number): void {
-    this.deed = this.begin('join', index)
+    this.action = this.startAction('join', index)
     this.cluster.join(index)
   }
 
   cut(one: number, other: number): void {
-    this.deed = this.begin('cut', one, other)
+    this.action = this.startAction('cut', one, other)
     this.cluster.cut(one, other)
   }
 
   heal(): void {
-    this.deed = this.begin('heal')
+    this.action = this.startAction('heal')
     this.cluster.heal()
   }
 
-  /** Has a member stand still. */
-  hang(index: number, ms: number): void {
-    this.deed = this.begin('hang', index)
+  /** Pauses a member's process for `ms` milliseconds. */
+  pause(index: number, ms: number): void {
+    this.action = this.startAction('pause', index)
     this.cluster.world.stall(index, ms)
   }
 
-  /** How many more slots a member has than before the last action. */
-  gainOf(index: number): number {
-    if (this.deed.kind === 'start') return 0
-    const had = this.deed.before.filter((holder) => holder === index).length
-    return this.cluster.countOf(index) - had
+  /** Returns how many slots a member has gained since the latest action. A loss is negative. */
+  slotGainOf(index: number): number {
+    if (this.action.kind === 'start') return 0
+    const countBefore = this.action.ownersBefore.filter((owner) => owner === index).length
+    return this.cluster.slotCountOf(index) - countBefore
   }
 
-  /** Which way a request for a key goes, and why. */
-  tellWay(asked: number, key: string): string {
-    const { slot, owner, relay } = this.cluster.wayOf(asked, key)
-    const name = nameOf(asked)
+  /** Describes the route that a request for `key` takes when it is sent to the member `entry`. */
+  describeRoute(entry: number, key: string): string {
+    const { slot, owner, relay } = this.cluster.routeOf(entry, key)
+    const name = nameOf(entry)
     if (slot < 0) return `${name} is not in the ring.`
-    const place = `It is in slot ${slot}`
+    const prefix = `The key is in slot ${slot}`
     if (owner === undefined)
-      return `${place}, whose owner ${name} does not reach: the request waits.`
-    if (owner === asked) return `${place}, which ${name} owns itself: it answers at once.`
+      return `${prefix}. ${name} cannot reach the slot's owner, so the request waits.`
+    if (owner === entry)
+      return `${prefix}. ${name} owns that slot, so it handles the request locally.`
     const to = nameOf(owner)
     return relay === undefined
-      ? `${place}, which ${to} owns: ${name} sends the request to ${to}.`
-      : `${place}, which ${to} owns: ${name} has no link to ${to}, so ${nameOf(relay)} passes the request on.`
+      ? `${prefix}. ${to} owns that slot, so ${name} forwards the request to ${to}.`
+      : `${prefix}, which ${to} owns. ${name} has no link to ${to}, so ${nameOf(relay)} relays the request.`
   }
 
-  /** What the last action was, and what has come of it. Changes only with that. */
-  get story(): string {
-    const { isOver, deed } = this
-    const [name, other] = deed.who.map(nameOf)
-    const isEnd = deed.kind === 'kill' || deed.kind === 'leave'
-    if (isEnd && !deed.before.includes(deed.who[0])) return `${name} has ended. It had no slots.`
-    switch (deed.kind) {
+  /**
+   * A description of the latest action and its outcome so far. The text changes only when the
+   * outcome does.
+   */
+  get status(): string {
+    const { hasConverged, action } = this
+    const [name, other] = action.members.map(nameOf)
+    const isStop = action.kind === 'kill' || action.kind === 'leave'
+    if (isStop && !action.ownersBefore.includes(action.members[0]))
+      return `${name} has stopped. It owned no slots.`
+    switch (action.kind) {
       case 'start':
-        return isOver ? `Each of the ${SLOTS} slots has one owner.` : 'The members find each other.'
+        return hasConverged
+          ? `Each of the ${SLOTS} slots has one owner.`
+          : 'The members are discovering each other.'
       case 'kill':
-        return this.killed(name)
+        return this.describeKill(name)
       case 'leave':
-        if (this.others.length === 0) return `${name} has left: no member is left.`
-        return isOver
-          ? `${name} has left: its ${this.had} moved to ${this.heirs}, each once its work had ended.`
-          : `${name} leaves: its ${this.had} move to the others, each once its work has ended.`
+        if (this.otherMembers.length === 0) return `${name} has left. No members remain.`
+        return hasConverged
+          ? `${name} has left. Its ${this.previousSlots} moved to ${this.successors}.`
+          : `${name} is leaving. It hands off its ${this.previousSlots} as the work in progress finishes.`
       case 'join':
-        return this.joined(name)
+        return this.describeJoin(name)
       case 'cut':
-        return `The link ${name} – ${other} is cut. ${this.apart}`
+        return `The link between ${name} and ${other} is cut. ${this.cutOutcome}`
       case 'heal':
-        return isOver
-          ? 'All links work again, and each slot has one owner.'
-          : 'All links work again: within seconds the members agree.'
-      case 'hang':
-        return isOver
-          ? `${name} stood still, runs again, and has its ${this.had} back.`
-          : this.stalled(name)
+        return hasConverged
+          ? 'All links are restored, and each slot has one owner.'
+          : 'All links are restored. The members will agree on the owners within seconds.'
+      case 'pause':
+        return hasConverged
+          ? `${name} has resumed and owns its ${this.previousSlots} again.`
+          : this.describePause(name)
     }
   }
 
-  private begin(kind: Deed['kind'], ...who: readonly number[]): Deed {
-    const { holders, world } = this.cluster
+  private startAction(kind: Action['kind'], ...members: readonly number[]): Action {
+    const { slotOwners, world } = this.cluster
     this.ownedAfterMs = undefined
-    this.isOver = false
-    return { kind, who, atMs: world.now, before: [...holders] }
+    this.hasConverged = false
+    return { kind, members, atMs: world.now, ownersBefore: [...slotOwners] }
   }
 
-  private killed(name: string): string {
-    const { ownedAfterMs, had } = this
-    if (this.others.length === 0) return `${name} was killed: no member is left.`
+  private describeKill(name: string): string {
+    const { ownedAfterMs, previousSlots } = this
+    if (this.otherMembers.length === 0) return `${name} was killed. No members remain.`
     if (ownedAfterMs === undefined) {
-      return `${name} was killed: its ${had} have no owner until the others notice.`
+      return `${name} was killed. No member serves its ${previousSlots} until the failure is detected.`
     }
     const seconds = (ownedAfterMs / 1_000).toFixed(1)
-    return `${name} was killed: within ${seconds} s its ${had} moved to ${this.heirs}.`
+    return `${name} was killed. Within ${seconds} s, its ${previousSlots} moved to ${this.successors}.`
   }
 
-  private joined(name: string): string {
-    const { cluster, deed, isOver } = this
-    if (!isOver) return `${name} joins: slots move to it, each once its work has ended.`
-    const [index] = deed.who
-    if (this.others.length === 0) return `${name} has joined, and owns all ${SLOTS} slots.`
-    const moved = cluster.holders.filter((holder, slot) => holder !== deed.before[slot]).length
-    const got = cluster.countOf(index)
-    const stayed =
-      moved === got ? `the other ${SLOTS - got} stayed` : `${moved - got} others moved, too`
-    return `${name} has joined: ${slotsOf(got)} moved to it, ${stayed}.`
+  private describeJoin(name: string): string {
+    const { cluster, action, hasConverged } = this
+    if (!hasConverged)
+      return `${name} is joining. Slots move to it as their work in progress finishes.`
+    const [index] = action.members
+    if (this.otherMembers.length === 0) return `${name} has joined and owns all ${SLOTS} slots.`
+    const moved = cluster.slotOwners.filter(
+      (owner, slot) => owner !== action.ownersBefore[slot],
+    ).length
+    const gained = cluster.slotCountOf(index)
+    const rest =
+      moved === gained
+        ? `The other ${SLOTS - gained} did not move.`
+        : `Another ${formatSlots(moved - gained)} also moved.`
+    return `${name} has joined and taken over ${formatSlots(gained)}. ${rest}`
   }
 
-  /** What a cut link does. */
-  private get apart(): string {
-    const { cluster, deed } = this
-    const { world, twice } = cluster
+  /** A sentence that describes how the cut links affect the cluster. */
+  private get cutOutcome(): string {
+    const { cluster, action } = this
+    const { world, splitSlotCount } = cluster
     const running = world.running()
-    if (twice > 0)
-      return `Some members are cut off from each other: ${slotsOf(twice)} have two owners.`
-    if (running.some((one) => running.some((other) => !cluster.sees(one, other)))) {
-      return 'Some members are cut off from each other.'
+    if (splitSlotCount > 0)
+      return `The cluster is partitioned, and there are two owners for ${formatSlots(splitSlotCount)}.`
+    if (running.some((one) => running.some((other) => !cluster.seesAsLive(one, other)))) {
+      return 'The cluster is partitioned.'
     }
-    return world.now < deed.atMs + CUT_SHOWS_MS
-      ? 'Now the others pass on what the two have to say.'
-      : 'All stay members, since others pass on what the two have to say.'
+    return world.now < action.atMs + CUT_DETECTION_MS
+      ? 'Other members now relay messages between the two.'
+      : 'Both stay in the cluster, because other members relay their messages.'
   }
 
-  private stalled(name: string): string {
-    const { cluster, deed, had } = this
-    if (!cluster.isStalled(deed.who[0])) return `${name} runs again, and gets its ${had} back.`
-    return cluster.holders.includes(-1)
-      ? `${name} stands still: nobody does the work of its ${had} until the others notice.`
-      : `${name} stands still: the others have its ${had}.`
+  private describePause(name: string): string {
+    const { cluster, action, previousSlots } = this
+    if (!cluster.isStalled(action.members[0]))
+      return `${name} has resumed and is taking back its ${previousSlots}.`
+    return cluster.slotOwners.includes(-1)
+      ? `${name} is paused. No member serves its ${previousSlots} until the pause is detected.`
+      : `${name} is paused. The other members have taken over its ${previousSlots}.`
   }
 
-  /** The slots that the member had before. */
-  private get had(): string {
-    const { before, who } = this.deed
-    return slotsOf(before.filter((holder) => holder === who[0]).length)
+  /**
+   * The number of slots that the affected member owned before the action, as text such as "13
+   * slots".
+   */
+  private get previousSlots(): string {
+    const { ownersBefore, members } = this.action
+    return formatSlots(ownersBefore.filter((owner) => owner === members[0]).length)
   }
 
-  /** The members that have these slots now. */
-  private get heirs(): string {
-    const { before, who } = this.deed
-    const now = before.flatMap((holder, slot) =>
-      holder === who[0] ? [this.cluster.holders[slot]] : [],
+  /**
+   * A phrase such as "the other four members" for the members that took over the affected member's
+   * slots.
+   */
+  private get successors(): string {
+    const { ownersBefore, members } = this.action
+    const now = ownersBefore.flatMap((owner, slot) =>
+      owner === members[0] ? [this.cluster.slotOwners[slot]] : [],
     )
     const { size } = new Set(now)
-    if (size === this.others.length) return `the other ${NUMBERS[size]}`
-    return size === 1 ? 'one other' : `${NUMBERS[size]} others`
+    const isEveryMember = size === this.otherMembers.length
+    if (size === 1) return isEveryMember ? 'the remaining member' : 'one other member'
+    return isEveryMember
+      ? `the other ${NUMBER_WORDS[size]} members`
+      : `${NUMBER_WORDS[size]} other members`
   }
 
-  /** The members that stay, without the one that the last action concerns. */
-  private get others(): number[] {
-    const { cluster, deed } = this
-    return cluster.members.filter((index) => index !== deed.who[0])
+  /** The active members, excluding the member that the latest action was applied to. */
+  private get otherMembers(): number[] {
+    const { cluster, action } = this
+    return cluster.members.filter((index) => index !== action.members[0])
   }
 }

@@ -1,7 +1,7 @@
-/** As much of Node's `Buffer` as the codecs of lib/wire need: browsers have none. */
+/** A minimal browser replacement for Node's `Buffer`, with only the methods that lib/wire uses. */
 export class Buffer extends Uint8Array {
-  static from(from) {
-    const bytes = typeof from === 'string' ? new TextEncoder().encode(from) : from
+  static from(source) {
+    const bytes = typeof source === 'string' ? new TextEncoder().encode(source) : source
     const buffer = new Buffer(bytes.length)
     buffer.set(bytes)
     return buffer

@@ -1,5 +1,6 @@
-// Makes the site out of the documents as they stand: `npm run site` writes site/dist, which any web server can serve.
-// The reference comes from the comments of the public types; the playground runs the protocol's own code.
+// Builds the documentation site into site/dist, which any static web server can serve. Run it with
+// `npm run site`. The API reference is generated from the doc comments of the public types, and the
+// playground bundles gyre's real protocol code.
 import { build as bundle } from 'esbuild'
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,11 +11,11 @@ import { fileURLToPath } from 'node:url'
 const site = dirname(fileURLToPath(import.meta.url))
 const root = dirname(site)
 const pages = join(site, 'pages')
-const from = createRequire(import.meta.url)
-const run = (name, path, ...args) => {
+const require = createRequire(import.meta.url)
+const runTool = (name, path, ...args) => {
   execFileSync(
     process.execPath,
-    [join(dirname(from.resolve(`${name}/package.json`)), path), ...args],
+    [join(dirname(require.resolve(`${name}/package.json`)), path), ...args],
     {
       cwd: root,
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -24,44 +25,48 @@ const run = (name, path, ...args) => {
 
 rmSync(pages, { recursive: true, force: true })
 mkdirSync(join(pages, 'public'), { recursive: true })
-const papers = readdirSync(root).filter((name) => name.endsWith('.md'))
-for (const name of papers) cpSync(join(root, name), join(pages, name))
+const rootDocuments = readdirSync(root).filter((name) => name.endsWith('.md'))
+for (const name of rootDocuments) cpSync(join(root, name), join(pages, name))
 cpSync(join(root, 'docs'), join(pages, 'docs'), {
   recursive: true,
   filter: (path) => !path.endsWith('.ts'),
 })
-// Folders that documents link to, each as a page with its files.
-const shown = ['chat', 'presence', 'prices', 'sidecar'].map((name) => `examples/${name}`)
-for (const folder of ['deploy', 'examples', ...shown]) {
+// The documents link to these folders, so generate a page for each folder that shows its files.
+const linkedExamples = ['chat', 'presence', 'prices', 'sidecar'].map((name) => `examples/${name}`)
+for (const folder of ['deploy', 'examples', ...linkedExamples]) {
   const files = readdirSync(join(root, folder), { recursive: true }).filter((name) => {
     return /\.\w+$|Dockerfile$/.test(name) && !name.endsWith('.md')
   })
-  const texts = files.toSorted().map((name) => {
+  const sections = files.toSorted().map((name) => {
     const text = readFileSync(join(root, folder, name), 'utf8')
     return `## ${name}\n\n\`\`\`\`${extname(name).slice(1)}\n${text}\n\`\`\`\``
   })
   mkdirSync(dirname(join(pages, folder)), { recursive: true })
-  writeFileSync(join(pages, `${folder}.md`), `# ${folder}\n\n${texts.join('\n\n')}\n`)
+  writeFileSync(join(pages, `${folder}.md`), `# ${folder}\n\n${sections.join('\n\n')}\n`)
 }
-// What documents link to, and that is no document.
+// Copy the files other than Markdown pages that the documents link to, so that they are served
+// unchanged.
 for (const name of ['deploy', 'examples', 'proto', 'docs', 'LICENSE']) {
   const filter = (path) => !/\.md$|node_modules/.test(path)
   cpSync(join(root, name), join(pages, 'public', name), { recursive: true, filter })
 }
-// The first page begins as the README does, up to its picture and its first list. Here the playground follows.
-const [firstScreen] = readFileSync(join(root, 'README.md'), 'utf8').split('\nTo try it,')
-const first = readFileSync(join(site, 'index.md'), 'utf8')
+// The home page starts with the README's introduction, followed by the playground.
+const [introduction] = readFileSync(join(root, 'README.md'), 'utf8').split('\nTo try it,')
+const homePage = readFileSync(join(site, 'index.md'), 'utf8')
 writeFileSync(
   join(pages, 'index.md'),
-  first.replace('<!-- README -->', () => firstScreen.trim()),
+  homePage.replace('<!-- README -->', () => introduction.trim()),
 )
 cpSync(join(site, 'playground.md'), join(pages, 'playground.md'))
 cpSync(join(site, 'config.js'), join(pages, '.vitepress/config.js'))
 cpSync(join(site, 'theme'), join(pages, '.vitepress/theme'), { recursive: true })
 
-/** Modules of Node that the code of the playground names, but never calls in a browser. */
-const withoutNode = {
-  name: 'without-node',
+/**
+ * An esbuild plugin that replaces Node's built-in modules with empty stubs. The playground's code
+ * imports some of them, but never calls them in a browser.
+ */
+const stubNodeBuiltins = {
+  name: 'stub-node-builtins',
   setup({ onResolve, onLoad }) {
     const filter = new RegExp(`^(node:.*|${builtinModules.join('|')})$`)
     onResolve({ filter }, ({ path }) => ({ path, namespace: 'absent', sideEffects: false }))
@@ -75,7 +80,7 @@ await bundle({
   format: 'esm',
   minify: true,
   inject: [join(site, 'buffer.js')],
-  plugins: [withoutNode],
+  plugins: [stubNodeBuiltins],
 })
 
 const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -97,7 +102,7 @@ const options = {
   hidePageHeader: true,
   skipErrorChecking: true,
   treatWarningsAsErrors: true,
-  // Parts of public types that nobody names.
+  // These internal types appear in public signatures, but users never need to import them.
   intentionallyNotExported: [
     'NO_EVENTS',
     'Pressed',
@@ -117,6 +122,6 @@ const options = {
   ],
 }
 writeFileSync(join(pages, 'typedoc.json'), JSON.stringify(options))
-run('typedoc', 'bin/typedoc', '--options', join(pages, 'typedoc.json'))
+runTool('typedoc', 'bin/typedoc', '--options', join(pages, 'typedoc.json'))
 
-run('vitepress', 'bin/vitepress.js', 'build', pages, '--outDir', join(site, 'dist'))
+runTool('vitepress', 'bin/vitepress.js', 'build', pages, '--outDir', join(site, 'dist'))

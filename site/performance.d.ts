@@ -1,4 +1,7 @@
-/** Node adds this to a type that browsers have, too. */
+/**
+ * Declares the Node-only method that the library uses, which the browser's `Performance` type
+ * lacks.
+ */
 interface Performance {
   eventLoopUtilization?(): { readonly active: number }
 }

@@ -1,21 +1,27 @@
-import { nameOf, PLACES, PlayedCluster, SLOTS } from './playground-cluster.js'
-import { Visit } from './action-narrator.js'
+import { ActionNarrator } from './action-narrator.js'
+import { MAX_MEMBERS, nameOf, PlaygroundCluster, SLOTS } from './playground-cluster.js'
 
-// The playground on a page: a picture of the ring, a table of its members, and what a visitor can do with them.
+// The playground's user interface: a diagram of the ring, a table of members, and the controls.
 
-const ROUND = 2 * Math.PI
-/** A slot stands out for this long after it has moved. */
-const MOVED_MS = 2_500
-const HANG_MS = 4_000
-const START_MS = 3_000
-/** Time between two pictures: enough for the eye, and a third of the work for the processor. */
+const FULL_TURN = 2 * Math.PI
+/** How long a slot stays highlighted after it has moved. */
+const HIGHLIGHT_MS = 2_500
+const PAUSE_MS = 4_000
+const WARM_UP_MS = 3_000
+/**
+ * Minimum time between frames. The animation still looks smooth, and uses a third of the CPU time
+ * that 60 frames per second would.
+ */
 const FRAME_MS = 45
-/** A datagram is drawn for this long. */
-const FLIGHT_MS = 150
-/** By the state's number in the engine. */
+/** How long a UDP packet stays visible in the diagram. */
+const PACKET_VISIBLE_MS = 150
+/** The names of the member states, indexed by the protocol engine's state number. */
 const STATES = ['alive', 'suspect', 'faulty', 'left', 'unknown']
-const MARKS = ['●', '◐', '✕', '○', '·']
-/** White text can be read on each of them, and each be told from a white page and a black one. */
+const STATE_SYMBOLS = ['●', '◐', '✕', '○', '·']
+/**
+ * The members' colours. Each has enough contrast with white text, and with both light and dark page
+ * backgrounds.
+ */
 const COLOURS = [
   '#2472cb',
   '#c04d1b',
@@ -26,19 +32,25 @@ const COLOURS = [
   '#147d8d',
   '#6c717f',
 ]
-const NOBODY = 'var(--vp-c-text-3)'
+const UNOWNED_COLOUR = 'var(--vp-c-text-3)'
 
-/** A point on a circle around the middle of the picture; `part` 0…1, clockwise from the top. */
-function pointAt(radius: number, part: number): readonly [number, number] {
-  const angle = ROUND * (part - 0.25)
+/**
+ * Returns a point on a circle around the centre of the diagram. `fraction` runs from 0 to 1,
+ * clockwise from the top.
+ */
+function pointAt(radius: number, fraction: number): readonly [number, number] {
+  const angle = FULL_TURN * (fraction - 0.25)
   return [Math.round(radius * Math.cos(angle)), Math.round(radius * Math.sin(angle))]
 }
 
-const times = (count: number, make: (index: number) => string): string => {
-  return Array.from({ length: count }, (_, i) => make(i)).join('')
+const repeatMarkup = (count: number, render: (index: number) => string): string => {
+  return Array.from({ length: count }, (_, i) => render(i)).join('')
 }
 
-/** One slot around the top of the picture, turned to its place. */
+/**
+ * Returns the SVG for one slot, which is drawn at the top of the ring and then rotated into
+ * position.
+ */
 function slotMarkup(slot: number): string {
   const half = Math.PI / SLOTS
   const [sine, cosine] = [Math.sin(half), Math.cos(half)]
@@ -61,272 +73,314 @@ function rowMarkup(index: number): string {
   const name = nameOf(index)
   return `<tr hidden data-index="${index}">
     <th scope="row"><i style="background:${COLOURS[index]}"></i>${name} <span></span></th><td></td>
-    <td><button type="button" data-do="end"></button>
-      <button type="button" data-do="leave" aria-label="Let ${name} leave">Leave</button></td></tr>`
+    <td><button type="button" data-action="toggle"></button>
+      <button type="button" data-action="leave" aria-label="Let ${name} leave">Leave</button></td></tr>`
 }
 
 const PAGE = `
 <p class="wide" role="status"></p>
 <svg viewBox="-160 -160 320 320" role="img"
-  aria-label="The ring: each of its ${SLOTS} slots has the colour and the number of its owner. The table counts them.">
+  aria-label="Diagram of the ring. Each of the ${SLOTS} slots shows its owner's colour and number. The table lists each member's slot count.">
   <defs><marker id="gyre-tip" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="5" markerHeight="5" orient="auto">
     <path d="M0 0L8 4L0 8Z" fill="var(--vp-c-text-1)"/></marker></defs>
-  ${times(SLOTS, slotMarkup)}<path class="flights"/><path class="cuts"/>
-  <path class="wanted" d="M0 -116L7 -105L-7 -105Z"/><path class="way" marker-end="url(#gyre-tip)"/>${times(PLACES, memberMarkup)}
+  ${repeatMarkup(SLOTS, slotMarkup)}<path class="packets"/><path class="cuts"/>
+  <path class="slot-pointer" d="M0 -116L7 -105L-7 -105Z"/><path class="route" marker-end="url(#gyre-tip)"/>${repeatMarkup(MAX_MEMBERS, memberMarkup)}
 </svg>
 <div>
   <fieldset>
     <label>Key <input name="key" value="user 7" size="12" maxlength="60" autocomplete="off"></label>
-    <label>asked of <select name="asked">${times(PLACES, (i) => `<option value="${i}">${nameOf(i)}`)}</select></label>
+    <label>sent to <select name="entry">${repeatMarkup(MAX_MEMBERS, (i) => `<option value="${i}">${nameOf(i)}`)}</select></label>
   </fieldset>
   <output></output>
   <table class="members">
-    <thead><tr><th scope="col">Member</th><th scope="col">Slots</th><th scope="col">Do</th></tr></thead>
-    <tbody>${times(PLACES, rowMarkup)}</tbody>
+    <thead><tr><th scope="col">Member</th><th scope="col">Slots</th><th scope="col">Actions</th></tr></thead>
+    <tbody>${repeatMarkup(MAX_MEMBERS, rowMarkup)}</tbody>
   </table>
   <fieldset>
-    <button type="button" data-do="join">Add a member</button>
-    <button type="button" data-do="cut"></button>
-    <button type="button" data-do="heal">Mend all links</button>
+    <button type="button" data-action="join">Add a member</button>
+    <button type="button" data-action="cut"></button>
+    <button type="button" data-action="heal">Restore all links</button>
   </fieldset>
 </div>
 <details class="wide">
-  <summary>Who sees whom</summary>
+  <summary>Member lists</summary>
   <fieldset>
-    <button type="button" data-do="hang"></button>
-    <label>Lost packets <input type="range" name="loss" min="0" max="50" value="0"> <span>0 %</span></label>
+    <button type="button" data-action="pause"></button>
+    <label>Packet loss <input type="range" name="loss" min="0" max="50" value="0"> <span>0 %</span></label>
   </fieldset>
-  <table class="seen"></table>
+  <table class="member-lists"></table>
 </details>`
 
-/** Draws the playground into an element, and runs it while that is seen. Returns a function that stops it. */
-export function play(place: HTMLElement): () => void {
-  const playground = new Playground(place)
-  // By then the members have found each other.
-  playground.run(START_MS)
-  let isSeen = false
-  const watcher = new IntersectionObserver((entries) => {
-    isSeen = entries.some(({ isIntersecting }) => isIntersecting)
+/**
+ * Renders the playground into an element and runs the simulation while the element is visible.
+ * Returns a function that stops the simulation.
+ */
+export function mountPlayground(container: HTMLElement): () => void {
+  const playground = new Playground(container)
+  // Run the simulation ahead, so that the cluster has already formed in the first frame.
+  playground.run(WARM_UP_MS)
+  let isVisible = false
+  const visibilityObserver = new IntersectionObserver((entries) => {
+    isVisible = entries.some(({ isIntersecting }) => isIntersecting)
   })
-  watcher.observe(place)
+  visibilityObserver.observe(container)
   let last = performance.now()
   let frame = 0
   const step = (now: number): void => {
     frame = requestAnimationFrame(step)
     if (now - last < FRAME_MS) return
-    // Real time; what was hidden does not catch up.
-    if (isSeen) playground.run(Math.min(100, now - last))
+    // Follow real time, but limit each step so that the simulation does not catch up after the page
+    // was hidden.
+    if (isVisible) playground.run(Math.min(100, now - last))
     last = now
   }
   frame = requestAnimationFrame(step)
   return () => {
     cancelAnimationFrame(frame)
-    watcher.disconnect()
+    visibilityObserver.disconnect()
   }
 }
 
 type Link = readonly [one: number, other: number]
 
 class Playground {
-  private readonly place: HTMLElement
-  private readonly cluster = new PlayedCluster({ seed: Date.now() % 10_000 })
-  private readonly visit = new Visit({ cluster: this.cluster })
-  private flights: { readonly link: Link; readonly atMs: number }[] = []
-  /** Members that have ever run: they keep their places. */
-  private known = 0
-  /** The table of who sees whom, as it was last drawn. */
-  private views = ''
+  private readonly container: HTMLElement
+  private readonly cluster = new PlaygroundCluster(Date.now() % 10_000)
+  private readonly narrator = new ActionNarrator(this.cluster)
+  private packets: { readonly link: Link; readonly atMs: number }[] = []
+  /**
+   * The number of members that have ever run. Stopped members stay in the diagram and the table.
+   */
+  private shownCount = 0
+  /** The HTML of the "Member lists" table as it was last rendered. */
+  private memberListsHtml = ''
 
-  constructor(place: HTMLElement) {
-    this.place = place
-    place.innerHTML = PAGE
+  constructor(container: HTMLElement) {
+    this.container = container
+    container.innerHTML = PAGE
     const { world } = this.cluster
     world.observe({
       sent: ({ source, target }) => {
-        this.flights.push({ link: [source, target], atMs: world.now })
+        this.packets.push({ link: [source, target], atMs: world.now })
       },
     })
-    place.addEventListener('click', ({ target }) => this.click(target as Element))
-    this.one<HTMLInputElement>('[name=loss]').addEventListener('input', ({ target }) => {
+    container.addEventListener('click', ({ target }) => this.click(target as Element))
+    this.query<HTMLInputElement>('[name=loss]').addEventListener('input', ({ target }) => {
       const { value } = target as HTMLInputElement
       world.network.loss = Number(value) / 100
-      this.one('[name=loss] + span').textContent = `${value} %`
+      this.query('[name=loss] + span').textContent = `${value} %`
     })
   }
 
   run(ms: number): void {
-    const { cluster, visit } = this
-    visit.run(ms)
-    this.known = Math.max(this.known, ...cluster.world.running().map((index) => index + 1))
-    this.write(this.one('[role=status]'), visit.story)
+    const { cluster, narrator } = this
+    narrator.run(ms)
+    this.shownCount = Math.max(
+      this.shownCount,
+      ...cluster.world.running().map((index) => index + 1),
+    )
+    this.setText(this.query('[role=status]'), narrator.status)
     this.drawSlots()
     this.drawMembers()
     this.drawRequest()
-    if (this.one<HTMLDetailsElement>('details').open) this.drawViews()
+    if (this.query<HTMLDetailsElement>('details').open) this.drawMemberLists()
   }
 
   private click(target: Element): void {
-    const { cluster, visit, asked } = this
+    const { cluster, narrator, entry } = this
     const index = Number(target.closest<HTMLElement>('[data-index]')?.dataset.index)
-    const deeds: Readonly<Record<string, () => void>> = {
-      end: () => {
+    const actions: Readonly<Record<string, () => void>> = {
+      toggle: () => {
         const state = cluster.stateOf(index)
-        if (state === 'down') visit.join(index)
-        if (state === 'up') visit.kill(index)
+        if (state === 'down') narrator.join(index)
+        if (state === 'up') narrator.kill(index)
       },
-      leave: () => cluster.stateOf(index) === 'up' && visit.leave(index),
-      join: () => this.free !== undefined && visit.join(this.free),
-      cut: () => this.link !== undefined && visit.cut(...this.link),
-      heal: () => cluster.cutLinks.length > 0 && visit.heal(),
-      hang: () => cluster.world.up(asked) && visit.hang(asked, HANG_MS),
+      leave: () => cluster.stateOf(index) === 'up' && narrator.leave(index),
+      join: () => this.nextFreeIndex !== undefined && narrator.join(this.nextFreeIndex),
+      cut: () => this.link !== undefined && narrator.cut(...this.link),
+      heal: () => cluster.cutLinks.length > 0 && narrator.heal(),
+      pause: () => cluster.world.up(entry) && narrator.pause(entry, PAUSE_MS),
     }
-    const name = target.closest<HTMLElement>('[data-do]')?.dataset.do
-    deeds[name ?? (target.closest('.member') ? 'end' : '')]?.()
+    const name = target.closest<HTMLElement>('[data-action]')?.dataset.action
+    actions[name ?? (target.closest('.member') ? 'toggle' : '')]?.()
   }
 
   private drawSlots(): void {
-    const { cluster, asked, key } = this
-    const { slot: wanted } = cluster.wayOf(asked, key)
-    this.all('.slot').forEach((place, slot) => {
-      const owner = cluster.holders[slot]
-      const isNew = cluster.world.now < cluster.movedAtMs[slot] + MOVED_MS
-      this.set(place, 'class', slot === wanted ? 'slot asked' : 'slot')
-      this.set(place, 'style', `transform: translateY(${isNew ? -12 : 0}px)`)
-      this.set(place.firstElementChild, 'fill', owner < 0 ? NOBODY : COLOURS[owner])
-      this.write(place.lastElementChild, owner < 0 ? '?' : `${owner + 1}`)
+    const { cluster, entry, key } = this
+    const { slot: selected } = cluster.routeOf(entry, key)
+    this.queryAll('.slot').forEach((element, slot) => {
+      const owner = cluster.slotOwners[slot]
+      const hasJustMoved = cluster.world.now < cluster.movedAtMs[slot] + HIGHLIGHT_MS
+      this.setAttribute(element, 'class', slot === selected ? 'slot selected' : 'slot')
+      this.setAttribute(element, 'style', `transform: translateY(${hasJustMoved ? -12 : 0}px)`)
+      this.setAttribute(
+        element.firstElementChild,
+        'fill',
+        owner < 0 ? UNOWNED_COLOUR : COLOURS[owner],
+      )
+      this.setText(element.lastElementChild, owner < 0 ? '?' : `${owner + 1}`)
     })
   }
 
   private drawMembers(): void {
-    const { cluster, visit } = this
-    const states = { up: '', leaving: 'leaves', down: 'ended' }
-    this.all('.member').forEach((place, index) => {
+    const { cluster, narrator } = this
+    const states = { up: '', leaving: 'leaving', down: 'stopped' }
+    this.queryAll('.member').forEach((element, index) => {
       const state = cluster.stateOf(index)
-      this.set(place, 'class', state === 'down' ? 'member down' : 'member')
-      const [x, y] = this.spot(index)
-      const hidden = index < this.known ? '' : '; display: none'
-      this.set(place, 'style', `transform: translate(${x}px, ${y}px)${hidden}`)
+      this.setAttribute(element, 'class', state === 'down' ? 'member down' : 'member')
+      const [x, y] = this.positionOf(index)
+      const hidden = index < this.shownCount ? '' : '; display: none'
+      this.setAttribute(element, 'style', `transform: translate(${x}px, ${y}px)${hidden}`)
     })
-    this.all<HTMLTableRowElement>('.members tbody tr').forEach((row, index) => {
+    this.queryAll<HTMLTableRowElement>('.members tbody tr').forEach((row, index) => {
       const [state, name] = [cluster.stateOf(index), nameOf(index)]
-      const [head, count, deeds] = row.cells
-      const [end, leave] = deeds.children
-      row.hidden = index >= this.known
-      this.write(head.lastElementChild, cluster.isStalled(index) ? 'hangs' : states[state])
-      const gain = visit.gainOf(index)
+      const [head, count, actions] = row.cells
+      const [toggle, leave] = actions.children
+      row.hidden = index >= this.shownCount
+      this.setText(head.lastElementChild, cluster.isStalled(index) ? 'paused' : states[state])
+      const gain = narrator.slotGainOf(index)
       const change = gain === 0 ? '' : ` (${gain > 0 ? '+' : '−'}${Math.abs(gain)})`
-      this.write(count, `${cluster.countOf(index)}${change}`)
-      this.write(end, state === 'down' ? 'Start' : 'Kill')
-      this.set(end, 'aria-label', `${state === 'down' ? 'Start' : 'Kill'} ${name}`)
-      this.allow(end, state !== 'leaving')
-      this.allow(leave, state === 'up')
+      this.setText(count, `${cluster.slotCountOf(index)}${change}`)
+      this.setText(toggle, state === 'down' ? 'Start' : 'Kill')
+      this.setAttribute(toggle, 'aria-label', `${state === 'down' ? 'Start' : 'Kill'} ${name}`)
+      this.setEnabled(toggle, state !== 'leaving')
+      this.setEnabled(leave, state === 'up')
     })
-    this.all<HTMLOptionElement>('option').forEach((option, index) => {
-      option.hidden = index >= this.known
+    this.queryAll<HTMLOptionElement>('option').forEach((option, index) => {
+      option.hidden = index >= this.shownCount
     })
-    this.allow(this.one('[data-do=join]'), this.free !== undefined)
-    this.allow(this.one('[data-do=heal]'), cluster.cutLinks.length > 0)
+    this.setEnabled(this.query('[data-action=join]'), this.nextFreeIndex !== undefined)
+    this.setEnabled(this.query('[data-action=heal]'), cluster.cutLinks.length > 0)
   }
 
   private drawRequest(): void {
-    const { cluster, visit, asked, key, link } = this
-    const { slot, owner, relay } = cluster.wayOf(asked, key)
+    const { cluster, narrator, entry, key, link } = this
+    const { slot, owner, relay } = cluster.routeOf(entry, key)
     const stops =
-      owner === undefined || owner === asked
+      owner === undefined || owner === entry
         ? []
-        : [asked, relay, owner].filter((one) => one !== undefined)
-    this.write(this.one('output'), visit.tellWay(asked, key))
-    this.set(this.one('.way'), 'd', this.arrow(stops))
+        : [entry, relay, owner].filter((index) => index !== undefined)
+    this.setText(this.query('output'), narrator.describeRoute(entry, key))
+    this.setAttribute(this.query('.route'), 'd', this.arrowPath(stops))
     const turn =
       slot < 0 ? 'display: none' : `transform: rotate(${(360 * (slot + 0.5)) / SLOTS}deg)`
-    this.set(this.one('.wanted'), 'style', turn)
-    this.set(this.one('.cuts'), 'd', this.lines(cluster.cutLinks))
+    this.setAttribute(this.query('.slot-pointer'), 'style', turn)
+    this.setAttribute(this.query('.cuts'), 'd', this.linePaths(cluster.cutLinks))
     const { now } = cluster.world
-    this.flights = this.flights.filter(({ atMs }) => now < atMs + FLIGHT_MS)
-    this.set(this.one('.flights'), 'd', this.lines(this.flights.map((one) => one.link)))
-    const cut = this.one('[data-do=cut]')
-    this.write(cut, `Cut the link ${(link ?? []).map(nameOf).join(' – ')}`)
-    this.allow(cut, link !== undefined)
-    this.write(this.one('[data-do=hang]'), `${nameOf(asked)} hangs for ${HANG_MS / 1_000} s`)
+    this.packets = this.packets.filter(({ atMs }) => now < atMs + PACKET_VISIBLE_MS)
+    this.setAttribute(
+      this.query('.packets'),
+      'd',
+      this.linePaths(this.packets.map((packet) => packet.link)),
+    )
+    const cut = this.query('[data-action=cut]')
+    this.setText(cut, `Cut the link ${(link ?? []).map(nameOf).join(' – ')}`)
+    this.setEnabled(cut, link !== undefined)
+    this.setText(
+      this.query('[data-action=pause]'),
+      `Pause ${nameOf(entry)} for ${PAUSE_MS / 1_000} s`,
+    )
   }
 
-  /** What each member holds of each other one. */
-  private drawViews(): void {
+  /** Draws a table that shows the state of every member as each other member sees it. */
+  private drawMemberLists(): void {
     const { world } = this.cluster
     const cell = (observer: number, subject: number): string => {
       const name = world.up(observer) ? STATES[world.standing(observer, subject)] : 'unknown'
-      return `<td class="${name}" title="${name}">${MARKS[STATES.indexOf(name)]}</td>`
+      return `<td class="${name}" title="${name}">${STATE_SYMBOLS[STATES.indexOf(name)]}</td>`
     }
-    const rows = times(this.known, (observer) => {
-      const cells = times(this.known, (subject) => cell(observer, subject))
+    const rows = repeatMarkup(this.shownCount, (observer) => {
+      const cells = repeatMarkup(this.shownCount, (subject) => cell(observer, subject))
       return `<tr><th scope="row">${nameOf(observer)}</th>${cells}</tr>`
     })
-    const names = times(this.known, (index) => `<th scope="col">${nameOf(index)}</th>`)
-    const views = `<thead><tr><td></td>${names}</tr></thead><tbody>${rows}</tbody>`
-    if (views !== this.views) this.one('.seen').innerHTML = this.views = views
+    const names = repeatMarkup(this.shownCount, (index) => `<th scope="col">${nameOf(index)}</th>`)
+    const memberListsHtml = `<thead><tr><td></td>${names}</tr></thead><tbody>${rows}</tbody>`
+    if (memberListsHtml !== this.memberListsHtml)
+      this.query('.member-lists').innerHTML = this.memberListsHtml = memberListsHtml
   }
 
-  private get asked(): number {
-    return Number(this.one<HTMLSelectElement>('[name=asked]').value)
+  /** The member that receives the example request from the client. */
+  private get entry(): number {
+    return Number(this.query<HTMLSelectElement>('[name=entry]').value)
   }
 
   private get key(): string {
-    // Half of a character, as while one types an emoji, is no key.
-    return this.one<HTMLInputElement>('[name=key]').value.toWellFormed()
+    // The input may contain a lone surrogate, such as half of an emoji, which is not valid in a
+    // key.
+    return this.query<HTMLInputElement>('[name=key]').value.toWellFormed()
   }
 
-  /** Place for one more member: one that nobody had, if there is any. */
-  private get free(): number | undefined {
+  /**
+   * The index for the next member to add. An index that has never been used is preferred to that of
+   * a stopped member.
+   */
+  private get nextFreeIndex(): number | undefined {
     const { world } = this.cluster
-    return this.known < PLACES ? this.known : world.everyNode.find((index) => !world.up(index))
+    return this.shownCount < MAX_MEMBERS
+      ? this.shownCount
+      : world.everyNode.find((index) => !world.up(index))
   }
 
-  /** The last link on the way of the request; if there is none, one of the asked member. */
+  /**
+   * The link that the "Cut" button cuts. This is the last link on the request's route or, if the
+   * route has none, any working link of the entry member.
+   */
   private get link(): Link | undefined {
-    const { cluster, asked, key } = this
-    const { owner, relay } = cluster.wayOf(asked, key)
-    if (owner !== undefined && owner !== asked) return [relay ?? asked, owner]
-    const other = cluster.members.find((one) => one !== asked && cluster.isLinked(asked, one))
-    return other === undefined ? undefined : [asked, other]
+    const { cluster, entry, key } = this
+    const { owner, relay } = cluster.routeOf(entry, key)
+    if (owner !== undefined && owner !== entry) return [relay ?? entry, owner]
+    const other = cluster.members.find((peer) => peer !== entry && cluster.isLinked(entry, peer))
+    return other === undefined ? undefined : [entry, other]
   }
 
-  private spot(index: number): readonly [number, number] {
-    return pointAt(76, index / this.known)
+  private positionOf(index: number): readonly [number, number] {
+    return pointAt(76, index / this.shownCount)
   }
 
-  /** A way over these members, which ends in front of the last one. */
-  private arrow(stops: readonly number[]): string {
+  /**
+   * Returns an SVG path through the given members. The path stops short of the last member, so that
+   * the arrowhead is visible.
+   */
+  private arrowPath(stops: readonly number[]): string {
     if (stops.length < 2) return ''
-    const spots = stops.map((one) => this.spot(one))
-    const [[x, y], [toX, toY]] = spots.slice(-2)
-    const part = 1 - 20 / Math.hypot(toX - x, toY - y)
-    const end = [x + part * (toX - x), y + part * (toY - y)]
-    return `M${[...spots.slice(0, -1), end].map((spot) => spot.join(' ')).join('L')}`
+    const points = stops.map((index) => this.positionOf(index))
+    const [[x, y], [toX, toY]] = points.slice(-2)
+    const fraction = 1 - 20 / Math.hypot(toX - x, toY - y)
+    const end = [x + fraction * (toX - x), y + fraction * (toY - y)]
+    return `M${[...points.slice(0, -1), end].map((point) => point.join(' ')).join('L')}`
   }
 
-  private lines(links: readonly Link[]): string {
-    return links.map((link) => `M${link.map((one) => this.spot(one).join(' ')).join('L')}`).join('')
+  private linePaths(links: readonly Link[]): string {
+    return links
+      .map((link) => `M${link.map((index) => this.positionOf(index).join(' ')).join('L')}`)
+      .join('')
   }
 
-  /** A button that can do nothing now stays where it is, and keeps the focus. */
-  private allow(button: Element, isAllowed: boolean): void {
-    this.set(button, 'aria-disabled', `${!isAllowed}`)
+  /**
+   * Enables or disables a button. `aria-disabled` is used instead of `disabled` so that the button
+   * keeps the keyboard focus.
+   */
+  private setEnabled(button: Element, isEnabled: boolean): void {
+    this.setAttribute(button, 'aria-disabled', `${!isEnabled}`)
   }
 
-  /** Changes a text only if it is another one: otherwise screen readers would say it again. */
-  private write(element: Element | null, text: string): void {
+  /**
+   * Sets an element's text only if the text has changed, because screen readers announce every
+   * update.
+   */
+  private setText(element: Element | null, text: string): void {
     if (element !== null && element.textContent !== text) element.textContent = text
   }
 
-  private set(element: Element | null, name: string, value: string): void {
+  private setAttribute(element: Element | null, name: string, value: string): void {
     if (element !== null && element.getAttribute(name) !== value) element.setAttribute(name, value)
   }
 
-  private one<T extends Element = HTMLElement>(selector: string): T {
-    return this.place.querySelector(selector) as T
+  private query<T extends Element = HTMLElement>(selector: string): T {
+    return this.container.querySelector(selector) as T
   }
 
-  private all<T extends Element = HTMLElement>(selector: string): T[] {
-    return [...this.place.querySelectorAll<T>(selector)]
+  private queryAll<T extends Element = HTMLElement>(selector: string): T[] {
+    return [...this.container.querySelectorAll<T>(selector)]
   }
 }

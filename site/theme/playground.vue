@@ -2,16 +2,16 @@
 import { onMounted, onUnmounted, ref } from 'vue'
 import './playground.css'
 
-const place = ref()
+const container = ref()
 let stop = () => {}
 onMounted(async () => {
-  const { play } = await import('./playground.js')
-  // The reader may have left the page meanwhile.
-  if (place.value) stop = play(place.value)
+  const { mountPlayground } = await import('./playground.js')
+  // The user may have navigated away while the module was loading.
+  if (container.value) stop = mountPlayground(container.value)
 })
 onUnmounted(() => stop())
 </script>
 
 <template>
-  <div ref="place" class="gyre"></div>
+  <div ref="container" class="gyre"></div>
 </template>

@@ -1,128 +1,143 @@
 import t, { type Test } from 'tap'
-import { PlayedCluster } from '../../site/playground-cluster.js'
-import { Visit } from '../../site/action-narrator.js'
+import { PlaygroundCluster } from '../../site/playground-cluster.js'
+import { ActionNarrator } from '../../site/action-narrator.js'
 
-// The cluster that visitors of the site play with, and what the page says about it.
+// Tests the simulated cluster behind the site's playground, and the status text that the page
+// shows.
 
-interface Played {
-  readonly cluster: PlayedCluster
-  readonly visit: Visit
-  /** Runs the cluster until its story is another one, and returns that. */
-  next(): string
+interface Fixture {
+  readonly cluster: PlaygroundCluster
+  readonly narrator: ActionNarrator
+  /** Runs the cluster until the status text changes, and returns the new text. */
+  nextStatus(): string
 }
 
-function played(t: Test): Played {
-  const cluster = new PlayedCluster({ seed: 7 })
-  const visit = new Visit({ cluster })
-  const next = (): string => {
-    const { story } = visit
+function setUp(t: Test): Fixture {
+  const cluster = new PlaygroundCluster(7)
+  const narrator = new ActionNarrator(cluster)
+  const nextStatus = (): string => {
+    const { status } = narrator
     const endMs = cluster.world.now + 20_000
-    while (visit.story === story && cluster.world.now < endMs) visit.run(50)
-    return visit.story
+    while (narrator.status === status && cluster.world.now < endMs) narrator.run(50)
+    return narrator.status
   }
-  t.equal(visit.story, 'The members find each other.')
-  t.equal(next(), 'Each of the 64 slots has one owner.')
-  return { cluster, visit, next }
+  t.equal(narrator.status, 'The members are discovering each other.')
+  t.equal(nextStatus(), 'Each of the 64 slots has one owner.')
+  return { cluster, narrator, nextStatus }
 }
 
-/** A key that a member owns. */
-function keyOf(cluster: PlayedCluster, owner: number): string {
+/** Returns a key that the given member owns. */
+function keyOwnedBy(cluster: PlaygroundCluster, owner: number): string {
   const keys = Array.from({ length: 1_000 }, (_, i) => `user ${i}`)
-  return keys.find((key) => cluster.wayOf(0, key).owner === owner) as string
+  return keys.find((key) => cluster.routeOf(0, key).owner === owner) as string
 }
 
-t.test('after a kill each slot has one live owner again', async (t) => {
-  const { cluster, visit, next } = played(t)
-  const had = cluster.countOf(2)
-  const key = keyOf(cluster, 2)
-  visit.kill(2)
-  visit.run(10)
-  t.equal(visit.story, `m3 was killed: its ${had} slots have no owner until the others notice.`)
-  t.match(visit.tellWay(0, key), /whose owner m1 does not reach: the request waits/)
-  t.equal(visit.tellWay(2, key), 'm3 is not in the ring.')
-  t.match(
-    next(),
-    new RegExp(`^m3 was killed: within 0.\\d s its ${had} slots moved to the other four`),
+t.test('every slot has one live owner again after a member is killed', async (t) => {
+  const { cluster, narrator, nextStatus } = setUp(t)
+  const owned = cluster.slotCountOf(2)
+  const key = keyOwnedBy(cluster, 2)
+  narrator.kill(2)
+  narrator.run(10)
+  t.equal(
+    narrator.status,
+    `m3 was killed. No member serves its ${owned} slots until the failure is detected.`,
   )
-  t.ok(cluster.holders.every((holder) => cluster.world.up(holder)))
-  t.equal(cluster.twice, 0)
-  t.equal(visit.gainOf(2), -had)
-  t.equal(cluster.movedAtMs.filter((at) => at > 0).length, had, 'no other slot has moved')
+  t.match(narrator.describeRoute(0, key), /m1 cannot reach the slot's owner, so the request waits/)
+  t.equal(narrator.describeRoute(2, key), 'm3 is not in the ring.')
+  t.match(
+    nextStatus(),
+    new RegExp(
+      `^m3 was killed. Within 0.\\d s, its ${owned} slots moved to the other four members`,
+    ),
+  )
+  t.ok(cluster.slotOwners.every((owner) => cluster.world.up(owner)))
+  t.equal(cluster.splitSlotCount, 0)
+  t.equal(narrator.slotGainOf(2), -owned)
+  t.equal(cluster.movedAtMs.filter((at) => at > 0).length, owned, 'no other slot has moved')
 })
 
-t.test('members join and leave, and only their slots move', async (t) => {
-  const { cluster, visit, next } = played(t)
-  visit.join(5)
-  t.match(visit.story, /^m6 joins: slots move to it, each once its work has ended/)
-  next()
-  const got = cluster.countOf(5)
-  t.equal(visit.story, `m6 has joined: ${got} slots moved to it, the other ${64 - got} stayed.`)
-  visit.join(6)
-  visit.kill(6)
-  t.equal(visit.story, 'm7 has ended. It had no slots.')
-  visit.run(5_000)
-  const had = cluster.countOf(1)
-  visit.leave(1)
-  t.match(visit.story, `m2 leaves: its ${had} slots move to the others, each once`)
-  t.match(next(), `m2 has left: its ${had} slots moved to the other five, each once`)
-  visit.run(5_000)
+t.test('only the slots of a joining or leaving member move', async (t) => {
+  const { cluster, narrator, nextStatus } = setUp(t)
+  narrator.join(5)
+  t.match(narrator.status, /^m6 is joining. Slots move to it as their work in progress finishes/)
+  nextStatus()
+  const gained = cluster.slotCountOf(5)
+  t.equal(
+    narrator.status,
+    `m6 has joined and taken over ${gained} slots. The other ${64 - gained} did not move.`,
+  )
+  narrator.join(6)
+  narrator.kill(6)
+  t.equal(narrator.status, 'm7 has stopped. It owned no slots.')
+  narrator.run(5_000)
+  const owned = cluster.slotCountOf(1)
+  narrator.leave(1)
+  t.match(narrator.status, `m2 is leaving. It hands off its ${owned} slots as the work`)
+  t.equal(nextStatus(), `m2 has left. Its ${owned} slots moved to the other five members.`)
+  narrator.run(5_000)
   t.equal(cluster.stateOf(1), 'down')
 })
 
-t.test('a request goes over another member where a link is cut', async (t) => {
-  const { cluster, visit, next } = played(t)
-  const key = keyOf(cluster, 3)
-  t.match(visit.tellWay(3, key), /which m4 owns itself: it answers at once/)
-  t.match(visit.tellWay(0, key), /which m4 owns: m1 sends the request to m4/)
-  visit.cut(0, 3)
-  t.match(visit.tellWay(0, key), /m1 has no link to m4, so m2 passes the request on/)
-  t.match(next(), /^The link m1 – m4 is cut. All stay members/)
+t.test('another member relays a request when the direct link is cut', async (t) => {
+  const { cluster, narrator, nextStatus } = setUp(t)
+  const key = keyOwnedBy(cluster, 3)
+  t.match(narrator.describeRoute(3, key), /m4 owns that slot, so it handles the request locally/)
+  t.match(narrator.describeRoute(0, key), /m4 owns that slot, so m1 forwards the request to m4/)
+  narrator.cut(0, 3)
+  t.match(narrator.describeRoute(0, key), /m1 has no link to m4, so m2 relays the request/)
+  t.match(nextStatus(), /^The link between m1 and m4 is cut. Both stay in the cluster/)
   t.same(cluster.cutLinks, [[0, 3]])
-  const before = [...cluster.holders]
-  visit.run(10_000)
-  t.same(cluster.holders, before, 'no slot has moved')
-  for (const other of [1, 2, 4]) visit.cut(other, 3)
-  t.match(visit.tellWay(0, key), /whose owner m1 does not reach/)
-  visit.run(10_000)
-  t.match(visit.story, /^The link m5 – m4 is cut. .* cut off from each other: \d+ slots have two/)
-  visit.heal()
-  t.equal(visit.story, 'All links work again: within seconds the members agree.')
-  t.equal(next(), 'All links work again, and each slot has one owner.')
-  t.equal(cluster.twice, 0)
+  const before = [...cluster.slotOwners]
+  narrator.run(10_000)
+  t.same(cluster.slotOwners, before, 'no slot has moved')
+  for (const other of [1, 2, 4]) narrator.cut(other, 3)
+  t.match(narrator.describeRoute(0, key), /m1 cannot reach the slot's owner/)
+  narrator.run(10_000)
+  t.match(
+    narrator.status,
+    /^The link between m5 and m4 is cut. .* partitioned, .* two owners for \d+ slots/,
+  )
+  narrator.heal()
+  t.equal(
+    narrator.status,
+    'All links are restored. The members will agree on the owners within seconds.',
+  )
+  t.equal(nextStatus(), 'All links are restored, and each slot has one owner.')
+  t.equal(cluster.splitSlotCount, 0)
 })
 
-t.test('a member that stands still gets its slots back', async (t) => {
-  const { cluster, visit, next } = played(t)
-  const had = cluster.countOf(4)
-  visit.hang(4, 4_000)
-  visit.run(10)
-  t.equal(cluster.countOf(4), 0)
-  const slots = `${had} slots`
-  t.match(visit.story, `m5 stands still: nobody does the work of its ${slots}`)
-  t.equal(next(), `m5 stands still: the others have its ${slots}.`)
-  t.equal(next(), `m5 runs again, and gets its ${slots} back.`)
-  t.equal(next(), `m5 stood still, runs again, and has its ${slots} back.`)
-  t.equal(cluster.countOf(4), had)
+t.test('a paused member gets its slots back when it resumes', async (t) => {
+  const { cluster, narrator, nextStatus } = setUp(t)
+  const owned = cluster.slotCountOf(4)
+  narrator.pause(4, 4_000)
+  narrator.run(10)
+  t.equal(cluster.slotCountOf(4), 0)
+  const slots = `${owned} slots`
+  t.match(narrator.status, `m5 is paused. No member serves its ${slots}`)
+  t.equal(nextStatus(), `m5 is paused. The other members have taken over its ${slots}.`)
+  t.equal(nextStatus(), `m5 has resumed and is taking back its ${slots}.`)
+  t.equal(nextStatus(), `m5 has resumed and owns its ${slots} again.`)
+  t.equal(cluster.slotCountOf(4), owned)
 })
 
-t.test('the last member has nobody to hand its slots to', async (t) => {
-  const { cluster, visit, next } = played(t)
+t.test('the last member stops without a handoff when it leaves', async (t) => {
+  const { cluster, narrator, nextStatus } = setUp(t)
   for (const index of [0, 1, 2, 3]) {
-    visit.kill(index)
-    next()
+    narrator.kill(index)
+    nextStatus()
   }
-  t.match(visit.story, /moved to the other one/)
-  visit.kill(4)
-  t.equal(visit.story, 'm5 was killed: no member is left.')
-  visit.join(2)
-  t.equal(next(), 'm3 has joined, and owns all 64 slots.')
-  visit.leave(2)
-  t.equal(visit.story, 'm3 has left: no member is left.')
+  t.match(narrator.status, /moved to the remaining member/)
+  narrator.kill(4)
+  t.equal(narrator.status, 'm5 was killed. No members remain.')
+  narrator.join(2)
+  t.equal(nextStatus(), 'm3 has joined and owns all 64 slots.')
+  narrator.leave(2)
+  t.equal(narrator.status, 'm3 has left. No members remain.')
   t.equal(cluster.stateOf(2), 'down')
 })
 
 t.test('a frame whose duration is not a whole number of microseconds finishes', async (t) => {
-  const cluster = new PlayedCluster({ seed: 7 })
+  const cluster = new PlaygroundCluster(7)
   const { world } = cluster
   const run = world.run.bind(world)
   let steps = 0
