@@ -60,6 +60,6 @@ t.test('an option that was replaced is refused with the name of the new one', as
   const options = { keyOf: () => '', addressOf: () => '', agent: {} }
   t.throws(() => httpOnRing(null as never, options as never), {
     code: 'BAD_OPTION',
-    message: 'unknown option "agent": use tls, with the options of tls.connect',
+    message: 'unknown option "agent": use the tls option, which takes the options of tls.connect()',
   })
 })

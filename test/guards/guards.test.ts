@@ -132,7 +132,10 @@ t.test('the object guard', async (t) => {
     answers.push(undefined, 500)
     t.equal((await guard.put(`${url}/c`, 'x', '1')).status, 500)
     answers.push(undefined, 409, undefined, 412)
-    await t.rejects(guard.put(`${url}/c`, 'x', '1'), { code: 'BUSY', message: /each of 2 tries/ })
+    await t.rejects(guard.put(`${url}/c`, 'x', '1'), {
+      code: 'BUSY',
+      message: /each of 2 attempts/,
+    })
     answers.push(200)
     await t.rejects(guard.put(`${url}/c`, 'x', '1'), {
       code: 'BAD_OPTION',

@@ -11,7 +11,7 @@ export type MemberIndex = number & { readonly brand: 'MemberIndex' }
 export const NO_MEMBER: MemberIndex = -1 as MemberIndex
 
 /** @deprecated Use `NO_MEMBER`. */
-export const NO_SLOT: MemberIndex = NO_MEMBER
+export const NO_SLOT: MemberIndex = -1 as MemberIndex
 
 /** The seeds for the two hashes of a member id, as specified in proto/gyre.proto. */
 const ID_SEED = 0x67797265

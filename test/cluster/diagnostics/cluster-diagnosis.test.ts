@@ -41,7 +41,7 @@ const CASES: readonly (readonly [
   ...(readonly [Trouble['code'], boolean, RegExp])[],
 ])[] = [
   [{}],
-  [{ phase: 'closed' }, ['CLOSED', true, /^a has ended/]],
+  [{ phase: 'closed' }, ['CLOSED', true, /^a has shut down/]],
   [{ alone: true }, ['ALONE', true, /^a is alone/]],
   [{ health: 2 }],
   [{ health: 3 }, ['SLOW', false, /^a is slow/]],
@@ -61,7 +61,11 @@ const CASES: readonly (readonly [
   ],
   [
     { members: [a, b, lost('c', 1), lost('d', 2)], rings: [ringOf({ mode: 'lease' })] },
-    ['MEMBERS_FAULTY', true, /^c and d are missing .* they still run see whether they run/],
+    [
+      'MEMBERS_FAULTY',
+      true,
+      /^c and d are missing .* they are still running check whether they are running/,
+    ],
   ],
   [
     { members: [a, b, lost('c', 1)], rings: [ringOf({ mode: 'lease', unowned: 4 })] },
@@ -89,24 +93,24 @@ const CASES: readonly (readonly [
   ],
   [
     { members: [a, memberOf('b', { state: 'suspect' }), memberOf('c', { state: 'suspect' })] },
-    ['MEMBERS_SUSPECT', false, /^b and c do not answer/],
+    ['MEMBERS_SUSPECT', false, /^b and c are not responding/],
   ],
   [
     { rings: [ringOf({ unowned: 64, shares: [] })] },
     [
       'SLOTS_UNOWNED',
       true,
-      /^64 slots of ring "jobs" have no owner .* start a member that takes part/,
+      /^64 slots of ring "jobs" have no owner .* start a member that joins this ring/,
     ],
   ],
   [
     { members: [a], rings: [ringOf({ mode: 'majority', unowned: 40, voters, minority: true })] },
-    ['SLOTS_UNOWNED', true, /^40 slots .* start b and c again, with their snapshots/],
+    ['SLOTS_UNOWNED', true, /^40 slots .* restart b and c with their snapshot files/],
     ['VOTERS_FEW', true, /^only 1 of 3 voters of ring "jobs" are responding/],
   ],
   [
     { rings: [ringOf({ mode: 'majority', unowned: 40, voters })] },
-    ['SLOTS_UNOWNED', true, /voters that have just started grant nothing yet/],
+    ['SLOTS_UNOWNED', true, /voters grant no leases just after they start/],
   ],
   [
     { rings: [ringOf({ mode: 'lease', unowned: 2, storeDown: true })] },
@@ -118,10 +122,13 @@ const CASES: readonly (readonly [
     ['SLOTS_UNOWNED', true, /minorityWaitMs .* gyre forget/],
     ['MINORITY', true, /gyre forget/],
   ],
-  [{ rings: [ringOf({ minority: true })] }, ['MINORITY', true, /their work is done twice/]],
+  [
+    { rings: [ringOf({ minority: true })] },
+    ['MINORITY', true, /they own the same slots and work is done twice/],
+  ],
   [
     { rings: [ringOf({ minority: true, mode: 'lease' })] },
-    ['MINORITY', true, /they have its slots/],
+    ['MINORITY', true, /they have taken over the slots of this member/],
   ],
   [
     {

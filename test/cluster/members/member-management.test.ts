@@ -63,7 +63,7 @@ t.test(
       const forgotten: string[] = []
       b.on('forgotten', ({ id, state }) => void forgotten.push(`${id} ${state}`))
       t.throws(() => a.forget('nobody'), { code: 'UNKNOWN_MEMBER' })
-      t.throws(() => a.forget('node-3'), { code: 'BAD_OPTION', message: /it is alive/ })
+      t.throws(() => a.forget('node-3'), { code: 'BAD_OPTION', message: /its state is alive/ })
       world.crash(3)
       const heal = world.partition([[2], [0, 1]])
       const states = (id: string): (string | undefined)[] =>
@@ -112,7 +112,7 @@ for (const isSigned of [false, true]) {
         for (const wrong of [signed(other, incarnation), signed(secret, incarnation - 1)]) {
           t.throws(
             () => a.forget('node-3', wrong),
-            bad(/expected a signature .* node-3 as it is now/),
+            bad(/signature is not the operator.* current incarnation of "node-3"/),
           )
         }
         if (isSigned) a.forget('node-3', signed(secret, incarnation))
@@ -125,7 +125,7 @@ for (const isSigned of [false, true]) {
       })
       await t.rejects(joinCluster({ operator }), {
         code: 'BAD_OPTION',
-        message: /operator: expected/,
+        message: /operator: requires the identity option/,
       })
     },
   )
@@ -141,7 +141,10 @@ t.test('missing file descriptors are told once a minute', async (t) => {
       transport.failures.streamsUnopened += 2
       await world.sleep(10_000)
     }
-    t.match(faults, [/was left for 2 streams to other members/, /was left for 12 streams/])
+    t.match(faults, [
+      /file descriptors while opening 2 connections/,
+      /while opening 12 connections/,
+    ])
   })
 })
 
@@ -213,6 +216,6 @@ t.test('a member whose key is trusted no longer is shut out', async (t) => {
   })
   await simulate({ nodes: 1 }, async (world) => {
     const one = await world.join(0)
-    t.throws(() => one.trust({}), { code: 'BAD_OPTION', message: /a member with an identity/ })
+    t.throws(() => one.trust({}), { code: 'BAD_OPTION', message: /this member has no identity/ })
   })
 })

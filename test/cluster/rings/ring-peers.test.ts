@@ -43,7 +43,10 @@ t.test('an error thrown by a handler is reported and returned to the caller', as
     other.peers.handle('text', () => 'no bytes' as never)
     const asked = (topic: string) => one.peers.request(clusters[1].id, topic, NOTHING)
     await t.rejects(asked('bad'), { code: 'HANDLER_FAILED', message: /no/ })
-    await t.rejects(asked('text'), { code: 'HANDLER_FAILED', message: /expected a Uint8Array/ })
+    await t.rejects(asked('text'), {
+      code: 'HANDLER_FAILED',
+      message: /expected the handler to return a Uint8Array/,
+    })
     t.same(faults, ['HANDLER_FAILED', 'HANDLER_FAILED'])
   })
 })

@@ -167,7 +167,7 @@ t.test(
     world.stall(1, 30_000)
     world.run(29_000)
     t.equal(world.standing(0, 1), FAULTY)
-    t.ok(world.overflowed(1) >= 0)
+    t.equal(world.overflowed(1), 0, 'the datagrams of eight members fit in the receive buffer')
     t.ok(world.runUntil(() => everySees(world, 8), 30_000))
   },
 )
@@ -314,8 +314,7 @@ t.test('in a large simulation, the watchers of a killed node are notified', asyn
   world.refuse(9)
   const [watcher] = world.running()
   for (const index of world.running().slice(0, 290)) if (index !== watcher) world.crash(index)
-  world.run(100)
-  t.ok(resets() >= 0)
+  t.doesNotThrow(() => world.run(100), 'watchers that crash before the notification are skipped')
 })
 
 t.test('a connection attempt to an unused address has no effect', async (t) => {
