@@ -105,20 +105,19 @@ const options = {
   // These internal types appear in public signatures, but users never need to import them.
   intentionallyNotExported: [
     'NO_EVENTS',
-    'Pressed',
+    'KeyListener',
     'OPTIONS',
     'ValueOf',
-    'OptionRows',
+    'OptionSpecs',
     'RunningCheck',
     'Contender',
     'Span',
     'Argument',
-    'Curve',
+    'TimeSeries',
     'Faultable',
-    'Befalls',
+    'FaultOptions',
     'MeasuredWorld',
-    'RelayParts',
-    'RelayOptions',
+    'ResponseRelayDeps',
   ],
 }
 writeFileSync(join(pages, 'typedoc.json'), JSON.stringify(options))
