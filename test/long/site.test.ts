@@ -65,7 +65,7 @@ async function plays(t: Test, page: Page): Promise<void> {
   const [, , had] = await owned()
 
   await press('Kill m3')
-  await story.getByText(`its ${had} slots moved to the other four.`).waitFor()
+  await story.getByText(`its ${had} slots moved to the other four members.`).waitFor()
   t.ok(
     (await owners()).every((owner) => /^[1245]$/.test(owner)),
     'each slot has one live owner',
@@ -77,16 +77,16 @@ async function plays(t: Test, page: Page): Promise<void> {
     64,
   )
   await press('Start m3')
-  await story.getByText(`m3 has joined: ${had} slots moved to it`).waitFor()
+  await story.getByText(`m3 has joined and taken over ${had} slots`).waitFor()
 
   // The key that one types at first belongs to m3.
-  await page.getByText('m1 sends the request to m3').waitFor()
+  await page.getByText('m1 forwards the request to m3').waitFor()
   await press('Cut the link m1 – m3')
-  await page.getByText('m1 has no link to m3, so m2 passes the request on').waitFor()
-  await press('Mend all links')
-  await page.getByText('m1 sends the request to m3').waitFor()
+  await page.getByText('m1 has no link to m3, so m2 relays the request').waitFor()
+  await press('Restore all links')
+  await page.getByText('m1 forwards the request to m3').waitFor()
   await page.getByLabel('Key').fill('user 1')
-  await page.getByText('It is in slot 53').waitFor()
+  await page.getByText('The key is in slot 53').waitFor()
 }
 
 t.test(
