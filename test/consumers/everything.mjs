@@ -1,4 +1,5 @@
-// A bit of everything, for other runtimes than the one that tests run with: test/net/runtimes.test.ts.
+// A smoke test that uses each main feature once. test/net/runtimes.test.ts runs it in other
+// JavaScript runtimes and Node.js versions.
 import { createServer } from 'node:http'
 import { joinCluster, newIdentity, newKey } from 'gyre'
 import { httpOnRing } from 'gyre/http'

@@ -7,11 +7,17 @@ import '../base/children.js'
 
 export const run = promisify(execFile)
 export const bin = (name: string): string => join(process.cwd(), 'node_modules/.bin', name)
-/** The compilers that users have: the newest, and the last that knows old kinds of projects. */
+/**
+ * The compilers that users run: the newest TypeScript, and the last version that supports legacy
+ * module resolution.
+ */
 export const TSC = join(process.cwd(), 'node_modules/typescript-native/bin/tsc')
 export const TSC_6 = join(process.cwd(), 'node_modules/typescript/bin/tsc')
 
-/** A folder with a program that uses gyre, which is installed there. */
+/**
+ * Creates a project folder that contains the sample service and `files`, with gyre linked into
+ * node_modules.
+ */
 export function project(t: Test, files: Readonly<Record<string, string>>): string {
   const dir = t.testdir()
   mkdirSync(join(dir, 'node_modules'))
@@ -22,7 +28,7 @@ export function project(t: Test, files: Readonly<Record<string, string>>): strin
   return dir
 }
 
-/** What TypeScript says of a strict program that uses gyre. */
+/** Type-checks the sample service in strict mode, and returns the compiler's diagnostics. */
 export async function complaints(
   t: Test,
   tsc: string,

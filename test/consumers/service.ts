@@ -1,4 +1,5 @@
-// A program as users write it: test/net/projects.test.ts compiles it as their projects would.
+// A typical user program. test/net/projects.test.ts compiles it with the settings that users'
+// projects have.
 import { SwimNode } from 'gyre/core'
 import { runsOnRing } from 'gyre/cron'
 import { sqlGuard } from 'gyre/guards'
@@ -10,7 +11,10 @@ import { Ring } from 'gyre/ring'
 import { simulate } from 'gyre/sim'
 import { joinCluster, type ClusterOptions } from 'gyre'
 
-/** With `exactOptionalPropertyTypes` only options that allow it may be undefined. */
+/**
+ * These values may be undefined, which `exactOptionalPropertyTypes` accepts only if the option's
+ * type allows it.
+ */
 const { ZONE: zone, ROLE: role, DSN } = process.env as Record<string, string | undefined>
 const options: ClusterOptions = { bind: '127.0.0.1:0', zone }
 

@@ -1,10 +1,12 @@
-// A history of appends to lists by real processes, each on a host of its own (a network namespace), into real stores,
-// while members are killed, stopped, cut off and restarted, stores end, and weights, voters, keys and options change.
+// A fault-injection test. Real processes, each in its own network namespace, append to lists in
+// PostgreSQL and Redis. Meanwhile, members are killed, paused, partitioned and restarted, the
+// stores crash, and weights, voters, encryption keys and ring options change.
 //
 //     node --import=./test/typescript.mjs test/histories/history.js [--minutes 10] [--seed 1] [--careless]
 //
-// Ends with 1 if a confirmed write is lost, a write is done twice, one is done that was called not handled, two
-// members might act for one key in `majority` or `lease`, or a list cannot be written once all faults are over.
+// Exits with 1 if an acknowledged write is lost, a write is applied twice, a rejected write is
+// applied, two members own a key at the same time in `majority` or `lease` mode, or a list is not
+// writable after the last fault.
 import { fork, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
@@ -21,18 +23,20 @@ import { startPostgres } from '../net/postgres.js'
 import { until } from '../net/until.js'
 
 const MEMBERS = 5
-/** Lists of each ring. */
+/** Number of lists in each ring. */
 const LISTS = 12
 const CLIENTS = 4
 const RINGS = ['loose', 'voted', 'leased-postgres', 'leased-redis']
-/** Errors that say that the request was not handled. */
+/** Error codes that guarantee that the request was not handled. */
 const REFUSALS = ['UNREACHABLE', 'UNOWNED', 'BUSY', 'UNKNOWN_MEMBER', 'NO_HANDLER']
-/** Time-out for the start of a member: it waits for Redis, which may be down. */
+/**
+ * Timeout for starting a member. It is long because the member waits for Redis, which may be down.
+ */
 const START_MS = 60_000
-/** How long all lists may take until they can be written again, after the last fault. */
+/** Maximum time after the last fault until every list must be writable again. */
 const SETTLED_MS = 40_000
 
-/** Repeatable random numbers (mulberry32). */
+/** A seeded random number generator (mulberry32). */
 class Dice {
   constructor(seed) {
     this.state = seed >>> 0
@@ -63,7 +67,10 @@ class Dice {
 
 const newKey = () => randomBytes(32).toString('base64')
 
-/** A server of our own on a socket, which keeps each write through a kill. */
+/**
+ * A Redis server on a Unix socket. It syncs every write to disk, so no write is lost when it is
+ * killed.
+ */
 class Redis {
   constructor(dir) {
     this.dir = dir
@@ -86,13 +93,13 @@ class Redis {
   }
 }
 
-/** A member on a host of its own; each start is another process. */
+/** Controls one member in its own network namespace. Each start creates a new process. */
 class Member {
   constructor({ host, address, options, heard }) {
     this.parts = { host, address, options, heard }
     this.calls = new Map()
     this.numbers = 0
-    /** Whether a change is under way that needs this process. */
+    /** Whether a fault or configuration change that involves this process is in progress. */
     this.isBusy = false
   }
 
@@ -128,7 +135,10 @@ class Member {
     await Promise.race([isReady, this.gone, late])
   }
 
-  /** Resolves with `{ result }` or `{ code }`. */
+  /**
+   * Sends a command to the process. Resolves with `{ result }` on success, or with the error's `{
+   * code }`.
+   */
   ask(deed, rest) {
     if (!this.isUp) return Promise.resolve({ code: 'UNREACHABLE' })
     const number = ++this.numbers
@@ -149,8 +159,8 @@ class Member {
 }
 
 /**
- * Runs one history. Resolves with its figures, and with what went wrong, a sentence each.
- * `owner.teardown` is called with what is to be done at the end, as a test's is.
+ * Runs the test once, and resolves with its statistics and a message for each violation. Cleanup
+ * functions are registered with `owner.teardown`, as in a tap test.
  */
 export async function runHistory(owner, { seconds, seed, careless = false }) {
   const dice = new Dice(seed)
@@ -174,7 +184,10 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   const ids = addresses.map((_, i) => `m${i}`)
   const shared = { generation: 0, slots: 16, voters: ids.slice(0, 3), key: newKey() }
 
-  /** For each ring and list: from when until when which process might act, by process and beginning. */
+  /**
+   * The intervals during which each process owned each list, keyed by list, process id and start
+   * time.
+   */
   const spans = new Map()
   const faults = {}
   const heard = (pid, told) => {
@@ -208,8 +221,8 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   })
   await Promise.all(members.map((member) => member.start()))
 
-  // Clients append, each to one list after the other, by any member.
-  /** Each write: its list, and how it ended: confirmed, refused, or unknown. */
+  // Each client repeatedly appends to a random list through a random member.
+  /** The list and the outcome (confirmed, refused or unknown) of each write. */
   const writes = new Map()
   const codes = {}
   const add = async (ring, list, by) => {
@@ -233,7 +246,8 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   }
   const clients = Promise.all(Array.from({ length: CLIENTS }, client))
 
-  // One fault or change after the other begins, and several may last at a time.
+  // Faults and configuration changes start one after another, and several can be active at the same
+  // time.
   const done = {}
   const under = new Set()
   const cuts = new Set()
@@ -250,7 +264,10 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
       parts.host.rules(from.map((address) => `ip saddr ${address} drop`).join('\n '))
     })
   }
-  /** Takes a member for a fault, unless another one has it. */
+  /**
+   * Runs `work` on a random member that no other fault is using. Does nothing if fewer than three
+   * members are free.
+   */
   const withMember = async (work) => {
     const free = members.filter(({ isBusy, isUp }) => isUp && !isBusy)
     if (free.length < 3) return
@@ -303,7 +320,8 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
       }),
     keys: () =>
       withMember(async (member) => {
-        // A member that is down meanwhile would need the new key by hand.
+        // Skip the rotation if a member may be down, because that member would need the new key to
+        // be installed manually.
         if (members.some((other) => !other.isUp || (other.isBusy && other !== member))) return
         const key = newKey()
         const { code } = await member.ask('rotate', { key })
@@ -389,7 +407,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   return { seed, seconds, writes: count, changes: done, codes, faults, settledMs, wrong }
 }
 
-/** The lists of both stores, by name. */
+/** Reads all lists from both stores, as pairs of name and contents. */
 async function readAll(postgres, redis) {
   const database = new pg.Client(postgres.url)
   await database.connect()
@@ -404,7 +422,7 @@ async function readAll(postgres, redis) {
   return [...rows.map(({ name, ids }) => [name, ids]), ...texts]
 }
 
-/** Names keys for which two processes might act at one time. */
+/** Returns a message for each time that two processes owned the same key simultaneously. */
 function twoOwners(spans) {
   return spans.flatMap((one) => {
     const others = spans.filter(({ what, pid, from }) => {

@@ -1,5 +1,6 @@
-// One member of the history test: the owner of a key keeps its list in memory, adds to it there, and writes it to a
-// store before it answers. `history.js` starts it, and tells it what to do.
+// A member process of the fault-injection test, started and controlled by history.js. The owner of
+// a key caches the key's list in memory, appends to it, and writes it to a store before it
+// responds.
 import { createClient } from '@redis/client'
 import { joinCluster } from 'gyre'
 import { redisGuard, sqlGuard } from 'gyre/guards'
@@ -44,7 +45,10 @@ const cluster = await joinCluster({
 })
 cluster.on('fault', ({ code }) => tell({ fault: code }))
 
-/** Lists that are written to PostgreSQL: read and written in one transaction with the check of the token. */
+/**
+ * Guards the lists in PostgreSQL. The token check, the read and the write happen in one
+ * transaction.
+ */
 const fence = sqlGuard()
 async function writeRow(name, token, change) {
   const connection = await pool.connect()
@@ -67,14 +71,15 @@ async function writeRow(name, token, change) {
     failure = error
     throw error
   } finally {
-    // What a failed transaction has left must not meet the next one.
+    // Passing an error destroys the connection, so that a failed transaction cannot affect the next
+    // one.
     connection.release(failure)
   }
 }
 
 /**
- * Lists that are written to Redis, which checks the token in the same step. It is given for reading, too: from then on
- * no earlier owner can write what this one has not read.
+ * Guards the lists in Redis, where the token check and the command are atomic. Reads carry the
+ * fencing token too, so that a previous owner cannot write after this owner has read the list.
  */
 const guard = redisGuard(evaluate)
 async function writeText(name, token, change) {
@@ -102,8 +107,9 @@ const RINGS = {
 }
 
 /**
- * Tells from when until when this member might act for a key, by the clock that all processes share. Only a time from
- * before an answer can end that, and only one from after an answer can begin it.
+ * The intervals during which this member owned each key, on the monotonic clock that all processes
+ * share. An interval starts at a time read after `owns()` and ends at a time read before `owns()`,
+ * so it never overstates ownership.
  */
 const spans = new Map()
 const ended = []
@@ -128,7 +134,7 @@ const keysOf = (name) =>
 const rings = {}
 for (const [name, { options, write }] of Object.entries(RINGS)) {
   const ring = (rings[name] = cluster.ring(name, options))
-  /** Each list, and the token under which it was read. */
+  /** The cached lists, each with the fencing token under which it was read. */
   const lists = new Map()
   const last = new Map()
   const add = async (key, added, own) => {
@@ -139,7 +145,8 @@ for (const [name, { options, write }] of Object.entries(RINGS)) {
       const isFresh = held?.token === token || (careless && held !== undefined)
       return [...(isFresh ? held.ids : await read()), added]
     }).catch((error) => {
-      // After a clock was ahead, a store may have seen a token above all that members would make.
+      // If a clock was ahead earlier, the store may have seen a higher token than any that the
+      // members would generate.
       if (error.code === 'STALE_TOKEN') ring.reportStaleToken(error.seen)
       throw error
     })

@@ -3,10 +3,10 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// The short form of `npm run test:soak -- aged`.
+// A short version of `npm run test:soak -- aged`.
 
 t.test(
-  'detection and healing are as fast after 100 replacements as in a new cluster',
+  'failure detection and healing are as fast after 100 member replacements as in a new cluster',
   async (t) => {
     const args = ['test/simulations/aged-cluster.js', '--replacements', '100', '--samples', '21']
     await t.resolves(promisify(execFile)(process.execPath, args))

@@ -7,7 +7,7 @@ import { withoutNamespaces } from '../net/namespace.js'
 
 const run = promisify(execFile)
 
-t.test('the benchmarks run, tiny', async (t) => {
+t.test('the benchmarks run with --tiny', async (t) => {
   const { stdout } = await run(process.execPath, [
     '--import=./test/typescript.mjs',
     'bench/main.js',
@@ -60,7 +60,7 @@ t.test('the benchmarks run, tiny', async (t) => {
   t.match(lines.stdout, /npm hashring[^]*virtual s a CPU s[^]*declared dead +0\n/)
 })
 
-t.test('members that work while others die and come back are in order after that', async (t) => {
+t.test('the soak benchmark passes while members crash and restart', async (t) => {
   const args = ['bench/soak.js', '--hours', '0.008', '--every', '6', '--profile', 'local']
   const { stdout } = await run(process.execPath, args)
   t.match(stdout, /6 members for 0\.008 h: [2-9] changes, \d{3,} requests/)
@@ -70,17 +70,21 @@ t.test('members that work while others die and come back are in order after that
   })
 })
 
-t.test('hosts are killed and unplugged', { skip: withoutNamespaces() }, async (t) => {
-  const args = ['--import=./test/typescript.mjs', 'bench/main.js', 'hosts', '--tiny', '--json']
-  const { hosts } = JSON.parse((await run(process.execPath, args)).stdout)
-  t.ok(hosts.length >= 5)
-  for (const row of hosts) t.match(row, { p50Ms: Number, falseFaulty: 0 }, row.name)
-})
+t.test(
+  'the hosts benchmark measures killed and unplugged hosts',
+  { skip: withoutNamespaces() },
+  async (t) => {
+    const args = ['--import=./test/typescript.mjs', 'bench/main.js', 'hosts', '--tiny', '--json']
+    const { hosts } = JSON.parse((await run(process.execPath, args)).stdout)
+    t.ok(hosts.length >= 5)
+    for (const row of hosts) t.match(row, { p50Ms: Number, falseFaulty: 0 }, row.name)
+  },
+)
 
 const CHROMIUM = '/usr/bin/chromium'
 
 t.test(
-  'the page is measured in a browser',
+  'the status page benchmark runs in a browser',
   { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
   async (t) => {
     const args = ['--import=./test/typescript.mjs', 'bench/main.js', 'page', '--tiny', '--json']

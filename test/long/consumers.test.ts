@@ -9,24 +9,25 @@ import { complaints, TSC, TSC_6 } from '../consumers/project.js'
 
 const run = promisify(execFile)
 
-t.test('types are found, and exact, with a bundler', async (t) => {
+t.test('a strict program compiles with bundler module resolution', async (t) => {
   t.equal(await complaints(t, TSC, '--module', 'esnext', '--moduleResolution', 'bundler'), '')
 })
 
-t.test('types are found, and exact, with TypeScript 6', async (t) => {
+t.test('a strict program compiles with TypeScript 6', async (t) => {
   t.equal(await complaints(t, TSC_6, '--module', 'nodenext'), '')
 })
 
-t.test('types are found, and exact, in an old project', async (t) => {
+t.test('a strict program compiles with node10 module resolution', async (t) => {
   const node10 = ['--moduleResolution', 'node10', '--ignoreDeprecations', '6.0']
-  // It knows no `imports` of packages, which gyre's own types use.
+  // --skipLibCheck is needed because node10 resolution ignores the package.json `imports` field,
+  // which gyre's types use.
   t.equal(await complaints(t, TSC_6, '--module', 'esnext', ...node10, '--skipLibCheck'), '')
 })
 
-t.test('the package is well-formed for its consumers', async (t) => {
+t.test('the package is small and passes publint and attw', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'gyre-pack-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
-  // Without its scripts: a build would take dist/ away from the tests beside this one.
+  // Skip the package scripts, because a build would delete dist/ while other tests are using it.
   const pack = [
     'pack',
     '--ignore-scripts',
@@ -46,9 +47,9 @@ t.test('the package is well-formed for its consumers', async (t) => {
   t.match(stdout, /All good/)
 })
 
-t.test('adapters need nothing of gyre but what its types publish', async (t) => {
+t.test('the adapters use only the published types of gyre', async (t) => {
   const dir = t.testdir()
-  // The adapters as they are written, beside the types of everything else as they are published.
+  // Compile the adapters' sources against the published declarations of all other modules.
   const isType = (file: string): boolean => statSync(file).isDirectory() || file.endsWith('.d.ts')
   cpSync('dist/lib', join(dir, 'lib'), { recursive: true, filter: isType })
   cpSync('lib/adapters', join(dir, 'lib/adapters'), { recursive: true })

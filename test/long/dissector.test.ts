@@ -7,12 +7,13 @@ import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { cluster } from '../net/real-cluster.js'
 
-// deploy/gyre.lua shows packets in Wireshark: those of real members, and those that the simulator exports.
+// Tests the Wireshark dissector, deploy/gyre.lua, on packets from real members and on packets
+// exported by the simulator.
 
 const hasTshark = spawnSync('tshark', ['--version']).status === 0
 const isRoot = process.getuid?.() === 0
 
-/** What tshark prints of a capture, a line a packet. */
+/** Returns tshark's summary and details for the packets in a capture file. */
 function shown(file: string, ports: readonly number[]): string {
   const path = `uat:protobuf_search_paths:"${process.cwd()}/proto","TRUE"`
   const decode = ports.flatMap((port) => [`udp.port==${port},gyre`, `tcp.port==${port},gyre`])
@@ -30,18 +31,22 @@ function shown(file: string, ports: readonly number[]): string {
   return stdout + stderr
 }
 
-t.test('packets of the simulator', { skip: hasTshark ? false : 'needs tshark' }, async (t) => {
-  const file = join(t.testdir(), 'run.pcap')
-  t.equal(await run(['sim', 'run', 'crash', '--pcap', file], new FakeTerminal()), 0)
-  const text = shown(file, [])
-  t.match(text, /gyre \d+ ping\n/)
-  t.match(text, /gyre \d+ ack, news\n|gyre \d+ ping, news\n/)
-  t.match(text, /Message: gyre\.Update/)
-  t.notMatch(text, /Lua Error/)
-})
+t.test(
+  'the dissector decodes packets exported by the simulator',
+  { skip: hasTshark ? false : 'needs tshark' },
+  async (t) => {
+    const file = join(t.testdir(), 'run.pcap')
+    t.equal(await run(['sim', 'run', 'crash', '--pcap', file], new FakeTerminal()), 0)
+    const text = shown(file, [])
+    t.match(text, /gyre \d+ ping\n/)
+    t.match(text, /gyre \d+ ack, news\n|gyre \d+ ping, news\n/)
+    t.match(text, /Message: gyre\.Update/)
+    t.notMatch(text, /Lua Error/)
+  },
+)
 
 t.test(
-  'packets of real members',
+  'the dissector decodes packets captured from real members',
   { skip: hasTshark && isRoot ? false : 'needs tshark, as root' },
   async (t) => {
     const file = join(t.testdir(), 'real.pcap')
@@ -50,7 +55,7 @@ t.test(
     })
     t.teardown(() => capture.kill())
     while (!/Capturing on/.test(String((await once(capture.stderr, 'data'))[0])));
-    // It says so a moment before it does.
+    // tshark prints "Capturing on" shortly before it actually starts capturing.
     await new Promise((resolve) => setTimeout(resolve, 300))
     const [one, other] = await cluster(t, 2, { keys: undefined })
     one.handle('hello', () => Buffer.from('you'))
@@ -66,7 +71,7 @@ t.test(
   },
 )
 
-t.test('the generated code is that of the schema', async (t) => {
+t.test('the generated protobuf code matches the schema', async (t) => {
   const dir = t.testdir()
   execFileSync(process.execPath, ['proto/generate.js', dir])
   for (const file of ['gyre.js', 'gyre.d.ts']) {

@@ -4,13 +4,13 @@ import '../base/children.js'
 import { surface } from '../surface.js'
 import { run } from '../consumers/project.js'
 
-// Pages that are made: the code and the measurements must be those of today.
+// Checks that the generated documents match the current code and measurements.
 
-t.test('what is public is what test/surface.md says', async (t) => {
+t.test('the public API matches test/surface.md', async (t) => {
   t.equal(surface(), readFileSync('test/surface.md', 'utf8'), 'if it is meant: npm run surface')
 })
 
-t.test('the figures of the documents are those that were measured last', async (t) => {
+t.test('the figures in the documentation match the latest measurements', async (t) => {
   const args = ['--import=./test/typescript.mjs', 'bench/measured-page.js']
   await t.resolves(run(process.execPath, args))
 })

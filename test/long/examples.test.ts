@@ -7,7 +7,7 @@ import '../base/children.js'
 import { freePort } from '../net/free-port.js'
 import { noPostgres, startPostgres } from '../net/postgres.js'
 
-// The examples as the guide has them started, from the package as it is installed.
+// Starts the examples from an installed package, using the commands in the documentation.
 
 const [, section] = /^## Examples$([^]*?)^## /m.exec(
   `${readFileSync('docs/guides/guide.md', 'utf8')}\n## `,
@@ -15,7 +15,10 @@ const [, section] = /^## Examples$([^]*?)^## /m.exec(
 const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(section)!
 const commands = [...section.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
 
-/** A project with gyre, and the packages that the guide names; returns the folder of gyre in it. */
+/**
+ * Installs gyre and the packages that the documentation lists into a new project. Returns gyre's
+ * folder.
+ */
 function installed(t: Test): string {
   const modules = join(t.testdir(), 'node_modules')
   mkdirSync(join(modules, 'gyre'), { recursive: true })
@@ -70,7 +73,8 @@ t.test('every example starts', async (t) => {
     const [code] = await ended
     const printed = String(first[0])
     t.ok(first[0] instanceof Buffer && !failure.includes('Error'), `${file}: ${printed}${failure}`)
-    // Services leave and end; the other two print before they listen to signals.
+    // Services leave the cluster and exit with 0. The other two examples print before they install
+    // signal handlers, so their exit code is not checked.
     if (printed.startsWith('{"ready":true')) t.equal(code, 0, file)
   }
 })

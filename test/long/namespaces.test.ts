@@ -5,22 +5,31 @@ import { halves } from '../net/network-partition.js'
 import { lossy } from '../net/packet-loss.js'
 import { withoutNamespaces } from '../net/namespace.js'
 
-// Real processes behind a real firewall. `npm run test:networks` has each fault last for minutes.
+// Runs real processes behind a real firewall. `npm run test:networks` makes each fault last longer,
+// up to two minutes.
 
 const skip = withoutNamespaces()
 const [cutMs, lossyMs, pulledMs] =
   process.env.NETWORKS === 'slow' ? [60_000, 120_000, 40_000] : [15_000, 20_000, 15_000]
 
-t.test(`half against half, cut for ${cutMs / 1_000} s, heals by itself`, { skip }, (t) => {
-  return halves(t, 16, cutMs)
-})
-
-t.test(`20 % of all packets lost for ${lossyMs / 1_000} s: none is called dead`, { skip }, (t) => {
-  return lossy(t, 32, lossyMs)
-})
+t.test(
+  `a cluster that is split in half for ${cutMs / 1_000} s heals automatically`,
+  { skip },
+  (t) => {
+    return halves(t, 16, cutMs)
+  },
+)
 
 t.test(
-  `16 hosts on a switch, and a cable is pulled for 2 s, then for ${pulledMs / 1_000} s`,
+  `no member is declared faulty during ${lossyMs / 1_000} s of 20 % packet loss`,
+  { skip },
+  (t) => {
+    return lossy(t, 32, lossyMs)
+  },
+)
+
+t.test(
+  `16 hosts tolerate a 2 s link outage, and recover from an outage of ${pulledMs / 1_000} s`,
   { skip },
   (t) => cables(t, 16, pulledMs),
 )

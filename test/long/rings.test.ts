@@ -17,8 +17,9 @@ const RINGS = [
 ]
 
 for (const name of RINGS) {
-  t.test(`${name} holds for any seed`, async (t) => {
-    // Where nothing fails, slots that two members own are rare: one run in twenty had some.
+  t.test(`the scenario ${name} passes with every seed`, async (t) => {
+    // The fault-free scenario needs more seeds, because a bug that caused double ownership showed
+    // in only one run in twenty.
     const seeds = name === 'planned' ? 100 : 16
     const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--json']
     const args = ['dist/lib/cli/main.js', ...sweep]
@@ -29,7 +30,7 @@ for (const name of RINGS) {
   })
 }
 
-t.test('a slot is safe in every order of events', async (t) => {
+t.test('exhaustive exploration finds no order of events that violates safety', async (t) => {
   const args = ['dist/lib/cli/main.js', 'sim', 'explore', '--depth', '1', '--json']
   const { stdout } = await run(process.execPath, args)
   const { ownership, membership } = JSON.parse(stdout)

@@ -8,9 +8,10 @@ import { BLOCKS } from '../documents/blocks.js'
 import { joinCluster } from '../../lib/index.js'
 import { until } from '../net/until.js'
 
-// Hosts that shut down send SIGTERM twice, terminals that close send SIGHUP, and pnpm passes Ctrl-C on to a process
-// that has got it already. A member that such a signal ends has not left: its slots have no owner until it is
-// declared dead, and their state is lost.
+// A process can receive several signals: a host that shuts down sends SIGTERM twice, a closing
+// terminal sends SIGHUP, and pnpm forwards Ctrl-C to a process that has already received it. If
+// such a signal killed a member before it left, its slots would have no owner until it is declared
+// faulty, and their state would be lost.
 
 const SIGNALS: readonly (readonly NodeJS.Signals[])[] = [
   ['SIGTERM', 'SIGTERM'],
@@ -18,7 +19,10 @@ const SIGNALS: readonly (readonly NodeJS.Signals[])[] = [
   ['SIGHUP'],
 ]
 
-/** Programs by their name, with the arguments with which they join over `seed`. */
+/**
+ * For each program under test, a function that returns the arguments with which it joins through
+ * `seed`.
+ */
 const PROGRAMS: Record<string, (seed: string, t: Test) => readonly string[]> = {
   'gyre agent': (seed) => ['dist/lib/cli/main.js', 'agent', '--seed', seed, '--ring', 'jobs:64'],
   'an example': (seed) => ['examples/carts/server.js', '--seed', seed],
@@ -35,35 +39,39 @@ for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.include
   }
 }
 
-t.test('the programs of the README and of the guide end by signals', async (t) => {
+t.test('the programs that handle signals are found in the documentation', async (t) => {
   t.ok(Object.keys(PROGRAMS).length > 5, Object.keys(PROGRAMS).join())
 })
 
 t.jobs = 3
 for (const [name, argsFor] of Object.entries(PROGRAMS)) {
-  t.test(`${name} leaves, whatever signals come`, { buffered: true }, async (t) => {
-    const cluster = await joinCluster({ id: 'observer' })
-    t.teardown(() => cluster.close())
-    const args = argsFor(cluster.self.endpoint, t)
-    for (const signals of SIGNALS) {
-      const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-      t.teardown(() => child.kill('SIGKILL'))
-      child.stdout.resume()
-      const states: string[] = []
-      const note = ({ state }: { readonly state: string }): void => void states.push(state)
-      cluster.on('member', note)
-      await until(() => states.includes('alive'))
-      // Its listeners are there, and it has slots.
-      await sleep(2_000)
-      const ended = once(child, 'exit')
-      for (const signal of signals) {
-        child.kill(signal)
-        await sleep(5)
+  t.test(
+    `${name} leaves gracefully on repeated signals and on SIGHUP`,
+    { buffered: true },
+    async (t) => {
+      const cluster = await joinCluster({ id: 'observer' })
+      t.teardown(() => cluster.close())
+      const args = argsFor(cluster.self.endpoint, t)
+      for (const signals of SIGNALS) {
+        const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+        t.teardown(() => child.kill('SIGKILL'))
+        child.stdout.resume()
+        const states: string[] = []
+        const note = ({ state }: { readonly state: string }): void => void states.push(state)
+        cluster.on('member', note)
+        await until(() => states.includes('alive'))
+        // Give the process time to install its signal handlers and acquire slots.
+        await sleep(2_000)
+        const ended = once(child, 'exit')
+        for (const signal of signals) {
+          child.kill(signal)
+          await sleep(5)
+        }
+        t.same(await ended, [0, null], signals.join(' and '))
+        await until(() => states.at(-1) !== 'alive')
+        t.equal(states.at(-1), 'left')
+        cluster.off('member', note)
       }
-      t.same(await ended, [0, null], signals.join(' and '))
-      await until(() => states.at(-1) !== 'alive')
-      t.equal(states.at(-1), 'left')
-      cluster.off('member', note)
-    }
-  })
+    },
+  )
 }

@@ -9,7 +9,8 @@ import { chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import '../base/children.js'
 
-// The site, as a reader sees it: `npm run site` in a browser, in both colour schemes, narrow and wide.
+// Opens the output of `npm run site` in a browser, in both colour schemes and at narrow and wide
+// viewports.
 
 const CHROMIUM = '/usr/bin/chromium'
 const DIST = 'site/dist'
@@ -30,7 +31,7 @@ const PAGES = [
   'playground',
 ]
 
-/** Serves the files as any web server does that completes `.html`. */
+/** A static file server that appends `.html` to paths without an extension, as web hosts do. */
 const server = createServer((request, response) => {
   const path = decodeURIComponent(new URL(`http://x${request.url}`).pathname)
   const place = join(DIST, path.endsWith('/') ? `${path}index` : path)
@@ -52,7 +53,9 @@ async function violations(page: Page): Promise<string[]> {
   return all.map(({ id, nodes }) => `${id}: ${nodes[0].html}`)
 }
 
-/** Plays with the ring of the open page, by keyboard: what it says is what its table shows. */
+/**
+ * Operates the playground with the keyboard, and checks that its status text agrees with its table.
+ */
 async function plays(t: Test, page: Page): Promise<void> {
   const press = (name: string): Promise<void> => page.getByRole('button', { name }).press('Enter')
   const story = page.getByRole('status').first()
@@ -79,7 +82,7 @@ async function plays(t: Test, page: Page): Promise<void> {
   await press('Start m3')
   await story.getByText(`m3 has joined and taken over ${had} slots`).waitFor()
 
-  // The key that one types at first belongs to m3.
+  // The playground's initial key belongs to m3.
   await page.getByText('m1 forwards the request to m3').waitFor()
   await press('Cut the link m1 – m3')
   await page.getByText('m1 has no link to m3, so m2 relays the request').waitFor()
@@ -90,7 +93,7 @@ async function plays(t: Test, page: Page): Promise<void> {
 }
 
 t.test(
-  'the site',
+  'the site is accessible, fits a phone screen, and has a working playground',
   { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
   async (t) => {
     await promisify(execFile)('npm', ['run', 'site'], { maxBuffer: 1e8 })
@@ -108,7 +111,7 @@ t.test(
         if (!request.url().startsWith(`http://127.0.0.1:${port}/`)) errors.push(request.url())
       })
       page.on('response', async (answer) => {
-        // As web servers send it.
+        // Count the compressed size, because web servers compress their responses.
         bytes += gzipSync(await answer.body().catch(() => Buffer.of())).length
       })
       for (const path of PAGES) {

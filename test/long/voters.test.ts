@@ -5,7 +5,7 @@ import t from 'tap'
 import { directory, RIGHTS, votingNode } from '../net/voting-nodes.js'
 import { until } from '../net/until.js'
 
-t.test('voters start again one after the other, and no other member loses a slot', async (t) => {
+t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
   const dir = directory(t)
   const voters = ['a', 'b', 'c']
   const worker = await votingNode(t, 'w', voters, { dir })
@@ -23,36 +23,40 @@ t.test('voters start again one after the other, and no other member loses a slot
     await running.get(id)?.cluster.leave()
     const again = await votingNode(t, id, voters, { dir, seed: worker })
     await again.ring.settled()
-    // A voter that has just started promises nothing yet: the next one waits for that.
+    // A voter grants no leases for `takeAfterMs` after it starts, so wait before restarting the
+    // next voter.
     await sleep(RIGHTS.takeAfterMs)
   }
   t.same([...new Set(lost)], ['moved'], 'planned moves alone')
 })
 
-t.test('voters that cannot write renew leases, and grant no new ones', async (t) => {
-  const dir = directory(t)
-  const voters = ['a', 'b', 'c']
-  const folders = voters.map((id) => pathTo(dir, id))
-  for (const folder of folders) mkdirSync(folder)
-  const a = await votingNode(t, 'a', voters, { dir: folders[0] })
-  const [b, c] = await Promise.all(
-    [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a })),
-  )
-  await Promise.all([a, b, c].map(({ ring }) => ring.settled()))
-  const lost: string[] = []
-  const codes = new Set<string>()
-  for (const { cluster, ring } of [a, b]) {
-    ring.on('release', ({ reason }) => void lost.push(reason))
-    cluster.on('fault', (error) => void codes.add((error as { code?: string }).code ?? ''))
-  }
-  const owned = (): number => a.ring.owned.length + b.ring.owned.length
-  const before = owned()
-  for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
-  await c.cluster.close()
-  await sleep(3 * RIGHTS.takeAfterMs)
-  t.equal(owned(), before, 'nobody has got the slots of c')
-  t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
-  for (const folder of folders.slice(0, 2)) mkdirSync(folder)
-  await until(() => owned() === RIGHTS.slots)
-  t.same(lost, [])
-})
+t.test(
+  'voters that cannot write their snapshot renew existing leases but grant no new ones',
+  async (t) => {
+    const dir = directory(t)
+    const voters = ['a', 'b', 'c']
+    const folders = voters.map((id) => pathTo(dir, id))
+    for (const folder of folders) mkdirSync(folder)
+    const a = await votingNode(t, 'a', voters, { dir: folders[0] })
+    const [b, c] = await Promise.all(
+      [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a })),
+    )
+    await Promise.all([a, b, c].map(({ ring }) => ring.settled()))
+    const lost: string[] = []
+    const codes = new Set<string>()
+    for (const { cluster, ring } of [a, b]) {
+      ring.on('release', ({ reason }) => void lost.push(reason))
+      cluster.on('fault', (error) => void codes.add((error as { code?: string }).code ?? ''))
+    }
+    const owned = (): number => a.ring.owned.length + b.ring.owned.length
+    const before = owned()
+    for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
+    await c.cluster.close()
+    await sleep(3 * RIGHTS.takeAfterMs)
+    t.equal(owned(), before, 'nobody has got the slots of c')
+    t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
+    for (const folder of folders.slice(0, 2)) mkdirSync(folder)
+    await until(() => owned() === RIGHTS.slots)
+    t.same(lost, [])
+  },
+)

@@ -1,5 +1,6 @@
-// Plants small faults in the pure layers, one at a time, and tells which of them no test notices:
-// `npm run mutate -- lib/core/suspicion`. First the unit tests of the layer run, then sweeps of the simulator.
+// Mutation testing for the pure layers: `npm run mutate -- lib/core/suspicion`. Applies one small
+// mutation at a time, runs the layer's unit tests and then the simulator sweeps, and reports the
+// mutants that survive.
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -14,12 +15,18 @@ const { values, positionals } = parseArgs({
     jobs: { type: 'string', default: String(availableParallelism()) },
     only: { type: 'string', default: 'all' },
     json: { type: 'boolean', default: false },
-    /** Lines that `--json` has printed: only those that survived then are planted again. */
+    /**
+     * A file with the `--json` output of an earlier run. Only the mutants that survived that run
+     * are tested.
+     */
     again: { type: 'string' },
   },
 })
 
-/** A fault may make a loop endless: then it counts as noticed. */
+/**
+ * Timeout for one run. A mutant can cause an infinite loop, so a run that times out counts as a
+ * detection.
+ */
 const PATIENCE_MS = 300_000
 
 function filesIn(path) {
@@ -30,7 +37,9 @@ function filesIn(path) {
     .toSorted()
 }
 
-/** Runs a script with a fault planted, or with none; resolves with whether it noticed. */
+/**
+ * Runs a script with the mutant applied, if one is given. Resolves with true if the script fails.
+ */
 function notices(script, mutant, args) {
   const { file, start, length, text } = mutant ?? {}
   const planted = mutant && { MUTANT: JSON.stringify({ file, start, length, text }) }
@@ -77,7 +86,7 @@ const chosen =
   before.length > 0
     ? survivors
     : sampleOf(all, Number(values.sample ?? all.length), Number(values.seed))
-// What fails without any fault would count each of them as noticed.
+// Run once without a mutant, because tests that already fail would report every mutant as detected.
 for (const layer of new Set(chosen.map(({ file }) => file.split('/')[1]))) {
   const scripts = [
     ['tests', 'test/mutate/run-test-files.js', testsOf(layer)],

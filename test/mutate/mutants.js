@@ -2,19 +2,19 @@ import { readFileSync } from 'node:fs'
 import ts from 'typescript'
 
 /**
- * A small fault that is planted in one place of a file.
+ * A small change at one position in a source file.
  * @typedef {object} Mutant
  * @property {string} file
  * @property {number} line
- * @property {number} start Where the text begins that is replaced, and how long it is.
- * @property {number} length
- * @property {string} text What stands there instead.
- * @property {string} says The change, for people.
+ * @property {number} start Offset of the replaced text.
+ * @property {number} length Length of the replaced text.
+ * @property {string} text The replacement.
+ * @property {string} says A human-readable description of the change.
  */
 
 const K = ts.SyntaxKind
 
-/** Operators, each with those that a typing error or a wrong thought would put there. */
+/** Maps each operator to the replacements that a typo or a logic error could produce. */
 const SWAPS = new Map([
   [K.LessThanToken, ['<=', '>']],
   [K.LessThanEqualsToken, ['<', '>']],
@@ -32,7 +32,10 @@ const SWAPS = new Map([
   [K.MinusEqualsToken, ['+=']],
 ])
 
-/** All mutants of a file. @returns {Mutant[]} */
+/**
+ * Returns all mutants of a file.
+ * @returns {Mutant[]}
+ */
 export function mutantsOf(file) {
   const code = readFileSync(file, 'utf8')
   const source = ts.createSourceFile(file, code, ts.ScriptTarget.Latest, true)
@@ -48,7 +51,8 @@ export function mutantsOf(file) {
   const visit = (node) => {
     if (ts.isTypeNode(node) || ts.isInterfaceDeclaration(node) || ts.isImportDeclaration(node))
       return
-    // What an assertion says is never wrong in a program that is right.
+    // Skip assertions. They never fail in a correct program, so no test could detect that one was
+    // weakened.
     const call = ts.isExpressionStatement(node) ? node.expression : node
     if (ts.isCallExpression(call) && call.expression.getText(source) === 'assert') return
     if (ts.isBinaryExpression(node)) {
@@ -76,7 +80,7 @@ export function mutantsOf(file) {
   return found
 }
 
-/** Some of many, always the same for a seed. */
+/** Returns a random sample of `count` items. The same seed always gives the same sample. */
 export function sampleOf(all, count, seed) {
   let state = seed >>> 0 || 1
   const next = () => {

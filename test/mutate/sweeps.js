@@ -1,14 +1,18 @@
-// Sweeps the shipped scenarios, those of a layer first, a cluster of users' processes, and members that lie. Ends with 1 at
-// the first run that fails, or once the budget of a scenario is exceeded.
+// Sweeps the built-in scenarios, starting with those of the given layer, then simulates clusters of
+// user processes and members that lie. Exits with 1 as soon as a run fails or a scenario exceeds
+// its budget.
 import { newIdentity } from '../../lib/encryption/index.js'
 import { planOf, run, shippedScenarios, simulate } from '../../sim/index.js'
 import { spentOf } from '../../sim/runs/budget.js'
 
 const [layer] = process.argv.slice(2)
-/** How many seeds a scenario gets: those of the layer, with random faults, find what is rare. */
+/**
+ * Number of seeds per scenario. The layer's own scenarios with random faults get more seeds, to
+ * find rare failures.
+ */
 const SEEDS = 6
 const SEEDS_OF_LAYER = 50
-/** These take more than half a second a run. */
+/** Scenarios that take more than half a second per run. */
 const LONG = [
   'thousand',
   'three-hundred',
@@ -27,7 +31,7 @@ const figures = new Map(scenarios.map(({ name }) => [name, []]))
 function seedsOf(scenario) {
   if (LONG.includes(scenario.name)) return 1
   if (scenario.swarm !== undefined) return rank(scenario) === 0 && ofRings ? SEEDS_OF_LAYER : SEEDS
-  // Without random faults one seed is much like another.
+  // Without random faults, runs with different seeds are very similar, so few seeds are enough.
   return Object.keys(scenario.budget).length > 0 ? SEEDS : 2
 }
 
@@ -49,8 +53,8 @@ for (const { name, budget } of scenarios) {
 const keys = [Buffer.alloc(32, 1).toString('base64')]
 const identities = Array.from({ length: 6 }, newIdentity)
 
-// Sealed and signed processes are cut off from each other, killed, explained, and come back; and another
-// process takes the id of one of them.
+// Members with encryption and signed identities are partitioned, and one is killed, diagnosed and
+// restarted. Finally, another process takes over the id of a member.
 await simulate({ nodes: 7, seed: 1 }, async (world) => {
   const join = (i, identity = identities[i]) =>
     world.join(i, { keys, identity, id: `member-${i % 6}` })
@@ -81,7 +85,8 @@ await simulate({ nodes: 7, seed: 1 }, async (world) => {
   await world.until(all(6), 30_000)
 }).catch((error) => fail(error.message))
 
-// Two processes that start in the same second under one id: one of them gives way, and all know which.
+// When two processes start with the same id in the same second, one must shut down, and all members
+// must agree on which.
 await simulate({ nodes: 4, seed: 1 }, async (world) => {
   const [first, second] = [await world.join(0), await world.join(3)]
   const twins = await Promise.all([1, 2].map((i) => world.join(i, { id: 'twin' })))

@@ -1,4 +1,5 @@
-// Stands for the sources' `lib/cli/dispatch.ts` where the tests of a release run with today's build.
+// Replaces the command dispatcher of a release's sources, so that the release's tests run the
+// current build's CLI.
 import { spawnSync } from 'node:child_process'
 
 export async function run(args, terminal) {

@@ -9,7 +9,8 @@ import { freePort } from '../net/free-port.js'
 import { until } from '../net/until.js'
 import { built, nameOf, RELEASES } from './releases.js'
 
-// A service is updated one process after the other, from a release to today's build, while clients ask it.
+// Performs a rolling upgrade of a service from a release to the current build while clients send
+// requests.
 
 interface Member {
   readonly child: ChildProcess
@@ -29,11 +30,17 @@ interface Report {
 }
 
 const IDS = ['a', 'b', 'c', 'd']
-/** Long enough for a busy machine: an owner that hears from no majority for `stopAfterMs` gives up its slots. */
+/**
+ * The timeouts allow for a busy machine, because an owner that cannot reach a quorum for
+ * `stopAfterMs` gives up its slots.
+ */
 const VOTING = { voters: ['a', 'b', 'c'], stopAfterMs: 4_000, takeAfterMs: 5_000 }
 const KEYS = Array.from({ length: 40 }, (_, i) => `user-${i}`)
 
-/** Starts members with one set of addresses, keys and snapshots, as an operator's manifest has them. */
+/**
+ * Returns a function that starts members with fixed addresses, encryption key and snapshot paths,
+ * as a deployment would.
+ */
 async function manifest(t: Test): Promise<(id: string, folder: string) => Promise<Member>> {
   const home = t.testdir()
   const places = new Map<string, string>()
@@ -55,7 +62,7 @@ async function reportOf({ child }: Member): Promise<Report> {
   return report
 }
 
-/** Whether each slot of each ring has one owner, of whom all members know. */
+/** Whether every slot of every ring has exactly one owner, and all members agree on it. */
 async function isWhole(members: readonly Member[]): Promise<boolean> {
   const reports = await Promise.all(members.map(reportOf))
   return reports.every(({ rings, members: seen }) => {
@@ -96,7 +103,8 @@ for (const commit of RELEASES) {
       const origins = await originsOf(members.values())
       t.equal(Object.keys(origins).length, 64)
 
-      // Clients that ask any member but the one that is told to stop, as behind a load balancer.
+      // Like a load balancer, the clients send requests to every member except the one that is
+      // being stopped.
       const failed: string[] = []
       const counts = new Map<string, number>()
       let asked = 0
@@ -120,7 +128,8 @@ for (const commit of RELEASES) {
       }
       const clients = ['open', 'sure', 'open', 'sure'].map(client)
 
-      // As docs/operations/operations.md says: the next voter stops once the last one may vote again.
+      // Follow the documented procedure: stop the next voter only when the previous one can vote
+      // again.
       let voteAgainAt = Date.now() + VOTING.takeAfterMs
       const replace = async (id: string, folder: string): Promise<void> => {
         const isVoter = VOTING.voters.includes(id)

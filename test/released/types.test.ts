@@ -4,32 +4,32 @@ import t from 'tap'
 import { missingIn } from './types.js'
 import { built, nameOf, RELEASES } from './releases.js'
 
-// Programs written for a release compile with today's types.
+// Checks that programs written for a release compile against the current types.
 
 for (const commit of RELEASES) {
-  t.test(
-    `all that ${nameOf(commit)} exports is there, with types that its users can go on using`,
-    async (t) => {
-      const folder = built(commit)
-      const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-      const today = JSON.parse(readFileSync('package.json', 'utf8')).exports
-      const entries = Object.entries<{ types?: string }>(exports).flatMap(([name, { types }]) => {
-        if (!types) return []
-        t.ok(today[name]?.types, `the entry point ${name}`)
-        return [
-          {
-            name: name.replace('.', 'gyre'),
-            old: join(folder, types),
-            now: join(process.cwd(), today[name].types),
-          },
-        ]
-      })
-      t.same(missingIn(entries), [])
-    },
-  )
+  t.test(`every export of ${nameOf(commit)} still exists with a compatible type`, async (t) => {
+    const folder = built(commit)
+    const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+    const today = JSON.parse(readFileSync('package.json', 'utf8')).exports
+    const entries = Object.entries<{ types?: string }>(exports).flatMap(([name, { types }]) => {
+      if (!types) return []
+      t.ok(today[name]?.types, `the entry point ${name}`)
+      return [
+        {
+          name: name.replace('.', 'gyre'),
+          old: join(folder, types),
+          now: join(process.cwd(), today[name].types),
+        },
+      ]
+    })
+    t.same(missingIn(entries), [])
+  })
 }
 
-/** Each a declaration as it was, as it is, and what a program misses then. */
+/**
+ * Each case has an old declaration, a new declaration, and the incompatibility that must be
+ * reported, if any.
+ */
 const CHANGES: readonly (readonly [old: string, now: string, missing: string | undefined])[] = [
   ['const x: { a: number }', 'const x: { a: number; b: number }', undefined],
   ['const x: { a: number }', 'const x: { b: number }', 'x.a is gone'],
@@ -80,7 +80,7 @@ const CHANGES: readonly (readonly [old: string, now: string, missing: string | u
   ],
 ]
 
-t.test('a break is found by its name, and an addition is none', async (t) => {
+t.test('the comparison reports breaking changes by name and accepts additions', async (t) => {
   const folder = t.testdir()
   const entries = CHANGES.map(([before, after], row) => {
     const [old, now] = [`${row}-old.d.ts`, `${row}-now.d.ts`].map((name) => join(folder, name))

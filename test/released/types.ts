@@ -1,13 +1,14 @@
 import ts from 'typescript'
 import { MADE_BY_GYRE } from './releases.js'
 
-// Finds what a program that compiled with an older build would miss in today's types. TypeScript's own "is assignable"
-// is of no use for that: it takes private fields for a difference, a new error code for a break, and an option that is
-// gone for none.
+// Finds type changes that would break a program that compiled against an older build. TypeScript's
+// assignability check is unsuitable, because it rejects changed private fields and new error codes,
+// but accepts the removal of an option.
 
 /**
- * On which side of a type the program stands. What it reads may have more than before: fields, values of a union.
- * What it writes (options, arguments, what its callbacks return) may need no more than before.
+ * Whether the program reads or writes values of a type. A type that it reads may gain fields and
+ * union members. A type that it writes (options, arguments and callback results) must not require
+ * more than before.
  */
 type Side = 'reads' | 'writes'
 
@@ -16,12 +17,12 @@ const turned = (side: Side): Side => (side === 'reads' ? 'writes' : 'reads')
 const EMPTY = ts.TypeFlags.Undefined | ts.TypeFlags.Null | ts.TypeFlags.Void
 const LITERAL =
   ts.TypeFlags.StringLiteral | ts.TypeFlags.NumberLiteral | ts.TypeFlags.BooleanLiteral
-/** Types that have no parts to compare until a program says what they are. */
+/** Generic types, which have no structure to compare until a program instantiates them. */
 const OPEN = ts.TypeFlags.TypeParameter | ts.TypeFlags.Index | ts.TypeFlags.Conditional
 
 class TypeComparison {
   readonly #checker: ts.TypeChecker
-  /** All that the old build exports: only these types can programs name. */
+  /** The symbols that the old build exports. Programs can refer to no other types by name. */
   readonly #exported: ReadonlySet<ts.Symbol>
   readonly #seen = new Map<string, string[]>()
   readonly #ids = new Map<ts.Type, number>()
@@ -31,12 +32,15 @@ class TypeComparison {
     this.#exported = new Set(exported)
   }
 
-  /** What is missing in `now` for a program that uses `old`, each with the path to it. */
+  /**
+   * Returns the differences in `now` that would break a program that uses `old`, each prefixed with
+   * its path.
+   */
   compare(path: string, old: ts.Type, now: ts.Type, side: Side): string[] {
     if (old === now) return []
     const key = `${this.#idOf(old)} ${this.#idOf(now)} ${side}`
     const known = this.#seen.get(key)
-    // A type that contains itself is compared once.
+    // The cache also stops the recursion for types that refer to themselves.
     if (known) return known
     const found: string[] = []
     this.#seen.set(key, found)
@@ -95,7 +99,7 @@ class TypeComparison {
     return [...lost, ...refused]
   }
 
-  /** Whether a value that the old type names is one of the new. */
+  /** Whether the new type accepts the literal value `old`. */
   #isSame(old: ts.Type, now: ts.Type): boolean {
     return this.#text(old) === this.#text(now) || this.#checker.isTypeAssignableTo(old, now)
   }
@@ -130,7 +134,7 @@ class TypeComparison {
     return found
   }
 
-  /** Compares the fields that the old type has. */
+  /** Compares each field of the old type with the same field of the new type. */
   #compareFields(path: string, old: ts.Type, now: ts.Type, side: Side): string[] {
     const found: string[] = []
     for (const field of old.getProperties()) {
@@ -177,7 +181,10 @@ class TypeComparison {
     ]
   }
 
-  /** Types of the language, of Node and of packages: the same by name, with the same arguments. */
+  /**
+   * Compares types from the standard library, Node.js or another package. If the names are equal,
+   * only the type arguments are compared.
+   */
   #compareForeign(path: string, old: ts.Type, now: ts.Type, side: Side): string[] {
     if (old.symbol.name === now.symbol?.name) {
       const [before, after] = [old, now].map((one) =>
@@ -190,7 +197,10 @@ class TypeComparison {
     return [`${path}: ${this.#text(old)} has become ${this.#text(now)}`]
   }
 
-  /** Names like `[Symbol.asyncDispose]` differ by file. */
+  /**
+   * Finds a symbol-keyed property such as `[Symbol.asyncDispose]`, whose internal name differs
+   * between files.
+   */
   #sameSymbol(now: ts.Type, { name }: ts.Symbol): ts.Symbol | undefined {
     return now.getProperties().find((one) => plain(one.name) === plain(name))
   }
@@ -200,12 +210,17 @@ class TypeComparison {
   }
 }
 
-/** Whether it was marked `@internal`: no document names it, and its type may go. It stays at run time: `INNER`. */
+/**
+ * Whether the declaration is marked `@internal`, in which case it may disappear from the types. A
+ * separate test checks that it still exists at run time.
+ */
 function isInner(one: ts.Symbol | ts.Signature): boolean {
   return one.getJsDocTags().some(({ name }) => name === 'internal')
 }
 
-/** Types of different kinds are never each other's later form. */
+/**
+ * Returns the broad kind of a type. Union members are compared only with members of the same kind.
+ */
 function kindOf({ flags }: ts.Type): number {
   if (flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)) return ts.TypeFlags.Object
   return flags & EMPTY ? EMPTY : flags
@@ -238,13 +253,18 @@ function isNamed({ symbol }: ts.Type): boolean {
   return Boolean(symbol && symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface))
 }
 
-/** Whether programs only hand back what they got from gyre: then it can have more than before. */
+/**
+ * Whether programs only pass back values of this type that they got from gyre. Such a type may gain
+ * required fields.
+ */
 function isMadeByGyre(type: ts.Type): boolean {
   const isClass = Boolean(type.symbol && type.symbol.flags & ts.SymbolFlags.Class)
   return isClass || (isNamed(type) && MADE_BY_GYRE.includes(type.symbol.name))
 }
 
-/** Whether it is a named type of the language, of Node or of a package: a build's own types are in its folder dist. */
+/**
+ * Whether the type is a class or interface from the standard library, Node.js or another package.
+ */
 function isForeign(type: ts.Type): boolean {
   if (!isNamed(type)) return false
   const files = type.symbol.declarations?.map((one) => one.getSourceFile().fileName) ?? []
@@ -261,14 +281,19 @@ const OPTIONS: ts.CompilerOptions = {
   skipLibCheck: true,
 }
 
-/** One entry point of the package: its types in the old build, and today's. */
+/**
+ * An entry point of the package, with the paths of its declaration files in the old and the current
+ * build.
+ */
 export interface EntryPoint {
   readonly name: string
   readonly old: string
   readonly now: string
 }
 
-/** What a program that compiled with the old types misses in today's, a sentence each. */
+/**
+ * Returns a message for each change that would break a program that compiled against the old types.
+ */
 export function missingIn(entries: readonly EntryPoint[]): string[] {
   const files = entries.flatMap(({ old, now }) => [old, now])
   const program = ts.createProgram(files, OPTIONS)
@@ -296,7 +321,10 @@ export function missingIn(entries: readonly EntryPoint[]): string[] {
   return [...new Set(found)]
 }
 
-/** Whether a program has it at run time. Types are compared where values lead to them. */
+/**
+ * Whether the export exists at run time. Type-only exports are compared only where the type of a
+ * value refers to them.
+ */
 function isValue(exported: ts.Symbol, target: ts.Symbol): boolean {
   const isTyped = exported.declarations?.some((one) => ts.isTypeOnlyExportDeclaration(one))
   return !isTyped && Boolean(target.flags & ts.SymbolFlags.Value)

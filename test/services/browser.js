@@ -1,4 +1,5 @@
-// The same things as in things.js, done by a page in Chromium, each as the text of all that the page has seen.
+// The scenarios of client-scenarios.js, run by a page in Chromium. Each scenario returns a
+// transcript of what the page saw.
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { chromium } from 'playwright-core'
@@ -7,7 +8,10 @@ const CHROMIUM = '/usr/bin/chromium'
 export const hasBrowser = () => existsSync(CHROMIUM)
 
 let launched
-/** Logs in at the first place, as a new user of the browser; then works with a page of the last one. */
+/**
+ * Logs in at the first URL in a fresh browser context, and then runs `work` on a page from the last
+ * URL.
+ */
 async function withPage(places, work) {
   launched ??= chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
   const context = await (await launched).newContext()
@@ -34,7 +38,10 @@ const inPage = (run) => (places) => {
   return withPage(places, async (page, login) => `${login}\n${await page.evaluate(run)}`)
 }
 
-/** Visits a place until the signal aborts, and keeps a WebSocket open. Resolves with what went wrong. */
+/**
+ * Sends requests and keeps a WebSocket open from a browser page until the signal aborts. Resolves
+ * with the failures.
+ */
 export function visitInPage(place, signal) {
   return withPage([place], async (page) => {
     const visiting = page.evaluate(async () => {
@@ -50,7 +57,7 @@ export function visitInPage(place, signal) {
         })
       }
       connect(0)
-      // The first visit was that after the login.
+      // Counting starts at 2 because the redirect after the login was the first visit.
       for (let visits = 2; !globalThis.isOver; visits++) {
         const text = await fetch('/me').then((answer) => answer.text(), String)
         if (text !== `{"visit":"ann ${visits}"}`) failures.push(`visit ${visits}: ${text}`)

@@ -1,16 +1,23 @@
-// What a client does with a service, each as the text of all that it has seen: one line for each answer, header and part.
+// Scenarios that a client runs against a service. Each returns a transcript with one line per
+// status, header and body part.
 import { createHash } from 'node:crypto'
 import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 
 const connections = new Agent({ keepAlive: true })
-/** Time between two events of a stream. */
+/** Interval between two server-sent events. */
 const EVENT_MS = 200
-/** Headers that are of one connection, of one moment, or of the agent (`key: session`). */
+/**
+ * Headers that are not compared, because they depend on the connection or the time, or are set by
+ * the agent (`key: session`).
+ */
 const PASSING = /^(connection|keep-alive|date|transfer-encoding|set-cookie: gyre-key=)/
 
-/** A browser: it logs in at one place, and asks another one from then on. */
+/**
+ * An HTTP client that stores cookies. It logs in at the first URL and sends all later requests to
+ * the second.
+ */
 export class Client {
   #place
   #next
@@ -21,7 +28,10 @@ export class Client {
     this.#next = next
   }
 
-  /** Resolves with `status`, all that came as `lines`, and the `parts` of the body, each with its time in ms. */
+  /**
+   * Sends a request. Resolves with the `status`, the status and header `lines`, and the body
+   * `parts` with their arrival times in milliseconds.
+   */
   async ask(method, path, { headers = {}, body } = {}) {
     const place = this.#place
     const sending = request(`${place}${path}`, {
@@ -55,7 +65,7 @@ export class Client {
     this.#keep(shown)
     lines.push(`${status} ${statusMessage}`)
     lines.push(...shown.filter((line) => !PASSING.test(line)).toSorted())
-    // Each session has its own id, and each place its own name.
+    // Mask the session id and the server address, which differ between runs.
     const masked = lines.map((line) => {
       return line.replace(/sid=[^;]+/, 'sid=…').replace(place, 'http://place')
     })
@@ -69,13 +79,13 @@ export class Client {
     return answer
   }
 
-  /** Opens a WebSocket, as one who is logged in. */
+  /** Opens a WebSocket with the session cookie. */
   socket() {
     const place = this.#place.replace('http', 'ws')
     return new WebSocket(`${place}/socket`, ['chat'], { headers: { cookie: this.cookie } })
   }
 
-  /** Moves to another place. */
+  /** Sets the base URL for later requests. */
   set place(place) {
     this.#place = place
   }
@@ -94,7 +104,7 @@ export class Client {
 
 const textOf = ({ lines, parts }) => [...lines, parts.map(({ text }) => text).join('')].join('\n')
 
-/** A login, two visits under its cookie, and one of a client without a cookie. */
+/** Logs in and visits a page with the session cookie, and also without it. */
 async function login(places) {
   const client = new Client(places)
   const seen = [
@@ -106,7 +116,7 @@ async function login(places) {
   return seen.map(textOf).join('\n')
 }
 
-/** Two megabytes: at once, in parts of unknown number, and after asking whether they are wanted. */
+/** Uploads 2 MB in three ways: with a content length, chunked, and with `Expect: 100-continue`. */
 async function upload(places) {
   const client = new Client(places)
   await client.login()
@@ -125,7 +135,7 @@ async function upload(places) {
   return seen.map(textOf).join('\n')
 }
 
-/** The events of a stream, each with the interval in which it came. */
+/** Reads a stream of server-sent events, and records the interval in which each event arrives. */
 async function stream(places) {
   const client = new Client(places)
   await client.login()
@@ -134,7 +144,7 @@ async function stream(places) {
   return [...lines, ...events].join('\n')
 }
 
-/** All that comes over a WebSocket, which says short and long things, and goodbye. */
+/** Exchanges short and long messages, a ping and a closing handshake over a WebSocket. */
 async function socket(places) {
   const client = new Client(places)
   await client.login()
@@ -152,7 +162,8 @@ async function socket(places) {
   one.on('message', (data, isBinary) => {
     const hash = createHash('sha256').update(data).digest('hex')
     seen.push(`${isBinary ? 'binary' : 'text'} ${data.length} ${hash}`)
-    // Some services answer a ping at once, whatever they are still sending.
+    // Send the ping only after the last echo, because some services send the pong ahead of pending
+    // messages.
     if (++echoes === said.length) one.ping('are you there?')
   })
   one.on('pong', (data) => {

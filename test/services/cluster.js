@@ -1,4 +1,4 @@
-// The services, each with what starts it; and clusters of them, of real processes.
+// Defines how to start each sample service, either standalone or as a cluster of real processes.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -18,11 +18,14 @@ const runs = (command, args, env = process.env) => {
   return spawnSync(command, args, { stdio: 'ignore', env }).status === 0
 }
 
-/** By the names of their frameworks. `prepare` returns whether all is installed that the service needs. */
+/**
+ * The sample services by framework name. `prepare` returns whether the service's dependencies are
+ * installed.
+ */
 export const SERVICES = {
   Express: inNode('express.js'),
   Fastify: inNode('fastify.js'),
-  // Express once more, with another client.
+  // The Express service again, with a browser as the client.
   'Express, asked by Chromium': { ...inNode('express.js'), prepare: hasBrowser, things: BROWSER },
   FastAPI: {
     prepare() {
@@ -37,7 +40,7 @@ export const SERVICES = {
   'Go net/http': {
     prepare(folder) {
       this.program = join(folder, 'net-http')
-      // Where Debian keeps packages of Go.
+      // Debian installs Go packages in /usr/share/gocode.
       const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' }
       return runs('go', ['build', '-o', this.program, here('net-http.go')], env)
     },
@@ -52,7 +55,7 @@ export const SERVICES = {
   },
 }
 
-/** Waits until a path is answered with 200. */
+/** Waits until a request for `path` succeeds. */
 export async function answers(place, path, timeoutMs = 30_000) {
   const end = performance.now() + timeoutMs
   while (
@@ -70,7 +73,9 @@ export async function answers(place, path, timeoutMs = 30_000) {
 const children = new Set()
 process.on('exit', () => children.forEach((child) => child.kill('SIGKILL')))
 
-/** Starts a program. Resolves `ended` with what it has written. */
+/**
+ * Starts a program. The returned `ended` promise resolves with the end of its output when it exits.
+ */
 function start([command, ...args]) {
   const child = spawn(command, args.map(String), { stdio: ['ignore', 'pipe', 'pipe'] })
   let said = ''
@@ -85,7 +90,10 @@ function start([command, ...args]) {
   return { child, ended }
 }
 
-/** Ends a program as a system does, and waits for that. */
+/**
+ * Sends SIGTERM and waits for the program to exit. Throws if the program has to be killed after 30
+ * seconds.
+ */
 async function stop({ child, ended }) {
   child.kill('SIGTERM')
   const late = setTimeout(() => child.kill('SIGKILL'), 30_000)
@@ -95,7 +103,7 @@ async function stop({ child, ended }) {
     throw new Error(`${child.spawnargs.join(' ')} has not ended: ${said}`)
 }
 
-/** A service without gyre. */
+/** Starts a standalone instance of the service, without gyre. */
 export async function startAlone(service) {
   const port = await freePort()
   const program = start(service.start(port))
@@ -104,16 +112,16 @@ export async function startAlone(service) {
   return { place, stop: () => stop(program) }
 }
 
-/** A copy of a service, with the member that brings it its requests. */
+/** One instance of a service, together with the cluster member that routes requests to it. */
 class Copy {
-  /** Where clients ask. */
+  /** The base URL to which clients send requests. */
   place
-  /** Whether a load balancer sends requests here. */
+  /** Whether the load balancer sends requests to this instance. */
   isReady = false
   #programs = []
-  /** Commands, in the order in which they start. */
+  /** The commands that start the instance, in start order. */
   #commands
-  /** Where `/readyz` and `/rings/service` are. */
+  /** The base URL of `/readyz` and `/rings/service`. */
   #page
 
   constructor({ place, page, commands }) {
@@ -128,7 +136,7 @@ class Copy {
     this.isReady = true
   }
 
-  /** Waits until it and all others have their shares of the slots. */
+  /** Waits until the ring has settled and `count` members own slots. */
   async settled(count) {
     for (;;) {
       const ring = await fetch(`${this.#page}/rings/service`).then((answer) => answer.json())
@@ -138,12 +146,15 @@ class Copy {
     }
   }
 
-  /** Ends the member first, and the service once it has no slots any more. */
+  /**
+   * Stops the programs in reverse order, so that the service keeps running until its member has
+   * handed off all slots.
+   */
   async stop() {
     while (this.#programs.length > 0) await stop(this.#programs.pop())
   }
 
-  /** Does what a load balancer does: asks again and again whether it is ready. */
+  /** Polls the readiness endpoint, as a load balancer does, until the signal aborts. */
   async watch(signal) {
     while (!signal.aborted) {
       const { ok } = await fetch(`${this.#page}/readyz`).catch(() => ({ ok: false }))
@@ -153,7 +164,10 @@ class Copy {
   }
 }
 
-/** Copies of a service: members themselves by `httpOnRing`, or each with an agent. */
+/**
+ * Creates instances of a service that either join the cluster themselves with `httpOnRing` or each
+ * run beside an agent.
+ */
 export async function copiesOf(service, { count, folder, hasAgents }) {
   const ports = []
   for (let i = 0; i < 4 * count; i++) ports.push(await freePort())
@@ -192,7 +206,10 @@ export async function copiesOf(service, { count, folder, hasAgents }) {
   })
 }
 
-/** A load balancer in front of the copies: it gives each connection to one that is ready. */
+/**
+ * Starts a TCP load balancer that distributes connections among the ready instances. Returns its
+ * URL.
+ */
 export async function balancerOf(copies) {
   let next = 0
   const server = createServer((client) => {

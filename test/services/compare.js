@@ -1,5 +1,6 @@
-// Compares services behind gyre with the same services alone: `npm run test:soak -- services`, and behind that the names of
-// frameworks. Prints a table, and ends with 1 if a client could tell the difference. `--short` needs Node.js alone.
+// Compares services behind gyre with the same services running standalone: `npm run test:soak --
+// services [FRAMEWORK...]`. Prints a table, and exits with 1 if a client could observe a
+// difference. `--short` requires only Node.js.
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -15,24 +16,32 @@ const { values, positionals } = parseArgs({
   options: { short: { type: 'boolean', default: false } },
   allowPositionals: true,
 })
-/** Number of copies of each service. */
+/** Number of instances of each service. */
 const count = values.short ? 2 : 3
 const names = positionals.length > 0 ? positionals : Object.keys(SERVICES)
-/** Ways to ask: the copy that owns the client's key, and one that does not. */
+/**
+ * Row labels for the two routes: directly to the owner of the client's key, and through another
+ * instance.
+ */
 const WAYS = {
   members: ['`httpOnRing`, the owner', '`httpOnRing`, another member'],
   agents: ['`gyre agent` of the owner', 'another `gyre agent`'],
 }
-/** Clients during a rolling restart. */
+/** Number of clients during a rolling restart. */
 const CLIENTS = values.short ? 4 : 12
-/** Upper bound on the time that one thing takes. */
+/** Timeout for one scenario. */
 const LATE_MS = 20_000
 const PART = 'part'
 const PART_HASH = createHash('sha256').update(PART).digest('hex')
-/** Tries of a thing whose parts have come at other times: a busy machine does that, too. */
+/**
+ * Number of attempts at the streaming scenario, because a busy machine can also shift the timing of
+ * its events.
+ */
 const TRIES = 3
 
-/** Returns the first line in which two texts differ; undefined: none. */
+/**
+ * Describes the first line in which two transcripts differ. Returns undefined if they are equal.
+ */
 function difference(alone, behind) {
   const [wanted, got] = [alone.split('\n'), behind.split('\n')]
   const at = wanted.findIndex((line, i) => line !== got[i])
@@ -41,7 +50,10 @@ function difference(alone, behind) {
   return `alone ${JSON.stringify(wanted[i])}, here ${JSON.stringify(got[i])}`
 }
 
-/** Counts the visits of one client while the copies are restarted, and keeps a WebSocket open, again and again. */
+/**
+ * Runs one client during a rolling restart. The client checks its visit count, and reopens its
+ * WebSocket whenever it closes.
+ */
 async function visit(copies, { home, isAtOwner, signal, failures }) {
   const place = () => {
     const ready = copies.filter(({ isReady }) => isReady)
@@ -85,7 +97,10 @@ async function visit(copies, { home, isAtOwner, signal, failures }) {
   }
 }
 
-/** Clients that go on while copies are restarted, half of each way to ask. Resolves with what they have noticed. */
+/**
+ * Runs clients until the signal aborts, half of them on each route. Resolves with the failures for
+ * each route.
+ */
 async function visitAll(copies, signal) {
   const noticed = [[], []]
   const clients = Array.from({ length: CLIENTS }, (_, i) => {
@@ -96,13 +111,19 @@ async function visitAll(copies, signal) {
   return noticed
 }
 
-/** A page that goes on, behind a load balancer: so it has one way to ask. */
+/**
+ * Runs a browser page behind a load balancer. The page cannot choose its route, so its failures are
+ * reported for both.
+ */
 async function visitAsPage(copies, signal) {
   const failures = await visitInPage(await balancerOf(copies), signal)
   return [failures, failures]
 }
 
-/** Restarts one copy after the other, as docs/operations/operations.md has it. Returns what clients of each way have noticed. */
+/**
+ * Performs a rolling restart while clients are running. Returns a summary of the failures for each
+ * route.
+ */
 async function restart(copies, visiting) {
   const ending = new AbortController()
   setMaxListeners(0, ending.signal)
@@ -119,7 +140,7 @@ async function restart(copies, visiting) {
   return noticed.map(([first, ...more]) => first && `${1 + more.length} failures, as ${first}`)
 }
 
-/** Does a thing. @throws Error if that fails, or does not end */
+/** Runs a scenario, and rejects if it fails or times out. */
 async function attempt(run, places) {
   const ending = new AbortController()
   const late = sleep(LATE_MS, undefined, { signal: ending.signal }).then(() => {
@@ -129,7 +150,10 @@ async function attempt(run, places) {
   return Promise.race([run(places), late]).finally(() => ending.abort())
 }
 
-/** Compares copies of a service with that service alone. Returns a row of differences for each way to ask them. */
+/**
+ * Compares a clustered service with the standalone service. Returns one row of differences for each
+ * route.
+ */
 async function compare(service, hasAgents) {
   const alone = await startAlone(service)
   const things = Object.entries(service.things ?? THINGS)
@@ -162,7 +186,7 @@ const line = (...cells) => console.log(`| ${cells.join(' | ')} |`)
 line('service', 'asked', ...columns)
 line(...Array(columns.length + 2).fill('---'))
 
-/** Runs one comparison, and prints it. Returns whether all was equal. */
+/** Runs one comparison and prints its rows. Returns true if there were no differences. */
 async function show(name, hasAgents) {
   const service = SERVICES[name]
   if (service.prepare?.(folder) === false) {

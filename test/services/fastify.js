@@ -6,7 +6,7 @@ import Fastify from 'fastify'
 
 export async function listener(sessions) {
   const app = Fastify()
-  // Bodies stay streams.
+  // Disable body parsing, so that the handlers receive request bodies as streams.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, body, done) => done(null, body))
   app.post('/login', async ({ raw, body }, reply) => {

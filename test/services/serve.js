@@ -1,5 +1,6 @@
-// Serves one of the services for Node.js: `serve.js FILE PORT` alone, or as a member behind `httpOnRing`, if there are an id and
-// seeds as well: `serve.js FILE PORT ID SEEDS`. The first seed is its own endpoint.
+// Runs one of the Node.js sample services. `serve.js FILE PORT` runs it standalone, and `serve.js
+// FILE PORT ID SEEDS` runs it as a cluster member behind `httpOnRing`. The first seed is the
+// member's own endpoint.
 import { randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +10,9 @@ const [file, port, id, seeds] = process.argv.slice(2)
 const { listener } = await import(file)
 const server = createServer()
 
-/** As docs/guides/http.md has it: sessions begin at the owner of their id. */
+/**
+ * Joins the cluster. Following docs/guides/http.md, a member creates only session ids that it owns.
+ */
 async function join() {
   const { joinCluster } = await import('../../dist/lib/index.js')
   const { httpOnRing } = await import('../../dist/lib/adapters/http/index.js')
@@ -35,12 +38,14 @@ async function join() {
   server.on('upgrade', onRing.upgrade).on('request', (request, response) => {
     if (request.url === '/readyz') return response.writeHead(isReady ? 200 : 503).end()
     if (request.url === '/rings/service') return response.end(JSON.stringify(ring.status))
-    // No load balancer is to ask on a connection that is being closed.
+    // Disable keep-alive during shutdown, so that a load balancer does not reuse a connection that
+    // is about to close.
     if (!isReady) response.shouldKeepAlive = false
     return onRing(request, response)
   })
   process.once('SIGTERM', async () => {
-    // So that load balancers see it before it leaves.
+    // Fail the readiness check first, so that load balancers stop sending requests before the
+    // member leaves.
     isReady = false
     await sleep(1_000)
     await cluster.leave()

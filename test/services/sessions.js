@@ -1,28 +1,34 @@
-// What a service of these keeps in memory: who is logged in, and how often each has come. The sessions of a slot move
-// together, so they are kept by slot.
+// The in-memory state of the sample services: the logged-in users and their visit counts. Sessions
+// are grouped by slot, because all sessions of a slot move together.
 import { randomUUID } from 'node:crypto'
 import { WebSocketServer } from 'ws'
 
 export class Sessions {
-  /** Sessions by the id in their cookie, for each slot. */
+  /** For each slot, a map from session id to session. */
   #slots = new Map()
   #newId
   #slotOf
 
-  /** By default the agent tells the slot. Behind `httpOnRing` it is that of the session's id. */
+  /**
+   * By default, the slot comes from the agent's `gyre-slot` header. Behind `httpOnRing`, it is
+   * derived from the session id.
+   */
   constructor({ newId = randomUUID, slotOf = (_id, { headers }) => headers['gyre-slot'] } = {}) {
     this.#newId = newId
     this.#slotOf = slotOf
   }
 
-  /** Returns the cookie of a new session. */
+  /** Creates a session and returns its cookie. */
   begin(request, user) {
     const id = this.#newId()
     this.#of(this.#slotOf(id, request)).set(id, { user, visits: 0 })
     return `sid=${id}; Path=/; HttpOnly`
   }
 
-  /** Counts a visit. Undefined: the client is not logged in. */
+  /**
+   * Counts a visit, and returns the user name and the count. Returns undefined if the client is not
+   * logged in.
+   */
   visit(request) {
     const [, id] = /\bsid=([^;]+)/.exec(request.headers.cookie ?? '') ?? []
     const session = id && this.#of(this.#slotOf(id, request)).get(id)
@@ -49,7 +55,7 @@ export class Sessions {
 
 const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => 'chat' })
 
-/** Echoes what a WebSocket says, until it says `bye`. */
+/** Accepts a WebSocket and echoes its messages until it receives `bye`. */
 export function echo(request, socket, head) {
   sockets.handleUpgrade(request, socket, head, (client) => {
     client.on('message', (data, isBinary) => {
