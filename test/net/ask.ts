@@ -6,7 +6,7 @@ export interface Reply {
 }
 
 export const agent: Agent = new Agent({ keepAlive: true })
-/** One request to a server of this machine; resolves with its whole answer. */
+/** Sends one HTTP request to a local server, and resolves with the status and the complete body. */
 export function ask(
   port: number,
   method: string,
@@ -15,7 +15,8 @@ export function ask(
   headers: Record<string, string> = {},
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
-    // Node frames the body of a DELETE only if it is told to.
+    // Node.js uses chunked encoding for the body of a DELETE request only if the header is set
+    // explicitly.
     const isStream = typeof body === 'object' && method !== 'GET'
     const framed = isStream ? { ...headers, 'transfer-encoding': 'chunked' } : headers
     const out = request({ port, method, path, headers: framed, agent }, (answer) => {

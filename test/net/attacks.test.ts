@@ -21,10 +21,10 @@ import { bindUdp, type Transport } from '../../lib/transport/index.js'
 import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
-// What somebody may try against a cluster. Each attack is aimed at one member; no member's view of
-// any other may change, and the member that is aimed at counts what came.
+// Sends hostile traffic to one member of a cluster. The target must count the traffic, and no
+// member's view of the cluster may change.
 
-/** Three members with identities, and what has happened to them. */
+/** Starts three members with signed identities, and records their membership events. */
 async function members(
   t: Test,
   options: ClusterOptions = {},
@@ -56,7 +56,8 @@ async function attacker(
     const { ip, port } = splitEndpoint(parseEndpoint(to.self.endpoint))
     const sum = Buffer.alloc(4)
     sum.writeUInt32BE(crc32(bytes))
-    // Those of a cluster with keys are played as they were recorded.
+    // Datagrams for an encrypted cluster are recordings, so they are sent unchanged, without a
+    // checksum.
     socket.send(to.keys === undefined ? Buffer.concat([bytes, sum]) : bytes, port, ip)
   }
   return { socket, heard, send }
@@ -67,7 +68,7 @@ const packet = (from: string, body: gyre.Packet.$Properties, label = LABEL): Uin
   gyre.Packet.encode({ label, from: Buffer.from(from), ...body }).finish()
 const word = (incarnation: number, state: number): number => ((incarnation << 2) | state) >>> 0
 
-t.test('a forged leave', async (t) => {
+t.test('a forged leave is rejected', async (t) => {
   const { all, events } = await members(t)
   const { send } = await attacker(t)
   const { incarnation } = all[1].self
@@ -80,7 +81,7 @@ t.test('a forged leave', async (t) => {
   t.same(events, [])
 })
 
-t.test('a forged incarnation, far ahead, or of a life that never was', async (t) => {
+t.test('a forged incarnation is rejected, whether it is far ahead or only unsigned', async (t) => {
   const { all, events } = await members(t)
   const { send } = await attacker(t)
   const { incarnation } = all[1].self
@@ -93,7 +94,7 @@ t.test('a forged incarnation, far ahead, or of a life that never was', async (t)
   t.equal(all[1].self.incarnation, incarnation)
 })
 
-t.test('replayed datagrams', async (t) => {
+t.test('replayed datagrams are dropped', async (t) => {
   const key = newKey()
   const { all, events } = await members(t, { keys: key })
   const { send } = await attacker(t)
@@ -119,7 +120,7 @@ t.test('replayed datagrams', async (t) => {
   t.same(events, [])
 })
 
-t.test('reflected pings', async (t) => {
+t.test('reflected and misdirected pings get no response', async (t) => {
   const { all, events } = await members(t)
   const { send, heard } = await attacker(t)
   for (let i = 0; i < 50; i++) {
@@ -140,7 +141,7 @@ t.test('reflected pings', async (t) => {
 })
 
 t.test(
-  'bombs: the longest datagrams, endless updates, frames of 16 MiB, many connections',
+  'a member survives huge datagrams, long update lists, 16 MiB frames and many connections',
   async (t) => {
     const { all, events } = await members(t)
     const { send, heard } = await attacker(t)
@@ -167,7 +168,7 @@ t.test(
   },
 )
 
-t.test('a foreign cluster on the same addresses', async (t) => {
+t.test('traffic from another cluster on the same addresses is rejected', async (t) => {
   const { all, events } = await members(t)
   const { send } = await attacker(t)
   const foreign = labelOf('another') >>> 0
@@ -184,7 +185,7 @@ t.test('a foreign cluster on the same addresses', async (t) => {
   t.same(events, [])
 })
 
-t.test('a member with a wrong key', async (t) => {
+t.test('a member with a wrong or missing encryption key cannot join', async (t) => {
   const { all, events } = await members(t, { keys: newKey() })
   const seeds = [all[0].self.endpoint]
   await t.rejects(joinCluster({ seeds, profile: 'local', keys: newKey() }), {
@@ -200,7 +201,7 @@ t.test('a member with a wrong key', async (t) => {
   t.same(events, [])
 })
 
-t.test('a member of a wrong version', async (t) => {
+t.test('a member with an incompatible wire version is rejected', async (t) => {
   const { all, events } = await members(t)
   const peer = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => peer.close())
@@ -221,10 +222,10 @@ t.test('a member of a wrong version', async (t) => {
   t.same(events, [])
 })
 
-t.test('datagrams of one member, played to another', async (t) => {
+t.test('messages that are replayed to a different member are dropped', async (t) => {
   const key = newKey()
   const recorded: { readonly to: string; readonly bytes: Uint8Array }[] = []
-  // What m0 sends is recorded on its way.
+  // This transport records every datagram that m0 sends.
   const transport = async (bind: Endpoint): Promise<Transport> => {
     const udp = await bindUdp(bind)
     const send = udp.send.bind(udp)
@@ -264,54 +265,52 @@ t.test('datagrams of one member, played to another', async (t) => {
   t.ok(m2.stats.droppedMessages > 0)
 })
 
-t.test(
-  'hundreds of silent connections, and one opening of a stream played again and again',
-  async (t) => {
-    const key = newKey()
-    const openings: Buffer[] = []
-    const { all } = await members(t, { keys: key, identity: undefined })
-    const [target] = all
-    const { ip, port } = splitEndpoint(parseEndpoint(target.self.endpoint))
-    // Between the members: it copies what the first one says, byte by byte.
-    const relay = createServer((socket) => {
-      const far = connect(port, ip)
-      socket.once('data', (bytes) => void openings.push(bytes as Buffer))
-      socket.pipe(far).pipe(socket)
-      for (const side of [socket, far]) side.on('error', () => {})
-    })
-    await new Promise<void>((resolve) => void relay.listen(0, '127.0.0.1', resolve))
-    const { port: relayPort } = relay.address() as AddressInfo
-    const own = { keys: key, profile: 'local' } as const
-    const seeds = [`127.0.0.1:${relayPort}`]
-    const first = await joinCluster({ ...own, id: 'late-1', seeds })
-    t.ok(openings.length > 0)
-    const sockets = Array.from({ length: 600 }, (_, i) => {
-      const socket = connect(port, ip)
-      socket.on('error', () => {})
-      if (i % 2 === 0) socket.write(openings[0])
-      return socket
-    })
-    t.teardown(() => {
-      sockets.forEach((socket) => socket.destroy())
-      relay.close()
-      return first.close()
-    })
-    await sleep(100)
-    const began = performance.now()
-    const late = await joinCluster({ ...own, id: 'late-2', seeds: [target.self.endpoint] })
-    t.teardown(() => late.close())
-    // Its first try may fail in the crowd.
-    await until(() => late.members.length === 5)
-    t.ok(performance.now() - began < 3_000, 'others still get through')
-    await until(() => target.stats.droppedReplay > 100)
-  },
-)
+t.test('new members can join despite hundreds of idle or replayed connections', async (t) => {
+  const key = newKey()
+  const openings: Buffer[] = []
+  const { all } = await members(t, { keys: key, identity: undefined })
+  const [target] = all
+  const { ip, port } = splitEndpoint(parseEndpoint(target.self.endpoint))
+  // A TCP proxy that records the first bytes that the joining member sends.
+  const relay = createServer((socket) => {
+    const far = connect(port, ip)
+    socket.once('data', (bytes) => void openings.push(bytes as Buffer))
+    socket.pipe(far).pipe(socket)
+    for (const side of [socket, far]) side.on('error', () => {})
+  })
+  await new Promise<void>((resolve) => void relay.listen(0, '127.0.0.1', resolve))
+  const { port: relayPort } = relay.address() as AddressInfo
+  const own = { keys: key, profile: 'local' } as const
+  const seeds = [`127.0.0.1:${relayPort}`]
+  const first = await joinCluster({ ...own, id: 'late-1', seeds })
+  t.ok(openings.length > 0)
+  const sockets = Array.from({ length: 600 }, (_, i) => {
+    const socket = connect(port, ip)
+    socket.on('error', () => {})
+    if (i % 2 === 0) socket.write(openings[0])
+    return socket
+  })
+  t.teardown(() => {
+    sockets.forEach((socket) => socket.destroy())
+    relay.close()
+    return first.close()
+  })
+  await sleep(100)
+  const began = performance.now()
+  const late = await joinCluster({ ...own, id: 'late-2', seeds: [target.self.endpoint] })
+  t.teardown(() => late.close())
+  // The first join attempt may fail because of the connection flood.
+  await until(() => late.members.length === 5)
+  t.ok(performance.now() - began < 3_000, 'others still get through')
+  await until(() => target.stats.droppedReplay > 100)
+})
 
-t.test('a bit that is wrong in a datagram', async (t) => {
+t.test('a datagram with a flipped bit is dropped', async (t) => {
   const { all, events } = await members(t, { identity: undefined })
   const { socket } = await attacker(t)
   const { ip, port } = splitEndpoint(parseEndpoint(all[0].self.endpoint))
-  // "m0 lives elsewhere": a single wrong bit in its port makes that of a record.
+  // This record claims that m0 has another address, which is what a single flipped bit in the port
+  // would produce.
   const endpoint = Uint8Array.of(127, 0, 0, 1, 0, 99)
   const record = { word: word(all[0].self.incarnation + 1, 0), id: Buffer.from('m0'), endpoint }
   const bytes = Buffer.from(packet('m1', { updates: [record] }))

@@ -10,8 +10,8 @@ import { cluster, join } from './real-cluster.js'
 import { componentsOf } from '../base/parts.js'
 import t from 'tap'
 
-t.test('A cluster', async (t) => {
-  t.test('all see all, and agree on every owner', async (t) => {
+t.test('A cluster on real sockets', async (t) => {
+  t.test('all members see each other and agree on the owner of every key', async (t) => {
     const all = await cluster(t, 5)
     const rings = all.map((one) => one.ring('jobs', { slots: 256, replicas: 2 }))
     await Promise.all(rings.map((ring) => ring.settled()))
@@ -28,64 +28,70 @@ t.test('A cluster', async (t) => {
     t.equal(owned.length, 256)
   })
 
-  t.test('a silent death is found by all, and its slots go to the others', async (t) => {
-    const all = await cluster(t, 4)
-    const rings = all.map((one) => one.ring('jobs', { slots: 128 }))
-    await Promise.all(rings.map((ring) => ring.settled()))
-    const [dead, ...rest] = [all[2], all[0], all[1], all[3]]
-    const events: string[][] = rest.map(() => [])
-    rest.forEach((one, i) =>
-      one.on('member', (member, was) => events[i].push(`${member.id} ${was}→${member.state}`)),
-    )
-    await dead.close()
-    t.ok(dead.closed)
-    await until(() => rest.every((one) => one.member('m2')?.state === 'faulty'))
-    for (const seen of events) t.same(seen, ['m2 alive→suspect', 'm2 suspect→faulty'])
-    await Promise.all(rest.map((one) => one.ring('jobs').settled()))
-    t.equal(
-      rest.reduce((sum, one) => sum + one.ring('jobs').owned.length, 0),
-      128,
-    )
-    t.ok(rest.every((one) => one.members.length === 3))
-  })
+  t.test(
+    "every member detects a crash, and the crashed member's slots are reassigned",
+    async (t) => {
+      const all = await cluster(t, 4)
+      const rings = all.map((one) => one.ring('jobs', { slots: 128 }))
+      await Promise.all(rings.map((ring) => ring.settled()))
+      const [dead, ...rest] = [all[2], all[0], all[1], all[3]]
+      const events: string[][] = rest.map(() => [])
+      rest.forEach((one, i) =>
+        one.on('member', (member, was) => events[i].push(`${member.id} ${was}→${member.state}`)),
+      )
+      await dead.close()
+      t.ok(dead.closed)
+      await until(() => rest.every((one) => one.member('m2')?.state === 'faulty'))
+      for (const seen of events) t.same(seen, ['m2 alive→suspect', 'm2 suspect→faulty'])
+      await Promise.all(rest.map((one) => one.ring('jobs').settled()))
+      t.equal(
+        rest.reduce((sum, one) => sum + one.ring('jobs').owned.length, 0),
+        128,
+      )
+      t.ok(rest.every((one) => one.members.length === 3))
+    },
+  )
 
-  t.test('a leave is seen as one, never as a failure, once all is handed over', async (t) => {
-    const all = await cluster(t, 4)
-    const [leaver, ...rest] = all.toReversed()
-    const rings = all.map((one) => one.ring('jobs'))
-    await Promise.all(rings.map((ring) => ring.settled()))
-    const ring = leaver.ring('jobs')
-    const lost: number[] = []
-    ring.on('change', (change) => lost.push(...change.lost))
-    const had = ring.owned.length
-    const states: string[] = []
-    for (const one of rest) {
-      one.on('member', (member, was) => void (member.state !== was && states.push(member.state)))
-    }
-    const leaving = leaver.leave()
-    t.equal(lost.length, 0, 'not before somebody else has it')
-    t.equal(leaver.leave(), leaving)
-    t.throws(() => leaver.ring('other'), { code: 'CLOSED' })
-    t.throws(() => leaver.setMeta(new Uint8Array(0)), { code: 'CLOSED' })
-    await leaving
-    t.equal(lost.length, had)
-    t.same(ring.owned, [])
-    t.not(ring.owner('x')?.member.id, leaver.id)
-    t.same(states, ['left', 'left', 'left'])
-    t.equal(
-      rest.reduce((sum, one) => sum + one.ring('jobs').owned.length, 0),
-      1_024,
-    )
-    await leaver.close()
-  })
+  t.test(
+    'a leaving member hands off its slots first, and is never reported as failed',
+    async (t) => {
+      const all = await cluster(t, 4)
+      const [leaver, ...rest] = all.toReversed()
+      const rings = all.map((one) => one.ring('jobs'))
+      await Promise.all(rings.map((ring) => ring.settled()))
+      const ring = leaver.ring('jobs')
+      const lost: number[] = []
+      ring.on('change', (change) => lost.push(...change.lost))
+      const had = ring.owned.length
+      const states: string[] = []
+      for (const one of rest) {
+        one.on('member', (member, was) => void (member.state !== was && states.push(member.state)))
+      }
+      const leaving = leaver.leave()
+      t.equal(lost.length, 0, 'not before somebody else has it')
+      t.equal(leaver.leave(), leaving)
+      t.throws(() => leaver.ring('other'), { code: 'CLOSED' })
+      t.throws(() => leaver.setMeta(new Uint8Array(0)), { code: 'CLOSED' })
+      await leaving
+      t.equal(lost.length, had)
+      t.same(ring.owned, [])
+      t.not(ring.owner('x')?.member.id, leaver.id)
+      t.same(states, ['left', 'left', 'left'])
+      t.equal(
+        rest.reduce((sum, one) => sum + one.ring('jobs').owned.length, 0),
+        1_024,
+      )
+      await leaver.close()
+    },
+  )
 
-  t.test('`await using` leaves', async (t) => {
+  t.test('`await using` leaves the cluster', async (t) => {
     const [first, second] = await cluster(t, 2)
     await second[Symbol.asyncDispose]()
     t.equal(first.member('m1')?.state, 'left')
   })
 
-  t.test('metadata is seen by all, with the state unchanged', async (t) => {
+  t.test('a metadata change reaches other members without changing the member state', async (t) => {
     const [first, second] = await cluster(t, 2, { meta: Buffer.from('v1') })
     t.equal(Buffer.from(first.member('m1')?.meta ?? []).toString(), 'v1')
     const seen = once(first, 'member') as Promise<[Member, string]>
@@ -97,7 +103,7 @@ t.test('A cluster', async (t) => {
     t.throws(() => second.setMeta(new Uint8Array(2_000)), { code: 'BAD_OPTION' })
   })
 
-  t.test('over IPv6, under a name, with an address of its own to advertise', async (t) => {
+  t.test('a named cluster works over IPv6 with an advertised address', async (t) => {
     const first = await join(t, { id: 'a', bind: '[::1]:0', cluster: 'six', advertise: '[::1]:0' })
     const second = await join(t, { bind: '[::1]:0', cluster: 'six', seeds: [first.self.endpoint] })
     await until(() => first.members.length === 2)
@@ -107,7 +113,7 @@ t.test('A cluster', async (t) => {
     t.match(first.stats, { live: 2, health: Number, datagramsSent: Number, sendsFailed: 0 })
   })
 
-  t.test('minMembers holds the join until that number is there', async (t) => {
+  t.test('minMembers delays the join until enough members are present', async (t) => {
     const first = await join(t, { id: 'a' })
     const seeds = [first.self.endpoint]
     const joining = join(t, { id: 'b', seeds, minMembers: 3 })
@@ -121,8 +127,8 @@ t.test('A cluster', async (t) => {
   })
 })
 
-t.test('Alone', async (t) => {
-  t.test('with seeds that do not answer, a cluster says so and joins them later', async (t) => {
+t.test('An isolated member', async (t) => {
+  t.test('reports that its seeds do not respond, and joins them later', async (t) => {
     const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
     const seeds = [reserve.endpoint]
     await reserve.close()
@@ -136,7 +142,7 @@ t.test('Alone', async (t) => {
     t.notOk(early.alone)
   })
 
-  t.test('a member whose only seed is itself is alone once it has lost others', async (t) => {
+  t.test('is alone after losing all peers, even if its only seed is itself', async (t) => {
     const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
     const { endpoint } = reserve
     await reserve.close()
@@ -148,7 +154,7 @@ t.test('Alone', async (t) => {
     await until(() => one.alone)
   })
 
-  t.test('a member that loses all others is alone, and finds them again', async (t) => {
+  t.test('is alone after losing all peers, and reconnects when a peer returns', async (t) => {
     const [first, second] = await cluster(t, 2)
     const { endpoint } = first.self
     const alone = once(second, 'alone')
@@ -159,7 +165,7 @@ t.test('Alone', async (t) => {
     await until(() => back.members.length === 2 && second.members.length === 2)
   })
 
-  t.test('an unresolvable seed is a fault that is told, not a hang', async (t) => {
+  t.test('reports an unresolvable seed as a fault instead of hanging', async (t) => {
     const warnings: string[] = []
     const logger = {
       info() {},
@@ -173,7 +179,7 @@ t.test('Alone', async (t) => {
     t.match(await fault, [{ code: 'SEED_UNRESOLVED' }])
   })
 
-  t.test('a cluster without seeds is never alone', async (t) => {
+  t.test('is not considered alone if it has no seeds', async (t) => {
     const one = await join(t)
     t.notOk(one.alone)
     await one.leave()
@@ -181,15 +187,15 @@ t.test('Alone', async (t) => {
   })
 })
 
-t.test('Forgetting and reconnecting', async (t) => {
-  t.test('a tombstone is forgotten after its time', async (t) => {
+t.test('Tombstones and reconnection', async (t) => {
+  t.test('a tombstone is removed after tombstoneMs', async (t) => {
     const [first, second] = await cluster(t, 2, { protocol: { tombstoneMs: 1_000 } })
     await second.leave()
     t.equal(first.member('m1')?.state, 'left')
     await until(() => first.member('m1') === undefined)
   })
 
-  t.test('where a faulty member was, another cluster may be now: it is left alone', async (t) => {
+  t.test('a different cluster at the address of a faulty member is not merged', async (t) => {
     const [first, second] = await cluster(t, 2, { protocol: { reconnectMs: 50 } })
     const { endpoint } = second.self
     await second.close()
@@ -201,7 +207,7 @@ t.test('Forgetting and reconnecting', async (t) => {
     t.equal(other.members.length, 1)
   })
 
-  t.test('islands that never knew each other find together over their seeds', async (t) => {
+  t.test('clusters that started separately merge through their seeds', async (t) => {
     const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
     const { endpoint } = reserve
     await reserve.close()
@@ -215,46 +221,50 @@ t.test('Forgetting and reconnecting', async (t) => {
   })
 })
 
-t.test('Noise from the network', async (t) => {
-  t.test('20,000 random datagrams and streams of nonsense change nothing', async (t) => {
-    const [first, second] = await cluster(t, 2)
-    const plain = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    t.teardown(() => plain.close())
-    // Half of it has a right checksum, and gets as far as the decoder.
-    const checked = new CheckedTransport(plain)
-    const target = parseEndpoint(first.self.endpoint)
-    const bytes = new Uint8Array(1_400)
-    for (let i = 0; i < 20_000; i++) {
-      for (let at = 0; at < 64; at++) bytes[at] = (i * 31 + at * 17 + (i >> 3)) & 255
-      ;(i % 2 === 0 ? plain : checked).send(target, bytes, (i * 7) % 1_400)
-      if (i % 100 === 0) await sleep(0)
-    }
-    for (const message of [
-      new Uint8Array(0),
-      Uint8Array.of(255),
-      encodeStream({ ack: { sequence: 1 } }),
-    ]) {
-      const stream = await plain.connect(target, 1_000)
-      stream.send(message)
-      t.equal(await stream.receive(2_000), undefined)
-      stream.close()
-    }
-    const wrong = await plain.connect(target, 1_000)
-    wrong.send(encodeStream({ ping: { sequence: 1, target: Buffer.from('not me') } }))
-    t.equal(await wrong.receive(2_000), undefined, 'a stream ping that names somebody else')
-    const right = await plain.connect(target, 1_000)
-    right.send(encodeStream({ ping: { sequence: 9, target: Buffer.from('m0') } }))
-    const reply = decodeStream((await right.receive(2_000)) as Uint8Array)
-    t.match(reply, { ack: { sequence: 9 } })
-    const { droppedMalformed, droppedDamaged } = first.stats
-    t.ok(droppedMalformed > 1_000, `${droppedMalformed} counted`)
-    t.ok(droppedDamaged > 1_000, `${droppedDamaged} damaged`)
-    t.same([first.members.length, second.members.length], [2, 2])
-    t.ok(first.members.every(({ state }) => state === 'alive'))
-  })
+t.test('Invalid and lost traffic', async (t) => {
+  t.test(
+    '20,000 random datagrams and malformed connections do not affect the membership',
+    async (t) => {
+      const [first, second] = await cluster(t, 2)
+      const plain = await bindUdp(parseEndpoint('127.0.0.1:0'))
+      t.teardown(() => plain.close())
+      // Half of the datagrams get a valid checksum, so that they reach the decoder.
+      const checked = new CheckedTransport(plain)
+      const target = parseEndpoint(first.self.endpoint)
+      const bytes = new Uint8Array(1_400)
+      for (let i = 0; i < 20_000; i++) {
+        for (let at = 0; at < 64; at++) bytes[at] = (i * 31 + at * 17 + (i >> 3)) & 255
+        ;(i % 2 === 0 ? plain : checked).send(target, bytes, (i * 7) % 1_400)
+        if (i % 100 === 0) await sleep(0)
+      }
+      for (const message of [
+        new Uint8Array(0),
+        Uint8Array.of(255),
+        encodeStream({ ack: { sequence: 1 } }),
+      ]) {
+        const stream = await plain.connect(target, 1_000)
+        stream.send(message)
+        t.equal(await stream.receive(2_000), undefined)
+        stream.close()
+      }
+      const wrong = await plain.connect(target, 1_000)
+      wrong.send(encodeStream({ ping: { sequence: 1, target: Buffer.from('not me') } }))
+      t.equal(await wrong.receive(2_000), undefined, 'a stream ping that names somebody else')
+      const right = await plain.connect(target, 1_000)
+      right.send(encodeStream({ ping: { sequence: 9, target: Buffer.from('m0') } }))
+      const reply = decodeStream((await right.receive(2_000)) as Uint8Array)
+      t.match(reply, { ack: { sequence: 9 } })
+      const { droppedMalformed, droppedDamaged } = first.stats
+      t.ok(droppedMalformed > 1_000, `${droppedMalformed} counted`)
+      t.ok(droppedDamaged > 1_000, `${droppedDamaged} damaged`)
+      t.same([first.members.length, second.members.length], [2, 2])
+      t.ok(first.members.every(({ state }) => state === 'alive'))
+    },
+  )
 
-  t.test('a member whose datagrams are lost is saved by its stream', async (t) => {
-    // Its datagram socket goes, its streams stay: relays fail, the stream ping does not.
+  t.test('a member whose datagrams are lost stays alive through TCP probes', async (t) => {
+    // The second member stops sending datagrams but still accepts connections, so indirect probes
+    // fail and TCP probes succeed.
     const [first, second] = await cluster(t, 2)
     const states: string[] = []
     first.on('member', ({ state }) => void states.push(state))
@@ -268,29 +278,32 @@ t.test('Noise from the network', async (t) => {
 })
 
 t.test('Messages over real sockets', async (t) => {
-  t.test('datagrams, requests, broadcasts, queries and state', async (t) => {
-    for (const keys of [undefined, [newKey()]]) {
-      const all = await cluster(t, 3, { keys })
-      const got: string[] = []
-      for (const one of all) {
-        one.handle('topic', ({ body, kind, from }) => {
-          got.push(`${one.id} ${kind} ${from} ${Buffer.from(body).toString()}`)
-          return Buffer.from(one.id)
-        })
+  t.test(
+    'messages, requests, broadcasts, queries and shared state work with and without encryption',
+    async (t) => {
+      for (const keys of [undefined, [newKey()]]) {
+        const all = await cluster(t, 3, { keys })
+        const got: string[] = []
+        for (const one of all) {
+          one.handle('topic', ({ body, kind, from }) => {
+            got.push(`${one.id} ${kind} ${from} ${Buffer.from(body).toString()}`)
+            return Buffer.from(one.id)
+          })
+        }
+        const [a, b] = all
+        await a.send(b.self, 'topic', Buffer.from('x'))
+        t.equal(Buffer.from(await a.request(b.id, 'topic', Buffer.from('y'))).toString(), 'm1')
+        a.broadcast('topic', Buffer.from('z'))
+        const answers: string[] = []
+        for await (const { member } of b.query('topic', Buffer.from('q'))) answers.push(member)
+        t.same(answers.toSorted(), ['m0', 'm1', 'm2'])
+        b.state.set('role', Buffer.from('db'))
+        await until(() => all.every(({ state }) => state.get('role', 'm1') !== undefined))
+        await until(() => got.length === 8)
+        t.ok(got.includes('m2 broadcast m0 z'))
+        t.ok(got.includes('m1 send m0 x'))
+        await Promise.all(all.map((one) => one.close()))
       }
-      const [a, b] = all
-      await a.send(b.self, 'topic', Buffer.from('x'))
-      t.equal(Buffer.from(await a.request(b.id, 'topic', Buffer.from('y'))).toString(), 'm1')
-      a.broadcast('topic', Buffer.from('z'))
-      const answers: string[] = []
-      for await (const { member } of b.query('topic', Buffer.from('q'))) answers.push(member)
-      t.same(answers.toSorted(), ['m0', 'm1', 'm2'])
-      b.state.set('role', Buffer.from('db'))
-      await until(() => all.every(({ state }) => state.get('role', 'm1') !== undefined))
-      await until(() => got.length === 8)
-      t.ok(got.includes('m2 broadcast m0 z'))
-      t.ok(got.includes('m1 send m0 x'))
-      await Promise.all(all.map((one) => one.close()))
-    }
-  })
+    },
+  )
 })

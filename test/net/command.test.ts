@@ -14,8 +14,8 @@ import { FakeTerminal } from '../cli/terminal.js'
 import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
-t.test('gyre', async (t) => {
-  t.test('explains why a member is what it is', async (t) => {
+t.test('The gyre command', async (t) => {
+  t.test('gyre explain reports why a member is in its current state', async (t) => {
     const key = newKey()
     const dir = mkdtempSync(join(tmpdir(), 'gyre-explain-'))
     t.teardown(() => rmSync(dir, { recursive: true }))
@@ -100,7 +100,7 @@ t.test('gyre', async (t) => {
     })
   })
 
-  t.test('what the network does not allow exits with 1', async (t) => {
+  t.test('a failure to bind or join exits with 1', async (t) => {
     const taken = await joinCluster({ cluster: 'red' })
     t.teardown(() => taken.close())
     const { endpoint } = taken.self
@@ -113,7 +113,7 @@ t.test('gyre', async (t) => {
 })
 
 t.test('gyre agent', async (t) => {
-  t.test('prints what it sees as JSON, and leaves when interrupted', async (t) => {
+  t.test('prints events as JSON, and leaves when interrupted', async (t) => {
     const [one, two] = [new FakeTerminal(), new FakeTerminal()]
     const first = run(
       ['agent', '--id', 'a', '--profile', 'local', '--ring', 'jobs:64', '--json'],
@@ -142,7 +142,7 @@ t.test('gyre agent', async (t) => {
     t.equal(await first, 0)
   })
 
-  t.test('speaks plainly without --json', async (t) => {
+  t.test('prints readable lines without --json', async (t) => {
     const terminal = new FakeTerminal()
     const seed = 'no-such-host.invalid:1'
     const code = run(
@@ -169,7 +169,7 @@ t.test('gyre agent', async (t) => {
     t.match(text, /has left/)
   })
 
-  t.test('tells when, under which version, and what operators have asked for', async (t) => {
+  t.test('logs timestamps, its version and admin actions', async (t) => {
     const secrets = { token: 'a-token-of-some-length', key: newKey(), next: newKey() }
     const dir = t.testdir(secrets)
     const [token, key, next] = Object.keys(secrets).map((name) => join(dir, name))
@@ -207,7 +207,7 @@ t.test('gyre agent', async (t) => {
     t.same(await Promise.all(ends), [0, 0])
   })
 
-  t.test('warns where anybody could join', async (t) => {
+  t.test('warns when anyone on the network could join', async (t) => {
     const terminal = new FakeTerminal()
     const token = join(t.testdir(), 'token')
     writeFileSync(token, newKey(), { mode: 0o600 })
@@ -235,7 +235,7 @@ t.test('gyre agent', async (t) => {
     ])
   })
 
-  t.test('ends with 1 when another process takes its id', async (t) => {
+  t.test('exits with 1 when another process takes over its id', async (t) => {
     const terminal = new FakeTerminal()
     const code = run(['agent', '--id', 'a', '--profile', 'local'], terminal)
     await until(() => terminal.lines.length > 0)
@@ -249,13 +249,13 @@ t.test('gyre agent', async (t) => {
     )
   })
 
-  t.test('a start that fails leaves no dead member behind', async (t) => {
+  t.test('does not leave a faulty member behind when it fails to start', async (t) => {
     const first = await joinCluster({ id: 'first', profile: 'local' })
     const taken = createServer().listen(0, '127.0.0.1')
     await once(taken, 'listening')
     t.teardown(() => Promise.all([first.close(), taken.close()]))
     const seen: string[] = []
-    // A busy machine has it say of itself that it is slow.
+    // Ignore events about the member itself, which may report that it is slow on a busy machine.
     first.on('member', ({ id, isSelf, state }) => void (isSelf || seen.push(`${id} ${state}`)))
     const start = async (...args: string[]): Promise<string> => {
       const terminal = new FakeTerminal()
@@ -280,7 +280,7 @@ t.test('gyre agent', async (t) => {
     t.same(seen, ['late alive', 'late left'], 'it says goodbye')
   })
 
-  t.test('interrupted before it is ready, it leaves all the same', async (t) => {
+  t.test('leaves gracefully even when it is interrupted before it is ready', async (t) => {
     const terminal = new FakeTerminal()
     const code = run(['agent', '--profile', 'local'], terminal)
     terminal.interrupt()
@@ -295,5 +295,3 @@ t.test('gyre agent', async (t) => {
     t.match(late.lines.at(-1), /has left/)
   })
 })
-
-/** Members in this process: what the demo does is the same. */

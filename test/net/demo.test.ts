@@ -18,7 +18,7 @@ import type { Outcome } from '../../lib/cli/demo/demo-runner.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { until } from './until.js'
 
-// What `gyre demo` does, in this process.
+// Runs the members of `gyre demo` in this process instead of in child processes.
 
 const hireHere: SpawnMember = (options, report) => {
   const joined = startDemoMember(options, report)
@@ -33,7 +33,7 @@ const hireHere: SpawnMember = (options, report) => {
 }
 
 t.test('gyre demo', async (t) => {
-  t.test('goes through a kill, a leave and a join, and tells the figures', async (t) => {
+  t.test('demonstrates a crash, a leave and a join, and reports the timings', async (t) => {
     const terminal = new FakeTerminal()
     const args = ['--nodes', '4', '--slots', '64', '--json', '--observe']
     const running = demo(args, terminal, hireHere)
@@ -62,7 +62,7 @@ t.test('gyre demo', async (t) => {
     )
   })
 
-  t.test('on a terminal it draws, and sums up', async (t) => {
+  t.test('draws the members and prints a summary on a terminal', async (t) => {
     const terminal = new FakeTerminal(60)
     t.equal(await demo(['--nodes', '3', '--slots', '64'], terminal, hireHere, 60_000, 50), 0)
     t.match(
@@ -76,7 +76,7 @@ t.test('gyre demo', async (t) => {
     t.ok(screen.every((line) => line.length <= 60))
   })
 
-  t.test('a false verdict during the shutdown is counted', async (t) => {
+  t.test('counts a false failure detection that happens during shutdown', async (t) => {
     const hire: SpawnMember = ({ id }, report) => {
       const leave = (): void => {
         if (id !== 'member-1') return
@@ -89,7 +89,8 @@ t.test('gyre demo', async (t) => {
     t.match(JSON.parse(terminal.lines[0]), { kill: { falseFaulty: 1 }, ok: false })
   })
 
-  // Members that say what a broken cluster would: false accusations, slots owned twice.
+  // Runs the demo with mock members that report a broken cluster, with false failure detections and
+  // doubly owned slots.
   const runBroken = async (
     waitedMs: number,
   ): Promise<{ readonly code: number; readonly outcome: Outcome }> => {
@@ -117,7 +118,7 @@ t.test('gyre demo', async (t) => {
     return { code, outcome: JSON.parse(terminal.lines.at(-1) as string) as Outcome }
   }
 
-  t.test('what went wrong is named, and the exit code is 1', async (t) => {
+  t.test('lists the problems and exits with 1 when the cluster misbehaves', async (t) => {
     const { code: broken, outcome } = await runBroken(900)
     t.equal(broken, 1)
     t.match(outcome, { profile: 'lan', ok: false, tooBusy: undefined })
@@ -135,17 +136,20 @@ t.test('gyre demo', async (t) => {
     t.match(code, /nobody to hire as member-1/)
   })
 
-  t.test('where processes got no CPU, nothing is shown, and the exit code is 75', async (t) => {
-    const { code, outcome } = await runBroken(4_000)
-    t.equal(code, 75)
-    t.match(outcome, { ok: false, tooBusy: true, cpuWaitMs: 4_000 })
-    const lines = summary(outcome).join('\n')
-    t.match(lines, /this machine was too busy: processes got no CPU for up to 4\.0 s/)
-    t.match(lines, /Run the demo again when the machine is less busy/)
-    t.notMatch(lines, /FAILED/)
-  })
+  t.test(
+    'reports an inconclusive result and exits with 75 when processes were starved of CPU',
+    async (t) => {
+      const { code, outcome } = await runBroken(4_000)
+      t.equal(code, 75)
+      t.match(outcome, { ok: false, tooBusy: true, cpuWaitMs: 4_000 })
+      const lines = summary(outcome).join('\n')
+      t.match(lines, /this machine was too busy: processes got no CPU for up to 4\.0 s/)
+      t.match(lines, /Run the demo again when the machine is less busy/)
+      t.notMatch(lines, /FAILED/)
+    },
+  )
 
-  t.test('on a busy machine its members are more patient, unless told otherwise', async (t) => {
+  t.test('uses the wan profile on a busy machine, unless --profile is given', async (t) => {
     for (const [flags, profile] of [
       [[], 'wan'],
       [['--profile', 'lan'], 'lan'],
@@ -163,7 +167,7 @@ t.test('gyre demo', async (t) => {
     }
   })
 
-  t.test('a member tells how long its process got no CPU', async (t) => {
+  t.test('a member reports how long its process was starved of CPU', async (t) => {
     const waits: number[] = []
     const options = { id: 'x', seeds: [], slots: 64, profile: 'local' as const }
     const main = new URL('../../dist/lib/cli/main.js', import.meta.url)
@@ -182,29 +186,32 @@ t.test('gyre demo', async (t) => {
     await hand.gone
   })
 
-  t.test('a process that works itself has not waited, and gets a processor', async (t) => {
-    let clocks: readonly [number, number] = [0, 0]
-    const wait = new CpuWaitMonitor(() => clocks)
-    for (const [nowMs, usedMs, waitedMs] of [
-      [50, 10, 0],
-      [3_100, 3_010, 0],
-      [6_150, 3_010, 3_000],
-      [6_200, 3_010, 0],
-    ] as const) {
-      clocks = [nowMs, usedMs]
-      t.equal(wait.take(), waitedMs)
-    }
-    wait.close()
-    t.ok(cpuShare() > 0)
-  })
+  t.test(
+    'time that a process spends on its own work is not counted as waiting for the CPU',
+    async (t) => {
+      let clocks: readonly [number, number] = [0, 0]
+      const wait = new CpuWaitMonitor(() => clocks)
+      for (const [nowMs, usedMs, waitedMs] of [
+        [50, 10, 0],
+        [3_100, 3_010, 0],
+        [6_150, 3_010, 3_000],
+        [6_200, 3_010, 0],
+      ] as const) {
+        clocks = [nowMs, usedMs]
+        t.equal(wait.take(), waitedMs)
+      }
+      wait.close()
+      t.ok(cpuShare() > 0)
+    },
+  )
 
-  t.test('the next step can be pasted as it is', async (t) => {
+  t.test('the suggested next command matches the way in which gyre was invoked', async (t) => {
     t.equal(calledAs('/a/gyre/dist/lib/cli/main.js', '/a/gyre'), 'node dist/lib/cli/main.js')
     t.equal(calledAs('/a/node_modules/.bin/gyre', '/a'), 'npx gyre')
     t.equal(calledAs('/usr/local/bin/gyre', '/a'), 'gyre')
   })
 
-  t.test('an outcome that is not well is printed as such', async (t) => {
+  t.test('the summary of a failed run lists the problems', async (t) => {
     const lines = summary({
       nodes: 3,
       profile: 'lan',
@@ -219,7 +226,7 @@ t.test('gyre demo', async (t) => {
     t.match(lines.at(-1), /FAILED: too bad/)
   })
 
-  t.test('ends well where a signal ends a process at once, as on Windows', async (t) => {
+  t.test('succeeds where signals kill a process immediately, as on Windows', async (t) => {
     const kill = [
       "import { ChildProcess } from 'node:child_process'",
       'const { kill } = ChildProcess.prototype',
@@ -236,7 +243,7 @@ t.test('gyre demo', async (t) => {
     if (!tooBusy) t.same(problems, [])
   })
 
-  t.test('can be interrupted', async (t) => {
+  t.test('exits with 130 when interrupted', async (t) => {
     const terminal = new FakeTerminal()
     const running = demo(['--nodes', '3', '--profile', 'local'], terminal, hireHere)
     await until(() => terminal.lines.length > 0)
@@ -244,7 +251,7 @@ t.test('gyre demo', async (t) => {
     t.equal(await running, 130)
   })
 
-  t.test('its member leaves when told to', async (t) => {
+  t.test('a demo member leaves when interrupted', async (t) => {
     const terminal = new FakeTerminal()
     const code = demoMember(['--id', 'x', '--slots', '64', '--profile', 'local'], terminal)
     await until(() => terminal.lines.some((line) => line.includes('"work"')))
@@ -258,7 +265,7 @@ t.test('gyre demo', async (t) => {
   })
 })
 
-t.test('A lack of CPU explains what happens during it and soon after', async (t) => {
+t.test('CPU starvation explains the events during it and shortly after it', async (t) => {
   const busy = new CpuStarvationLog()
   busy.add(5_000, 900)
   t.notOk(busy.explains(5_000), 'too short to matter')
@@ -274,8 +281,8 @@ t.test('A lack of CPU explains what happens during it and soon after', async (t)
   }
 })
 
-t.test('The ledger', async (t) => {
-  t.test('orders what it hears by time, and finds gaps and doubles', async (t) => {
+t.test('OwnershipLedger', async (t) => {
+  t.test('sorts ownership changes by time, and finds unowned and doubly owned slots', async (t) => {
     const ledger = new OwnershipLedger(2)
     ledger.record({ t: 30, member: 'b', gained: [0], lost: [] })
     ledger.record({ t: 10, member: 'a', gained: [0, 1], lost: [] })

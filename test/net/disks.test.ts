@@ -16,7 +16,8 @@ import { replaceFile, replaceFileSync } from '../../lib/files/replace-file.js'
 import { votingNode } from './voting-nodes.js'
 import { until } from './until.js'
 
-// What members have kept, on disks that lose power, are full, or are a single mounted file.
+// Tests persisted files on disks that lose power or are full, and files that are bind-mounted
+// individually.
 
 const DISK_BYTES = 4 << 20
 
@@ -24,7 +25,10 @@ function call(command: string, ...args: string[]): void {
   execFileSync(command, args, { stdio: 'ignore' })
 }
 
-/** A file system of its own in an image, which commits by itself only once a minute. */
+/**
+ * An ext4 file system in an image file. It commits only once a minute, so the image contains only
+ * explicitly synced data.
+ */
 class TestDisk {
   readonly at: string
   private readonly t: Test
@@ -46,7 +50,9 @@ class TestDisk {
     t.teardown(() => call('umount', '-l', this.at))
   }
 
-  /** The disk as it is after a loss of power at this moment. */
+  /**
+   * Mounts a copy of the image, which shows what would remain after a power failure at this moment.
+   */
   afterPowerLoss(): TestDisk {
     return new TestDisk(this.t, this.image)
   }
@@ -60,13 +66,13 @@ class TestDisk {
       try {
         for (;;) appendFileSync(pathTo(this.at, 'log'), Buffer.alloc(bytes))
       } catch {
-        // No room for as much as that.
+        // The disk has no room for another chunk of this size, so continue with a smaller size.
       }
     }
   }
 }
 
-/** Why there can be no such disks here; false: there can. */
+/** Returns the reason why disk images cannot be mounted on this machine, or false if they can. */
 function withoutDisks(): string | false {
   if (process.getuid?.() !== 0) return 'needs root, to mount disks'
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-disk-'))
@@ -87,7 +93,7 @@ function withoutDisks(): string | false {
 
 const skip = withoutDisks()
 
-t.test('a file that was replaced is there after a loss of power', { skip }, async (t) => {
+t.test('a replaced file survives a power failure', { skip }, async (t) => {
   const disk = new TestDisk(t)
   for (let i = 0; i < 3; i++) {
     await replaceFile(pathTo(disk.at, 'one'), `later ${i}`)
@@ -97,7 +103,7 @@ t.test('a file that was replaced is there after a loss of power', { skip }, asyn
   }
 })
 
-t.test('a file that is mounted by itself is replaced, too', { skip }, async (t) => {
+t.test('a bind-mounted file can be replaced', { skip }, async (t) => {
   const disk = new TestDisk(t)
   const [file, mounted] = ['file', 'mounted'].map((name) => pathTo(disk.at, name))
   for (const path of [file, mounted]) writeFileSync(path, 'a text that is longer', { flush: true })
@@ -107,7 +113,7 @@ t.test('a file that is mounted by itself is replaced, too', { skip }, async (t) 
   t.equal(disk.afterPowerLoss().read('file').trimEnd(), 'a text')
 })
 
-t.test('voters remember after a loss of power, and on full disks', { skip }, async (t) => {
+t.test('voter state survives a power failure, even on a full disk', { skip }, async (t) => {
   const ids = ['a', 'b', 'c', 'd']
   const disks = ids.map(() => new TestDisk(t))
   const first = await votingNode(t, 'a', ['a', 'b', 'c'], { dir: disks[0].at })

@@ -12,7 +12,7 @@ import { componentsOf } from '../base/parts.js'
 import { onWindows } from '../base/systems.js'
 import { until } from './until.js'
 
-// `gyre doctor` and `gyre top`, against members that are well, and others.
+// Runs `gyre doctor` and `gyre top` against healthy and misconfigured members.
 
 async function examine(...args: string[]): Promise<string> {
   const terminal = new FakeTerminal()
@@ -26,7 +26,7 @@ async function join(t: Test, options: ClusterOptions = {}): Promise<Cluster> {
   return cluster
 }
 
-/** A transport that loses datagrams above a length. */
+/** Returns a transport factory that drops incoming datagrams longer than `most` bytes. */
 function narrow(most: number): (bind: Endpoint) => Promise<Transport> {
   return async (bind) => {
     const bound = await bindUdp(bind)
@@ -41,7 +41,7 @@ function narrow(most: number): (bind: Endpoint) => Promise<Transport> {
   }
 }
 
-t.test('what is well is told, and what is wrong with what to do about it', async (t) => {
+t.test('gyre doctor lists the checks that pass, and suggests a fix for each failure', async (t) => {
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-doctor-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const file = (name: string, text: string): string => {
@@ -61,7 +61,7 @@ t.test('what is well is told, and what is wrong with what to do about it', async
   t.match(await examine('--seed', seed, '--key-file', keys), /^1\nFAIL .* is world-readable.*644\)/)
   const there = await onWindows(() => examine('--seed', seed, '--key-file', keys))
   t.match(there, /^0\nok/, 'Windows has no such modes')
-  // An address of this host that does not look like one.
+  // This IPv4-mapped address refers to the local host, but is not recognised as a loopback address.
   const silent = (): Promise<string> => examine('--seed', '[::ffff:127.0.0.1]:1')
   t.match(
     await onWindows(silent, 'darwin'),
@@ -88,31 +88,34 @@ t.test('what is well is told, and what is wrong with what to do about it', async
   t.match(await examine('--seed', 'nowhere.invalid:1'), /FAIL +seed nowhere.invalid:1: E/)
 })
 
-t.test('networks that carry too little, other clusters, and clocks', async (t) => {
-  const narrowed = await join(t, { transport: narrow(1_000) })
-  t.match(
-    await examine('--seed', narrowed.self.endpoint),
-    /datagrams of 1400 bytes do not reach .*\n +lower the protocol.mtuBytes/,
-  )
-  const closed = await join(t, { transport: narrow(0) })
-  t.match(
-    await examine('--seed', closed.self.endpoint),
-    /does not respond over UDP\n +allow UDP traffic/,
-  )
-  const other = await join(t, { cluster: 'shop' })
-  t.match(
-    await examine('--seed', other.self.endpoint),
-    /different cluster, "shop"\n +to join that cluster, pass --cluster/,
-  )
-  const inside = componentsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
-  const { runtime } = inside.inbound.deps
-  const { wallMs } = runtime
-  Object.assign(runtime, { wallMs: () => wallMs() + 120_000 })
-  const late = await examine('--seed', other.self.endpoint, '--cluster', 'shop')
-  t.match(late, /^1\n[^]*the clocks of "m1" and this host differ by 120 s/)
-})
+t.test(
+  'gyre doctor detects a small MTU, blocked UDP, a different cluster and clock skew',
+  async (t) => {
+    const narrowed = await join(t, { transport: narrow(1_000) })
+    t.match(
+      await examine('--seed', narrowed.self.endpoint),
+      /datagrams of 1400 bytes do not reach .*\n +lower the protocol.mtuBytes/,
+    )
+    const closed = await join(t, { transport: narrow(0) })
+    t.match(
+      await examine('--seed', closed.self.endpoint),
+      /does not respond over UDP\n +allow UDP traffic/,
+    )
+    const other = await join(t, { cluster: 'shop' })
+    t.match(
+      await examine('--seed', other.self.endpoint),
+      /different cluster, "shop"\n +to join that cluster, pass --cluster/,
+    )
+    const inside = componentsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
+    const { runtime } = inside.inbound.deps
+    const { wallMs } = runtime
+    Object.assign(runtime, { wallMs: () => wallMs() + 120_000 })
+    const late = await examine('--seed', other.self.endpoint, '--cluster', 'shop')
+    t.match(late, /^1\n[^]*the clocks of "m1" and this host differ by 120 s/)
+  },
+)
 
-t.test('whether others reach this host is known by its member, or tried', async (t) => {
+t.test('gyre doctor checks that other members can reach this host', async (t) => {
   const seed = await join(t)
   const seeds = [seed.self.endpoint]
   const two = await join(t, { id: 'm2', seeds })
@@ -135,7 +138,8 @@ t.test('whether others reach this host is known by its member, or tried', async 
   inbound.statusAsJson = async () => (asked++ === 0 ? answer() : Buffer.from(''))
   t.notMatch(await examine('--seed', seeds[0]), 'reach m1')
 
-  // No member of its cluster is on this host, as far as it knows.
+  // This member advertises a remote address, so the doctor finds no member on the local host and
+  // has to test the port itself.
   let isOpen = true
   const transport = async (bind: Endpoint): Promise<Transport> => {
     const bound = await bindUdp(bind)
@@ -165,7 +169,7 @@ t.test('whether others reach this host is known by its member, or tried', async 
   t.notMatch(await examine('--seed', own, '--bind', '127.0.0.1:0'), 'this host')
 })
 
-t.test('gyre top looks again and again, until it is interrupted', async (t) => {
+t.test('gyre top refreshes until it is interrupted', async (t) => {
   const key = newKey()
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-top-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
@@ -190,31 +194,34 @@ t.test('gyre top looks again and again, until it is interrupted', async (t) => {
   t.match(terminal.lines[0], /cannot connect to 127.0.0.1:1/)
 })
 
-t.test('gyre top is steered by keys, and keeps what a member saw that ends', async (t) => {
-  const one = await join(t, {})
-  const other = await join(t, { id: 'm2', seeds: [one.self.endpoint] })
-  await until(() => one.members.length === 2)
-  const terminal = new FakeTerminal(80, 8)
-  const ended = run(['top', '--member', one.self.endpoint], terminal)
-  const shown = (): string => terminal.screens.at(-1)?.join('\n') ?? ''
-  terminal.press?.('x')
-  t.equal(shown(), 'waiting for the member …')
-  await until(() => shown().includes('no problems'))
-  for (const [key, text] of [
-    ['?', /^gyre top/],
-    ['x', /^gyre, as/],
-    ['j', /^gyre, as/],
-  ] as const) {
-    terminal.press?.(key)
-    t.match(shown(), text)
-  }
-  await one.close()
-  const silence = new RegExp(
-    `no response from ${one.id} .*from\\s+${other.id}\\s+instead,\\s+run:\\s+gyre top --member`,
-  )
-  await until(() => silence.test(shown().replaceAll('\n', '')))
-  t.match(shown(), /member +state/)
-  terminal.press?.('q')
-  t.equal(await ended, 0)
-  t.equal(terminal.press, undefined)
-})
+t.test(
+  'gyre top responds to key presses, and keeps the last view when the member stops',
+  async (t) => {
+    const one = await join(t, {})
+    const other = await join(t, { id: 'm2', seeds: [one.self.endpoint] })
+    await until(() => one.members.length === 2)
+    const terminal = new FakeTerminal(80, 8)
+    const ended = run(['top', '--member', one.self.endpoint], terminal)
+    const shown = (): string => terminal.screens.at(-1)?.join('\n') ?? ''
+    terminal.press?.('x')
+    t.equal(shown(), 'waiting for the member …')
+    await until(() => shown().includes('no problems'))
+    for (const [key, text] of [
+      ['?', /^gyre top/],
+      ['x', /^gyre, as/],
+      ['j', /^gyre, as/],
+    ] as const) {
+      terminal.press?.(key)
+      t.match(shown(), text)
+    }
+    await one.close()
+    const silence = new RegExp(
+      `no response from ${one.id} .*from\\s+${other.id}\\s+instead,\\s+run:\\s+gyre top --member`,
+    )
+    await until(() => silence.test(shown().replaceAll('\n', '')))
+    t.match(shown(), /member +state/)
+    terminal.press?.('q')
+    t.equal(await ended, 0)
+    t.equal(terminal.press, undefined)
+  },
+)

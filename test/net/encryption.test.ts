@@ -39,8 +39,8 @@ function send(to: string, ...datagrams: Uint8Array[]): Promise<void> {
   )
 }
 
-t.test('A sealed cluster', async (t) => {
-  t.test('lives as one in clear does', async (t) => {
+t.test('An encrypted cluster', async (t) => {
+  t.test('handles joins, rings and leaves like a plaintext cluster', async (t) => {
     const all = await sealed(t, 4, newKey())
     const ring = all[0].ring('jobs', { slots: 64 })
     for (const one of all.slice(1)) one.ring('jobs', { slots: 64 })
@@ -52,7 +52,7 @@ t.test('A sealed cluster', async (t) => {
     t.equal(all[0].protocol.mtuBytes, 1_356, 'the seal fits into a datagram')
   })
 
-  t.test('refuses a member without its key, and says why', async (t) => {
+  t.test('rejects a member that lacks the key, and reports the reason', async (t) => {
     const [first] = await sealed(t, 2, newKey())
     const seeds = [first.self.endpoint]
     const refused = (options: ClusterOptions, message: RegExp): Promise<unknown> =>
@@ -67,7 +67,7 @@ t.test('A sealed cluster', async (t) => {
     t.equal(plain.members.length, 1)
   })
 
-  t.test('is not moved by what others forge, replay or reflect', async (t) => {
+  t.test('ignores forged, replayed and reflected datagrams', async (t) => {
     const key = newKey()
     const heard: Uint8Array[] = []
     const bind = async (...args: Parameters<typeof bindUdp>): Promise<Transport> => {
@@ -111,7 +111,7 @@ t.test('A sealed cluster', async (t) => {
     await sleep(300)
     t.same(events, [])
     t.ok(first.stats.datagramsSent - reflected < 20, 'nothing of it is answered')
-    // What one member has heard means nothing to another one that hears it again.
+    // Datagrams that were sent to one member must have no effect when they are replayed to another.
     await send(second.self.endpoint, ...heard.slice(0, 10))
     await sleep(300)
     t.same(events, [])
@@ -119,7 +119,7 @@ t.test('A sealed cluster', async (t) => {
 })
 
 const nobody = new Uint8Array(0)
-/** A runtime in which no pause takes any time. */
+/** A runtime whose timers fire immediately. */
 const hasty: Runtime = {
   ...systemRuntime,
   after: (_ms, callback) => {
@@ -128,8 +128,8 @@ const hasty: Runtime = {
   },
 }
 
-t.test('Keys', async (t) => {
-  t.test('reach a joiner that knows only the old one', async (t) => {
+t.test('Key rotation', async (t) => {
+  t.test('reaches a member that joined with only the old key', async (t) => {
     const [old, next] = [newKey(), newKey()]
     const first = await join(t, { id: 'm0', keys: [next, old] })
     const seeds = [first.self.endpoint]
@@ -140,7 +140,7 @@ t.test('Keys', async (t) => {
     t.same(first.keys?.ids, [parseKey(next).id])
   })
 
-  t.test('change while all go on seeing each other', async (t) => {
+  t.test('causes no failed probes or membership changes', async (t) => {
     const [old, next] = [newKey(), newKey()]
     const all = await sealed(t, 5, old)
     const events: string[] = []
@@ -161,7 +161,7 @@ t.test('Keys', async (t) => {
     await (all[0].keys as ClusterKeys).rotate(next)
   })
 
-  t.test('do not change while a dead member is not yet known to be dead', async (t) => {
+  t.test('fails while a member is unreachable, unless it is forced', async (t) => {
     const key = newKey()
     const all = await sealed(t, 3, key)
     await all[2].close()
@@ -176,74 +176,79 @@ t.test('Keys', async (t) => {
     t.equal(all[0].keys?.used, all[1].keys?.used)
   })
 
-  t.test('that a member does not take are given up, and the old ones stay', async (t) => {
-    const keyring = new Keyring([parseKey(newKey())])
-    const peers = [{ id: 'deaf', endpoint: parseEndpoint('127.0.0.1:1'), state: 'alive' } as Member]
-    const asked: string[] = []
-    const askKeyChange = (_to: string, { op }: KeyChange): Promise<string> => {
-      asked.push(op)
-      return Promise.resolve('it does not answer')
-    }
-    const driver = { askKeyChange }
-    const keys = new ClusterKeys({
-      notifier: { log() {} },
-      keyring,
-      driver,
-      runtime: hasty,
-      roster: { all: () => peers },
-    })
-    const before = keys.used
-    await t.rejects(keys.rotate(newKey()), {
-      code: 'KEYS_INCOMPLETE',
-      message:
-        /could not complete the "install" step for key [0-9a-f]{8} on deaf \(it does not answer\)/,
-    })
-    t.same(asked, ['install', 'install', 'install', 'install'])
-    t.equal(keys.used, before)
-    t.match(
-      await keys.change({
-        op: 'dance',
-        key: new Uint8Array(0),
-        id: '',
-        force: false,
-        target: nobody,
-      }),
-      /unknown operation/,
-    )
-    t.match(
-      await keys.change({
-        op: 'install',
-        key: new Uint8Array(3),
-        id: '',
-        force: false,
-        target: nobody,
-      }),
-      /got 3 bytes/,
-    )
-    peers.length = 0
-    t.equal(
-      await keys.change({
-        op: 'rotate',
-        key: new Uint8Array(32),
-        id: '',
-        force: false,
-        target: nobody,
-      }),
-      '',
-    )
-    const broken = { all: () => JSON.parse('{') as [] }
-    const fault = new ClusterKeys({
-      notifier: { log() {} },
-      keyring,
-      driver,
-      runtime: hasty,
-      roster: broken,
-    })
-    const zeros = { op: 'rotate', key: new Uint8Array(32), id: '', force: false, target: nobody }
-    await t.rejects(fault.change(zeros), SyntaxError, 'a fault of our own is none of the asker’s')
-  })
+  t.test(
+    'is abandoned if a member does not accept the new key, and the old key stays in use',
+    async (t) => {
+      const keyring = new Keyring([parseKey(newKey())])
+      const peers = [
+        { id: 'deaf', endpoint: parseEndpoint('127.0.0.1:1'), state: 'alive' } as Member,
+      ]
+      const asked: string[] = []
+      const askKeyChange = (_to: string, { op }: KeyChange): Promise<string> => {
+        asked.push(op)
+        return Promise.resolve('it does not answer')
+      }
+      const driver = { askKeyChange }
+      const keys = new ClusterKeys({
+        notifier: { log() {} },
+        keyring,
+        driver,
+        runtime: hasty,
+        roster: { all: () => peers },
+      })
+      const before = keys.used
+      await t.rejects(keys.rotate(newKey()), {
+        code: 'KEYS_INCOMPLETE',
+        message:
+          /could not complete the "install" step for key [0-9a-f]{8} on deaf \(it does not answer\)/,
+      })
+      t.same(asked, ['install', 'install', 'install', 'install'])
+      t.equal(keys.used, before)
+      t.match(
+        await keys.change({
+          op: 'dance',
+          key: new Uint8Array(0),
+          id: '',
+          force: false,
+          target: nobody,
+        }),
+        /unknown operation/,
+      )
+      t.match(
+        await keys.change({
+          op: 'install',
+          key: new Uint8Array(3),
+          id: '',
+          force: false,
+          target: nobody,
+        }),
+        /got 3 bytes/,
+      )
+      peers.length = 0
+      t.equal(
+        await keys.change({
+          op: 'rotate',
+          key: new Uint8Array(32),
+          id: '',
+          force: false,
+          target: nobody,
+        }),
+        '',
+      )
+      const broken = { all: () => JSON.parse('{') as [] }
+      const fault = new ClusterKeys({
+        notifier: { log() {} },
+        keyring,
+        driver,
+        runtime: hasty,
+        roster: broken,
+      })
+      const zeros = { op: 'rotate', key: new Uint8Array(32), id: '', force: false, target: nobody }
+      await t.rejects(fault.change(zeros), SyntaxError, 'a fault of our own is none of the asker’s')
+    },
+  )
 
-  t.test('are changed only behind a hello, and only where there are any', async (t) => {
+  t.test('requires a hello message, the right target and enabled encryption', async (t) => {
     const key = newKey()
     const [member] = await sealed(t, 2, key)
     const plain = await join(t, { id: 'plain' })
@@ -309,7 +314,7 @@ t.test('Keys', async (t) => {
     t.equal(plain.keys, undefined)
   })
 
-  t.test('of the wrong kind are refused at once', async (t) => {
+  t.test('is preceded by validation of the keys, identity and trusted options', async (t) => {
     await t.rejects(joinCluster({ identity: 'abc' }), { code: 'BAD_OPTION', message: /^identity:/ })
     await t.rejects(joinCluster({ trusted: {} }), { code: 'BAD_OPTION', message: /^trusted:/ })
     for (const keys of [[], 5, [5], ['abc']]) {

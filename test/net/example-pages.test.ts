@@ -3,7 +3,7 @@ import { chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { startExample, stopExample, type ExampleProcess } from './example-process.js'
 
-// The pages of the examples, in a browser, while a process is killed.
+// Opens the web pages of the examples in a browser.
 
 const CHROMIUM = '/usr/bin/chromium'
 const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
@@ -17,7 +17,7 @@ async function startTwo(t: Test, file: string): Promise<[ExampleProcess, Example
   return [north, south]
 }
 
-t.test('pages', { skip }, async (t) => {
+t.test('The web pages of the examples', { skip }, async (t) => {
   const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())
   const open = async ({ ready }: ExampleProcess, hash = ''): Promise<Page> => {
@@ -30,36 +30,42 @@ t.test('pages', { skip }, async (t) => {
     t.equal(await page.evaluate('document.documentElement.scrollWidth'), 360)
   }
 
-  await t.test('presence: people of a process that dies are gone everywhere', async (t) => {
-    const [north, south] = await startTwo(t, 'presence/server.js')
-    const ann = await open(north, '#Ann')
-    const bob = await open(south, '#Bob')
-    await ann.getByText('2 online. You are connected to north').waitFor()
-    await ann.getByText('Bob on south').waitFor()
-    await fits(ann)
-    await ann.getByLabel('Your name').fill('Anna')
-    await ann.getByLabel('Your name').press('Enter')
-    await bob.getByText('Anna on north').waitFor()
-    await stopExample(south, 'SIGKILL')
-    await ann.getByText('1 online. You are connected to north').waitFor()
-    await bob.getByText('Connecting…').waitFor()
-  })
+  await t.test(
+    'presence: the users of a crashed process disappear from the other pages',
+    async (t) => {
+      const [north, south] = await startTwo(t, 'presence/server.js')
+      const ann = await open(north, '#Ann')
+      const bob = await open(south, '#Bob')
+      await ann.getByText('2 online. You are connected to north').waitFor()
+      await ann.getByText('Bob on south').waitFor()
+      await fits(ann)
+      await ann.getByLabel('Your name').fill('Anna')
+      await ann.getByLabel('Your name').press('Enter')
+      await bob.getByText('Anna on north').waitFor()
+      await stopExample(south, 'SIGKILL')
+      await ann.getByText('1 online. You are connected to north').waitFor()
+      await bob.getByText('Connecting…').waitFor()
+    },
+  )
 
-  await t.test('prices: each is loaded once, whichever process is asked', async (t) => {
-    const both = await startTwo(t, 'prices/server.js')
-    for (const one of both) {
-      const page = await open(one)
-      await page.getByText('Served by').waitFor()
-      await fits(page)
-    }
-    const { port } = both[0].ready
-    const answer = await fetch(`http://127.0.0.1:${port}/price?thing=tea`)
-    const { asked } = (await answer.json()) as { readonly asked: Record<string, number> }
-    const loads = Object.values(asked).reduce((sum, count) => sum + count, 0)
-    t.equal(loads, 10, 'ten things were wanted by both pages, eleven times each')
-  })
+  await t.test(
+    'prices: each price is loaded once, whichever process receives the request',
+    async (t) => {
+      const both = await startTwo(t, 'prices/server.js')
+      for (const one of both) {
+        const page = await open(one)
+        await page.getByText('Served by').waitFor()
+        await fits(page)
+      }
+      const { port } = both[0].ready
+      const answer = await fetch(`http://127.0.0.1:${port}/price?thing=tea`)
+      const { asked } = (await answer.json()) as { readonly asked: Record<string, number> }
+      const loads = Object.values(asked).reduce((sum, count) => sum + count, 0)
+      t.equal(loads, 10, 'ten things were wanted by both pages, eleven times each')
+    },
+  )
 
-  await t.test('chat: what one says, the other reads', async (t) => {
+  await t.test('chat: a message reaches a user who is connected to another process', async (t) => {
     const [north, south] = await startTwo(t, 'chat/server.js')
     const [ann, bob] = [await open(north, '#tea'), await open(south, '#tea')]
     await ann.getByText('Connected').waitFor()

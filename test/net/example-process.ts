@@ -2,15 +2,15 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import '../base/children.js'
 
-/** A program of examples/ that runs, and what it has printed: a JSON object a line. */
+/** A running program from examples/, and the JSON lines that it has printed. */
 export interface ExampleProcess {
   readonly child: ChildProcess
-  /** Its first line. */
+  /** The first line of output, which announces the program's addresses. */
   readonly ready: { readonly endpoint: string; readonly port: number }
   readonly lines: Record<string, unknown>[]
 }
 
-/** Starts one; resolves with its first line. */
+/** Starts an example, and resolves when it has printed its first line. */
 export async function startExample(
   file: string,
   args: readonly string[],
@@ -31,7 +31,7 @@ export async function startExample(
   return { child, ready, lines }
 }
 
-/** Ends it and waits for its end. */
+/** Sends a signal to the example and waits for it to exit. */
 export async function stopExample(
   { child }: Pick<ExampleProcess, 'child'>,
   signal: NodeJS.Signals = 'SIGTERM',

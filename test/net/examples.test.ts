@@ -20,9 +20,9 @@ import { raw } from './raw.js'
 import { until } from './until.js'
 import { freePort } from './free-port.js'
 
-// The examples as their users run them: real processes, some of which are killed.
+// Runs the examples as real processes, as users do, and kills some of the processes.
 
-t.test('compute: the job is finished exactly although a member is killed', async (t) => {
+t.test('compute: the result is exact even though a member is killed', async (t) => {
   const args = ['--profile', 'local', '--chunks', '128', '--points', '50000']
   const first = await startExample('compute/worker.js', [...args, '--id', 'm0'])
   const seed = ['--seed', first.ready.endpoint]
@@ -44,7 +44,7 @@ t.test('compute: the job is finished exactly although a member is killed', async
   for (const one of [...rest, alone]) await stopExample(one)
 })
 
-t.test('chat: a room goes on at another process, with what was said', async (t) => {
+t.test('chat: a room moves to another process together with its history', async (t) => {
   const first = await startExample('chat/server.js', ['--id', 'c0', '--profile', 'local'])
   const seed = ['--seed', first.ready.endpoint, '--profile', 'local']
   const others = await Promise.all(
@@ -86,7 +86,7 @@ t.test('chat: a room goes on at another process, with what was said', async (t) 
   t.match(await page.text(), /<title>Chat/)
 })
 
-t.test('files: each is kept twice, wherever it came in, and again after a death', async (t) => {
+t.test('files: each file is stored twice, and is replicated again after a crash', async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'gyre-files-'))
   const ids = ['f0', 'f1', 'f2', 'f3']
   const all: ExampleProcess[] = []
@@ -107,7 +107,8 @@ t.test('files: each is kept twice, wherever it came in, and again after a death'
     const answer = await fetch(url(i, name), { method: 'PUT', body: `content of ${name}` })
     t.equal(answer.status, 201, await answer.text())
   })
-  // Long enough to be taken for dead meanwhile: what it should have got goes to other members.
+  // Pause one member for long enough to be declared faulty, so that its files are written to other
+  // members.
   all[2].child.kill('SIGSTOP')
   setTimeout(() => all[2].child.kill('SIGCONT'), 2_000)
   await Promise.all(writing)
@@ -132,7 +133,7 @@ t.test('files: each is kept twice, wherever it came in, and again after a death'
   t.equal((await fetch(url(0, 'nothing'))).status, 404)
 })
 
-t.test('carts: a rolling restart loses nothing that is kept in memory', async (t) => {
+t.test('carts: a rolling restart loses no in-memory state', async (t) => {
   const all: ExampleProcess[] = []
   t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
   const start = async (): Promise<ExampleProcess> => {
@@ -161,7 +162,7 @@ t.test('carts: a rolling restart loses nothing that is kept in memory', async (t
     open.push(await start())
     await sleep(300)
     open.splice(open.indexOf(old), 1)
-    // As a load balancer does: what is under way ends first.
+    // Let in-flight requests finish before stopping the process, as a load balancer would.
     await sleep(100)
     await stopExample(old)
   }
@@ -175,7 +176,10 @@ t.test('carts: a rolling restart loses nothing that is kept in memory', async (t
   for (const one of open) await stopExample(one)
 })
 
-/** The programs of README.md, by name, in a folder of their own, as somebody new has them. */
+/**
+ * Extracts the programs from README.md into a new project folder, with their ports replaced.
+ * Returns the folder.
+ */
 function programsOf(t: Test, ports: Readonly<Record<string, number>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'gyre-readme-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
@@ -192,7 +196,7 @@ function programsOf(t: Test, ports: Readonly<Record<string, number>>): string {
   return folder
 }
 
-/** One that runs, and the lines that it has printed. */
+/** Starts a Node.js program, and collects the lines that it prints. */
 function started(
   t: Test,
   cwd: string,
@@ -205,12 +209,12 @@ function started(
   return { child, lines }
 }
 
-t.test('the programs of the README do what is said there', async (t) => {
+t.test('the programs in the README behave as described', async (t) => {
   const ports: Record<string, number> = {}
   for (const port of [7001, 7002]) ports[port] = await freePort()
   const folder = programsOf(t, ports)
 
-  t.test('jobs.mjs: who is left has all jobs', async (t) => {
+  t.test('jobs.mjs: the surviving process takes over all jobs', async (t) => {
     const jobs = ({ lines }: { lines: string[] }): number => {
       const count = (end: string): number => lines.filter((line) => line.endsWith(end)).length
       return count('runs here') - count('goes to another process')
@@ -228,27 +232,30 @@ t.test('the programs of the README do what is said there', async (t) => {
   })
 })
 
-t.test('one strange client ends no example, and no other site reads a room', async (t) => {
-  const all = await Promise.all(
-    ['carts', 'chat', 'presence'].map((name) =>
-      startExample(`${name}/server.js`, ['--profile', 'local']),
-    ),
-  )
-  t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
-  const [carts, ...rooms] = all.map(({ ready }) => ready.port)
-  const buy = async (path: string): Promise<string> => {
-    return (await fetch(`http://127.0.0.1:${carts}/${path}`, { method: 'POST' })).text()
-  }
-  for (const name of ['__proto__', 'constructor', 'ann'])
-    t.equal(await buy(`${name}/tea`), '{"tea":1}\n')
-  await buy('ann/__proto__')
-  t.equal(await buy('ann/tea'), '{"tea":2,"__proto__":1}\n')
-  for (const port of rooms) {
-    const key = 'sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n'
-    const offer = `GET /?room=a HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n${key}`
-    t.notMatch(await raw(port, `${offer}origin: http://evil.example\r\n\r\n`), / 101 /)
-    // A frame whose reserved bits are set.
-    t.match(await raw(port, `${offer}origin: http://x\r\n\r\n\xf1\x80\0\0\0\0`), / 101 /)
-    t.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200)
-  }
-})
+t.test(
+  'malformed requests crash no example, and cross-origin WebSockets are rejected',
+  async (t) => {
+    const all = await Promise.all(
+      ['carts', 'chat', 'presence'].map((name) =>
+        startExample(`${name}/server.js`, ['--profile', 'local']),
+      ),
+    )
+    t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
+    const [carts, ...rooms] = all.map(({ ready }) => ready.port)
+    const buy = async (path: string): Promise<string> => {
+      return (await fetch(`http://127.0.0.1:${carts}/${path}`, { method: 'POST' })).text()
+    }
+    for (const name of ['__proto__', 'constructor', 'ann'])
+      t.equal(await buy(`${name}/tea`), '{"tea":1}\n')
+    await buy('ann/__proto__')
+    t.equal(await buy('ann/tea'), '{"tea":2,"__proto__":1}\n')
+    for (const port of rooms) {
+      const key = 'sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n'
+      const offer = `GET /?room=a HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n${key}`
+      t.notMatch(await raw(port, `${offer}origin: http://evil.example\r\n\r\n`), / 101 /)
+      // The request is followed by an invalid WebSocket frame, whose reserved bits are set.
+      t.match(await raw(port, `${offer}origin: http://x\r\n\r\n\xf1\x80\0\0\0\0`), / 101 /)
+      t.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200)
+    }
+  },
+)

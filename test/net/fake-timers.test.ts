@@ -28,7 +28,7 @@ t.test('the system runtime ignores fake timers', async (t) => {
   t.ok(Math.abs(wallMs - Date.now()) < 60_000)
 })
 
-t.test('members join, exchange a request and leave while fake timers stand still', async (t) => {
+t.test('members join, exchange a request and leave while fake timers are frozen', async (t) => {
   for (const name of ['setTimeout', 'setInterval', 'setImmediate'] as const) {
     t.intercept(globalThis, name, { value: () => ({ unref() {} }), configurable: true })
   }

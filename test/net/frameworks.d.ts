@@ -1,12 +1,15 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { HttpHandler, RingListener, UpgradeHandler } from '../../lib/adapters/http/index.js'
 
-/** `count(path)` is called once for each request that is handled. */
+/** Creates a request handler that calls `count(path)` once for each request that it handles. */
 type Make = (count: (path: string) => Promise<void>) => Promise<HttpHandler>
 
 export const FRAMEWORKS: Readonly<Record<string, Make>>
 
-/** Services that answer 'state' to `POST /slots/acquire`, and to all that they take for it. */
+/**
+ * Services that respond with 'state' to `POST /slots/acquire`, and to every path that their router
+ * treats as equivalent.
+ */
 export const ROUTED: Readonly<Record<string, () => Promise<RequestListener>>>
 
 export function echo(id: string): UpgradeHandler

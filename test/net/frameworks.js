@@ -1,4 +1,5 @@
-// The same small service in each framework, as a listener for `node:http`: it answers with what it got.
+// The same small service in each framework, as a `node:http` listener. It responds with the length
+// of the request body.
 import { getRequestListener } from '@hono/node-server'
 import 'reflect-metadata'
 import { All, Controller, Req, Res } from '@nestjs/common'
@@ -9,7 +10,10 @@ import { Hono } from 'hono'
 import Koa from 'koa'
 import { WebSocketServer } from 'ws'
 
-/** `count(path)` is called once for each request that is handled; each resolves to a listener. */
+/**
+ * Each function resolves with a listener that calls `count(path)` once for each request that it
+ * handles.
+ */
 export const FRAMEWORKS = {
   async node(count) {
     return async (request, response) => {
@@ -64,7 +68,7 @@ export const FRAMEWORKS = {
         response.send(String(request.body?.length ?? 0))
       }
     }
-    // What decorators do in TypeScript.
+    // Apply the decorators by hand, because this file is plain JavaScript.
     const { prototype } = Answers
     All('*path')(prototype, 'all', Object.getOwnPropertyDescriptor(prototype, 'all'))
     Req()(prototype, 'all', 0)
@@ -78,7 +82,10 @@ export const FRAMEWORKS = {
   },
 }
 
-/** Services with a route, each as forgiving as it can be; they answer 'state' to it. */
+/**
+ * Services that respond with 'state' to `POST /slots/acquire`, each with the most lenient routing
+ * that its framework offers.
+ */
 export const ROUTED = {
   async express() {
     return express().post('/slots/acquire', (_request, response) => void response.send('state'))
@@ -108,7 +115,9 @@ export const ROUTED = {
   },
 }
 
-/** Takes over WebSockets: echoes what they say. */
+/**
+ * Returns an upgrade handler that accepts WebSockets and echoes their messages, prefixed with `id`.
+ */
 export function echo(id) {
   const server = new WebSocketServer({ noServer: true })
   return (request, socket, head) => {
@@ -118,7 +127,7 @@ export function echo(id) {
   }
 }
 
-/** An Express app whose body parser and mounted router come before the ring. */
+/** Returns an Express app that parses request bodies before `onRing`, which is mounted at /api. */
 export function mounted(onRing, answer) {
   const app = express()
   app.use(express.json())
@@ -127,5 +136,5 @@ export function mounted(onRing, answer) {
   return app
 }
 
-/** An Express app that has a listener under a path. */
+/** Returns an Express app that mounts `listener` at `path`. */
 export const under = (path, listener) => express().use(path, listener)

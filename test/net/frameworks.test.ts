@@ -6,8 +6,8 @@ import { FRAMEWORKS } from './frameworks.js'
 import { until } from './until.js'
 import { webNode, webNodes, type WebNode } from './web-nodes.js'
 
-// Every framework behind httpOnRing, while members come, go and change their weight: no request fails, and
-// none is handled twice.
+// Runs each framework behind `httpOnRing` while members join, leave and change their weight. No
+// request may fail or be handled twice.
 
 t.teardown(() => agent.destroy())
 
@@ -15,7 +15,10 @@ async function* parts(count: number, bytes: number): AsyncGenerator<Buffer> {
   for (let i = 0; i < count; i++) yield Buffer.alloc(bytes)
 }
 
-/** The bodies that are sent: for each its length, and the request's method. */
+/**
+ * The requests that the clients send, each as its method, its body length and a function that
+ * creates the body.
+ */
 const BODIES: readonly [method: string, length: number, () => string | AsyncIterable<Buffer>][] = [
   ['GET', 0, () => ''],
   ['POST', 0, () => ''],
@@ -26,7 +29,10 @@ const BODIES: readonly [method: string, length: number, () => string | AsyncIter
   ['POST', 409_600, () => parts(4, 102_400)],
 ]
 
-/** Clients that send requests one after the other; returns what went wrong when they are stopped. */
+/**
+ * Starts clients that send requests continuously. Returns a function that stops them and resolves
+ * with the failures.
+ */
 function clients(open: readonly WebNode[], handled: ReadonlyMap<string, number>) {
   const wrong: string[] = []
   const run = { over: false, sent: 0 }
@@ -70,7 +76,7 @@ async function throughChanges(t: Test, listener: HttpHandler, handled: Map<strin
   open[1].cluster.setTraits({ weight: 3 })
   await sleep(300)
   const [leaving] = open.splice(0, 1)
-  // As a load balancer does.
+  // Let in-flight requests finish before the member leaves, as a load balancer would.
   await sleep(50)
   await leaving.cluster.leave()
   leaving.server.close()

@@ -2,17 +2,19 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /**
- * Below the ports that the system gives to connections by itself (32,768 and above on Linux): one of those could
- * be taken by another connection before it is used. Each process begins somewhere else.
+ * The range lies below the ephemeral ports (32,768 and above on Linux), because an outgoing
+ * connection could take an ephemeral port before the test binds it. Each process starts at a
+ * different offset.
  */
 const [FIRST, COUNT] = [12_000, 20_000]
 let next = (process.pid * 101) % COUNT
 
-/** A TCP port of 127.0.0.1 that nothing uses, for a program that must be told its port. */
+/** Returns an unused TCP port on 127.0.0.1, for a program that needs to be given a fixed port. */
 export async function freePort(): Promise<number> {
   for (;;) {
     next = (next + 1) % COUNT
-    // Another call may take the next one while this one waits.
+    // Store the port in a constant, because a concurrent call can advance `next` while this call is
+    // waiting.
     const port = FIRST + next
     const server = createServer()
     server.listen(port, '127.0.0.1')

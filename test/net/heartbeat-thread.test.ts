@@ -14,7 +14,8 @@ import { joinCluster, newIdentity, newKey } from '../../lib/index.js'
 import { several } from '../base/systems.js'
 import { until } from './until.js'
 
-// The option `thread`: a process that stands still for seconds stays a member.
+// Tests the `thread` option, with which a process remains a member while its event loop is blocked
+// for several seconds.
 
 const HANGS = `
 import { joinCluster } from './dist/lib/index.js'
@@ -24,33 +25,36 @@ process.stdout.write('.')
 process.stdin.on('data', (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms)))
 `
 
-t.test('a member with a thread outlives a stall, but not for ever', async (t) => {
-  const keys = newKey()
-  const cluster = await joinCluster({ id: 'a', profile: 'local', keys })
-  t.teardown(() => cluster.close())
-  const start = async (id: string, thread: boolean): Promise<ChildProcess> => {
-    const { endpoint } = cluster.self
-    const args = ['--input-type=module', '-e', HANGS, id, endpoint, keys, String(thread)]
-    const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
-    t.teardown(() => child.kill('SIGKILL'))
-    await once(child.stdout!, 'data')
-    return child
-  }
-  const [calm, nervous] = [await start('with', true), await start('without', false)]
-  await until(() => cluster.members.length === 3)
-  await cluster.keys!.rotate(newKey())
-  const seen: string[] = []
-  cluster.on('member', ({ id, state }) => void seen.push(`${id} ${state}`))
-  for (const child of [calm, nervous]) child.stdin!.write('4000')
-  await until(() => seen.includes('without faulty'))
-  await until(() => seen.includes('without alive'))
-  t.notOk(
-    seen.some((one) => one.startsWith('with ')),
-    seen.join(),
-  )
-  calm.stdin!.write('20000')
-  await until(() => seen.includes('with faulty'))
-})
+t.test(
+  'a member with a heartbeat thread survives a blocked event loop for up to hangMs',
+  async (t) => {
+    const keys = newKey()
+    const cluster = await joinCluster({ id: 'a', profile: 'local', keys })
+    t.teardown(() => cluster.close())
+    const start = async (id: string, thread: boolean): Promise<ChildProcess> => {
+      const { endpoint } = cluster.self
+      const args = ['--input-type=module', '-e', HANGS, id, endpoint, keys, String(thread)]
+      const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+      t.teardown(() => child.kill('SIGKILL'))
+      await once(child.stdout!, 'data')
+      return child
+    }
+    const [calm, nervous] = [await start('with', true), await start('without', false)]
+    await until(() => cluster.members.length === 3)
+    await cluster.keys!.rotate(newKey())
+    const seen: string[] = []
+    cluster.on('member', ({ id, state }) => void seen.push(`${id} ${state}`))
+    for (const child of [calm, nervous]) child.stdin!.write('4000')
+    await until(() => seen.includes('without faulty'))
+    await until(() => seen.includes('without alive'))
+    t.notOk(
+      seen.some((one) => one.startsWith('with ')),
+      seen.join(),
+    )
+    calm.stdin!.write('20000')
+    await until(() => seen.includes('with faulty'))
+  },
+)
 
 const OWNS = `
 import { joinCluster, newIdentity } from './dist/lib/index.js'
@@ -62,7 +66,7 @@ process.stdout.write('.')
 process.stdin.on('data', (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms)))
 `
 
-t.test('each ring says how long its owner may stand still', async (t) => {
+t.test('each ring has its own hangMs, after which a blocked owner loses its slots', async (t) => {
   const keys = newKey()
   const own = () => ({ profile: 'local', keys, identity: newIdentity() }) as const
   const first = await joinCluster({ id: 'a', ...own() })
@@ -87,7 +91,8 @@ t.test('each ring says how long its owner may stand still', async (t) => {
   await until(() => owners('patient') > 5 && owners('quick') > 5)
   const before = owners('patient')
   first.on('member', ({ id, state }) => {
-    // On a busy machine its answers may be late at first; a suspicion moves nothing.
+    // Ignore suspicions, which move no slots and can occur on a busy machine when the first
+    // responses are late.
     if (state !== 'alive' && state !== 'suspect') seen.push(`${id} ${state}`)
   })
   seen.length = 0
@@ -101,7 +106,7 @@ t.test('each ring says how long its owner may stand still', async (t) => {
   t.same(new Set(seen), new Set(['quick failure']))
 })
 
-t.test('a thread has the socket, and tells what goes wrong with it', several, async (t) => {
+t.test('the heartbeat thread owns the UDP socket and reports its errors', several, async (t) => {
   const same = {
     profile: 'local',
     thread: true,
@@ -116,7 +121,7 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
   t.teardown(() => Promise.all([one.close(), two.close()]))
   await until(() => one.members.length === 2 && two.members.length === 2)
   await one.keys!.rotate(newKey())
-  // So many rings that they do not fit into a record.
+  // Open more rings than fit into a member record.
   for (let i = 0; i < 60; i++) one.ring(`ring ${i}`, { slots: 1, hangMs: i === 0 ? 100 : 5_000 })
   const got: string[] = []
   two.handle('hi', ({ body }) => void got.push(String(body)))
@@ -131,7 +136,8 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
     const datagram = (from: string, bytes: Uint8Array): void => resolve(`${from} ${String(bytes)}`)
     bound.start({ datagram, stream: () => {} })
   })
-  // Node throws for this port; a forged datagram can have us answer there.
+  // Node.js throws when sending to port 0, and a forged datagram can make a member respond to that
+  // port.
   bound.send(parseEndpoint('127.0.0.1:0'), Uint8Array.of(7), 1)
   bound.send(bound.endpoint, Uint8Array.of(7), 1)
   t.equal(await heard, `${bound.endpoint} 7`)
@@ -139,7 +145,7 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
   socket.worker.emit('message', { refused: 'ENOBUFS' })
   socket.worker.emit('error', new Error('gone'))
   t.equal(bound.failures.socketErrors, 2)
-  // A port that is free for TCP, but not for UDP: no other test uses this address.
+  // Take a port for UDP while leaving it free for TCP. No other test uses this IP address.
   const ip = '127.0.0.77'
   const taken = createSocket('udp4').bind(0, ip)
   await once(taken, 'listening')
@@ -153,32 +159,35 @@ t.test('a thread has the socket, and tells what goes wrong with it', several, as
   await sleep(1)
 })
 
-t.test('what was prepared is told to others, and the main thread hears of it', async (t) => {
-  const deputy = new HeartbeatThread(60_000)
-  const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
-  const prober = createSocket('udp4').bind(0, '127.0.0.1')
-  t.teardown(() => Promise.all([bound.close(), prober.close()]))
-  await once(prober, 'listening')
-  bound.start({ datagram: () => {}, stream: () => {} })
-  const label = labelOf('gyre')
-  deputy.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
-  const records = [{ incarnation: 7, update: Uint8Array.of(0x78, 1) }]
-  const told = new Promise((resolve) => deputy.setStages([{ afterMs: 1, records }], resolve))
-  const writer = new PacketWriter()
-  writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
-  writer.ping(5, 'x')
-  const packet = writer.bytes.slice(0, writer.length)
-  const sum = Buffer.alloc(4)
-  sum.writeUInt32BE(crc32(packet))
-  const { port } = splitEndpoint(bound.endpoint)
-  const answered = once(prober, 'message')
-  await new Promise((sent) => prober.send([packet, sum], port, '127.0.0.1', sent))
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
-  t.equal(await told, 7)
-  t.ok(await answered)
-})
+t.test(
+  'the thread sends prepared updates while the main thread is blocked, and notifies it',
+  async (t) => {
+    const deputy = new HeartbeatThread(60_000)
+    const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
+    const prober = createSocket('udp4').bind(0, '127.0.0.1')
+    t.teardown(() => Promise.all([bound.close(), prober.close()]))
+    await once(prober, 'listening')
+    bound.start({ datagram: () => {}, stream: () => {} })
+    const label = labelOf('gyre')
+    deputy.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
+    const records = [{ incarnation: 7, update: Uint8Array.of(0x78, 1) }]
+    const told = new Promise((resolve) => deputy.setStages([{ afterMs: 1, records }], resolve))
+    const writer = new PacketWriter()
+    writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
+    writer.ping(5, 'x')
+    const packet = writer.bytes.slice(0, writer.length)
+    const sum = Buffer.alloc(4)
+    sum.writeUInt32BE(crc32(packet))
+    const { port } = splitEndpoint(bound.endpoint)
+    const answered = once(prober, 'message')
+    await new Promise((sent) => prober.send([packet, sum], port, '127.0.0.1', sent))
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
+    t.equal(await told, 7)
+    t.ok(await answered)
+  },
+)
 
-t.test('a connection that comes too early is ended', async (t) => {
+t.test('a connection that arrives before the transport has started is closed', async (t) => {
   const bound = await new HeartbeatThread(1_000).bind(parseEndpoint('127.0.0.1:0'))
   const { port } = splitEndpoint(bound.endpoint)
   const early = connect(port, '127.0.0.1')
@@ -189,7 +198,7 @@ t.test('a connection that comes too early is ended', async (t) => {
   t.pass('nothing of it is left')
 })
 
-t.test('when a thread dies, another one takes over', several, async (t) => {
+t.test('a heartbeat thread that dies is replaced', several, async (t) => {
   const ip = '127.0.0.78'
   const deputy = new HeartbeatThread(60_000)
   const bound = await deputy.bind(parseEndpoint(`${ip}:0`))
@@ -200,7 +209,7 @@ t.test('when a thread dies, another one takes over', several, async (t) => {
   const { socket } = bound as unknown as { socket: { worker: Worker } }
   const first = socket.worker
   await first.terminate()
-  // Another process may get the port before it, for a while.
+  // Another socket holds the port for a while, so the new thread has to retry binding.
   const rival = createSocket('udp4').bind(splitEndpoint(bound.endpoint).port, ip)
   await once(rival, 'listening')
   await until(() => bound.failures.socketErrors > 0)
@@ -212,8 +221,8 @@ t.test('when a thread dies, another one takes over', several, async (t) => {
   t.not(socket.worker, first)
 })
 
-t.test('a thread whose file cannot be run is told as such', async (t) => {
-  // A module that the thread is to load first, and that does not exist.
+t.test("joining fails with a clear error if the thread's script cannot be loaded", async (t) => {
+  // Make the thread preload a module that does not exist.
   process.execArgv.push('--import=./test/typescript.mjs.missing')
   t.teardown(() => process.execArgv.pop())
   await t.rejects(joinCluster({ thread: true }), {

@@ -5,11 +5,11 @@ import { withoutNamespaces } from './namespace.js'
 import { noPostgres } from './postgres.js'
 import { noRedis } from './redis.js'
 
-// `npm run test:soak` has the same for ten minutes.
+// `npm run test:soak` runs the same test for ten minutes.
 
 const skip = withoutNamespaces() || noPostgres || noRedis
 
-t.test('members lose no write and do none twice, whatever befalls them', { skip }, async (t) => {
+t.test('no write is lost or applied twice under random faults', { skip }, async (t) => {
   const args = ['--import=./test/typescript.mjs', 'test/histories/history.js', '--minutes', '1']
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   t.comment(stdout)

@@ -24,29 +24,32 @@ import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
 
-// Requests and connections that meet something odd on their way to the owner.
+// Tests error handling and edge cases in the forwarding of HTTP requests to their owner.
 
 t.teardown(() => agent.destroy())
 
-t.test('a key that moves at the last moment has not been handled here', async (t) => {
-  const lost = new GyreError('NOT_OWNER', 'it has just moved')
-  const parts = {
-    ring: { owns: () => true },
-    run: () => Promise.reject(lost),
-  } as unknown as ListenerDeps
-  t.equal(await runIfOwner(parts, 'key', () => Promise.resolve()), false)
-  const run = (_key: unknown, work: (own: SlotContext) => Promise<void>): Promise<void> =>
-    work({} as SlotContext)
-  const begun = runIfOwner({ ...parts, run } as ListenerDeps, 'key', () => Promise.reject(lost))
-  await t.rejects(begun, { code: 'NOT_OWNER' }, 'what the work says is no word of ours')
-  for (const error of [new Error('a bug'), new GyreError('CLOSED', 'a bug')]) {
-    const odd = { ...parts, run: () => Promise.reject(error) } as ListenerDeps
-    const broken = runIfOwner(odd, 'key', () => Promise.resolve())
-    await t.rejects(broken, { message: 'a bug' })
-  }
-})
+t.test(
+  'a request whose key moves just before the handler starts is treated as not handled',
+  async (t) => {
+    const lost = new GyreError('NOT_OWNER', 'it has just moved')
+    const parts = {
+      ring: { owns: () => true },
+      run: () => Promise.reject(lost),
+    } as unknown as ListenerDeps
+    t.equal(await runIfOwner(parts, 'key', () => Promise.resolve()), false)
+    const run = (_key: unknown, work: (own: SlotContext) => Promise<void>): Promise<void> =>
+      work({} as SlotContext)
+    const begun = runIfOwner({ ...parts, run } as ListenerDeps, 'key', () => Promise.reject(lost))
+    await t.rejects(begun, { code: 'NOT_OWNER' }, 'what the work says is no word of ours')
+    for (const error of [new Error('a bug'), new GyreError('CLOSED', 'a bug')]) {
+      const odd = { ...parts, run: () => Promise.reject(error) } as ListenerDeps
+      const broken = runIfOwner(odd, 'key', () => Promise.resolve())
+      await t.rejects(broken, { message: 'a bug' })
+    }
+  },
+)
 
-t.test('who knows no other owner names none', async (t) => {
+t.test('a member names an owner only if it knows one other than itself', async (t) => {
   const ring = (member: object | undefined): ClusterRing => {
     return { owner: () => member && { member } } as unknown as ClusterRing
   }
@@ -57,7 +60,7 @@ t.test('who knows no other owner names none', async (t) => {
   )
 })
 
-t.test('a target that some middleware has decoded is refused', async (t) => {
+t.test('a request whose URL has been decoded by middleware is rejected', async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, response) => void response.end(id), {
     keyOf: ({ headers }) => String(headers.key),
   })
@@ -69,7 +72,7 @@ t.test('a target that some middleware has decoded is refused', async (t) => {
   t.match(refused, { status: 400, body: /characters that HTTP does not allow/ })
 })
 
-t.test('a reason in other letters is left out on its way', async (t) => {
+t.test('a response with a non-ASCII reason phrase is still forwarded', async (t) => {
   const all = await webNodes(t, 2, () => (_incoming, response) => {
     response.statusMessage = 'Créé'
     response.end(Buffer.from('ok'))
@@ -78,7 +81,7 @@ t.test('a reason in other letters is left out on its way', async (t) => {
   t.match(answer, { status: 200, body: 'ok' })
 })
 
-t.test('a body that something else has read cannot go on', async (t) => {
+t.test('a request whose body has been consumed by other code cannot be forwarded', async (t) => {
   const all = await webNodes(t, 2, () => () => {})
   const faults: string[] = []
   all[0].cluster.on('fault', ({ message }) => void faults.push(message))
@@ -96,7 +99,7 @@ t.test('a body that something else has read cannot go on', async (t) => {
   t.match(faults, [/^multipart\/form-data: something has read/, /^a body without a type: /])
 })
 
-t.test('a body that a parser has read goes on as the headers tell', async (t) => {
+t.test('a parsed body is serialised again according to its content type', async (t) => {
   const parsed: { body: unknown } = { body: undefined }
   const all = await webNodes(t, 2, () => async (incoming, response) => {
     let text = ''
@@ -122,7 +125,7 @@ t.test('a body that a parser has read goes on as the headers tell', async (t) =>
   }
 })
 
-t.test('without a key the member that is asked answers', async (t) => {
+t.test('a request without a key is handled by the member that receives it', async (t) => {
   const [{ port, cluster }] = await webNodes(
     t,
     2,
@@ -138,92 +141,92 @@ t.test('without a key the member that is asked answers', async (t) => {
   t.same(await ask(port, 'GET', '/throws'), { status: 200, body: 'm0 undefined' })
 })
 
-t.test(
-  'an owner that takes no request may have handled it; a ring that fails is told',
-  async (t) => {
-    const all = await webNodes(t, 2, () => () => {}, { timeoutMs: 300 })
-    const [{ ring, port, cluster }, other] = all
-    other.server.removeAllListeners('request')
-    t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 502 })
-    Object.assign(ring.peers.tokens, { of: () => Promise.reject(new Error('it has just gone')) })
-    t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 503 })
-    const faults: string[] = []
-    cluster.on('fault', ({ message }) => void faults.push(message))
-    ring.run = () => Promise.reject(new GyreError('BUSY', 'not now'))
-    t.match(await ask(port, 'GET', pathOf(ring, 'm0')), { status: 500 })
-    t.same(faults, ['not now'])
-  },
-)
-
-t.test('a client that goes in the middle of its request leaves nothing behind', async (t) => {
-  let handled = 0
-  const all = await webNodes(t, 2, () => () => void handled++)
-  const path = pathOf(all[0].ring, 'm1')
-  for (const length of [100, 1_000_000]) {
-    const socket = connect(all[0].port, '127.0.0.1')
-    socket.write(`POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: ${length}\r\n\r\nhalf`)
-    await sleep(50)
-    socket.destroy()
-    await sleep(50)
-  }
-  t.equal(handled, 0)
-  await all[1].cluster.leave()
-  t.ok(all[0].ring.owns(path), 'and holds up no move')
-})
-
-t.test('a client that has gone while its request waited is not answered', async (t) => {
-  let handled = 0
-  const [{ server, port, ring }] = await webNodes(t, 1, () => () => void handled++)
-  const [listener] = server.listeners('request')
-  server.removeAllListeners('request')
-  const passedOn = new Promise<void>((resolve) => {
-    server.on('request', async (incoming, response) => {
-      await once(response, 'close')
-      listener(incoming, response)
-      resolve()
-    })
-  })
-  const socket = connect(port, '127.0.0.1')
-  socket.write(`GET /x HTTP/1.1\r\nhost: x\r\n\r\n`)
-  await once(server, 'request')
-  socket.destroy()
-  await passedOn
-  await ring.run('/x', () => {})
-  t.equal(handled, 0)
+t.test('a silent owner gives 502, an unreachable owner 503, and a ring error 500', async (t) => {
+  const all = await webNodes(t, 2, () => () => {}, { timeoutMs: 300 })
+  const [{ ring, port, cluster }, other] = all
+  other.server.removeAllListeners('request')
+  t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 502 })
+  Object.assign(ring.peers.tokens, { of: () => Promise.reject(new Error('it has just gone')) })
+  t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 503 })
+  const faults: string[] = []
+  cluster.on('fault', ({ message }) => void faults.push(message))
+  ring.run = () => Promise.reject(new GyreError('BUSY', 'not now'))
+  t.match(await ask(port, 'GET', pathOf(ring, 'm0')), { status: 500 })
+  t.same(faults, ['not now'])
 })
 
 t.test(
-  'a request that waits in vain for a connection is given up in time, and never sent',
+  'a client that disconnects in the middle of its request does not block a handoff',
   async (t) => {
-    const client = { onGone: () => () => {} } as unknown as DownstreamClient
-    for (const isConnected of [false, true]) {
-      const refused = await new Promise<RelayOutcome>((resolve) => {
-        const never = new ResponseRelay({
-          client,
-          settle: resolve,
-          leftMs: 60_000,
-          expectsAck: isConnected,
-        })
-        if (isConnected) never.onRequestStart({} as Dispatcher.DispatchController)
-        never.onResponseError(undefined, new Error('other side closed'))
-      })
-      t.same(refused, { outcome: 'failed', sent: false }, 'the owner has not said that it took it')
+    let handled = 0
+    const all = await webNodes(t, 2, () => () => void handled++)
+    const path = pathOf(all[0].ring, 'm1')
+    for (const length of [100, 1_000_000]) {
+      const socket = connect(all[0].port, '127.0.0.1')
+      socket.write(`POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: ${length}\r\n\r\nhalf`)
+      await sleep(50)
+      socket.destroy()
+      await sleep(50)
     }
-    const aborted: string[] = []
-    const controller = {
-      abort: (error: Error) => void aborted.push(error.message),
-    } as unknown as Dispatcher.DispatchController
-    let answer!: ResponseRelay
-    const passed = await new Promise<RelayOutcome>((resolve) => {
-      answer = new ResponseRelay({ client, settle: resolve, leftMs: 1, expectsAck: true })
-    })
-    t.same(passed, { outcome: 'failed', sent: false })
-    answer.onRequestStart(controller)
-    t.same(aborted, ['the owner did not accept the request in time'])
+    t.equal(handled, 0)
+    await all[1].cluster.leave()
+    t.ok(all[0].ring.owns(path), 'and holds up no move')
   },
 )
 
-t.test('a body that was read comes back when its slot does', async (t) => {
+t.test(
+  'a request is not handled if its client disconnected while the request was waiting',
+  async (t) => {
+    let handled = 0
+    const [{ server, port, ring }] = await webNodes(t, 1, () => () => void handled++)
+    const [listener] = server.listeners('request')
+    server.removeAllListeners('request')
+    const passedOn = new Promise<void>((resolve) => {
+      server.on('request', async (incoming, response) => {
+        await once(response, 'close')
+        listener(incoming, response)
+        resolve()
+      })
+    })
+    const socket = connect(port, '127.0.0.1')
+    socket.write(`GET /x HTTP/1.1\r\nhost: x\r\n\r\n`)
+    await once(server, 'request')
+    socket.destroy()
+    await passedOn
+    await ring.run('/x', () => {})
+    t.equal(handled, 0)
+  },
+)
+
+t.test('a request that gets no connection in time fails and is never sent', async (t) => {
+  const client = { onGone: () => () => {} } as unknown as DownstreamClient
+  for (const isConnected of [false, true]) {
+    const refused = await new Promise<RelayOutcome>((resolve) => {
+      const never = new ResponseRelay({
+        client,
+        settle: resolve,
+        leftMs: 60_000,
+        expectsAck: isConnected,
+      })
+      if (isConnected) never.onRequestStart({} as Dispatcher.DispatchController)
+      never.onResponseError(undefined, new Error('other side closed'))
+    })
+    t.same(refused, { outcome: 'failed', sent: false }, 'the owner has not said that it took it')
+  }
+  const aborted: string[] = []
+  const controller = {
+    abort: (error: Error) => void aborted.push(error.message),
+  } as unknown as Dispatcher.DispatchController
+  let answer!: ResponseRelay
+  const passed = await new Promise<RelayOutcome>((resolve) => {
+    answer = new ResponseRelay({ client, settle: resolve, leftMs: 1, expectsAck: true })
+  })
+  t.same(passed, { outcome: 'failed', sent: false })
+  answer.onRequestStart(controller)
+  t.same(aborted, ['the owner did not accept the request in time'])
+})
+
+t.test('a buffered body is replayed to the local handler when the slot moves back', async (t) => {
   const all = await webNodes(t, 2, (id) => async (incoming, response) => {
     t.notOk(incoming.readableDidRead, 'or some frameworks would refuse it')
     let text = ''
@@ -246,7 +249,7 @@ t.test('a body that was read comes back when its slot does', async (t) => {
   }
 })
 
-t.test('the log says why no owner was found', async (t) => {
+t.test('the error explains why no owner was found', async (t) => {
   const [{ ring, cluster }] = await webNodes(t, 1, () => () => {})
   const seeking = new OwnerSearch(ring, 'x', 300)
   t.equal(seeking.next(), undefined)
@@ -260,7 +263,7 @@ t.test('the log says why no owner was found', async (t) => {
   )
 })
 
-t.test('an address that is none is reported once', async (t) => {
+t.test('an invalid result of addressOf is reported once', async (t) => {
   const addressOf = (): string => 'http://m1'
   const all = await webNodes(t, 2, () => () => {}, { addressOf, timeoutMs: 200 })
   const faults: string[] = []
@@ -273,29 +276,32 @@ t.test('an address that is none is reported once', async (t) => {
   t.same(faults, ['addressOf("m1"): expected host:port, got "http://m1"'])
 })
 
-t.test('behind a proxy on a Unix socket the way is told as far as it is known', async (t) => {
-  const all = await webNodes(t, 2, () => (incoming, response) => {
-    const from = String(incoming.socket.remoteAddress)
-    response.end(JSON.stringify({ ...incoming.headers, from }))
-  })
-  const local = createServer(all[0].server.listeners('request')[0] as never)
-  // The path of a socket must be short.
-  const dir = mkdtempSync(join(tmpdir(), 'gyre-'))
-  t.teardown(() => rmSync(dir, { recursive: true }))
-  const path = join(dir, 'web.sock')
-  local.listen(path)
-  await once(local, 'listening')
-  t.teardown(() => local.close())
-  const target = pathOf(all[0].ring, 'm1')
-  const before = 'x-forwarded-for: 10.1.1.1\r\nx-forwarded-for: 10.1.1.2\r\n'
-  const text = await raw(path, `GET ${target} HTTP/1.0\r\n${before}\r\n`)
-  const headers = JSON.parse(text.slice(text.indexOf('{')))
-  t.match(headers, { 'x-forwarded-for': '10.1.1.1, 10.1.1.2', via: '1.0 gyre' })
-  t.equal(headers['x-forwarded-proto'], undefined)
-  t.equal(headers.from, 'undefined', 'as the first member has it')
-})
+t.test(
+  'a request that arrives on a Unix socket keeps the forwarding headers that it has',
+  async (t) => {
+    const all = await webNodes(t, 2, () => (incoming, response) => {
+      const from = String(incoming.socket.remoteAddress)
+      response.end(JSON.stringify({ ...incoming.headers, from }))
+    })
+    const local = createServer(all[0].server.listeners('request')[0] as never)
+    // Use the system's temporary folder, because the path of a Unix socket must be short.
+    const dir = mkdtempSync(join(tmpdir(), 'gyre-'))
+    t.teardown(() => rmSync(dir, { recursive: true }))
+    const path = join(dir, 'web.sock')
+    local.listen(path)
+    await once(local, 'listening')
+    t.teardown(() => local.close())
+    const target = pathOf(all[0].ring, 'm1')
+    const before = 'x-forwarded-for: 10.1.1.1\r\nx-forwarded-for: 10.1.1.2\r\n'
+    const text = await raw(path, `GET ${target} HTTP/1.0\r\n${before}\r\n`)
+    const headers = JSON.parse(text.slice(text.indexOf('{')))
+    t.match(headers, { 'x-forwarded-for': '10.1.1.1, 10.1.1.2', via: '1.0 gyre' })
+    t.equal(headers['x-forwarded-proto'], undefined)
+    t.equal(headers.from, 'undefined', 'as the first member has it')
+  },
+)
 
-t.test('with HTTP/2, too, an answer that breaks off is seen to', async (t) => {
+t.test('an HTTP/2 client sees an error when the response is interrupted', async (t) => {
   const all = await webNodes(t, 1, () => (_incoming, response) => {
     response.write('half')
     throw new Error('no')
@@ -317,7 +323,7 @@ t.test('with HTTP/2, too, an answer that breaks off is seen to', async (t) => {
   await t.rejects(once(stream, 'end'), { code: 'ERR_HTTP2_STREAM_ERROR' })
 })
 
-t.test('trailers of an answer pass', async (t) => {
+t.test('response trailers are forwarded', async (t) => {
   const all = await webNodes(t, 2, () => (_incoming, response) => {
     response.writeHead(200, { trailer: 'checksum' })
     response.write('body')
@@ -332,7 +338,7 @@ t.test('trailers of an answer pass', async (t) => {
   t.match(text, /\r\n0\r\nchecksum: abc\r\n\r\n$/)
 })
 
-t.test('a client that reads slowly gets all of a long answer', async (t) => {
+t.test('a slow client receives the whole of a large response', async (t) => {
   const all = await webNodes(t, 2, () => (_incoming, response) => {
     response.end(Buffer.alloc(30_000_000))
   })
@@ -348,29 +354,32 @@ t.test('a client that reads slowly gets all of a long answer', async (t) => {
   t.equal(length, 30_000_000)
 })
 
-t.test('fetchOnRing tells when an owner may have handled a request', async (t) => {
-  const all = await webNodes(t, 2, () => () => {})
-  const began: string[] = []
-  const fetchers = all.map(({ ring }) => {
-    return fetchOnRing(ring, { keyOf: ({ url }) => new URL(url).pathname }, ({ url }) => {
-      began.push(url)
-      return new Promise(() => {})
+t.test(
+  'fetchOnRing responds with 502 or 504 when the owner may have handled the request',
+  async (t) => {
+    const all = await webNodes(t, 2, () => () => {})
+    const began: string[] = []
+    const fetchers = all.map(({ ring }) => {
+      return fetchOnRing(ring, { keyOf: ({ url }) => new URL(url).pathname }, ({ url }) => {
+        began.push(url)
+        return new Promise(() => {})
+      })
     })
-  })
-  const path = pathOf(all[0].ring, 'm1')
-  const asked = fetchers[0](new Request(`http://x${path}`, { method: 'POST' }))
-  await until(() => began.length === 1)
-  await all[1].cluster.close()
-  t.equal((await asked).status, 502)
-  t.equal(began.length, 1)
-  const options = { keyOf: () => path, route: 'short', timeoutMs: 200 }
-  const slow = fetchOnRing(all[0].ring, options, () => new Promise(() => {}))
-  await until(() => all[0].ring.owns(path))
-  const late = await slow(new Request('http://x/', { method: 'POST' }))
-  t.same([late.status, late.headers.get('retry-after')], [504, null], 'it may be handled yet')
-  const endless = new ReadableStream({
-    pull: (to) => void to.enqueue(Buffer.alloc(2 ** 20)),
-  })
-  const long = new Request('http://x/', { method: 'POST', body: endless, duplex: 'half' })
-  t.equal((await slow(long)).status, 413)
-})
+    const path = pathOf(all[0].ring, 'm1')
+    const asked = fetchers[0](new Request(`http://x${path}`, { method: 'POST' }))
+    await until(() => began.length === 1)
+    await all[1].cluster.close()
+    t.equal((await asked).status, 502)
+    t.equal(began.length, 1)
+    const options = { keyOf: () => path, route: 'short', timeoutMs: 200 }
+    const slow = fetchOnRing(all[0].ring, options, () => new Promise(() => {}))
+    await until(() => all[0].ring.owns(path))
+    const late = await slow(new Request('http://x/', { method: 'POST' }))
+    t.same([late.status, late.headers.get('retry-after')], [504, null], 'it may be handled yet')
+    const endless = new ReadableStream({
+      pull: (to) => void to.enqueue(Buffer.alloc(2 ** 20)),
+    })
+    const long = new Request('http://x/', { method: 'POST', body: endless, duplex: 'half' })
+    t.equal((await slow(long)).status, 413)
+  },
+)

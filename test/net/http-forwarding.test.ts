@@ -17,14 +17,14 @@ import { until } from './until.js'
 import { pathOf, webNode, webNodes, type WebNode } from './web-nodes.js'
 import '../base/children.js'
 
-// What goes from one member to another, byte by byte where that matters.
+// Tests what one member forwards to another, byte for byte where that matters.
 
 t.teardown(() => agent.destroy())
 
 const answers = (text: string): string[] =>
   text.split(/(?=HTTP\/1\.1 )/).map((one) => one.split('\r\n\r\n')[1])
 
-t.test('the target and the framing of a request arrive as they were sent', async (t) => {
+t.test('the target and the body framing of a request reach the owner unchanged', async (t) => {
   const seen: string[] = []
   const all = await webNodes(
     t,
@@ -68,7 +68,7 @@ t.test('the target and the framing of a request arrive as they were sent', async
   }
 })
 
-t.test('headers for one connection stay there, and the way is told', async (t) => {
+t.test('hop-by-hop headers are removed, and a Via header is added', async (t) => {
   const all = await webNodes(t, 2, () => (incoming, response) => {
     response.setHeader('connection', 'keep-alive, x-hop')
     response.setHeader('x-hop', 'secret')
@@ -100,78 +100,87 @@ t.test('headers for one connection stay there, and the way is told', async (t) =
   t.notMatch(answer, /x-hop/)
 })
 
-t.test('behind a body parser and a mounted router, requests arrive whole', async (t) => {
-  const all = await webNodes(t, 2, () => () => {})
-  const servers = all.map(({ server, ring }) => {
-    server.removeAllListeners('request')
-    const options = {
-      keyOf: ({ url }: { url?: string }) => String(url),
-      addressOf: ({ meta }: { meta: Uint8Array }) => Buffer.from(meta).toString(),
-    }
-    const app = mounted(httpOnRing(ring, options), ({ body, url }, response) => {
-      response.end(`${ring.owns(String(url))} ${url} ${JSON.stringify(body)}`)
+t.test(
+  'requests are forwarded intact from behind a body parser and a mounted router',
+  async (t) => {
+    const all = await webNodes(t, 2, () => () => {})
+    const servers = all.map(({ server, ring }) => {
+      server.removeAllListeners('request')
+      const options = {
+        keyOf: ({ url }: { url?: string }) => String(url),
+        addressOf: ({ meta }: { meta: Uint8Array }) => Buffer.from(meta).toString(),
+      }
+      const app = mounted(httpOnRing(ring, options), ({ body, url }, response) => {
+        response.end(`${ring.owns(String(url))} ${url} ${JSON.stringify(body)}`)
+      })
+      return server.on('request', app)
     })
-    return server.on('request', app)
-  })
-  t.equal(servers.length, 2)
-  const path = pathOf(all[0].ring, 'm1')
-  for (const { port } of all) {
-    const json = { 'content-type': 'application/json' }
-    const posted = await ask(port, 'POST', `/api${path}`, '{"n":[1]}', json)
-    t.same(posted, { status: 200, body: `true ${path} {"n":[1]}` })
-    const form = { 'content-type': 'application/x-www-form-urlencoded' }
-    const sent = await ask(port, 'POST', `/api${path}`, 'a=1&b=x+y', form)
-    t.same(sent, { status: 200, body: `true ${path} {"a":"1","b":"x y"}` })
-    const lists = await ask(port, 'POST', `/api${path}`, 'a=1&a=2', form)
-    t.same(lists, { status: 200, body: `true ${path} {"a":["1","2"]}` })
-    const deep = await ask(port, 'POST', `/api${path}`, 'a[]=1&b[0][c]=2&b[1][c]=3', form)
-    t.same(deep, { status: 200, body: `true ${path} {"a":["1"],"b":[{"c":"2"},{"c":"3"}]}` })
-  }
-})
+    t.equal(servers.length, 2)
+    const path = pathOf(all[0].ring, 'm1')
+    for (const { port } of all) {
+      const json = { 'content-type': 'application/json' }
+      const posted = await ask(port, 'POST', `/api${path}`, '{"n":[1]}', json)
+      t.same(posted, { status: 200, body: `true ${path} {"n":[1]}` })
+      const form = { 'content-type': 'application/x-www-form-urlencoded' }
+      const sent = await ask(port, 'POST', `/api${path}`, 'a=1&b=x+y', form)
+      t.same(sent, { status: 200, body: `true ${path} {"a":"1","b":"x y"}` })
+      const lists = await ask(port, 'POST', `/api${path}`, 'a=1&a=2', form)
+      t.same(lists, { status: 200, body: `true ${path} {"a":["1","2"]}` })
+      const deep = await ask(port, 'POST', `/api${path}`, 'a[]=1&b[0][c]=2&b[1][c]=3', form)
+      t.same(deep, { status: 200, body: `true ${path} {"a":["1"],"b":[{"c":"2"},{"c":"3"}]}` })
+    }
+  },
+)
 
-t.test('a WebSocket goes to the owner of its key, and is told to come again', async (t) => {
-  const all: WebNode[] = []
-  for (const id of ['m0', 'm1']) {
-    all.push(await webNode(t, id, all, () => {}, { upgrade: echo(id) }))
-  }
-  await Promise.all(all.map(({ ring }) => ring.settled()))
-  const path = pathOf(all[0].ring, 'm1')
-  const heard: string[] = []
-  const closed: number[] = []
-  const sockets = await Promise.all(
-    all.map(async ({ port }) => {
-      const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`)
-      socket.addEventListener('message', ({ data }) => void heard.push(String(data)))
-      socket.addEventListener('close', ({ code }) => void closed.push(code))
-      await new Promise((resolve) => socket.addEventListener('open', resolve))
-      socket.send('hello')
-      return socket
-    }),
-  )
-  await until(() => heard.length === 2)
-  t.same(heard, ['m1: hello', 'm1: hello'])
-  const began = performance.now()
-  await all[1].cluster.leave()
-  await until(() => closed.length === 2)
-  t.same(closed, [1012, 1012])
-  t.ok(performance.now() - began < 5_000, 'it holds up no move')
-  sockets.forEach((socket) => socket.close())
-})
+t.test(
+  'a WebSocket is routed to the owner of its key, and closes with 1012 on a handoff',
+  async (t) => {
+    const all: WebNode[] = []
+    for (const id of ['m0', 'm1']) {
+      all.push(await webNode(t, id, all, () => {}, { upgrade: echo(id) }))
+    }
+    await Promise.all(all.map(({ ring }) => ring.settled()))
+    const path = pathOf(all[0].ring, 'm1')
+    const heard: string[] = []
+    const closed: number[] = []
+    const sockets = await Promise.all(
+      all.map(async ({ port }) => {
+        const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`)
+        socket.addEventListener('message', ({ data }) => void heard.push(String(data)))
+        socket.addEventListener('close', ({ code }) => void closed.push(code))
+        await new Promise((resolve) => socket.addEventListener('open', resolve))
+        socket.send('hello')
+        return socket
+      }),
+    )
+    await until(() => heard.length === 2)
+    t.same(heard, ['m1: hello', 'm1: hello'])
+    const began = performance.now()
+    await all[1].cluster.leave()
+    await until(() => closed.length === 2)
+    t.same(closed, [1012, 1012])
+    t.ok(performance.now() - began < 5_000, 'it holds up no move')
+    sockets.forEach((socket) => socket.close())
+  },
+)
 
-t.test('a request that ends its handler is sent a second time, and no more', async (t) => {
-  let handled = 0
-  const all = await webNodes(t, 2, () => (_incoming, response) => {
-    handled++
-    response.destroy()
-  })
-  const path = pathOf(all[0].ring, 'm1')
-  t.match(await ask(all[0].port, 'GET', path), { status: 502 })
-  t.equal(handled, 2)
-  t.match(await ask(all[0].port, 'POST', path), { status: 502 })
-  t.equal(handled, 3)
-})
+t.test(
+  'when the owner drops the connection, a GET is retried once and a POST is not retried',
+  async (t) => {
+    let handled = 0
+    const all = await webNodes(t, 2, () => (_incoming, response) => {
+      handled++
+      response.destroy()
+    })
+    const path = pathOf(all[0].ring, 'm1')
+    t.match(await ask(all[0].port, 'GET', path), { status: 502 })
+    t.equal(handled, 2)
+    t.match(await ask(all[0].port, 'POST', path), { status: 502 })
+    t.equal(handled, 3)
+  },
+)
 
-t.test('what was not modified may tell its length', async (t) => {
+t.test('a 304 response may have a Content-Length header', async (t) => {
   const all = await webNodes(t, 2, () => (_incoming, response) => {
     response.writeHead(304, { 'content-length': 500 }).end()
   })
@@ -179,7 +188,7 @@ t.test('what was not modified may tell its length', async (t) => {
   for (const { port } of all) t.same(await ask(port, 'GET', path), { status: 304, body: '' })
 })
 
-t.test('a member that has left ends its answers', async (t) => {
+t.test('a member that has left finishes its in-flight responses', async (t) => {
   const answer = () => async (_incoming: unknown, response: ServerResponse) => {
     await sleep(800)
     response.end('whole')
@@ -191,12 +200,13 @@ t.test('a member that has left ends its answers', async (t) => {
   t.same(await asked, { status: 200, body: 'whole' })
 })
 
-t.test('a member that has left still passes requests on', async (t) => {
+t.test('a member that has left still forwards requests', async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, response) => response.end(id))
   const [{ cluster, ring, port }, other] = all
   const path = pathOf(ring, 'm1')
   t.match(await ask(port, 'POST', path, '{}'), { status: 200 })
-  // So that what is known of it is from before.
+  // Raise the owner's incarnation, so that what the leaving member has cached about the owner is
+  // out of date.
   const { incarnation } = cluster.member('m1') as Member
   other.cluster.setTraits({ weight: 2 })
   await until(() => (cluster.member('m1')?.incarnation ?? 0) > incarnation)
@@ -206,29 +216,32 @@ t.test('a member that has left still passes requests on', async (t) => {
   t.ok(performance.now() - began < 2_000)
 })
 
-t.test('a member that has died is not waited for', async (t) => {
+t.test('a forwarded request fails with 502 once its owner is declared faulty', async (t) => {
   const all = await webNodes(t, 2, () => () => {})
   const asked = ask(all[0].port, 'POST', pathOf(all[0].ring, 'm1'), '{}')
   await sleep(100)
-  // Its server goes on, as that of a process that stands still.
+  // The HTTP server keeps the connection open, as the kernel does for a frozen process.
   await all[1].cluster.close()
   t.match(await asked, { status: 502 })
 })
 
-t.test('a planned move does not cut off an answer that only might be events', async (t) => {
-  const all = await webNodes(t, 2, () => async (_incoming, response) => {
-    await sleep(300)
-    response.end('whole')
-  })
-  const path = pathOf(all[0].ring, 'm1')
-  const accept = 'application/json, text/event-stream'
-  const asked = ask(all[0].port, 'POST', path, '{}', { accept })
-  await sleep(100)
-  await all[1].cluster.leave()
-  t.same(await asked, { status: 200, body: 'whole' })
-})
+t.test(
+  'a handoff does not interrupt a normal response to a request that also accepts event streams',
+  async (t) => {
+    const all = await webNodes(t, 2, () => async (_incoming, response) => {
+      await sleep(300)
+      response.end('whole')
+    })
+    const path = pathOf(all[0].ring, 'm1')
+    const accept = 'application/json, text/event-stream'
+    const asked = ask(all[0].port, 'POST', path, '{}', { accept })
+    await sleep(100)
+    await all[1].cluster.leave()
+    t.same(await asked, { status: 200, body: 'whole' })
+  },
+)
 
-t.test('a stream of events ends when its slot moves', async (t) => {
+t.test('an event stream ends when its slot moves', async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' })
     response.write(`data: ${id}\n\n`)
@@ -247,7 +260,7 @@ t.test('a stream of events ends when its slot moves', async (t) => {
 
 const skip = spawnSync('openssl', ['version']).status === 0 ? false : 'openssl is not installed'
 
-/** A certificate for this machine that signs itself. */
+/** Creates a self-signed certificate for localhost. */
 function certificate(dir: string): { readonly cert: Buffer; readonly key: Buffer } {
   const [cert, key] = [join(dir, 'cert.pem'), join(dir, 'key.pem')]
   const out = ['-keyout', key, '-out', cert, '-days', '2']
@@ -256,11 +269,11 @@ function certificate(dir: string): { readonly cert: Buffer; readonly key: Buffer
   return { cert: readFileSync(cert), key: readFileSync(key) }
 }
 
-t.test('members ask each other over TLS, with certificates of their own', { skip }, async (t) => {
+t.test('members forward requests over TLS with client certificates', { skip }, async (t) => {
   const pair = certificate(t.testdir())
   const tls = { ca: pair.cert, ...pair }
   const all = await webNodes(t, 2, (id) => (_incoming, response) => void response.end(id), { tls })
-  // Each server takes only clients with a certificate.
+  // Each server accepts only clients that present a certificate.
   const servers = all.map(({ server }) => {
     const [listener] = server.listeners('request')
     const options = { ...tls, requestCert: true, rejectUnauthorized: true }
@@ -282,14 +295,14 @@ t.test('members ask each other over TLS, with certificates of their own', { skip
   const agent = new Agent({ connect: { ...tls, checkServerIdentity: () => undefined } })
   for (const [i, owner] of ['m1', 'm0'].entries()) {
     const url = `https://127.0.0.1:${ports[i]}${pathOf(all[0].ring, owner)}`
-    // The members' certificates are theirs, whatever host is asked for.
+    // A member's certificate is checked against its own address, not against the Host header.
     const answer = await request(url, { dispatcher: agent, headers: { host: 'shop.example' } })
     t.same([answer.statusCode, await answer.body.text()], [200, owner])
   }
   await agent.close()
 })
 
-t.test('a client may speak HTTP/2', async (t) => {
+t.test('requests from an HTTP/2 client are forwarded', async (t) => {
   const slow = { now: false, asked: 0, gone: 0 }
   const all = await webNodes(t, 2, (id) => async (incoming, response) => {
     if (slow.now) {
@@ -325,7 +338,8 @@ t.test('a client may speak HTTP/2', async (t) => {
       t.equal(text, `${owner} ${method} ${length}`)
     }
   }
-  // Who gives up is forgotten everywhere, or the slot could not move.
+  // A cancelled request must also be cancelled at the owner, or it would block a handoff of the
+  // slot.
   slow.now = true
   const given = client.request({ ':path': pathOf(all[0].ring, 'm1') })
   given.on('error', () => {})

@@ -9,51 +9,54 @@ import { agent, ask } from './ask.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
 
-// Requests that last, and meet a planned move.
+// Tests long-running requests during a planned handoff.
 
 t.teardown(() => agent.destroy())
 
-t.test('what begins while its slot is to move ends with the move', async (t) => {
-  const opened: Duplex[] = []
-  const all = await webNodes(
-    t,
-    2,
-    () => (incoming, response) => {
-      if (incoming.headers.accept === undefined)
-        return void setTimeout(() => response.end('x'), 900)
-      // Some frameworks send the headers later.
-      setTimeout(() => {
-        response.setHeader('content-type', 'text/event-stream')
-        response.write('data: 1\n\n')
-      }, 50)
-    },
-    {
-      drainMs: 5_000,
-      upgrade: (_incoming, socket) => {
-        opened.push(socket)
-        socket.write('HTTP/1.1 101 x\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n')
+t.test(
+  'event streams and WebSockets that open during a handoff are closed by the handoff',
+  async (t) => {
+    const opened: Duplex[] = []
+    const all = await webNodes(
+      t,
+      2,
+      () => (incoming, response) => {
+        if (incoming.headers.accept === undefined)
+          return void setTimeout(() => response.end('x'), 900)
+        // Send the headers after a delay, as some frameworks do.
+        setTimeout(() => {
+          response.setHeader('content-type', 'text/event-stream')
+          response.write('data: 1\n\n')
+        }, 50)
       },
-    },
-  )
-  const [{ cluster, port, ring }, other] = all
-  const path = pathOf(ring, 'm0')
-  const long = ask(port, 'GET', path)
-  await sleep(100)
-  cluster.setTraits({ weight: 0 })
-  await sleep(400)
-  t.ok(ring.owns(path), 'the long request holds it up')
-  const events = ask(port, 'GET', path, undefined, { accept: 'text/event-stream' })
-  const headers = { connection: 'upgrade', upgrade: 'websocket' }
-  request({ port, path, headers })
-    .on('upgrade', (_answer, socket) => void socket.on('error', () => {}).resume())
-    .end()
-  t.match(await events, { status: 200, body: 'data: 1\n\n' })
-  await until(() => opened.length === 1 && opened[0].destroyed)
-  t.match(await long, { status: 200 })
-  await until(() => other.ring.owns(path))
-})
+      {
+        drainMs: 5_000,
+        upgrade: (_incoming, socket) => {
+          opened.push(socket)
+          socket.write('HTTP/1.1 101 x\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n')
+        },
+      },
+    )
+    const [{ cluster, port, ring }, other] = all
+    const path = pathOf(ring, 'm0')
+    const long = ask(port, 'GET', path)
+    await sleep(100)
+    cluster.setTraits({ weight: 0 })
+    await sleep(400)
+    t.ok(ring.owns(path), 'the long request holds it up')
+    const events = ask(port, 'GET', path, undefined, { accept: 'text/event-stream' })
+    const headers = { connection: 'upgrade', upgrade: 'websocket' }
+    request({ port, path, headers })
+      .on('upgrade', (_answer, socket) => void socket.on('error', () => {}).resume())
+      .end()
+    t.match(await events, { status: 200, body: 'data: 1\n\n' })
+    await until(() => opened.length === 1 && opened[0].destroyed)
+    t.match(await long, { status: 200 })
+    await until(() => other.ring.owns(path))
+  },
+)
 
-t.test('a client that reads no events holds up no move', async (t) => {
+t.test('a client that does not read its event stream does not block a handoff', async (t) => {
   const events = Buffer.alloc(100_000, 'data: 1\n\n')
   const seen = { written: 0, late: 0 }
   const all = await webNodes(
@@ -61,7 +64,7 @@ t.test('a client that reads no events holds up no move', async (t) => {
     2,
     () => (_incoming, response) => {
       response.setHeader('content-type', 'text/event-stream')
-      // As many services do, it goes on until the client has gone.
+      // Like many services, this handler keeps writing until the client disconnects.
       const timer = setInterval(() => {
         if (response.writableNeedDrain) return
         if (response.writableEnded) seen.late++
@@ -86,7 +89,7 @@ t.test('a client that reads no events holds up no move', async (t) => {
   t.ok(seen.late > 0, 'what is written after the end does no harm')
 })
 
-t.test('who sends slowly loses nothing by a move', async (t) => {
+t.test('a slow upload survives a handoff', async (t) => {
   const all = await webNodes(
     t,
     3,
@@ -113,7 +116,7 @@ t.test('who sends slowly loses nothing by a move', async (t) => {
   t.match(text, /^m[02] 20$/)
 })
 
-t.test('a body goes on as it comes, to its last byte', async (t) => {
+t.test('a request body is streamed to the owner as it arrives', async (t) => {
   const all = await webNodes(
     t,
     2,
@@ -143,27 +146,34 @@ t.test('a body goes on as it comes, to its last byte', async (t) => {
   t.equal(text, 'one\ntwo\n')
 })
 
-t.test('a member that has left passes on nothing that never ends', async (t) => {
-  const listener = (_incoming: unknown, response: ServerResponse): void => {
-    response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: 1\n\n')
-  }
-  const upgrade = (_incoming: unknown, socket: Duplex): void => {
-    const lines = ['HTTP/1.1 101 Switching Protocols', 'connection: upgrade', 'upgrade: websocket']
-    socket.write(`${lines.join('\r\n')}\r\n\r\n`)
-  }
-  const all = await webNodes(t, 2, () => listener, { upgrade })
-  const [{ cluster, ring, port, server }] = all
-  const path = pathOf(ring, 'm1')
-  const events = await fetch(`http://127.0.0.1:${port}${path}`)
-  const socket = connect(port, '127.0.0.1')
-  const head = ['host: x', 'connection: upgrade', 'upgrade: websocket'].join('\r\n')
-  socket.write(`GET ${path} HTTP/1.1\r\n${head}\r\n\r\n`)
-  await once(socket, 'data')
-  const last = once(socket, 'data') as Promise<[Buffer]>
-  await cluster.leave()
-  t.same([...(await last)[0]], [...SERVICE_RESTART])
-  socket.end()
-  await t.rejects(events.text())
-  await new Promise((resolve) => server.close(resolve))
-  t.pass('its server can end')
-})
+t.test(
+  'a member that leaves closes the event streams and WebSockets that it forwards',
+  async (t) => {
+    const listener = (_incoming: unknown, response: ServerResponse): void => {
+      response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: 1\n\n')
+    }
+    const upgrade = (_incoming: unknown, socket: Duplex): void => {
+      const lines = [
+        'HTTP/1.1 101 Switching Protocols',
+        'connection: upgrade',
+        'upgrade: websocket',
+      ]
+      socket.write(`${lines.join('\r\n')}\r\n\r\n`)
+    }
+    const all = await webNodes(t, 2, () => listener, { upgrade })
+    const [{ cluster, ring, port, server }] = all
+    const path = pathOf(ring, 'm1')
+    const events = await fetch(`http://127.0.0.1:${port}${path}`)
+    const socket = connect(port, '127.0.0.1')
+    const head = ['host: x', 'connection: upgrade', 'upgrade: websocket'].join('\r\n')
+    socket.write(`GET ${path} HTTP/1.1\r\n${head}\r\n\r\n`)
+    await once(socket, 'data')
+    const last = once(socket, 'data') as Promise<[Buffer]>
+    await cluster.leave()
+    t.same([...(await last)[0]], [...SERVICE_RESTART])
+    socket.end()
+    await t.rejects(events.text())
+    await new Promise((resolve) => server.close(resolve))
+    t.pass('its server can end')
+  },
+)

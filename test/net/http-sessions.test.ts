@@ -7,7 +7,7 @@ import { BLOCKS } from '../documents/blocks.js'
 import { webNodes, type WebNode } from './web-nodes.js'
 import '../base/children.js'
 
-// The recipes of docs/guides/http.md for sessions in memory, as they stand there.
+// Runs the code for in-memory sessions exactly as it appears in docs/guides/http.md.
 
 const recipe = (words: string): string => {
   const found = BLOCKS.find(
@@ -17,7 +17,10 @@ const recipe = (words: string): string => {
 }
 const load = async (name: string): Promise<any> => import(name)
 
-/** Two members whose app is made by `build`; the recipe `words` sets it up, and gives the key of a request. */
+/**
+ * Starts two members with the app that `build` creates. The documented code block that contains
+ * `words` configures the app and defines `keyOf`.
+ */
 async function members(
   t: Test,
   words: string,
@@ -46,7 +49,7 @@ async function members(
   return all
 }
 
-t.test('a login with express-session lasts, whichever member is asked', async (t) => {
+t.test('an express-session login is valid through every member', async (t) => {
   const [{ default: express }, { default: session }] = [
     await load('express'),
     await load('express-session'),
@@ -74,7 +77,7 @@ t.test('a login with express-session lasts, whichever member is asked', async (t
   t.same([...said], ['ann'])
 })
 
-t.test('socket.io works over any member', async (t) => {
+t.test('socket.io works through every member', async (t) => {
   const [{ Server }, { io: connect }] = [await load('socket.io'), await load('socket.io-client')]
   const all = await members(t, 'generateId = newId', async () => {
     const io = new Server()

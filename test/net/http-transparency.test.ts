@@ -10,14 +10,14 @@ import { several } from '../base/systems.js'
 import { pathOf, webNodes } from './web-nodes.js'
 import '../base/children.js'
 
-// A request is answered in the same way whichever member is asked.
+// Checks that a request gets the same response whichever member receives it.
 
 t.teardown(() => agent.destroy())
 
 const close = 'host: x\r\nconnection: close\r\n\r\n'
 
-t.test('a handler sees the address of the client', several, async (t) => {
-  // One proxy is trusted, as behind a load balancer.
+t.test('a handler sees the IP address of the client', several, async (t) => {
+  // The app trusts one proxy, as it would behind a load balancer.
   const { default: express } = (await import('express' as string)) as any
   const app = express().set('trust proxy', 1)
   app.use((asked: any, response: any) => {
@@ -43,7 +43,7 @@ t.test('a handler sees the address of the client', several, async (t) => {
 })
 
 t.test(
-  'long headers arrive, and an answer that cannot be passed on is asked for once',
+  'long headers are forwarded, and a response that cannot be forwarded is not retried',
   async (t) => {
     let handled = 0
     let length = 100_000
@@ -62,7 +62,7 @@ t.test(
   },
 )
 
-t.test('headers, and hints before them, do not wait for the body', async (t) => {
+t.test('headers and early hints are forwarded without waiting for the body', async (t) => {
   const all = await webNodes(t, 2, () => async (_asked, response) => {
     response.writeEarlyHints({ link: '</style.css>; rel=preload; as=style' })
     response.writeHead(200, { 'x-first': 'yes' }).flushHeaders()
@@ -84,7 +84,7 @@ t.test('headers, and hints before them, do not wait for the body', async (t) => 
   t.match(old, /^HTTP\/1.1 200 /, 'clients of HTTP/1.0 know no hints')
 })
 
-t.test('hints that Node does not take are left out', async (t) => {
+t.test('early hints that Node.js rejects are dropped', async (t) => {
   const all = await webNodes(t, 2, () => (_asked, response) => {
     response.socket?.write('HTTP/1.1 103 Early Hints\r\nlink: odd\r\n\r\n')
     response.socket?.write('HTTP/1.1 103 Early Hints\r\nx-other: 1\r\n\r\n')
@@ -94,7 +94,7 @@ t.test('hints that Node does not take are left out', async (t) => {
   t.match(await raw(all[0].port, target), /^HTTP\/1.1 200 [^]*page/)
 })
 
-t.test('refusals name owners in any script', (t) => {
+t.test('the owner header can carry any member id, including non-ASCII ones', (t) => {
   for (const id of [
     'web-1.eu:80',
     'узел-2',
@@ -112,7 +112,7 @@ t.test('refusals name owners in any script', (t) => {
   t.end()
 })
 
-t.test('pathPart finds one key for one user, however the address is spelled', (t) => {
+t.test('pathPart returns the same key for every encoding of a URL', (t) => {
   const second = pathPart(2)
   for (const url of [
     '/users/K%C3%B6ln',
@@ -132,7 +132,7 @@ t.test('pathPart finds one key for one user, however the address is spelled', (t
 })
 
 t.test(
-  'a handler sees the length of an empty body as it was given, and no header of members',
+  'a handler sees the original Content-Length of an empty body, and no internal headers',
   async (t) => {
     const all = await webNodes(t, 2, () => (asked, response) => {
       const { 'content-length': length, ...others } = asked.headersDistinct
@@ -152,23 +152,26 @@ t.test(
   },
 )
 
-t.test('a stream of events ends when its slot moves, however its type was given', async (t) => {
-  const all = await webNodes(t, 2, () => ({ headers }, response) => {
-    const type = headers.accept === undefined ? { 'Content-Type': 'Text/Event-Stream' } : {}
-    response.writeHead(200, type).write('data: 1\n\n')
-  })
-  const path = pathOf(all[0].ring, 'm1')
-  const asked = all.flatMap(({ port }) => {
-    return [{}, { accept: 'text/event-stream' }].map((headers) =>
-      request({ port, path, headers }).end(),
+t.test(
+  'an event stream ends when its slot moves, whether Content-Type or Accept identifies it',
+  async (t) => {
+    const all = await webNodes(t, 2, () => ({ headers }, response) => {
+      const type = headers.accept === undefined ? { 'Content-Type': 'Text/Event-Stream' } : {}
+      response.writeHead(200, type).write('data: 1\n\n')
+    })
+    const path = pathOf(all[0].ring, 'm1')
+    const asked = all.flatMap(({ port }) => {
+      return [{}, { accept: 'text/event-stream' }].map((headers) =>
+        request({ port, path, headers }).end(),
+      )
+    })
+    const answers = await Promise.all(
+      asked.map(async (one) => (await once(one, 'response'))[0] as IncomingMessage),
     )
-  })
-  const answers = await Promise.all(
-    asked.map(async (one) => (await once(one, 'response'))[0] as IncomingMessage),
-  )
-  all[1].cluster.setTraits({ weight: 0 })
-  const ended = answers.map((answer) =>
-    once(answer.resume(), 'end', { signal: AbortSignal.timeout(5_000) }),
-  )
-  await t.resolves(Promise.all(ended))
-})
+    all[1].cluster.setTraits({ weight: 0 })
+    const ended = answers.map((answer) =>
+      once(answer.resume(), 'end', { signal: AbortSignal.timeout(5_000) }),
+    )
+    await t.resolves(Promise.all(ended))
+  },
+)

@@ -11,9 +11,10 @@ import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
 
-// Clients and owners that go, offer or refuse something at an odd moment.
+// Tests clients and owners that disconnect, offer an upgrade or reject a request at an unexpected
+// moment.
 
-t.test('requests that wait behind another one end with their connection', async (t) => {
+t.test('pipelined requests are cancelled when their connection closes', async (t) => {
   const began: string[] = []
   const all = await webNodes(
     t,
@@ -29,12 +30,13 @@ t.test('requests that wait behind another one end with their connection', async 
   await until(() => began.length === 1)
   client.destroy()
   all[0].cluster.setTraits({ weight: 0 })
-  // They would hold up their slot for all of `drainMs`.
+  // If the queued requests were not cancelled, they would block the handoff for the whole of
+  // `drainMs`.
   await until(() => all[0].ring.owned.length === 0, 10_000)
   t.equal(began.length, 1)
 })
 
-t.test('the key can be the address of the client', async (t) => {
+t.test("the client's IP address can be used as the routing key", async (t) => {
   const all = await webNodes(t, 3, (id) => (_asked, response) => void response.end(id), {
     keyOf: ({ socket }) => String(socket.remoteAddress),
   })
@@ -52,7 +54,7 @@ t.test('the key can be the address of the client', async (t) => {
   }
 })
 
-t.test('a connection does not remember how often HTTP/2 was offered on it', async (t) => {
+t.test('repeated h2c upgrade offers do not leak listeners on the connection', async (t) => {
   const all = await webNodes(t, 1, () => (_asked, response) => void response.end())
   const sockets: Socket[] = []
   all[0].server.on('connection', (socket) => sockets.push(socket))
@@ -67,33 +69,40 @@ t.test('a connection does not remember how often HTTP/2 was offered on it', asyn
   t.equal(listeners[4], listeners[1])
 })
 
-t.test('an upgrade that is refused, or that nobody waits for any more, ends', async (t) => {
-  const all = await webNodes(t, 2, () => () => {}, {
-    upgrade: (_asked, socket) => {
-      socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 100\r\n\r\nhalf')
-      setTimeout(() => socket.destroy(), 100)
-    },
-  })
-  const head = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\nhost: x\r\n`
-  const answer = await raw(all[0].port, `${head}connection: upgrade\r\nupgrade: websocket\r\n\r\n`)
-  t.match(answer, /403 Forbidden[^]*half$/, 'as broken off as it was')
-  const [gone, far] = [0, 1].map(() => new Duplex({ read() {}, write() {} }))
-  gone.destroy()
-  joinSockets({ socket: gone, head: Buffer.of(), upgrade: 'websocket' }, far, 101, {})
-  t.ok(far.destroyed)
-  // A service that does not say which protocol it has chosen: HTTP wants a name.
-  const said: string[] = []
-  const write = (part: unknown, _encoding: unknown, done: () => void): void => {
-    said.push(String(part))
-    done()
-  }
-  const [client, service] = [0, 1].map(() => new Duplex({ read() {}, write }))
-  joinSockets({ socket: client, head: Buffer.of(), upgrade: 'lines/1' }, service, 101, {})
-  t.match(said[0], /^HTTP\/1.1 101 [^]*upgrade: lines\/1\r\n/)
-  for (const one of [client, service]) one.destroy()
-})
+t.test(
+  'an upgrade is closed when the owner rejects it or the client has disconnected',
+  async (t) => {
+    const all = await webNodes(t, 2, () => () => {}, {
+      upgrade: (_asked, socket) => {
+        socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 100\r\n\r\nhalf')
+        setTimeout(() => socket.destroy(), 100)
+      },
+    })
+    const head = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\nhost: x\r\n`
+    const answer = await raw(
+      all[0].port,
+      `${head}connection: upgrade\r\nupgrade: websocket\r\n\r\n`,
+    )
+    t.match(answer, /403 Forbidden[^]*half$/, 'as broken off as it was')
+    const [gone, far] = [0, 1].map(() => new Duplex({ read() {}, write() {} }))
+    gone.destroy()
+    joinSockets({ socket: gone, head: Buffer.of(), upgrade: 'websocket' }, far, 101, {})
+    t.ok(far.destroyed)
+    // HTTP requires a 101 response to name the protocol, so the client's offer is used if the service
+    // names none.
+    const said: string[] = []
+    const write = (part: unknown, _encoding: unknown, done: () => void): void => {
+      said.push(String(part))
+      done()
+    }
+    const [client, service] = [0, 1].map(() => new Duplex({ read() {}, write }))
+    joinSockets({ socket: client, head: Buffer.of(), upgrade: 'lines/1' }, service, 101, {})
+    t.match(said[0], /^HTTP\/1.1 101 [^]*upgrade: lines\/1\r\n/)
+    for (const one of [client, service]) one.destroy()
+  },
+)
 
-t.test('after a long upload that was refused at once, the connection goes on', async (t) => {
+t.test('the connection remains usable after a large upload is rejected early', async (t) => {
   const behind = createServer((asked, response) => {
     if (asked.method === 'GET') return void response.end('fine')
     response.writeHead(413, { 'content-length': 0 }).end()
@@ -118,10 +127,13 @@ t.test('after a long upload that was refused at once, the connection goes on', a
   t.match(said, /^HTTP\/1.1 413[^]*HTTP\/1.1 200[^]*fine/)
 })
 
-t.test('an owner that dies after long work leaves time for the next one', async (t) => {
-  const seeking = new OwnerSearch(undefined as never, 'key', 20)
-  await sleep(30)
-  t.equal(seeking.leftMs, 0)
-  t.ok(seeking.lost({ id: 'a' } as never))
-  t.ok(seeking.leftMs > 0)
-})
+t.test(
+  'the timeout restarts when an owner dies, so that the next owner can be tried',
+  async (t) => {
+    const seeking = new OwnerSearch(undefined as never, 'key', 20)
+    await sleep(30)
+    t.equal(seeking.leftMs, 0)
+    t.ok(seeking.lost({ id: 'a' } as never))
+    t.ok(seeking.leftMs > 0)
+  },
+)

@@ -8,12 +8,12 @@ import { agent, ask } from './ask.js'
 import { sessions } from './sessions.js'
 import { pathOf, webNodes } from './web-nodes.js'
 
-// HTTP services on a ring, over real sockets, and the example in real processes.
+// Tests HTTP services on a ring over real sockets, and the sessions example in real processes.
 
 t.teardown(() => agent.destroy())
 
 t.test('httpOnRing', async (t) => {
-  t.test('any member can be asked: the owner answers, and bodies are streamed', async (t) => {
+  t.test('every member routes a request to the owner, and bodies are streamed', async (t) => {
     const all = await webNodes(t, 2, (id) => async (incoming, response, own) => {
       let length = 0
       for await (const part of incoming) length += (part as Buffer).length
@@ -33,7 +33,7 @@ t.test('httpOnRing', async (t) => {
     t.same(empty, { status: 200, body: 'm1 0 true true' })
   })
 
-  t.test('a handler that fails is answered with 500, and told', async (t) => {
+  t.test('a handler that throws causes a 500 response and a fault event', async (t) => {
     const [{ cluster, port }] = await webNodes(t, 1, () => (incoming, response) => {
       if (incoming.url !== '/late') throw new Error('no')
       response.write('half')
@@ -48,7 +48,7 @@ t.test('httpOnRing', async (t) => {
     t.match(await ask(port, 'GET', '/x'), { status: 503 })
   })
 
-  t.test('an owner that does not answer is waited for, no longer than wanted', async (t) => {
+  t.test('a request for an unreachable owner fails with 503 after timeoutMs', async (t) => {
     const hangs = { now: false }
     const answer = (id: string) => (_incoming: unknown, response: ServerResponse) => {
       if (!hangs.now) response.end(id)
@@ -74,48 +74,54 @@ t.test('httpOnRing', async (t) => {
     t.same(await ask(port, 'POST', path, 'x'.repeat(50)), { status: 200, body: 'm0' }, 'now ours')
   })
 
-  t.test('what comes to us after its body was read is handled with it', async (t) => {
-    const [{ ring, port }] = await webNodes(t, 1, () => async (incoming, response) => {
-      let text = ''
-      for await (const part of incoming) text += String(part)
-      response.end(`got ${text}`)
-    })
-    const owns = ring.owns.bind(ring)
-    let asked = 0
-    ring.owns = (key) => asked++ > 0 && owns(key)
-    ring.owner = () => undefined
-    for (const text of ['hello', '', 'x', 'long'.repeat(50_000)]) {
-      asked = 0
-      t.same(await ask(port, 'POST', '/x', text), { status: 200, body: `got ${text}` })
-    }
-    const { run } = ring
-    ring.run = () => {
-      ring.run = run
-      return Promise.reject(new GyreError('NOT_OWNER', 'it has just gone'))
-    }
-    asked = 1
-    t.same(await ask(port, 'GET', '/x'), { status: 200, body: 'got ' })
-  })
+  t.test(
+    'a request is handled locally with its body if its slot arrives after the body was read',
+    async (t) => {
+      const [{ ring, port }] = await webNodes(t, 1, () => async (incoming, response) => {
+        let text = ''
+        for await (const part of incoming) text += String(part)
+        response.end(`got ${text}`)
+      })
+      const owns = ring.owns.bind(ring)
+      let asked = 0
+      ring.owns = (key) => asked++ > 0 && owns(key)
+      ring.owner = () => undefined
+      for (const text of ['hello', '', 'x', 'long'.repeat(50_000)]) {
+        asked = 0
+        t.same(await ask(port, 'POST', '/x', text), { status: 200, body: `got ${text}` })
+      }
+      const { run } = ring
+      ring.run = () => {
+        ring.run = run
+        return Promise.reject(new GyreError('NOT_OWNER', 'it has just gone'))
+      }
+      asked = 1
+      t.same(await ask(port, 'GET', '/x'), { status: 200, body: 'got ' })
+    },
+  )
 
-  t.test('a refusal names the owner, who is asked next', async (t) => {
-    const all = await webNodes(t, 3, (id) => async (incoming, response) => {
-      let length = 0
-      for await (const part of incoming) length += (part as Buffer).length
-      response.end(`${id} ${length}`)
-    })
-    const path = pathOf(all[0].ring, 'm2')
-    const asPeer = { 'gyre-peer': 'guessed', 'gyre-waits': '0' }
-    const outsider = await ask(all[1].port, 'GET', path, undefined, asPeer)
-    t.same(outsider, { status: 200, body: 'm2 0' }, 'nobody is believed to be a member')
-    const { owner } = all[0].ring
-    const wrong = { ...owner.call(all[0].ring, path), member: all[0].cluster.member('m1') }
-    all[0].ring.owner = () => wrong as never
-    t.same(await ask(all[0].port, 'GET', path), { status: 200, body: 'm2 0' })
-    const body = 'streamed'.repeat(100_000)
-    t.same(await ask(all[0].port, 'POST', path, body), { status: 200, body: 'm2 800000' })
-  })
+  t.test(
+    'a member that is not the owner redirects the forwarding member to the owner',
+    async (t) => {
+      const all = await webNodes(t, 3, (id) => async (incoming, response) => {
+        let length = 0
+        for await (const part of incoming) length += (part as Buffer).length
+        response.end(`${id} ${length}`)
+      })
+      const path = pathOf(all[0].ring, 'm2')
+      const asPeer = { 'gyre-peer': 'guessed', 'gyre-waits': '0' }
+      const outsider = await ask(all[1].port, 'GET', path, undefined, asPeer)
+      t.same(outsider, { status: 200, body: 'm2 0' }, 'nobody is believed to be a member')
+      const { owner } = all[0].ring
+      const wrong = { ...owner.call(all[0].ring, path), member: all[0].cluster.member('m1') }
+      all[0].ring.owner = () => wrong as never
+      t.same(await ask(all[0].port, 'GET', path), { status: 200, body: 'm2 0' })
+      const body = 'streamed'.repeat(100_000)
+      t.same(await ask(all[0].port, 'POST', path, body), { status: 200, body: 'm2 800000' })
+    },
+  )
 
-  t.test('an answer that breaks off, or a client that goes, ends the other side', async (t) => {
+  t.test('an interrupted response or a disconnecting client closes the other side', async (t) => {
     let aborted = 0
     const all = await webNodes(t, 2, () => (incoming, response) => {
       response.on('close', () => void aborted++)
@@ -136,7 +142,7 @@ t.test('httpOnRing', async (t) => {
     t.equal(aborted, 2)
   })
 
-  t.test('options are checked', async (t) => {
+  t.test('invalid options are rejected', async (t) => {
     const [{ ring, port }] = await webNodes(t, 1, () => () => {}, {
       keyOf: ({ url }: { readonly url?: string }) => decodeURIComponent(String(url)),
     })
@@ -153,7 +159,7 @@ t.test('httpOnRing', async (t) => {
   })
 })
 
-t.test('fetchOnRing: any member can be asked, the owner answers', async (t) => {
+t.test('fetchOnRing routes a request from any member to the owner', async (t) => {
   const all = await webNodes(t, 2, () => () => {})
   const fetchers = all.map(({ ring, cluster }) => {
     return fetchOnRing(ring, { keyOf: ({ url }) => new URL(url).pathname }, async (asked, own) => {
@@ -201,7 +207,7 @@ t.test('fetchOnRing: any member can be asked, the owner answers', async (t) => {
   t.equal((await bad(new Request('http://x/'))).status, 503)
 })
 
-t.test('fetchOnRing: bytes of a peer that are no request or response are counted', async (t) => {
+t.test('fetchOnRing rejects and counts malformed requests and responses from a peer', async (t) => {
   const framed = (head: unknown): Uint8Array => {
     const text = Buffer.from(JSON.stringify(head))
     const length = Buffer.alloc(4)
@@ -243,4 +249,4 @@ t.test('fetchOnRing: bytes of a peer that are no request or response are counted
   })
 })
 
-t.test('the example gives the same answers through restarts and a kill', (t) => sessions(t, 1))
+t.test('the sessions example keeps its counts through a restart and a crash', (t) => sessions(t, 1))

@@ -20,7 +20,7 @@ interface Testnet {
   destroy(): Promise<void>
 }
 
-/** A DHT of its own on loopback. */
+/** Starts a private DHT on loopback, and returns a function that opens swarms on it. */
 async function testnet(t: Test): Promise<(options?: Partial<SwarmOptions>) => Swarm> {
   const create = require('hyperdht/testnet.js') as (n: number, options: object) => Promise<Testnet>
   const Dht = require('hyperdht') as new (options: object) => unknown
@@ -38,7 +38,7 @@ async function testnet(t: Test): Promise<(options?: Partial<SwarmOptions>) => Sw
   }
 }
 
-t.test('members behind NAT and in the open find each other over a topic', async (t) => {
+t.test('members with and without NAT find each other through a topic', async (t) => {
   const open = await testnet(t)
   const join = async (id: string, swarm: Swarm, more: ClusterOptions = {}): Promise<Cluster> => {
     const { transport, seeds } = swarm
@@ -60,13 +60,13 @@ t.test('members behind NAT and in the open find each other over a topic', async 
     t.equal(Buffer.from(reply).toString(), 'over and back')
   }
   t.ok(swarms[0].size >= 1)
-  // One of the hidden ones dies without a word.
+  // One of the members behind NAT stops without leaving.
   await clusters[3].close()
   await until(() => clusters.slice(0, 3).every(({ members }) => members.length === 3), 60_000)
   t.equal(hidden.stats.socketErrors, 0)
 })
 
-t.test('of two members with the same seed, the earlier one stops', async (t) => {
+t.test('when two members use the same key seed, the earlier member shuts down', async (t) => {
   const open = await testnet(t)
   const faults: string[] = []
   const join = async (id: string, seed?: Uint8Array): Promise<Cluster> => {
@@ -95,7 +95,7 @@ t.test('of two members with the same seed, the earlier one stops', async (t) => 
   t.equal(faults.length, 1)
 })
 
-t.test('without the package, and with bad options, it says so', async (t) => {
+t.test('a missing hyperswarm package and invalid options are reported', async (t) => {
   t.throws(() => newHyperswarm({}, 'no-such-package'), { code: 'PEER_MISSING' })
   for (const topic of ['', new Uint8Array(5), 7 as never]) {
     t.throws(() => openSwarm({ topic }), { code: 'BAD_OPTION' })
@@ -103,22 +103,25 @@ t.test('without the package, and with bad options, it says so', async (t) => {
   await t.rejects(joinCluster({ transport: 7 as never }), { code: 'BAD_OPTION' })
 })
 
-t.test('a swarm that is closed, or whose peers are gone, carries nothing', async (t) => {
-  const open = await testnet(t)
-  const swarm = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
-  const again = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
-  t.equal(swarm.address, again.address, 'one seed, one address')
-  const transport = await swarm.transport('127.0.0.1:0' as never)
-  transport.start({ datagram: () => {}, stream: (stream) => stream.close() })
-  const nobody = '[fd00:0:0:0:0:0:0:1]:1' as never
-  transport.send(nobody, new Uint8Array(3), 3)
-  t.equal(transport.failures.sendsDropped, 1)
-  await t.rejects(transport.connect(nobody, 100), /no connection/)
-  await transport.close()
-  await swarm.close()
-})
+t.test(
+  'a swarm drops datagrams and refuses streams for a peer that is not connected',
+  async (t) => {
+    const open = await testnet(t)
+    const swarm = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
+    const again = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
+    t.equal(swarm.address, again.address, 'one seed, one address')
+    const transport = await swarm.transport('127.0.0.1:0' as never)
+    transport.start({ datagram: () => {}, stream: (stream) => stream.close() })
+    const nobody = '[fd00:0:0:0:0:0:0:1]:1' as never
+    transport.send(nobody, new Uint8Array(3), 3)
+    t.equal(transport.failures.sendsDropped, 1)
+    await t.rejects(transport.connect(nobody, 100), /no connection/)
+    await transport.close()
+    await swarm.close()
+  },
+)
 
-/** Two ends of a connection in memory. */
+/** Creates both ends of an in-memory connection. */
 function connected(): {
   ends: NoiseConnection[]
   fire: (end: number, event: string, bytes?: Buffer) => void
@@ -141,7 +144,7 @@ function connected(): {
   return { ends: [end(0), end(1)], fire, destroyed }
 }
 
-t.test('A connection', async (t) => {
+t.test('PeerConnection', async (t) => {
   const setUp = () => {
     const { ends, ...rest } = connected()
     const streams: Stream[] = []
@@ -157,7 +160,7 @@ t.test('A connection', async (t) => {
     return { ...rest, ends, peers, streams, hellos, closed: () => closed }
   }
 
-  t.test('carries many streams, each with an end', async (t) => {
+  t.test('multiplexes streams that can be closed independently', async (t) => {
     const { peers, streams, closed, fire } = setUp()
     const one = peers[0].open()!
     const other = peers[1].open()!
@@ -180,7 +183,7 @@ t.test('A connection', async (t) => {
     t.equal(closed(), 1)
   })
 
-  t.test('bounds the streams, and is cut by bytes that are no frame', async (t) => {
+  t.test('limits the number of streams, and closes on a malformed frame', async (t) => {
     const { peers, ends, destroyed, streams } = setUp()
     const opened = Array.from({ length: 130 }, () => peers[0].open())
     t.equal(opened.filter((stream) => stream === undefined).length, 2)
@@ -199,7 +202,7 @@ t.test('A connection', async (t) => {
   })
 })
 
-t.test('A swarm over connections by hand', async (t) => {
+t.test('a swarm tracks its peers as mock connections open, are replaced and close', async (t) => {
   const connections: ((connection: NoiseConnection) => void)[] = []
   const publicKey = new Uint8Array(32).fill(0)
   let refreshed = 0
@@ -250,7 +253,7 @@ t.test('A swarm over connections by hand', async (t) => {
   transport.send(to, Buffer.from('abc'), 3)
   for (let i = 0; i < 127; i++) await transport.connect(to, 100)
   await t.rejects(transport.connect(to, 100), /too many streams/)
-  // A second connection takes the place of the first, whose end then is no loss.
+  // A second connection replaces the first, so closing the first does not remove the peer.
   const second = connected()
   connections[0](second.ends[0])
   fire(0, 'close')
@@ -273,7 +276,7 @@ t.test('A swarm over connections by hand', async (t) => {
   await transport.close()
 })
 
-t.test('a swarm that is closed while it looks, looks no more', async (t) => {
+t.test('a swarm that is closed during a lookup starts no further lookups', async (t) => {
   let release = (): void => {}
   let refreshed = 0
   const fake: Hyperswarm = {

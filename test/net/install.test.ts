@@ -12,12 +12,15 @@ import t, { type Test } from 'tap'
 import '../base/children.js'
 import { freePort } from './free-port.js'
 
-// Installs gyre outside of its repository, as users do, with the package managers that they have. Each way must end
-// with a demo that is well, and the first program of the README.
+// Installs gyre outside its repository with each common package manager. After each installation,
+// the demo and the first program of the README must work.
 
-/** Most packages that an installation of gyre brings, itself included. */
+/** Maximum number of packages that installing gyre may add, including gyre itself. */
 const PACKAGES_MAX = 13
-/** What a build takes, of all devDependencies: the others would only be downloaded. */
+/**
+ * The development dependencies that the build needs. The others are removed to avoid downloading
+ * them.
+ */
 const BUILD = ['@types/node', 'esbuild', 'preact', 'typescript-native']
 
 const dir = mkdtempSync(join(tmpdir(), 'gyre à la carte '))
@@ -26,24 +29,24 @@ const clone = join(dir, 'gyre')
 const tarball = join(dir, 'gyre-0.1.0.tgz')
 const tools = join(dir, 'tools')
 const env = {
-  // As in a shell: nothing of the npm that runs the tests.
+  // Remove the variables set by the npm process that runs the tests, to match a user's shell.
   ...Object.fromEntries(
     Object.entries(process.env).filter(([key]) => !/^(INIT_CWD|npm_(?!config_))/.test(key)),
   ),
   PATH: `${join(tools, 'node_modules/.bin')}:${process.env.PATH}`,
-  // Of pnpm and yarn.
+  // Keep the caches and state of pnpm and yarn inside the test folder.
   XDG_CACHE_HOME: join(dir, 'cache'),
   XDG_DATA_HOME: join(dir, 'data'),
   XDG_STATE_HOME: join(dir, 'state'),
 }
 
-/** Runs a command, and resolves with all that it printed. */
+/** Runs a command, and resolves with its stdout and stderr. */
 async function run(cwd: string, command: string, ...args: string[]): Promise<string> {
   const { stdout, stderr } = await promisify(execFile)(command, args, { cwd, env })
   return stdout + stderr
 }
 
-/** An empty project. */
+/** Creates an empty project and returns its folder. */
 function project(name: string): string {
   const cwd = join(dir, name)
   mkdirSync(cwd)
@@ -51,7 +54,9 @@ function project(name: string): string {
   return cwd
 }
 
-/** The demo, with few members, and the README's first program in two processes. */
+/**
+ * Checks an installation by running a small demo, and the README's first program in two processes.
+ */
 async function works(t: Test, cwd: string): Promise<void> {
   t.match(await run(cwd, 'npx', 'gyre', 'demo', '--nodes', '3', '--slots', '64'), /all well/)
   const programs = readFileSync('README.md', 'utf8').match(/(?<=^```js\n)[^]*?(?=^```)/gm) ?? []
@@ -104,7 +109,7 @@ t.before(async () => {
   await run(tools, 'npm', 'install', 'pnpm@10', 'yarn@1')
 })
 
-t.test('a clone that is not built says how to build it', async (t) => {
+t.test('installing a clone that has not been built explains how to build it', async (t) => {
   const installed = run(project('too early'), 'npm', 'install', '../gyre')
   await t.rejects(installed, /run "npm ci" in .*, then install it again/)
   t.match(
@@ -114,13 +119,13 @@ t.test('a clone that is not built says how to build it', async (t) => {
   )
 })
 
-t.test('npm installs a Git URL', async (t) => {
+t.test('npm installs gyre from a Git URL', async (t) => {
   const cwd = project('git')
   await run(cwd, 'npm', 'install', `git+${pathToFileURL(clone)}`)
   await works(t, cwd)
 })
 
-t.test('npm installs a clone after `npm ci`, as a folder', async (t) => {
+t.test('npm installs gyre from a local clone after `npm ci`', async (t) => {
   await run(clone, 'npm', 'install', '--no-package-lock')
   const cwd = project('folder')
   await run(cwd, 'npm', 'install', '../gyre')
@@ -128,7 +133,7 @@ t.test('npm installs a clone after `npm ci`, as a folder', async (t) => {
   t.equal(await run(clone, 'git', 'status', '--short'), '', 'and nothing in it has changed')
 })
 
-t.test('npm, pnpm and yarn install the package, without a script', async (t) => {
+t.test('npm, pnpm and yarn install the tarball without running a script', async (t) => {
   await run(clone, 'npm', 'pack', '--pack-destination', dir)
   t.equal(await run(clone, 'git', 'status', '--short'), '', 'nothing in the clone has changed')
   const cwd = project('npm')
@@ -145,12 +150,12 @@ t.test('npm, pnpm and yarn install the package, without a script', async (t) => 
 })
 
 t.test(
-  'the service that `gyre init` makes is installed, tested and put into an image',
+  'the service that `gyre init` creates installs, passes its test and builds as an image',
   async (t) => {
     const cwd = join(dir, 'npm')
     t.match(await run(cwd, 'npx', 'gyre', 'init', 'shop'), /created shop/)
     const shop = join(cwd, 'shop')
-    // It may go to another machine.
+    // Copy the project, because it must also work when it is moved to another machine.
     const elsewhere = join(dir, 'elsewhere')
     cpSync(shop, elsewhere, { recursive: true })
     t.notMatch(await run(elsewhere, 'npm', 'install'), /warn/)
@@ -170,7 +175,10 @@ t.test(
   },
 )
 
-/** Does in a folder what the first part of a service's Dockerfile says, and returns the folder. */
+/**
+ * Performs the first stage of the service's Dockerfile in a folder, without Docker, and returns the
+ * folder.
+ */
 async function build(service: string): Promise<string> {
   const image = join(dir, 'image')
   mkdirSync(image)
@@ -193,30 +201,33 @@ async function build(service: string): Promise<string> {
   return image
 }
 
-t.test('a gyre that was published is asked of the registry', async (t) => {
-  const published: string[] = []
-  const registry = createServer((request, response) => {
-    let body = ''
-    request.setEncoding('utf8').on('data', (data) => (body += data))
-    request.on('end', () => {
-      if (request.method === 'PUT') published.push(body)
-      response.writeHead(request.method === 'PUT' ? 201 : 404, {
-        'content-type': 'application/json',
+t.test(
+  '`gyre init` from a published package depends on the registry version of gyre',
+  async (t) => {
+    const published: string[] = []
+    const registry = createServer((request, response) => {
+      let body = ''
+      request.setEncoding('utf8').on('data', (data) => (body += data))
+      request.on('end', () => {
+        if (request.method === 'PUT') published.push(body)
+        response.writeHead(request.method === 'PUT' ? 201 : 404, {
+          'content-type': 'application/json',
+        })
+        response.end('{}')
       })
-      response.end('{}')
-    })
-  }).listen(0, '127.0.0.1')
-  await once(registry, 'listening')
-  t.teardown(() => registry.close())
-  const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
-  const settings = [`--registry=http://${host}`, `--//${host}/:_authToken=test`]
-  await run(clone, 'npm', 'publish', ...settings)
-  const [{ data }] = Object.values(JSON.parse(published[0])._attachments) as { data: string }[]
-  writeFileSync(join(dir, 'published.tgz'), data, 'base64')
-  const cwd = project('published')
-  await run(cwd, 'npm', 'install', '../published.tgz')
-  await run(cwd, 'npx', 'gyre', 'init', 'shop')
-  const { dependencies } = JSON.parse(readFileSync(join(cwd, 'shop/package.json'), 'utf8'))
-  t.same(dependencies, { gyre: '^0.1.0' })
-  t.notOk(readdirSync(join(cwd, 'shop')).some((name) => name.endsWith('.tgz')))
-})
+    }).listen(0, '127.0.0.1')
+    await once(registry, 'listening')
+    t.teardown(() => registry.close())
+    const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
+    const settings = [`--registry=http://${host}`, `--//${host}/:_authToken=test`]
+    await run(clone, 'npm', 'publish', ...settings)
+    const [{ data }] = Object.values(JSON.parse(published[0])._attachments) as { data: string }[]
+    writeFileSync(join(dir, 'published.tgz'), data, 'base64')
+    const cwd = project('published')
+    await run(cwd, 'npm', 'install', '../published.tgz')
+    await run(cwd, 'npx', 'gyre', 'init', 'shop')
+    const { dependencies } = JSON.parse(readFileSync(join(cwd, 'shop/package.json'), 'utf8'))
+    t.same(dependencies, { gyre: '^0.1.0' })
+    t.notOk(readdirSync(join(cwd, 'shop')).some((name) => name.endsWith('.tgz')))
+  },
+)

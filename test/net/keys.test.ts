@@ -18,9 +18,11 @@ import { freePort } from './free-port.js'
 import { join } from './real-cluster.js'
 import { until } from './until.js'
 
-// `gyre keygen` and `gyre keys`, on members that run.
+// Runs `gyre keygen`, and runs `gyre keys` against live members.
 
-/** Writes files into a folder that is removed after the test. */
+/**
+ * Returns a function that writes files into a temporary folder, which is removed after the test.
+ */
 function folder(t: Test): (name: string, text: string) => string {
   const dir = mkdtempSync(pathTo(tmpdir(), 'gyre-keys-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
@@ -35,7 +37,7 @@ async function call(...args: string[]): Promise<FakeTerminal & { code: number }>
   return Object.assign(terminal, { code: await run(args, terminal) })
 }
 
-t.test('a key that goes into a file for all to read comes with a warning', async (t) => {
+t.test('gyre keygen warns when its output is redirected to a world-readable file', async (t) => {
   for (const [mode, errors] of [
     [0o100644, [/^the output file is world-readable; run 'chmod 600'/]],
     [0o100600, []],
@@ -48,7 +50,7 @@ t.test('a key that goes into a file for all to read comes with a warning', async
   }
 })
 
-t.test('a key is written into a new file that only its owner can read', async (t) => {
+t.test('gyre keygen writes the key to a new file that only its owner can read', async (t) => {
   const dir = t.testdir({})
   const path = (name: string): string => pathTo(dir, name)
   t.match(await call('keygen', path('key')), {
@@ -64,7 +66,7 @@ t.test('a key is written into a new file that only its owner can read', async (t
   const [, key] = /^public (.*)$/.exec(own.lines[0])!
   t.match(own.lines[1], /to one member: gyre agent --identity-file FILE$/)
   t.ok(readFileSync(path('own'), 'utf8').endsWith(`\n# public ${key}\n`))
-  // On Windows a program of the system says who can read a file.
+  // On Windows, file permissions are set by running icacls.
   const { PATH } = process.env
   t.teardown(() => void (process.env.PATH = PATH))
   process.env.PATH = dir
@@ -83,7 +85,7 @@ t.test('a key is written into a new file that only its owner can read', async (t
   )
 })
 
-t.test('keys come from files, and are changed by a command', async (t) => {
+t.test('keys are read from files, and gyre keys rotate replaces them', async (t) => {
   const file = folder(t)
   const own = await call('keygen', '--identity')
   t.match(own.lines, [/^[A-Za-z0-9+/]{43}=$/, /^# public [A-Za-z0-9+/]{43}=$/])
@@ -92,7 +94,7 @@ t.test('keys come from files, and are changed by a command', async (t) => {
   const old = file('old', `# the first one\n\n${generated.lines[0]}\n`)
   const next = file('next', newKey())
   const agent = new FakeTerminal()
-  // Identities were always read without their padding, too.
+  // For compatibility, an identity is also accepted without its base64 padding.
   const identity = ['--identity-file', file('identity', own.lines.join('\n').replace('=', ''))]
   const flags = ['agent', '--json', '--profile', 'local', '--key-file', old, ...identity]
   const ended = run(flags, agent)
@@ -131,7 +133,7 @@ t.test('keys come from files, and are changed by a command', async (t) => {
   }
 })
 
-t.test('a key is changed step by step, and a list shows how far it is', async (t) => {
+t.test('a key can be rotated step by step, and gyre keys list shows the progress', async (t) => {
   const file = folder(t)
   const [old, next] = [newKey(), newKey()]
   const first = await joinCluster({ id: 'a', profile: 'local', keys: old })
@@ -175,71 +177,80 @@ t.test('a key is changed step by step, and a list shows how far it is', async (t
   })
 })
 
-t.test('four members get their first key, then another one, and answer all requests', async (t) => {
-  const file = folder(t)
-  const [first, next] = [newKey(), newKey()]
-  const seeds: string[] = []
-  for (let i = 0; i < 4; i++) seeds.push(`127.0.0.1:${await freePort()}`)
-  const members: { readonly cluster: Cluster; readonly ring: ClusterRing }[] = []
-  const lost: string[] = []
-  const over = new AbortController()
-  let answers = 0
-  let answer: Promise<Uint8Array> = Promise.resolve(Buffer.alloc(0))
-  /** Asks each member in turn, save the one that is being restarted. */
-  const ask = async (): Promise<void> => {
-    for (let i = 0; !over.signal.aborted; i++) {
-      await until(() => members.length > 0)
-      const { ring } = members[i % members.length]
-      answer = ring.forward('echo', `key ${i}`, Buffer.from(`${i}`))
-      if (String(await answer) === `${i}`) answers++
-      await sleep(1)
-    }
-  }
-  const asking = ask()
-  for (const options of [{}, { keys: first, unencrypted: 'allow' }, { keys: first }] as const) {
-    for (const [i, bind] of seeds.entries()) {
-      const old = members.length === 4 ? members.shift() : undefined
-      await answer
-      await old?.cluster.leave()
-      const cluster = await join(t, {
-        id: `m${i}`,
-        bind,
-        seeds,
-        profile: 'local',
-        aloneMs: 0,
-        ...options,
-      })
-      cluster.on('member', ({ id, state }) => {
-        if (state === 'faulty') lost.push(`${cluster.id}: ${id}`)
-      })
-      const ring = cluster.ring('jobs', { slots: 16 })
-      ring.handle('echo', ({ body }) => body)
-      await ring.settled()
-      members.push({ cluster, ring })
-      if (i === 1 && 'unencrypted' in options) {
-        const place = ['--member', cluster.self.endpoint, '--key-file', file('first', first)]
-        const listed = await call('keys', 'list', ...place)
-        t.match(listed, { code: 1, lines: [/missing on/, /2 of 4 +(m2, m3|m3, m2)$/] })
-        const rotated = await call('keys', 'rotate', ...place, '--new-key-file', file('next', next))
-        t.match(
-          rotated,
-          { code: 1, errors: [/m2 \(the peer does not use encryption/] },
-          'it goes nowhere in clear',
-        )
+t.test(
+  'four members enable encryption and then rotate the key without a failed request',
+  async (t) => {
+    const file = folder(t)
+    const [first, next] = [newKey(), newKey()]
+    const seeds: string[] = []
+    for (let i = 0; i < 4; i++) seeds.push(`127.0.0.1:${await freePort()}`)
+    const members: { readonly cluster: Cluster; readonly ring: ClusterRing }[] = []
+    const lost: string[] = []
+    const over = new AbortController()
+    let answers = 0
+    let answer: Promise<Uint8Array> = Promise.resolve(Buffer.alloc(0))
+    /** Sends requests through each member in turn, except the member that is being restarted. */
+    const ask = async (): Promise<void> => {
+      for (let i = 0; !over.signal.aborted; i++) {
+        await until(() => members.length > 0)
+        const { ring } = members[i % members.length]
+        answer = ring.forward('echo', `key ${i}`, Buffer.from(`${i}`))
+        if (String(await answer) === `${i}`) answers++
+        await sleep(1)
       }
     }
-  }
-  const { cluster } = members[0]
-  await cluster.keys?.rotate(next)
-  const before = answers
-  await until(() => answers > before + 10)
-  over.abort()
-  await asking
-  t.same(lost, [])
-  for (const one of members) t.same(one.cluster.keys?.ids, [parseKey(next).id])
-})
+    const asking = ask()
+    for (const options of [{}, { keys: first, unencrypted: 'allow' }, { keys: first }] as const) {
+      for (const [i, bind] of seeds.entries()) {
+        const old = members.length === 4 ? members.shift() : undefined
+        await answer
+        await old?.cluster.leave()
+        const cluster = await join(t, {
+          id: `m${i}`,
+          bind,
+          seeds,
+          profile: 'local',
+          aloneMs: 0,
+          ...options,
+        })
+        cluster.on('member', ({ id, state }) => {
+          if (state === 'faulty') lost.push(`${cluster.id}: ${id}`)
+        })
+        const ring = cluster.ring('jobs', { slots: 16 })
+        ring.handle('echo', ({ body }) => body)
+        await ring.settled()
+        members.push({ cluster, ring })
+        if (i === 1 && 'unencrypted' in options) {
+          const place = ['--member', cluster.self.endpoint, '--key-file', file('first', first)]
+          const listed = await call('keys', 'list', ...place)
+          t.match(listed, { code: 1, lines: [/missing on/, /2 of 4 +(m2, m3|m3, m2)$/] })
+          const rotated = await call(
+            'keys',
+            'rotate',
+            ...place,
+            '--new-key-file',
+            file('next', next),
+          )
+          t.match(
+            rotated,
+            { code: 1, errors: [/m2 \(the peer does not use encryption/] },
+            'it goes nowhere in clear',
+          )
+        }
+      }
+    }
+    const { cluster } = members[0]
+    await cluster.keys?.rotate(next)
+    const before = answers
+    await until(() => answers > before + 10)
+    over.abort()
+    await asking
+    t.same(lost, [])
+    for (const one of members) t.same(one.cluster.keys?.ids, [parseKey(next).id])
+  },
+)
 
-t.test('a damaged datagram of a member without keys is dropped', async (t) => {
+t.test('a corrupted plaintext datagram is dropped while plaintext is allowed', async (t) => {
   const one = await join(t, { keys: newKey(), unencrypted: 'allow' })
   const transport = await bindUdp(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => transport.close())
@@ -248,7 +259,7 @@ t.test('a damaged datagram of a member without keys is dropped', async (t) => {
   t.equal(one.stats.droppedUnsealed, 0)
 })
 
-t.test('who has no key cannot give members another one', async (t) => {
+t.test('a peer without an encryption key cannot install a key', async (t) => {
   const options = { keys: newKey(), unencrypted: 'allow' } as const
   const first = await join(t, { id: 'a', ...options })
   const to = first.self.endpoint

@@ -3,8 +3,8 @@ import type { Test } from 'tap'
 import type { LeaseStore } from '../../lib/index.js'
 
 /**
- * No lease lasts longer than it was granted for, though the store's clock was set back by an hour meanwhile.
- * `late`: the same store from then on.
+ * Checks that a lease expires on time even if the store's clock is set back. `late` is the same
+ * store with its clock set back by an hour.
  */
 export async function outlastsItsClock(
   t: Test,
@@ -23,7 +23,7 @@ export async function outlastsItsClock(
   t.same(await late.acquire(next), { slots: [1], seen: 5n })
 }
 
-/** What every store of leases does. */
+/** Checks the behaviour that every lease store must have. */
 export async function keepsLeases(t: Test, leases: LeaseStore): Promise<void> {
   const ask = (holder: string, token: bigint, giver = '', ttlMs = 60_000) => {
     return leases.acquire({ ring: 'c/r', holder, giver, slots: [7, 3], token, ttlMs })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { systemRuntime } from '../../lib/runtime/index.js'
 
 t.test(
-  'delays of the event loop are measured while it works, and not while it is calm',
+  'event loop delay is sampled while the loop is busy, and not while it is idle',
   async (t) => {
     const delayMs = (): number => systemRuntime.loopDelayMs?.() as number
     const work = (ms: number): void => {

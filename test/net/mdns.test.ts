@@ -8,11 +8,11 @@ import { mdnsSeeds } from '../../lib/discovery/mdns.js'
 import { joinCluster } from '../../lib/index.js'
 import { until } from './until.js'
 
-// Seeds by multicast DNS, over loopback.
+// Tests seed discovery by multicast DNS on the loopback interface.
 
 const name = `test-${randomBytes(6).toString('hex')}`
 
-t.test('members of one network find each other without any address', async (t) => {
+t.test('members on one network find each other without a configured address', async (t) => {
   const seeds = [`mdns:${name}`]
   const join = (id: string) => joinCluster({ id, seeds, profile: 'local' })
   const first = await join('first')
@@ -30,7 +30,7 @@ t.test('members of one network find each other without any address', async (t) =
   t.same(endpoints.toSorted(), left.toSorted())
 })
 
-t.test('what else is said on the network changes nothing', async (t) => {
+t.test('unrelated and invalid mDNS records are ignored', async (t) => {
   const source = mdnsSeeds(name)
   const withdraw = source.announce!('[::1]:9' as Endpoint)
   t.teardown(withdraw)
@@ -57,46 +57,50 @@ t.test('what else is said on the network changes nothing', async (t) => {
   t.same(await found, { endpoints: ['[::1]:9'], failures: [] })
 })
 
-t.test('without the package, or without a network, the other seeds are used', async (t) => {
-  t.throws(() => mdnsSeeds('a.b'), { code: 'BAD_ENDPOINT', message: /mdns:NAME.*"a\.b"/ })
-  const missing = mdnsSeeds('shop', () => {
-    throw new Error('not installed')
-  })
-  missing.announce!('127.0.0.1:9' as Endpoint)()
-  const broken = {
-    find: () => Promise.resolve({ endpoints: ['127.0.0.1:1' as Endpoint], failures: [] }),
-    announce: () => {
-      throw new Error('no entry')
-    },
-  }
-  const all = combineSources([missing, broken])
-  all.announce!('127.0.0.1:9' as Endpoint)()
-  t.match(await all.find(), {
-    endpoints: ['127.0.0.1:1'],
-    failures: [
-      { code: 'SEED_UNRESOLVED', message: 'seed mdns:shop: not installed' },
-      { code: 'SEEDS_UNREADABLE', message: /no entry/ },
-    ],
-  })
-  const deaf = {
-    on: () => deaf,
-    removeListener: () => deaf,
-    destroy: () => {},
-    query: (_: string, __: string, done: (error: Error) => void) => done(new Error('ENETUNREACH')),
-  }
-  t.match(await mdnsSeeds('shop', () => () => deaf as never).find(), {
-    failures: [{ message: /ENETUNREACH/ }],
-  })
-  let destroyed = 0
-  const quiet = {
-    ...deaf,
-    destroy: () => void destroyed++,
-    on: () => quiet,
-    query: (_: string, __: string, done: () => void) => done(),
-  }
-  t.same(await mdnsSeeds('shop', () => () => quiet as never).find(), {
-    endpoints: [],
-    failures: [],
-  })
-  t.equal(destroyed, 1)
-})
+t.test(
+  'the other seeds are used when the mDNS package or the network is unavailable',
+  async (t) => {
+    t.throws(() => mdnsSeeds('a.b'), { code: 'BAD_ENDPOINT', message: /mdns:NAME.*"a\.b"/ })
+    const missing = mdnsSeeds('shop', () => {
+      throw new Error('not installed')
+    })
+    missing.announce!('127.0.0.1:9' as Endpoint)()
+    const broken = {
+      find: () => Promise.resolve({ endpoints: ['127.0.0.1:1' as Endpoint], failures: [] }),
+      announce: () => {
+        throw new Error('no entry')
+      },
+    }
+    const all = combineSources([missing, broken])
+    all.announce!('127.0.0.1:9' as Endpoint)()
+    t.match(await all.find(), {
+      endpoints: ['127.0.0.1:1'],
+      failures: [
+        { code: 'SEED_UNRESOLVED', message: 'seed mdns:shop: not installed' },
+        { code: 'SEEDS_UNREADABLE', message: /no entry/ },
+      ],
+    })
+    const deaf = {
+      on: () => deaf,
+      removeListener: () => deaf,
+      destroy: () => {},
+      query: (_: string, __: string, done: (error: Error) => void) =>
+        done(new Error('ENETUNREACH')),
+    }
+    t.match(await mdnsSeeds('shop', () => () => deaf as never).find(), {
+      failures: [{ message: /ENETUNREACH/ }],
+    })
+    let destroyed = 0
+    const quiet = {
+      ...deaf,
+      destroy: () => void destroyed++,
+      on: () => quiet,
+      query: (_: string, __: string, done: () => void) => done(),
+    }
+    t.same(await mdnsSeeds('shop', () => () => quiet as never).find(), {
+      endpoints: [],
+      failures: [],
+    })
+    t.equal(destroyed, 1)
+  },
+)

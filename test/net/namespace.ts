@@ -6,7 +6,9 @@ import '../base/children.js'
 const MAIN = 'dist/lib/cli/main.js'
 let made = 0
 
-/** Why network namespaces cannot be used here; false: they can. */
+/**
+ * Returns the reason why network namespaces cannot be used on this machine, or false if they can.
+ */
 export function withoutNamespaces(): string | false {
   if (process.getuid?.() !== 0) return 'only root may make network namespaces'
   try {
@@ -18,7 +20,7 @@ export function withoutNamespaces(): string | false {
   }
 }
 
-/** One thing that an agent has said. */
+/** An event that an agent has printed. */
 export interface Said {
   readonly event: string
   readonly member?: string
@@ -26,7 +28,7 @@ export interface Said {
   readonly endpoint?: string
 }
 
-/** A `gyre agent` in a namespace, and whom it sees. */
+/** A `gyre agent` process in a network namespace, and the member states that it has reported. */
 export class NamespaceAgent {
   readonly states = new Map<string, string>()
   readonly said: Said[] = []
@@ -52,7 +54,7 @@ export class NamespaceAgent {
   }
 }
 
-/** A network namespace of the test's own, gone with the test, and the agents in it. */
+/** A network namespace and the agents that run in it. Both are removed when the test ends. */
 export class Namespace {
   readonly name: string = `gyre-${process.pid}-${++made}`
   readonly agents: NamespaceAgent[] = []
@@ -73,7 +75,10 @@ export class Namespace {
     return execFileSync('ip', ['netns', 'exec', this.name, command, ...args], { encoding: 'utf8' })
   }
 
-  /** Lays a wire to another namespace, where its end is called `wire`; here too, unless it has a name. */
+  /**
+   * Connects this namespace to another with a veth pair. The interface is named `port` here and
+   * `wire` in the other namespace.
+   */
   connect(other: Namespace, port: string = 'wire'): void {
     const [near, far] = [`gy${process.pid}a`, `gy${process.pid}b`]
     execFileSync('ip', ['link', 'add', near, 'type', 'veth', 'peer', 'name', far])
@@ -87,13 +92,13 @@ export class Namespace {
     }
   }
 
-  /** Connects a host to the bridge `hub` of this namespace. */
+  /** Connects a host to the bridge named `hub` in this namespace. */
   plug(port: string, host: Namespace): void {
     this.connect(host, port)
     this.run('ip', 'link', 'set', port, 'master', 'hub')
   }
 
-  /** Replaces all rules of the namespace's firewall. */
+  /** Replaces all firewall rules of the namespace. */
   rules(text: string): void {
     const chain = `chain input {\n type filter hook input priority 0;\n ${text}\n }`
     const input = `flush ruleset\ntable inet gyre {\n ${chain}\n}\n`

@@ -4,7 +4,10 @@ import { PROFILES } from '../../lib/core/index.js'
 import { Namespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
-/** Two hosts with half of the members each are cut off from each other for a while; then they heal. */
+/**
+ * Partitions two hosts, each with half of the members, for `cutMs`, and checks that the cluster
+ * heals afterwards.
+ */
 export async function halves(t: Test, nodes: number, cutMs: number): Promise<void> {
   const spaces = [new Namespace(t), new Namespace(t)]
   spaces[0].connect(spaces[1])

@@ -3,7 +3,10 @@ import type { Test } from 'tap'
 import { Namespace } from './namespace.js'
 import { until } from './until.js'
 
-/** Members on one host lose 20 % of all packets for a while; none may be called dead. */
+/**
+ * Drops 20 % of the packets between members on one host for `forMs`, and checks that no member is
+ * declared faulty.
+ */
 export async function lossy(t: Test, nodes: number, forMs: number): Promise<void> {
   const space = new Namespace(t)
   const first = space.agent('m0')

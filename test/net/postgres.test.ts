@@ -9,7 +9,7 @@ import { noPostgres, startPostgres } from './postgres.js'
 import { until } from './until.js'
 
 t.test(
-  'a table that is no name is refused, and a database that is down is asked again',
+  'an invalid table name is rejected, and the store works again after a database outage',
   async (t) => {
     const query = (): Promise<never> => Promise.reject(new Error('connection refused'))
     for (const table of ['x; drop table y', '1x', '']) {
@@ -31,7 +31,7 @@ t.test(
     t.same(await leases.acquire(request), { slots: [], seen: 0n })
     t.same(asked, ['insert', 'insert', 'with'])
     t.match(leases.schema, /^create table if not exists ours.leases/)
-    // It goes down right after it has made the table.
+    // Simulate a database that goes down immediately after creating the table.
     const answers = [{ code: '42P01' }, undefined, new Error('connection lost')]
     const dying = postgresLeases({
       query: async () => {
@@ -44,7 +44,7 @@ t.test(
   },
 )
 
-t.test('with PostgreSQL', { skip: noPostgres }, async (t) => {
+t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
   const server = await startPostgres()
   const pool = new pg.Pool({ connectionString: server.url, max: 4 })
   t.teardown(async () => {
@@ -53,11 +53,14 @@ t.test('with PostgreSQL', { skip: noPostgres }, async (t) => {
   })
   const query = (text: string, values: unknown[]) => pool.query(text, values)
 
-  t.test('leases are granted, renewed, given, and end by its clock', async (t) => {
-    await keepsLeases(t, postgresLeases({ query }))
-  })
+  t.test(
+    "leases are granted, renewed and handed off, and expire by the server's clock",
+    async (t) => {
+      await keepsLeases(t, postgresLeases({ query }))
+    },
+  )
 
-  t.test('leases end in time though its clock is set back', async (t) => {
+  t.test("leases expire on time even if the server's clock is set back", async (t) => {
     const late = (text: string, values: unknown[]) => {
       t.match(text, 'clock_timestamp()')
       const hourAgo = "(clock_timestamp() - interval '1 hour')"
@@ -66,7 +69,7 @@ t.test('with PostgreSQL', { skip: noPostgres }, async (t) => {
     await outlastsItsClock(t, postgresLeases({ query }), postgresLeases({ query: late }))
   })
 
-  t.test('a role that may not create the table is told so', async (t) => {
+  t.test('a role without the necessary privileges gets a permission error', async (t) => {
     await pool.query('create role service login; revoke create on schema public from public')
     const service = new pg.Pool({ connectionString: server.url.replace('gyre@', 'service@') })
     t.teardown(() => service.end())
@@ -82,7 +85,7 @@ t.test('with PostgreSQL', { skip: noPostgres }, async (t) => {
     t.same(await leases.acquire(request), { slots: [1], seen: 0n }, 'no other right is needed')
   })
 
-  t.test('a table that does not exist is made by the first member', async (t) => {
+  t.test('a missing table is created even when several members start concurrently', async (t) => {
     const request = { ring: 'c/r', holder: 'a/1', giver: '', token: 5n, ttlMs: 60_000 }
     const starts = Array.from({ length: 12 }, (_, slot) => {
       return postgresLeases({ query, table: 'cold' }).acquire({ ...request, slots: [slot] })
@@ -93,85 +96,91 @@ t.test('with PostgreSQL', { skip: noPostgres }, async (t) => {
     )
   })
 
-  t.test('while the database is down no member acts; then all is as before', async (t) => {
-    pool.on('error', () => {})
-    const cluster = await joinCluster({ id: 'solo', bind: '127.0.0.1:0', profile: 'local' })
-    t.teardown(() => cluster.close())
-    const faults: string[] = []
-    cluster.on('fault', (error) => void faults.push((error as GyreError).code))
-    const leases = postgresLeases({ query, table: 'downtime' })
-    const ring = cluster.ring('solo', { slots: 4, mode: 'lease', leases, stopAfterMs: 500 })
-    const signals: AbortSignal[] = []
-    ring.on('acquire', ({ signal }) => void signals.push(signal))
-    const acts = async (): Promise<boolean> => {
-      try {
-        return await ring.runSlot(0, ({ check }) => check())
-      } catch (error) {
-        t.equal((error as GyreError).code, 'NOT_OWNER')
-        return false
+  t.test(
+    'no member owns a slot while the database is down, and ownership resumes afterwards',
+    async (t) => {
+      pool.on('error', () => {})
+      const cluster = await joinCluster({ id: 'solo', bind: '127.0.0.1:0', profile: 'local' })
+      t.teardown(() => cluster.close())
+      const faults: string[] = []
+      cluster.on('fault', (error) => void faults.push((error as GyreError).code))
+      const leases = postgresLeases({ query, table: 'downtime' })
+      const ring = cluster.ring('solo', { slots: 4, mode: 'lease', leases, stopAfterMs: 500 })
+      const signals: AbortSignal[] = []
+      ring.on('acquire', ({ signal }) => void signals.push(signal))
+      const acts = async (): Promise<boolean> => {
+        try {
+          return await ring.runSlot(0, ({ check }) => check())
+        } catch (error) {
+          t.equal((error as GyreError).code, 'NOT_OWNER')
+          return false
+        }
       }
-    }
-    await until(acts)
-    await server.down()
-    await until(async () => !(await acts()))
-    // `check` looks at the clock itself; the signal comes with the next tick.
-    await until(() => signals.every(({ aborted }) => aborted))
-    await sleep(1_000)
-    t.notOk(await acts())
-    t.same(faults, ['LEASES_DOWN'], 'told once')
-    await server.up()
-    await until(acts)
-    t.notOk(signals.at(-1)?.aborted)
-  })
+      await until(acts)
+      await server.down()
+      await until(async () => !(await acts()))
+      // `check()` reads the clock directly, whereas the signal is aborted only at the next tick.
+      await until(() => signals.every(({ aborted }) => aborted))
+      await sleep(1_000)
+      t.notOk(await acts())
+      t.same(faults, ['LEASES_DOWN'], 'told once')
+      await server.up()
+      await until(acts)
+      t.notOk(signals.at(-1)?.aborted)
+    },
+  )
 
-  t.test('the example does each job once, through a kill and a stop', async (t) => {
-    const env = { DATABASE_URL: server.url }
-    const args = (id: string): string[] => ['--id', id, '--profile', 'local']
-    const first = await startExample('jobs-postgres/worker.js', args('w0'), env)
-    const seed = ['--seed', first.ready.endpoint]
-    const others = await Promise.all(
-      ['w1', 'w2'].map((id) =>
-        startExample('jobs-postgres/worker.js', [...args(id), ...seed], env),
-      ),
-    )
-    const all = [first, ...others]
-    t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
-    // Effects are counted by the database itself.
-    await pool.query(`create table effects (job int)`)
-    await pool.query(`create function note() returns trigger language plpgsql as
-      $$ begin insert into effects values (new.id); return new; end $$`)
-    await pool.query(`create trigger done after update of result on jobs
-      for each row execute function note()`)
-    await pool.query(
-      'insert into jobs (slot, payload) select i % 32, i from generate_series(1, 2000) i',
-    )
-    const left = async (): Promise<number> => {
-      const { rows } = await pool.query(
-        'select count(*)::int as left from jobs where result is null',
+  t.test(
+    'the jobs example runs each job once while one worker is killed and another is paused',
+    async (t) => {
+      const env = { DATABASE_URL: server.url }
+      const args = (id: string): string[] => ['--id', id, '--profile', 'local']
+      const first = await startExample('jobs-postgres/worker.js', args('w0'), env)
+      const seed = ['--seed', first.ready.endpoint]
+      const others = await Promise.all(
+        ['w1', 'w2'].map((id) =>
+          startExample('jobs-postgres/worker.js', [...args(id), ...seed], env),
+        ),
       )
-      return rows[0].left as number
-    }
-    for (let i = 0; i < 300 && (await left()) > 1_300; i++) await sleep(50)
-    await stopExample(others[0], 'SIGKILL')
-    others[1].child.kill('SIGSTOP')
-    await sleep(3_000)
-    others[1].child.kill('SIGCONT')
-    for (let i = 0; i < 600 && (await left()) > 0; i++) await sleep(50)
-    t.equal(await left(), 0)
-    const { rows } = await pool.query(
-      'select count(*)::int as effects, count(distinct job)::int as jobs from effects',
-    )
-    t.same(rows, [{ effects: 2_000, jobs: 2_000 }])
-    const seen = await fetch(`http://127.0.0.1:${first.ready.port}/jobs`)
-    const { waiting, workers } = (await seen.json()) as {
-      readonly waiting: number
-      readonly workers: readonly { readonly parts: number; readonly done: number }[]
-    }
-    const sum = (of: 'parts' | 'done'): number => workers.reduce((all, one) => all + one[of], 0)
-    t.same([waiting, sum('parts'), sum('done')], [0, 32, 2_000], 'and its page tells so')
-    const wrong = await pool.query('select id from jobs where result <> payload * 2')
-    t.equal(wrong.rowCount, 0)
-    await stopExample(others[1])
-    await stopExample(first)
-  })
+      const all = [first, ...others]
+      t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
+      // A trigger records every write, so that the database itself counts duplicates.
+      await pool.query(`create table effects (job int)`)
+      await pool.query(`create function note() returns trigger language plpgsql as
+      $$ begin insert into effects values (new.id); return new; end $$`)
+      await pool.query(`create trigger done after update of result on jobs
+      for each row execute function note()`)
+      await pool.query(
+        'insert into jobs (slot, payload) select i % 32, i from generate_series(1, 2000) i',
+      )
+      const left = async (): Promise<number> => {
+        const { rows } = await pool.query(
+          'select count(*)::int as left from jobs where result is null',
+        )
+        return rows[0].left as number
+      }
+      for (let i = 0; i < 300 && (await left()) > 1_300; i++) await sleep(50)
+      await stopExample(others[0], 'SIGKILL')
+      others[1].child.kill('SIGSTOP')
+      await sleep(3_000)
+      others[1].child.kill('SIGCONT')
+      for (let i = 0; i < 600 && (await left()) > 0; i++) await sleep(50)
+      t.equal(await left(), 0)
+      const { rows } = await pool.query(
+        'select count(*)::int as effects, count(distinct job)::int as jobs from effects',
+      )
+      t.same(rows, [{ effects: 2_000, jobs: 2_000 }])
+      const seen = await fetch(`http://127.0.0.1:${first.ready.port}/jobs`)
+      const { waiting, workers } = (await seen.json()) as {
+        readonly waiting: number
+        readonly workers: readonly { readonly parts: number; readonly done: number }[]
+      }
+      const sum = (of: 'parts' | 'done'): number => workers.reduce((all, one) => all + one[of], 0)
+      t.same([waiting, sum('parts'), sum('done')], [0, 32, 2_000], 'and its page tells so')
+      const wrong = await pool.query('select id from jobs where result <> payload * 2')
+      t.equal(wrong.rowCount, 0)
+      await stopExample(others[1])
+      await stopExample(first)
+    },
+  )
 })

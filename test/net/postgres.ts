@@ -16,13 +16,15 @@ import '../base/children.js'
 
 const HOME = '/usr/lib/postgresql'
 
-/** Where Debian keeps PostgreSQL's programs; undefined: it is not installed. */
+/**
+ * Returns the folder of Debian's PostgreSQL programs, or undefined if PostgreSQL is not installed.
+ */
 function binaries(): string | undefined {
   const [newest] = existsSync(HOME) ? readdirSync(HOME).sort((a, b) => Number(b) - Number(a)) : []
   return newest === undefined ? undefined : `${HOME}/${newest}/bin`
 }
 
-/** Why no server can be started here; undefined: it can. */
+/** The reason why PostgreSQL cannot be started on this machine, or undefined if it can. */
 export const noPostgres: string | undefined = whyNot()
 
 function whyNot(): string | undefined {
@@ -30,24 +32,29 @@ function whyNot(): string | undefined {
   return undefined
 }
 
-/** A server of our own, on loopback, with an empty database. */
+/** A temporary PostgreSQL server on loopback, with an empty database. */
 export interface PostgresServer {
   readonly url: string
-  /** Has its socket. */
+  /** The directory that contains the server's Unix socket. */
   readonly dir: string
-  /** It ends at once, as if killed. */
+  /** Stops the server immediately, as in a crash. */
   down(): Promise<void>
-  /** And is back, with what was committed. */
+  /** Starts the server again with its committed data. */
   up(): Promise<void>
-  /** Stops all of its processes where they are, as if its host hung; `false`: they go on. */
+  /**
+   * Suspends all server processes to simulate a frozen host, or resumes them if `hangs` is false.
+   */
   hang(hangs: boolean): void
-  /** Makes a standby the primary. */
+  /** Promotes a standby to primary. */
   promote(): void
-  /** Ends it, and removes what it has left. */
+  /** Stops the server and removes its files. */
   stop(): Promise<void>
 }
 
-/** `primary`: the new server is its standby, and has its data. */
+/**
+ * Starts a PostgreSQL server. If `primary` is given, the new server is a standby with a copy of its
+ * data.
+ */
 export async function startPostgres(primary?: PostgresServer): Promise<PostgresServer> {
   const bin = binaries() as string
   const dir = mkdtempSync(join(tmpdir(), 'gyre-postgres-'))
@@ -82,7 +89,8 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
     up,
     hang(hangs) {
       const parent = server.pid as number
-      // While the parent stands still, it has no new children, and keeps the ids of those that end.
+      // Suspend the parent first, so that it neither forks new children nor reaps old ones while
+      // their pids are in use here.
       process.kill(parent, 'SIGSTOP')
       const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8')
       const all = [...children.trim().split(' ').map(Number), parent]
@@ -90,7 +98,8 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
     },
     promote: () => void execFileSync(`${bin}/pg_ctl`, ['promote', '-D', data], options),
     async stop() {
-      // It waits for connections that are being closed, but not for ever.
+      // SIGTERM waits for clients to disconnect, so fall back to a fast shutdown after three
+      // seconds.
       const impatient = setTimeout(() => server.kill('SIGINT'), 3_000)
       await end('SIGTERM')
       clearTimeout(impatient)
@@ -101,12 +110,12 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
 
 const BOUNCER = '/usr/sbin/pgbouncer'
 
-/** Why PgBouncer cannot be started here; undefined: it can. */
+/** The reason why PgBouncer cannot be started on this machine, or undefined if it can. */
 export const noBouncer: string | undefined = existsSync(BOUNCER) ? undefined : `no ${BOUNCER}`
 
 /**
- * PgBouncer in transaction mode, in front of a server on port `to` of loopback, with the settings that
- * docs/guides/lease-stores.md names. Returns its port, and a function that ends it.
+ * Starts PgBouncer in transaction mode in front of the local server on port `to`, with the settings
+ * from docs/guides/lease-stores.md. Returns its port and a function that stops it.
  */
 export async function startBouncer(
   to: number,
@@ -143,7 +152,10 @@ export async function startBouncer(
   }
 }
 
-/** PostgreSQL and PgBouncer refuse to run as root; Debian makes a user for them. */
+/**
+ * Returns the ids of Debian's `postgres` user when running as root, because PostgreSQL and
+ * PgBouncer refuse to run as root.
+ */
 function asPostgres(): { readonly uid?: number; readonly gid?: number } {
   if (process.getuid?.() !== 0) return {}
   const id = (flag: string): number => Number(execFileSync('id', [flag, 'postgres']))

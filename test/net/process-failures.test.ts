@@ -12,7 +12,8 @@ import { readKeyring } from '../../lib/encryption/index.js'
 import { componentsOf } from '../base/parts.js'
 import { until } from './until.js'
 
-// What the machine may do to a process: kill it at any moment, and run out of file descriptors or disk space.
+// Tests processes that are killed at arbitrary moments, or that run out of file descriptors or disk
+// space.
 
 const WRITER = `
 import { SnapshotFile, readSnapshot } from './lib/cluster/joining/snapshot-file.js'
@@ -34,7 +35,7 @@ for (;;) {
 }
 `
 
-t.test('snapshots and keyrings are whole whenever their process ends', async (t) => {
+t.test('snapshot and keyring files stay intact whenever their process is killed', async (t) => {
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-kills-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   let last = 0
@@ -87,7 +88,7 @@ await cluster.leave()
 `
 
 t.test(
-  'a member without file descriptors says so, stays, and goes on once it has some',
+  'a member without file descriptors reports a fault, stays in the cluster and recovers',
   async (t) => {
     const cluster = await joinCluster({ id: 'well', profile: 'local' })
     t.teardown(() => cluster.close())
@@ -109,7 +110,7 @@ t.test(
   },
 )
 
-t.test('a full disk has room for a small snapshot: that of the last one', async (t) => {
+t.test('on a full disk, a snapshot is written into the space of the previous one', async (t) => {
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-full-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const path = pathTo(folder, 'snapshot')
@@ -123,7 +124,8 @@ t.test('a full disk has room for a small snapshot: that of the last one', async 
   const { snapshot } = inside.inbound.deps
   t.ok(await snapshot.keep())
   const kept = readFileSync(path, 'utf8')
-  // Whatever is written there finds no space. `test/net/disks.test.ts` has disks that are full.
+  // Every write to /dev/full fails with ENOSPC. test/net/disks.test.ts uses disks that are really
+  // full.
   symlinkSync('/dev/full', `${path}.new`)
   cluster.setTraits({ weight: 2 })
   t.ok(await snapshot.keep())

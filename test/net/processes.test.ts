@@ -6,8 +6,8 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// The real thing: processes of the built package, killed with real signals. They run dist/, which
-// `npm test` has just built.
+// Runs the built package in real processes and sends them real signals. The tests need an
+// up-to-date dist/.
 
 const MAIN = 'dist/lib/cli/main.js'
 const run = promisify(execFile)
@@ -26,14 +26,14 @@ async function gyre(...args: string[]): Promise<Outcome> {
   )
 }
 
-t.test('the demo ends with ok', async (t) => {
-  // Without a profile, it takes one that bears a busy machine.
+t.test('the demo succeeds', async (t) => {
+  // Without --profile, the demo chooses a profile that tolerates a busy machine.
   const { code, stdout } = await gyre('demo', '--nodes', '4', '--slots', '256', '--json')
   t.equal(code, 0, stdout)
   t.match(stdout.trimEnd(), /"ok":true}$/)
 })
 
-t.test('bad arguments: exit 64 and one line', async (t) => {
+t.test('invalid arguments print one line and exit with 64', async (t) => {
   const { code, stdout, stderr } = await gyre('agent', '--rnig', 'jobs')
   t.equal(code, 64)
   t.equal(stdout, '')
@@ -56,7 +56,7 @@ t.test('an agent leaves on SIGTERM and on SIGINT', async (t) => {
   }
 })
 
-t.test('an agent whose reader has gone leaves', async (t) => {
+t.test('an agent leaves cleanly when its stdout has been closed', async (t) => {
   const child = spawn(process.execPath, [MAIN, 'agent', '--id', 'a'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
@@ -67,13 +67,13 @@ t.test('an agent whose reader has gone leaves', async (t) => {
   t.equal(code, 0)
 })
 
-t.test('gyre sim runs out of the built package', async (t) => {
+t.test('gyre sim runs from the built package', async (t) => {
   const { code, stdout } = await gyre('sim', 'run', 'leave', '--json')
   t.equal(code, 0)
   t.match(JSON.parse(stdout), { plan: { name: 'leave' }, verdict: 'pass' })
 })
 
-t.test('the example of messages shows them all', async (t) => {
+t.test('the messages example demonstrates every kind of message', async (t) => {
   const { stdout } = await run(process.execPath, ['examples/messages.js'])
   for (const line of [
     /^b greets Ann, sent by a$/m,
@@ -86,14 +86,14 @@ t.test('the example of messages shows them all', async (t) => {
   }
 })
 
-t.test('the examples of a simulation pass, in node:test and in tap', async (t) => {
+t.test('the simulation examples pass under node:test and tap', async (t) => {
   const node = await run(process.execPath, ['--test', 'examples/simulate-node.test.js'])
   t.match(node.stdout, /# pass 1\n# fail 0/)
   const tap = await run(process.execPath, ['examples/simulate-tap.test.js'])
   t.match(tap.stdout, /ok 1 - taken over after/)
 })
 
-t.test('the example of the README works with its neighbours, and leaves', async (t) => {
+t.test('the worker example joins another process and leaves on SIGTERM', async (t) => {
   const start = (...args: string[]) => {
     const child = spawn(process.execPath, ['examples/worker.js', ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -117,7 +117,7 @@ t.test('the example of the README works with its neighbours, and leaves', async 
   await until(() => first.lines.some((line) => line.endsWith('alive → left')))
 })
 
-t.test('NODE_DEBUG shows the log of a member that has no logger', async (t) => {
+t.test('NODE_DEBUG prints the log of a member that has no logger', async (t) => {
   const { stderr } = await run(
     process.execPath,
     [

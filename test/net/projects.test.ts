@@ -9,16 +9,16 @@ import { FakeTerminal } from '../cli/terminal.js'
 import { freePort } from './free-port.js'
 import { bin, complaints, project, run, TSC } from '../consumers/project.js'
 
-// Projects of users, with their compilers, bundlers and module systems. They use the built package. Other
-// settings of TypeScript are in test/long/consumers.test.ts.
+// Uses the built package from projects with various compilers, bundlers and module systems.
+// test/long/consumers.test.ts covers more TypeScript settings.
 
-t.test('types are found, and exact', async (t) => {
+t.test('a strict program compiles with nodenext module resolution', async (t) => {
   t.equal(await complaints(t, TSC, '--module', 'nodenext'), '')
 })
 
-t.test('a program in one file, made by esbuild, runs', async (t) => {
+t.test('a program runs after esbuild has bundled it into one file', async (t) => {
   const cwd = project(t, { 'package.json': '{"type":"module"}' })
-  // The line that docs/installation.md gives.
+  // This is the banner that docs/installation.md recommends.
   const banner =
     "--banner:js=import { createRequire as from } from 'node:module'; const require = from(import.meta.url);"
   const flags = ['--bundle', '--platform=node', '--format=esm', '--outfile=out.mjs', banner]
@@ -27,7 +27,7 @@ t.test('a program in one file, made by esbuild, runs', async (t) => {
   t.equal(stdout, 'slots: 16 true\n')
 })
 
-t.test('CommonJS can require it', async (t) => {
+t.test('a CommonJS program can require gyre', async (t) => {
   const text = `
     const { joinCluster } = require('gyre')
     joinCluster({ bind: '127.0.0.1:0' }).then((cluster) => cluster.leave()).then(() => console.log('left'))
@@ -37,10 +37,10 @@ t.test('CommonJS can require it', async (t) => {
   t.equal(stdout, 'left\n')
 })
 
-t.test('gyre init makes a service that works as it is', async (t) => {
+t.test('gyre init creates a service that works without changes', async (t) => {
   const dir = t.testdir()
   const cwd = join(dir, 'shop')
-  /** The exit code of `gyre init`, and what it says. */
+  /** Runs `gyre init`, and returns its exit code and output. */
   const init = async (...folders: string[]): Promise<readonly [code: number, said: string]> => {
     const terminal = new FakeTerminal()
     const code = await gyre(['init', ...folders], terminal)
@@ -60,7 +60,7 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   t.match(await init(cwd), [64, /shop" is not empty; choose a new or empty folder \[BAD_OPTION\]$/])
   t.match(await init(), [64, /expected one folder/])
   t.match(await init('My Shop'), [64, /a folder name of up to 50 lowercase letters/])
-  // What `npm install` would do.
+  // Link the dependencies instead of running `npm install`.
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(process.cwd(), join(cwd, 'node_modules/gyre'))
   symlinkSync(join(process.cwd(), 'node_modules/@types'), join(cwd, 'node_modules/@types'))
@@ -69,7 +69,7 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   await run(TSC, [], { cwd })
   const { stdout } = await run(process.execPath, ['--test', 'dist/test/'], { cwd })
   t.match(stdout, /# pass 1\n# fail 0/)
-  // As its README starts it, with free ports.
+  // Start the service with the commands from its README, but on free ports.
   const commands = readFileSync(join(cwd, 'README.md'), 'utf8').match(
     /(?<=^node dist\/src\/main.js ).*$/gm,
   )!
@@ -96,10 +96,10 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   t.equal(await (await fetch(`${two.url}/visits/constructor`)).text(), '1\n')
   t.equal((await fetch(`${two.url}/readyz`)).status, 200)
   t.equal((await fetch(`${two.url}/status`)).status, 404, 'its users see nothing of the cluster')
-  // A browser shows its page.
+  // Keep an event stream open, as a browser that shows the status page would.
   const events = await fetch(new URL('/events', one.page))
   const ended = events.text()
-  // A host that shuts down sends it twice, and its terminal closes.
+  // A host that shuts down sends SIGTERM twice, and the closing terminal sends SIGHUP.
   for (const signal of ['SIGTERM', 'SIGTERM', 'SIGHUP'] as const) one.child.kill(signal)
   const exit = once(one.child, 'exit')
   let visits = 2
@@ -108,7 +108,7 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   t.match(await ended, /^: open/)
   t.equal(await visit(two), `${++visits}\n`)
   const again = await start(commands[0])
-  // Meanwhile it gets its users back.
+  // The counts must stay correct while slots move back to the restarted process.
   for (const end = performance.now() + 2_000; performance.now() < end;) {
     const [first, second] = [await visit(again), await visit(two)]
     if (first === `${++visits}\n` && second === `${++visits}\n`) continue
@@ -116,7 +116,7 @@ t.test('gyre init makes a service that works as it is', async (t) => {
   }
 })
 
-/** A process of the service that `gyre init` has made. */
+/** A running process of the service that `gyre init` created. */
 interface Running {
   readonly child: ChildProcess
   readonly url: string

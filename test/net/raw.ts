@@ -1,8 +1,8 @@
 import { connect } from 'node:net'
 
 /**
- * Sends bytes on a connection of their own, to a port or a Unix socket; resolves with all that comes
- * back.
+ * Sends raw bytes on a new connection to a local port or a Unix socket. Resolves with everything
+ * received when the connection closes.
  */
 export function raw(to: number | string, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {

@@ -2,7 +2,7 @@ import { joinCluster, type Cluster, type ClusterOptions } from '../../lib/index.
 import type { Test } from 'tap'
 import { until } from './until.js'
 
-// Clusters over real sockets.
+// Starts a member on real sockets, and closes it when the test ends.
 
 export async function join(t: Test, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await joinCluster({ profile: 'local', ...options })
@@ -10,7 +10,10 @@ export async function join(t: Test, options: ClusterOptions = {}): Promise<Clust
   return cluster
 }
 
-/** Members `m0`, `m1`, …: the first is everybody's seed. */
+/**
+ * Starts the members `m0`, `m1` and so on, with `m0` as the seed, and waits until they all see each
+ * other.
+ */
 export async function cluster(
   t: Test,
   count: number,

@@ -7,20 +7,20 @@ import '../base/children.js'
 
 const SERVER = '/usr/bin/redis-server'
 
-/** Why no server can be started here; undefined: it can. */
+/** The reason why Redis cannot be started on this machine, or undefined if it can. */
 export const noRedis: string | undefined = existsSync(SERVER) ? undefined : `no ${SERVER}`
 
 export interface RedisServer {
-  /** Path of its socket. */
+  /** Path of the server's Unix socket. */
   readonly path: string
-  /** Stops the process where it is, as if its host hung; `false`: it goes on. */
+  /** Suspends the server to simulate a frozen host, or resumes it if `hangs` is false. */
   hang(hangs: boolean): void
   stop(): Promise<void>
 }
 
 /**
- * A server of our own on a socket in a directory of its own, with nothing in it; with a `port`, on that port of
- * loopback too. `more`: further arguments.
+ * Starts an empty Redis server on a Unix socket in a temporary directory. If `port` is given, the
+ * server also listens on that loopback port. `more` contains additional command-line arguments.
  */
 export async function startRedis(port = 0, more: readonly string[] = []): Promise<RedisServer> {
   const dir = mkdtempSync(join(tmpdir(), 'gyre-redis-'))

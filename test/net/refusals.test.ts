@@ -11,8 +11,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import { cluster, join } from './real-cluster.js'
 import t from 'tap'
 
-t.test('Refusals', async (t) => {
-  t.test('bad options are refused at once, by name', async (t) => {
+t.test('Rejected options and joins', async (t) => {
+  t.test('an invalid option is rejected immediately, and the error names it', async (t) => {
     const wrong: [object, string, RegExp][] = [
       [{ sedes: [] }, 'BAD_OPTION', /unknown option "sedes"/],
       [{ id: '' }, 'BAD_ID', /1…128 bytes of UTF-8, got ""/],
@@ -36,21 +36,24 @@ t.test('Refusals', async (t) => {
     }
   })
 
-  t.test('a port in use', async (t) => {
+  t.test('a port that is in use fails with BIND_FAILED', async (t) => {
     const one = await join(t)
     await t.rejects(join(t, { bind: one.self.endpoint }), { code: 'BIND_FAILED' })
   })
 
-  t.test('another cluster name: the joiner is told, and the cluster does not change', async (t) => {
-    const one = await join(t, { cluster: 'red' })
-    await t.rejects(join(t, { cluster: 'blue', seeds: [one.self.endpoint] }), {
-      code: 'JOIN_REFUSED',
-      message: /CLUSTER_MISMATCH.*expected the cluster "red", got "blue"/,
-    })
-    t.equal(one.members.length, 1)
-  })
+  t.test(
+    'a member with a different cluster name is rejected, and the cluster is unaffected',
+    async (t) => {
+      const one = await join(t, { cluster: 'red' })
+      await t.rejects(join(t, { cluster: 'blue', seeds: [one.self.endpoint] }), {
+        code: 'JOIN_REFUSED',
+        message: /CLUSTER_MISMATCH.*expected the cluster "red", got "blue"/,
+      })
+      t.equal(one.members.length, 1)
+    },
+  )
 
-  t.test('an aborted join', async (t) => {
+  t.test('an aborted join fails with ABORTED', async (t) => {
     await t.rejects(join(t, { signal: AbortSignal.abort() }), { code: 'ABORTED' })
     const late = join(t, { minMembers: 2, signal: AbortSignal.timeout(50) })
     await t.rejects(late, { code: 'ABORTED' })
@@ -59,7 +62,7 @@ t.test('Refusals', async (t) => {
   })
 
   t.test(
-    'a duplicate id: the later process stays, the other is told and owns nothing',
+    'with a duplicate id, the later process stays and the earlier one shuts down',
     async (t) => {
       const [first, second] = await cluster(t, 2)
       const ring = second.ring('jobs')
@@ -87,7 +90,7 @@ t.test('Refusals', async (t) => {
     },
   )
 
-  t.test('who is superseded leaves the snapshot to its successor', async (t) => {
+  t.test("a superseded member does not overwrite its successor's snapshot", async (t) => {
     const snapshot = pathTo(t.testdir(), 'snapshot.json')
     const first = await join(t, { id: 'a' })
     const seeds = [first.self.endpoint]
@@ -99,7 +102,7 @@ t.test('Refusals', async (t) => {
     t.equal(readFileSync(snapshot, 'utf8'), 'of another process')
   })
 
-  t.test('a clock a year ahead', async (t) => {
+  t.test('a clock that is a year ahead fails the join with CLOCK_SKEW', async (t) => {
     const peer = await bindUdp(parseEndpoint('127.0.0.1:0'))
     t.teardown(() => peer.close())
     const { endpoint } = peer
@@ -172,7 +175,7 @@ t.test('Refusals', async (t) => {
     stream.close()
   })
 
-  t.test('a seed that is something else altogether', async (t) => {
+  t.test('a seed that speaks another protocol is ignored', async (t) => {
     const says = ['HTTP/1.1 400 Bad Request\r\n\r\n', frame(Buffer.from([255])), '']
     for (const text of says) {
       const server = createServer((socket) => {
@@ -189,7 +192,7 @@ t.test('Refusals', async (t) => {
     }
   })
 
-  t.test('a ring asked for with other options, or bad ones', async (t) => {
+  t.test('opening a ring with invalid or conflicting options fails', async (t) => {
     const one = await join(t)
     const ring = one.ring('jobs', { slots: 64 })
     t.equal(one.ring('jobs'), ring)
@@ -207,8 +210,8 @@ t.test('Refusals', async (t) => {
   })
 })
 
-t.test('Handlers', async (t) => {
-  t.test('one that throws stops neither its neighbours nor the protocol', async (t) => {
+t.test('Event listeners and shutdown', async (t) => {
+  t.test('a listener that throws affects neither other listeners nor the protocol', async (t) => {
     const [first] = await cluster(t, 2)
     const faults: string[] = []
     const calls: string[] = []
@@ -235,7 +238,7 @@ t.test('Handlers', async (t) => {
     await until(() => calls.includes('m3') && faults.length === 5)
   })
 
-  t.test('what a listener causes is told behind what is being told', async (t) => {
+  t.test('an event that a listener causes is emitted after the current event', async (t) => {
     const [first] = await cluster(t, 2)
     const told: string[] = []
     first.on('member', ({ id }) => {
@@ -247,7 +250,7 @@ t.test('Handlers', async (t) => {
     t.same(told, ['m2', 'm0'])
   })
 
-  t.test('closed twice, it is closed both times', async (t) => {
+  t.test('a repeated close() or leave() also waits until the port is released', async (t) => {
     const one = await join(t)
     const { endpoint } = one.self
     void one.close()
@@ -259,7 +262,7 @@ t.test('Handlers', async (t) => {
     t.ok((await join(t, { bind: endpoint })).members.length === 1)
   })
 
-  t.test('an aborted join leaves nothing behind', async (t) => {
+  t.test('a join can be aborted while a seed is not responding', async (t) => {
     const silent = createServer(() => {})
     silent.listen(0, '127.0.0.1')
     await once(silent, 'listening')
@@ -270,7 +273,7 @@ t.test('Handlers', async (t) => {
     await t.rejects(joining, { code: 'ABORTED' })
   })
 
-  t.test('without a listener a fault becomes a warning', async (t) => {
+  t.test('a fault becomes a process warning if it has no listener', async (t) => {
     const warned = once(process, 'warning')
     const one = await join(t)
     one.ring('jobs').on('change', () => {
@@ -280,7 +283,7 @@ t.test('Handlers', async (t) => {
     t.match(await warned, [{ name: 'GyreWarning', message }])
   })
 
-  t.test('a ring tells what was gained and lost, batched if wanted', async (t) => {
+  t.test('a ring reports gained and lost slots, in batches if batchMs is set', async (t) => {
     const [first] = await cluster(t, 2)
     const [now, later] = [
       first.ring('now', { slots: 64 }),
@@ -316,7 +319,7 @@ t.test('Handlers', async (t) => {
     await first.leave()
   })
 
-  t.test('binding to more than loopback is warned of', async (t) => {
+  t.test('binding to a non-loopback address without encryption causes a warning', async (t) => {
     const warnings: string[] = []
     const logger = {
       info() {},

@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process'
 import t from 'tap'
 import '../base/children.js'
 
-// The short form of `npm run test:soak -- services`.
+// A short version of `npm run test:soak -- services`.
 
-t.test('clients cannot tell a service behind gyre from the same service alone', (t) => {
+t.test('clients cannot distinguish a service behind gyre from the standalone service', (t) => {
   const args = ['--import=./test/typescript.mjs', 'test/services/compare.js', '--short']
   execFile(process.execPath, args, (error, table, differences) => {
     t.equal(differences, '')

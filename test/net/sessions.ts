@@ -9,7 +9,8 @@ async function start(id: string, seed?: string): Promise<ExampleProcess> {
 }
 
 /**
- * Clients count visits on four processes, of which some are restarted one after another, and one is killed.
+ * Runs the sessions example in four processes, and checks that visit counts stay correct while
+ * `restarts` processes are restarted in turn and one is killed.
  */
 export async function sessions(t: Test, restarts: number): Promise<void> {
   const running: ExampleProcess[] = []
@@ -24,7 +25,10 @@ export async function sessions(t: Test, restarts: number): Promise<void> {
   const run = { over: false }
   const wrong: string[] = []
   const counted = new Map<string, number>()
-  /** Whom clients may ask: not one that is about to stop. */
+  /**
+   * Indexes of the processes that clients may use. A process is removed from the list before it
+   * stops.
+   */
   let open = [0, 1, 2, 3]
   const client = async (name: string): Promise<void> => {
     while (!run.over) {
@@ -58,7 +62,8 @@ export async function sessions(t: Test, restarts: number): Promise<void> {
   t.comment(`${asked} requests, ${Math.round(asked / seconds)} a second`)
   run.over = true
   await Promise.all(clients)
-  // A kill: what was answered is there, whoever is asked.
+  // After a crash, every acknowledged count must still be available through every remaining
+  // process.
   const [dead] = running.splice(2, 1)
   dead.child.kill('SIGKILL')
   for (const [name, count] of counted) {

@@ -12,9 +12,9 @@ import { join } from './real-cluster.js'
 import { until } from './until.js'
 import '../base/children.js'
 
-// What clients of a service meet behind its agents.
+// Tests how a service behind sidecar agents behaves from the point of view of its clients.
 
-/** Two agents, each beside a copy of one service. */
+/** Starts two instances of a service, each with its own agent. */
 async function copies(
   t: Test,
   answer: (copy: number, asked: IncomingMessage, response: ServerResponse) => void,
@@ -58,7 +58,7 @@ async function copies(
   return all
 }
 
-/** Keeps cookies as a browser does. */
+/** An HTTP client that stores cookies as a browser does. */
 class Browser {
   private readonly cookies = new Map<string, string>()
 
@@ -73,64 +73,75 @@ class Browser {
   }
 }
 
-t.test('with key: session, a login stays with the copy that has it', async (t) => {
-  const known = [new Map<string, string>(), new Map<string, string>()]
-  let logins = 0
-  const all = await copies(
-    t,
-    (copy, { url, headers }, response) => {
-      const sid = String(headers.cookie).replace('sid=', '')
-      if (url === '/page') return response.end(known[copy].get(sid) ?? 'who are you?')
-      if (url === '/open') return response.end('hello')
-      // A new id at each login, as frameworks do against stolen ones.
-      known[copy].set(`${++logins}`, `user of ${copy}`)
-      return response.writeHead(200, { 'set-cookie': `sid=${logins}` }).end('welcome')
-    },
-    { key: 'session' },
-  )
-  for (let i = 0; i < 12; i++) {
-    const browser = new Browser()
-    const endpoint = (n: number): string => all[(i + n) % 2].sidecar.endpoint
-    t.equal(await browser.get(endpoint(0), '/open'), 'hello')
-    for (const login of [1, 2]) {
-      t.equal(await browser.get(endpoint(login), '/login'), 'welcome')
-      for (const n of [0, 1]) t.match(await browser.get(endpoint(n), '/page'), /^user of/)
+t.test(
+  "with `key: session`, a client's requests stay with the instance that holds its login",
+  async (t) => {
+    const known = [new Map<string, string>(), new Map<string, string>()]
+    let logins = 0
+    const all = await copies(
+      t,
+      (copy, { url, headers }, response) => {
+        const sid = String(headers.cookie).replace('sid=', '')
+        if (url === '/page') return response.end(known[copy].get(sid) ?? 'who are you?')
+        if (url === '/open') return response.end('hello')
+        // Issue a new session id at each login, as frameworks do to prevent session fixation.
+        known[copy].set(`${++logins}`, `user of ${copy}`)
+        return response.writeHead(200, { 'set-cookie': `sid=${logins}` }).end('welcome')
+      },
+      { key: 'session' },
+    )
+    for (let i = 0; i < 12; i++) {
+      const browser = new Browser()
+      const endpoint = (n: number): string => all[(i + n) % 2].sidecar.endpoint
+      t.equal(await browser.get(endpoint(0), '/open'), 'hello')
+      for (const login of [1, 2]) {
+        t.equal(await browser.get(endpoint(login), '/login'), 'welcome')
+        for (const n of [0, 1]) t.match(await browser.get(endpoint(n), '/page'), /^user of/)
+      }
     }
-  }
-})
+  },
+)
 
-t.test('a busy service is not called dead, one that refuses is', async (t) => {
-  const state = { isBusy: false }
-  const all = await copies(
-    t,
-    async (copy, _asked, response) => {
-      if (copy === 0) while (state.isBusy) await sleep(20)
-      response.end(`${copy}`)
-    },
-    { key: 'header x-user', health: '/healthz', silenceMs: 4_000 },
-  )
-  const ring = all[0].cluster.ring('web')
-  const user = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) => ring.owns(one)) as string
-  const ask = async (headers: Record<string, string> = {}): Promise<string> => {
-    const answer = await fetch(`http://${all[0].sidecar.endpoint}/`, { headers })
-    return `${answer.status} ${await answer.text()}`
-  }
-  state.isBusy = true
-  const slow = ask({ 'x-user': user })
-  await sleep(3_000)
-  t.ok(ring.owns(user), 'after three seconds without an answer')
-  state.isBusy = false
-  t.equal(await slow, '200 0')
-  state.isBusy = true
-  await until(() => !ring.owns(user))
-  state.isBusy = false
-  await until(() => ring.owns(user))
-  all[0].service.close().closeAllConnections()
-  await until(() => !ring.owns(user), 3_000)
-  t.equal(await ask(), '200 1', 'a request without a key finds a copy that works')
-})
+t.test(
+  'a busy service keeps its slots for silenceMs, and one that refuses connections loses them',
+  async (t) => {
+    const state = { isBusy: false }
+    const all = await copies(
+      t,
+      async (copy, _asked, response) => {
+        if (copy === 0) while (state.isBusy) await sleep(20)
+        response.end(`${copy}`)
+      },
+      { key: 'header x-user', health: '/healthz', silenceMs: 4_000 },
+    )
+    const ring = all[0].cluster.ring('web')
+    const user = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) =>
+      ring.owns(one),
+    ) as string
+    const ask = async (headers: Record<string, string> = {}): Promise<string> => {
+      const answer = await fetch(`http://${all[0].sidecar.endpoint}/`, { headers })
+      return `${answer.status} ${await answer.text()}`
+    }
+    state.isBusy = true
+    const slow = ask({ 'x-user': user })
+    await sleep(3_000)
+    t.ok(ring.owns(user), 'after three seconds without an answer')
+    state.isBusy = false
+    t.equal(await slow, '200 0')
+    state.isBusy = true
+    await until(() => !ring.owns(user))
+    state.isBusy = false
+    await until(() => ring.owns(user))
+    all[0].service.close().closeAllConnections()
+    await until(() => !ring.owns(user), 3_000)
+    t.equal(await ask(), '200 1', 'a request without a key finds a copy that works')
+  },
+)
 
-/** An agent with a health check beside a service that answers so. */
+/**
+ * Starts a service that responds with `answer`, and an agent that checks its health at the path
+ * `health`.
+ */
 async function checked(
   t: Test,
   health: string,
@@ -153,7 +164,7 @@ async function checked(
   return { cluster, sidecar, service, lines }
 }
 
-t.test('a wrong path for health is said at once', async (t) => {
+t.test('a wrong health check path is reported immediately', async (t) => {
   const { sidecar, service, lines } = await checked(t, '/health', (_asked, response) => {
     response.writeHead(404).end()
   })
@@ -172,7 +183,7 @@ t.test('a wrong path for health is said at once', async (t) => {
   t.match(lines[1], 'gyre: the service is not responding at http://127.0.0.1:')
 })
 
-t.test('a check that is answered after the agent has stopped changes nothing', async (t) => {
+t.test('a health check response that arrives after the agent has stopped is ignored', async (t) => {
   const held: ServerResponse[] = []
   const { cluster, lines } = await checked(t, '/healthz', (_asked, response) => {
     held.push(response)
@@ -185,7 +196,7 @@ t.test('a check that is answered after the agent has stopped changes nothing', a
   t.same(lines, [])
 })
 
-t.test('an answer that cannot be passed on is asked for once, and reported', async (t) => {
+t.test('a response that cannot be forwarded is reported and not retried', async (t) => {
   let asked = 0
   const all = await copies(
     t,
@@ -204,7 +215,7 @@ t.test('an answer that cannot be passed on is asked for once, and reported', asy
   t.equal(asked, 2)
   t.equal(lines.length, 1, 'the first of 10 s')
   t.match(lines[0], /could not forward a response from the service: GET \/: /)
-  // Without anybody to tell.
+  // The same failure must also be handled by a client that has no error callback.
   const { port } = service.address() as AddressInfo
   const alone = new ServiceClient(`http://127.0.0.1:${port}`)
   const front = createServer((...exchange) => void alone.answer(...exchange, undefined))
@@ -215,19 +226,22 @@ t.test('an answer that cannot be passed on is asked for once, and reported', asy
   front.close().closeAllConnections()
 })
 
-t.test('what is asked of the server itself is answered here', async (t) => {
-  const all = await copies(t, (_copy, _asked, response) => response.end(), { key: 'session' })
-  const port = Number(all[0].sidecar.endpoint.split(':')[1])
-  const asked = 'OPTIONS * HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n'
-  t.match(await raw(port, asked), /^HTTP\/1.1 200 OK\r\n/)
-  const taken = { url: 'http://127.0.0.1:1', listen: all[0].sidecar.endpoint, address: undefined }
-  const paths = { health: undefined, acquire: undefined, release: undefined }
-  const own = { ring: 'other', slots: 16, keyOf: () => undefined, weight: 1 }
-  const second = Sidecar.start({ cluster: all[0].cluster }, { ...taken, ...paths, ...own })
-  await t.rejects(second, { code: 'BIND_FAILED', message: /cannot listen on 127/ })
-})
+t.test(
+  '`OPTIONS *` is answered locally, and a listen address that is in use is reported',
+  async (t) => {
+    const all = await copies(t, (_copy, _asked, response) => response.end(), { key: 'session' })
+    const port = Number(all[0].sidecar.endpoint.split(':')[1])
+    const asked = 'OPTIONS * HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n'
+    t.match(await raw(port, asked), /^HTTP\/1.1 200 OK\r\n/)
+    const taken = { url: 'http://127.0.0.1:1', listen: all[0].sidecar.endpoint, address: undefined }
+    const paths = { health: undefined, acquire: undefined, release: undefined }
+    const own = { ring: 'other', slots: 16, keyOf: () => undefined, weight: 1 }
+    const second = Sidecar.start({ cluster: all[0].cluster }, { ...taken, ...paths, ...own })
+    await t.rejects(second, { code: 'BIND_FAILED', message: /cannot listen on 127/ })
+  },
+)
 
-t.test('a client gets a key also where this member owns none', (t) => {
+t.test('a client is assigned a session key even if this member owns no slots', (t) => {
   const sessions = new StickySessions({ owns: () => false })
   const request = { headers: {}, rawHeaders: [] } as unknown as IncomingMessage
   sessions.assignKey(request, { writeHead: () => {} } as unknown as ServerResponse)

@@ -13,20 +13,20 @@ import '../base/children.js'
 import { until } from './until.js'
 import { freePort } from './free-port.js'
 
-// A service in Python that knows nothing of clusters, and an agent beside each copy of it.
+// Runs a Python service that has no cluster support, with a sidecar agent beside each instance.
 
 const skip = spawnSync('python3', ['--version']).status !== 0 && 'python3 is not installed'
 
 interface Copy {
   readonly id: string
   readonly port: number
-  /** Port of the agent's page. */
+  /** Port of the agent's admin server. */
   readonly observe: number
   readonly agent: ChildProcess
   readonly service: ChildProcess
-  /** Configuration of the agent. */
+  /** Path of the agent's configuration file. */
   readonly path: string
-  /** What the agent has said, by event. */
+  /** The events that the agent has printed. */
   readonly said: Record<string, any>[]
 }
 
@@ -46,7 +46,10 @@ class Fleet {
     return readFileSync(pathTo(this.folder, 'events'), 'utf8')
   }
 
-  /** `timeout`: of its checks of health. A busy machine may need some seconds for one. */
+  /**
+   * Starts a service instance and its agent. `timeout` applies to health checks, which can take
+   * seconds on a busy machine.
+   */
   async start(id: string, timeout = '20s'): Promise<Copy> {
     const [port, listen, bind] = [await freePort(), await freePort(), await freePort()]
     const observe = await freePort()
@@ -71,7 +74,9 @@ class Fleet {
     return copy
   }
 
-  /** Starts the agent of a copy; resolves once it is a member. */
+  /**
+   * Starts an agent with the given configuration file, and resolves when it has joined the cluster.
+   */
   async agentOf(path: string): Promise<Pick<Copy, 'agent' | 'said'>> {
     const args = ['dist/lib/cli/main.js', 'agent', '--json', '--config', path]
     const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -79,7 +84,7 @@ class Fleet {
     agent.stdout.on('data', (text) => {
       for (const line of String(text).trim().split('\n')) {
         const event = JSON.parse(line)
-        // The first one has the member's address.
+        // Keep the ready event at index 0, because callers read the member's endpoint from it.
         if (event.event === 'ready') said.unshift(event)
         else said.push(event)
       }
@@ -102,7 +107,7 @@ async function count({ port }: Copy, user: string): Promise<Said> {
   return (await answer.json()) as Said
 }
 
-t.test('every member gives the same answers, through a rolling restart', { skip }, async (t) => {
+t.test('every agent returns consistent counts during a rolling restart', { skip }, async (t) => {
   const fleet = new Fleet(t)
   for (const id of ['one', 'two', 'three']) await fleet.start(id)
   const { copies } = fleet
@@ -128,7 +133,8 @@ t.test('every member gives the same answers, through a rolling restart', { skip 
     const [leaving] = copies
     const ended = once(leaving.agent, 'exit')
     leaving.agent.kill('SIGTERM')
-    // A load balancer goes on asking it until it notices that it is no longer ready.
+    // A load balancer keeps sending requests to the agent until it notices that the agent is no
+    // longer ready.
     await sleep(700)
     copies.shift()
     await ended
@@ -147,29 +153,33 @@ t.test('every member gives the same answers, through a rolling restart', { skip 
   t.match(fleet.log, /"event":"left"/)
 })
 
-t.test('users keep what a live service has though its agent crashes', { skip }, async (t) => {
-  const fleet = new Fleet(t)
-  const [one, two] = [await fleet.start('one'), await fleet.start('two')]
-  const users = Array.from({ length: 12 }, (_, i) => `user ${i}`)
-  const counts = (): Promise<Said[]> => Promise.all(users.map((user) => count(one, user)))
-  await until(async () => new Set((await counts()).map(({ port }) => port)).size === 2)
-  const before = await counts()
-  two.agent.kill('SIGKILL')
-  await once(two.agent, 'exit')
-  await fleet.agentOf(two.path)
-  await until(async () => {
-    const ring = await fetch(`http://127.0.0.1:${two.observe}/rings/service`)
-    const { settled, shares } = (await ring.json()) as any
-    return settled && shares.every(({ owned }: { readonly owned: number }) => owned > 0)
-  })
-  const after = await counts()
-  t.same(
-    after.map((said) => said.count),
-    before.map((said) => said.count + 1),
-  )
-})
+t.test(
+  'a running service keeps its state when its agent crashes and restarts',
+  { skip },
+  async (t) => {
+    const fleet = new Fleet(t)
+    const [one, two] = [await fleet.start('one'), await fleet.start('two')]
+    const users = Array.from({ length: 12 }, (_, i) => `user ${i}`)
+    const counts = (): Promise<Said[]> => Promise.all(users.map((user) => count(one, user)))
+    await until(async () => new Set((await counts()).map(({ port }) => port)).size === 2)
+    const before = await counts()
+    two.agent.kill('SIGKILL')
+    await once(two.agent, 'exit')
+    await fleet.agentOf(two.path)
+    await until(async () => {
+      const ring = await fetch(`http://127.0.0.1:${two.observe}/rings/service`)
+      const { settled, shares } = (await ring.json()) as any
+      return settled && shares.every(({ owned }: { readonly owned: number }) => owned > 0)
+    })
+    const after = await counts()
+    t.same(
+      after.map((said) => said.count),
+      before.map((said) => said.count + 1),
+    )
+  },
+)
 
-t.test('a service that is unwell gets no requests, until it is well again', { skip }, async (t) => {
+t.test('an unhealthy service receives no requests until it recovers', { skip }, async (t) => {
   const fleet = new Fleet(t)
   const [one, two] = [await fleet.start('one'), await fleet.start('two', '1s')]
   await until(async () => {
@@ -186,7 +196,7 @@ t.test('a service that is unwell gets no requests, until it is well again', { sk
   await until(async () => (await ports()) === 2)
 })
 
-t.test('a service may listen on a Unix socket', async (t) => {
+t.test('a service can listen on a Unix socket', async (t) => {
   const path = pathTo(t.testdir(), 'app.sock')
   const behind = createHttp((asked, response) => response.end(`${asked.headers['gyre-slot']}`))
   behind.listen(path)
@@ -209,10 +219,10 @@ t.test('a service may listen on a Unix socket', async (t) => {
   }
 })
 
-t.test('a Unix socket whose queue is full is tried again', async (t) => {
+t.test('a connection to a Unix socket with a full accept queue is retried', async (t) => {
   const path = pathTo(t.testdir(), 'app.sock')
   const code = `require('http').createServer((_, r) => r.end('well')).listen({ path: ${JSON.stringify(path)}, backlog: 1 }, () => console.log())`
-  // If it cannot listen, it says why.
+  // Inherit stderr, so that the reason is visible if the child cannot listen.
   const child = spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   await once(child.stdout, 'data')

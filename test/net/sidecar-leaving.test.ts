@@ -11,65 +11,72 @@ import { join } from './real-cluster.js'
 import { until } from './until.js'
 import { pathOf } from './web-nodes.js'
 
-// An agent that must go on while its service, or its system, lets it down.
+// Tests an agent that must keep working while its service fails or its process runs out of
+// resources.
 
-t.test('a service that stops while its member leaves still ends its answers', async (t) => {
-  const state = { isWell: true, checks: 0 }
-  const behind = createServer(async ({ url }, response) => {
-    if (url === '/healthz') {
-      state.checks++
-      return void response.writeHead(state.isWell ? 200 : 503).end()
+t.test(
+  'a service that becomes unhealthy while its member leaves can finish its responses',
+  async (t) => {
+    const state = { isWell: true, checks: 0 }
+    const behind = createServer(async ({ url }, response) => {
+      if (url === '/healthz') {
+        state.checks++
+        return void response.writeHead(state.isWell ? 200 : 503).end()
+      }
+      if (url === '/other' || (url?.startsWith('/release') && state.isWell))
+        return void response.end()
+      // Delay the response until three health checks have failed, so that the agent marks the service
+      // unhealthy during the leave.
+      await until(() => state.checks > 2)
+      await sleep(100)
+      response.end('whole')
+    }).listen(0, '127.0.0.1')
+    await once(behind, 'listening')
+    t.teardown(() => behind.close())
+    const settings = {
+      url: `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
+      listen: '127.0.0.1:0',
+      address: undefined,
+      keyOf: ({ url }: { readonly url?: string }) => url,
+      ring: 'web',
+      slots: 16,
+      weight: 1,
+      health: '/healthz',
+      acquire: undefined,
+      release: '/release',
     }
-    if (url === '/other' || (url?.startsWith('/release') && state.isWell))
-      return void response.end()
-    // Its member still leaves when the agent has had three bad answers, and notices that it is unwell.
-    await until(() => state.checks > 2)
+    const one = await join(t, { id: 'one', weight: 0 })
+    const two = await join(t, { id: 'two', weight: 0, seeds: [one.self.endpoint] })
+    const stopping = new AbortController()
+    const [sidecar, other] = [
+      await Sidecar.start({ cluster: one, stopping: stopping.signal }, settings),
+      await Sidecar.start({ cluster: two }, { ...settings, health: '/other' }),
+    ]
+    t.equal(sidecar['server'].requestTimeout, 0, 'uploads may take long')
+    t.equal(sidecar['server'].headersTimeout, 60_000)
+    const ring = one.ring('web')
+    await until(() => ring.owned.length > 0 && two.ring('web').owned.length > 0)
+    await ring.settled()
+    const address = `http://${sidecar.endpoint}${pathOf(ring, 'one')}`
+    t.equal((await fetch(address)).headers.get('connection'), 'keep-alive')
+    stopping.abort()
+    const asked = fetch(address)
     await sleep(100)
-    response.end('whole')
-  }).listen(0, '127.0.0.1')
-  await once(behind, 'listening')
-  t.teardown(() => behind.close())
-  const settings = {
-    url: `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
-    listen: '127.0.0.1:0',
-    address: undefined,
-    keyOf: ({ url }: { readonly url?: string }) => url,
-    ring: 'web',
-    slots: 16,
-    weight: 1,
-    health: '/healthz',
-    acquire: undefined,
-    release: '/release',
-  }
-  const one = await join(t, { id: 'one', weight: 0 })
-  const two = await join(t, { id: 'two', weight: 0, seeds: [one.self.endpoint] })
-  const stopping = new AbortController()
-  const [sidecar, other] = [
-    await Sidecar.start({ cluster: one, stopping: stopping.signal }, settings),
-    await Sidecar.start({ cluster: two }, { ...settings, health: '/other' }),
-  ]
-  t.equal(sidecar['server'].requestTimeout, 0, 'uploads may take long')
-  t.equal(sidecar['server'].headersTimeout, 60_000)
-  const ring = one.ring('web')
-  await until(() => ring.owned.length > 0 && two.ring('web').owned.length > 0)
-  await ring.settled()
-  const address = `http://${sidecar.endpoint}${pathOf(ring, 'one')}`
-  t.equal((await fetch(address)).headers.get('connection'), 'keep-alive')
-  stopping.abort()
-  const asked = fetch(address)
-  await sleep(100)
-  const left = one.leave()
-  Object.assign(state, { isWell: false, checks: 0 })
-  const answer = await asked
-  t.same([answer.status, await answer.text()], [200, 'whole'])
-  t.equal(answer.headers.get('connection'), 'close', 'no request meets a connection that ends')
-  await left
-  await Promise.all([sidecar.close(), other.close()])
-})
+    const left = one.leave()
+    Object.assign(state, { isWell: false, checks: 0 })
+    const answer = await asked
+    t.same([answer.status, await answer.text()], [200, 'whole'])
+    t.equal(answer.headers.get('connection'), 'close', 'no request meets a connection that ends')
+    await left
+    await Promise.all([sidecar.close(), other.close()])
+  },
+)
 
-t.test('a program for events that cannot start for want of files ends nothing', async (t) => {
-  // The limit is that of a process, so it needs one of its own.
-  const program = `
+t.test(
+  'the agent survives when the event script cannot start for lack of file descriptors',
+  async (t) => {
+    // The file descriptor limit applies to a whole process, so the test runs in a child process.
+    const program = `
     import { closeSync, openSync } from 'node:fs'
     import { EventScriptRunner } from './lib/cli/event-script-runner.ts'
     const script = new EventScriptRunner('/bin/true', (why) => void failures.push(why), 1_000)
@@ -83,12 +90,13 @@ t.test('a program for events that cannot start for want of files ends nothing', 
     script.enqueue({ event: 'well' })
     await script.end()
     console.log(failures.join())`
-  const node = [process.execPath, '--import=./test/typescript.mjs', '--input-type=module', '-e']
-  const child = spawn('sh', ['-c', 'ulimit -n 100 && exec "$@"', 'sh', ...node, program], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  t.match(
-    await text(child.stdout),
-    /^event script \/bin\/true failed on event "full": spawn \/bin\/true EMFILE\n$/,
-  )
-})
+    const node = [process.execPath, '--import=./test/typescript.mjs', '--input-type=module', '-e']
+    const child = spawn('sh', ['-c', 'ulimit -n 100 && exec "$@"', 'sh', ...node, program], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    t.match(
+      await text(child.stdout),
+      /^event script \/bin\/true failed on event "full": spawn \/bin\/true EMFILE\n$/,
+    )
+  },
+)

@@ -11,12 +11,15 @@ import { raw } from './raw.js'
 import { join } from './real-cluster.js'
 import { until } from './until.js'
 
-// The paths by which an agent takes and gives the state of slots: a client that reached them could take,
-// erase or forge the state of all users.
+// Tests the protection of the paths through which an agent transfers slot state. A client that
+// could reach these paths could read, erase or forge the state of all users.
 
 const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'])
 
-/** All targets with up to two changes of `/slots/acquire`. */
+/**
+ * Returns every request target that results from applying one or two transformations to
+ * `/slots/acquire`.
+ */
 function spellings(): string[] {
   const changes: ((target: string) => string)[] = [
     (target) => target.replace('s', '%73'),
@@ -45,28 +48,34 @@ function spellings(): string[] {
   return [...new Set([...once, ...once.flatMap((one) => changes.map((change) => change(one)))])]
 }
 
-t.test('no framework takes for an inner path what the agent lets through', async (t) => {
-  for (const [name, make] of Object.entries(ROUTED)) {
-    const server = createServer(await make()).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    t.teardown(() => server.close())
-    const { port } = server.address() as AddressInfo
-    const taken: string[] = []
-    for (const target of spellings()) {
-      const end = 'host: x\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'
-      const answer = await raw(port, `POST ${target} HTTP/1.1\r\n${end}`)
-      if (answer.endsWith('state')) taken.push(target)
+t.test(
+  'the agent blocks every spelling that a framework routes to an agent-only path',
+  async (t) => {
+    for (const [name, make] of Object.entries(ROUTED)) {
+      const server = createServer(await make()).listen(0, '127.0.0.1')
+      await once(server, 'listening')
+      t.teardown(() => server.close())
+      const { port } = server.address() as AddressInfo
+      const taken: string[] = []
+      for (const target of spellings()) {
+        const end = 'host: x\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'
+        const answer = await raw(port, `POST ${target} HTTP/1.1\r\n${end}`)
+        if (answer.endsWith('state')) taken.push(target)
+      }
+      t.ok(taken.length > 20, `${name} takes ${taken.length} spellings`)
+      t.same(
+        taken.filter((target) => !inner.has(target)),
+        [],
+        name,
+      )
     }
-    t.ok(taken.length > 20, `${name} takes ${taken.length} spellings`)
-    t.same(
-      taken.filter((target) => !inner.has(target)),
-      [],
-      name,
-    )
-  }
-})
+  },
+)
 
-/** An agent with a service that writes down what it is asked, and with which of the agent's headers. */
+/**
+ * Starts an agent and a service that records each request together with the names of its gyre
+ * headers.
+ */
 async function agentOf(t: Test, id: string, more: Partial<ServiceSettings>, seeds: string[] = []) {
   const asked: string[] = []
   const service = createServer(async (request, response) => {
@@ -98,58 +107,65 @@ async function agentOf(t: Test, id: string, more: Partial<ServiceSettings>, seed
   return { cluster, asked, lines, port: Number(sidecar.endpoint.split(':')[1]) }
 }
 
-t.test('clients cannot ask for inner paths, and the service can tell who asks', async (t) => {
-  const paths = {
-    acquire: '/slots/acquire',
-    release: '/slots/release',
-    invalidate: '/slots/invalidate',
-  }
-  const guarded = await agentOf(t, 'guarded', paths)
-  // As one of an earlier version: it passes all on.
-  const open = await agentOf(t, 'open', {}, [guarded.cluster.self.endpoint])
-  const ring = guarded.cluster.ring('web')
-  await until(() => ring.owned.length > 0 && open.cluster.ring('web').owned.length > 0)
-  await Promise.all([ring.settled(), open.cluster.ring('web').settled()])
-  const user = Array.from({ length: 99 }, (_, i) => `u${i}`).find((key) => ring.owns(key))
-  const ask = (
-    port: number,
-    target: string,
-    more: readonly string[] = [],
-    body = '',
-  ): Promise<string> => {
-    const own = [`x-user: ${user}`, 'gyre-agent: 1', 'Gyre_Agent: 1', 'gyre.agent: 1']
-    const lines = [`POST ${target} HTTP/1.1`, 'host: x', ...own, `content-length: ${body.length}`]
-    return raw(port, [...lines, ...more, '', body].join('\r\n'))
-  }
-  const close = ['connection: close']
-  const upgrade = ['connection: upgrade', 'upgrade: websocket']
-  const http2 = [
-    'connection: upgrade, http2-settings, close',
-    'upgrade: h2c',
-    'http2-settings: AAM',
-  ]
-  const long = 'x'.repeat(300_000)
-  t.match(await ask(guarded.port, '/users', close), /^HTTP\/1.1 200 [^]*state$/)
-  guarded.asked.splice(0, guarded.asked.length - 1)
-  for (const [name, { port }] of Object.entries({ directly: guarded, 'over a member': open })) {
-    const refusal = /^HTTP\/1.1 403 Forbidden\r\n[^]*\r\n\r\nonly the agent may ask for this path/
-    t.match(await ask(port, '/slots/release?slot=1&token=2', close), refusal, name)
-    t.match(await ask(port, '/slots/acquire?slot=1', close, long), refusal, `${name}, with state`)
-    t.match(await ask(port, '/slots/acquire', upgrade), refusal, `${name}, as an upgrade`)
-    t.match(await ask(port, '/slots/invalidate?slot=1', close), refusal)
-  }
-  t.match(
-    await ask(guarded.port, '/slots/acquire', http2),
-    /403 Forbidden/,
-    'with an offer of HTTP/2',
-  )
-  const clients = guarded.asked.filter((line) => !line.includes('/healthz'))
-  t.same(clients, ['POST /users gyre-slot,gyre-token'], 'the service has heard of none')
-  t.match(await ask(guarded.port, '/healthz', close), /^HTTP\/1.1 200 /, 'load balancers ask it')
-  const reports = guarded.lines.filter((line) => line.includes('reserved for the agent'))
-  t.equal(reports.length, 1, 'one report in ten seconds')
-  t.match(reports[0], /: 1; most recent: POST \/slots\/release\?slot=1&token=2, from 127.0.0.1$/)
-  guarded.asked.length = 0
-  await guarded.cluster.leave()
-  t.ok(guarded.asked.includes('POST /slots/release gyre-agent'), 'the agent’s own call has a mark')
-})
+t.test(
+  "clients cannot request agent-only paths, and the agent's own requests are marked",
+  async (t) => {
+    const paths = {
+      acquire: '/slots/acquire',
+      release: '/slots/release',
+      invalidate: '/slots/invalidate',
+    }
+    const guarded = await agentOf(t, 'guarded', paths)
+    // This agent has no reserved paths, so it forwards everything, like an agent from an earlier
+    // release.
+    const open = await agentOf(t, 'open', {}, [guarded.cluster.self.endpoint])
+    const ring = guarded.cluster.ring('web')
+    await until(() => ring.owned.length > 0 && open.cluster.ring('web').owned.length > 0)
+    await Promise.all([ring.settled(), open.cluster.ring('web').settled()])
+    const user = Array.from({ length: 99 }, (_, i) => `u${i}`).find((key) => ring.owns(key))
+    const ask = (
+      port: number,
+      target: string,
+      more: readonly string[] = [],
+      body = '',
+    ): Promise<string> => {
+      const own = [`x-user: ${user}`, 'gyre-agent: 1', 'Gyre_Agent: 1', 'gyre.agent: 1']
+      const lines = [`POST ${target} HTTP/1.1`, 'host: x', ...own, `content-length: ${body.length}`]
+      return raw(port, [...lines, ...more, '', body].join('\r\n'))
+    }
+    const close = ['connection: close']
+    const upgrade = ['connection: upgrade', 'upgrade: websocket']
+    const http2 = [
+      'connection: upgrade, http2-settings, close',
+      'upgrade: h2c',
+      'http2-settings: AAM',
+    ]
+    const long = 'x'.repeat(300_000)
+    t.match(await ask(guarded.port, '/users', close), /^HTTP\/1.1 200 [^]*state$/)
+    guarded.asked.splice(0, guarded.asked.length - 1)
+    for (const [name, { port }] of Object.entries({ directly: guarded, 'over a member': open })) {
+      const refusal = /^HTTP\/1.1 403 Forbidden\r\n[^]*\r\n\r\nonly the agent may ask for this path/
+      t.match(await ask(port, '/slots/release?slot=1&token=2', close), refusal, name)
+      t.match(await ask(port, '/slots/acquire?slot=1', close, long), refusal, `${name}, with state`)
+      t.match(await ask(port, '/slots/acquire', upgrade), refusal, `${name}, as an upgrade`)
+      t.match(await ask(port, '/slots/invalidate?slot=1', close), refusal)
+    }
+    t.match(
+      await ask(guarded.port, '/slots/acquire', http2),
+      /403 Forbidden/,
+      'with an offer of HTTP/2',
+    )
+    const clients = guarded.asked.filter((line) => !line.includes('/healthz'))
+    t.same(clients, ['POST /users gyre-slot,gyre-token'], 'the service has heard of none')
+    t.match(await ask(guarded.port, '/healthz', close), /^HTTP\/1.1 200 /, 'load balancers ask it')
+    const reports = guarded.lines.filter((line) => line.includes('reserved for the agent'))
+    t.equal(reports.length, 1, 'one report in ten seconds')
+    t.match(reports[0], /: 1; most recent: POST \/slots\/release\?slot=1&token=2, from 127.0.0.1$/)
+    guarded.asked.length = 0
+    await guarded.cluster.leave()
+    t.ok(
+      guarded.asked.includes('POST /slots/release gyre-agent'),
+      'the agent’s own call has a mark',
+    )
+  },
+)

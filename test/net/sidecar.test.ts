@@ -24,7 +24,7 @@ import { until } from './until.js'
 
 const UPGRADE = { connection: 'upgrade', upgrade: 'websocket' }
 
-/** A service of this process, which counts what it is told of slots. */
+/** Starts an in-process service that records the calls to its slot hooks. */
 async function service(t: Test) {
   const state = { isWell: true, told: [] as string[], seen: '' }
   const server = createHttp(async (request, response) => {
@@ -65,114 +65,118 @@ async function service(t: Test) {
   return { state, server, port: (server.address() as AddressInfo).port }
 }
 
-t.test('an agent of this process answers for a service', async (t) => {
-  const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-agent-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const { state, port: own } = await service(t)
-  const path = pathTo(folder, 'gyre.yaml')
-  const lines = [
-    'profile: local',
-    'weight: 2',
-    'ring: jobs:16',
-    'events: /bin/false',
-    'service:',
-    `  url: http://127.0.0.1:${own}`,
-    '  listen: 127.0.0.1:0',
-    '  key: path 2',
-    '  slots: 4',
-    '  health: { path: /healthz, timeout: 20s }',
-    '  acquire: /slots/acquire',
-    '  release: /slots/release',
-    '  invalidate: /slots/invalidate',
-  ]
-  writeFileSync(path, lines.join('\n'))
-  const terminal = new FakeTerminal()
-  const ended = run(['agent', '--json', '--id', 'a', '--config', path], terminal)
-  const other = new FakeTerminal()
-  await until(() => terminal.events('serving').length > 0 && terminal.events('ready').length > 0)
-  const { endpoint } = terminal.events('serving')[0] as { endpoint: string }
-  const ask = async (target: string, options = {}): Promise<string> => {
-    const answer = await fetch(`http://${endpoint}${target}`, options)
-    return `${answer.status} ${await answer.text()}`
-  }
-  await until(async () => /^200 [0-3] \/users\/7 $/.test(await ask('/users/7')))
-  t.match(await ask('/users/7', { method: 'POST', body: 'hi' }), /^200 [0-3] \/users\/7 hi$/)
-  t.match(await ask('/nokey'), /^200 undefined \/nokey $/)
-  const forged = { headers: { 'gyre-slot': '9', gyre_slot: '9' } }
-  t.match(await ask('/nokey', forged), /^200 undefined \/nokey $/, 'clients cannot send them')
-  const token = async (): Promise<bigint> => BigInt((await ask('/token/7')).slice(4))
-  const higher = (await token()) + 1_000_000_000n
-  for (const seen of ['none', `${higher}`]) {
-    state.seen = seen
-    const { headers } = await fetch(`http://${endpoint}/token/7`)
-    t.equal(headers.get('gyre-seen'), null, 'clients do not see it')
-    t.equal(headers.get('keep-alive'), 'timeout=620', 'longer than load balancers wait')
-  }
-  state.seen = ''
-  t.ok((await token()) > higher, 'the service’s database takes it again')
-  const read = state.told.filter((one) => one.startsWith('POST /slots/invalidate'))
-  t.equal(read.length, 1, 'what it has of this slot is old: the database knows another owner')
-  await t.rejects(ask('/break/1'), 'an answer that breaks off')
-  const socket = new WebSocket(`ws://${endpoint}/users/7`)
-  const said = new Promise<unknown>((resolve) => {
-    socket.addEventListener('message', ({ data }) => resolve(data))
-  })
-  socket.addEventListener('open', () => socket.send('hello'))
-  t.equal(await said, 'service: hello')
-  socket.close()
-  const { port } = splitEndpoint(endpoint as Endpoint)
-  const refused = request({
-    port,
-    path: '/no/7',
-    headers: UPGRADE,
-  })
-  const [answer] = (await once(refused.end(), 'response')) as [IncomingMessage]
-  t.same([answer.statusCode, await text(answer)], [403, 'no'])
-  // Some clients offer HTTP/2 with each request.
-  const offer = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': 'AAM' }
-  const offering = request({ port, method: 'POST', path: '/users/7', headers: offer })
-  const [plain] = (await once(offering.end('body'), 'response')) as [IncomingMessage]
-  t.match(await text(plain), /^[0-3] \/users\/7 body$/)
-  t.equal(state.told.filter((one) => one.startsWith('POST /slots/acquire')).length, 4)
-  // A second member beside the same service: slots move with what they carry.
-  const { endpoint: seed } = terminal.events('ready')[0] as { endpoint: string }
-  const late = run(['agent', '--id', 'b', '--seed', seed, '--config', path], other)
-  await until(() => state.told.includes('POST /slots/acquire kept'))
-  // Some of these are for keys of the other member.
-  for (let i = 0; i < 12; i++) t.match(await ask(`/users/${i}`), /^200 [0-3] \/users/)
-  other.interrupt()
-  t.equal(await late, 0)
-  t.match(other.lines.join('\n'), / b accepts requests for the service at 127/)
-  state.isWell = false
-  await until(async () => (await ask('/users/7')).startsWith('503'))
-  t.match(await ask('/nokey'), /^503 the service is unhealthy/)
-  state.isWell = true
-  await until(async () => (await ask('/users/7')).startsWith('200'))
-  // One without a key, which belongs to no slot.
-  const last = new WebSocket(`ws://${endpoint}/chat`)
-  const closed = new Promise<number>((resolve) => {
-    last.addEventListener('close', ({ code }) => resolve(code))
-  })
-  await new Promise((resolve) => last.addEventListener('open', resolve))
-  // Neither a client that never says goodbye keeps the agent from ending, nor an answer that never comes.
-  const stubborn = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
-  stubborn.on('error', () => {})
-  const key = 'sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA=='
-  const head = `GET /chat HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n${key}`
-  stubborn.write(`${head}\r\n\r\n`)
-  t.match(String((await once(stubborn, 'data'))[0]), /^HTTP\/1.1 101/)
-  const never = ask('/never').catch(() => 'cut off')
-  await sleep(100)
-  terminal.interrupt()
-  t.equal(await closed, 1012)
-  t.equal(await never, 'cut off')
-  t.equal(await ended, 0)
-  stubborn.destroy()
-  t.match(terminal.errors.join(), /\/bin\/false failed on event "ready": 1/)
-  t.match(terminal.errors.join(), /the service is unhealthy; moving its slots to other members/)
-})
+t.test(
+  'an agent proxies requests and WebSockets to a service, and calls its slot hooks',
+  async (t) => {
+    const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-agent-'))
+    t.teardown(() => rmSync(folder, { recursive: true }))
+    const { state, port: own } = await service(t)
+    const path = pathTo(folder, 'gyre.yaml')
+    const lines = [
+      'profile: local',
+      'weight: 2',
+      'ring: jobs:16',
+      'events: /bin/false',
+      'service:',
+      `  url: http://127.0.0.1:${own}`,
+      '  listen: 127.0.0.1:0',
+      '  key: path 2',
+      '  slots: 4',
+      '  health: { path: /healthz, timeout: 20s }',
+      '  acquire: /slots/acquire',
+      '  release: /slots/release',
+      '  invalidate: /slots/invalidate',
+    ]
+    writeFileSync(path, lines.join('\n'))
+    const terminal = new FakeTerminal()
+    const ended = run(['agent', '--json', '--id', 'a', '--config', path], terminal)
+    const other = new FakeTerminal()
+    await until(() => terminal.events('serving').length > 0 && terminal.events('ready').length > 0)
+    const { endpoint } = terminal.events('serving')[0] as { endpoint: string }
+    const ask = async (target: string, options = {}): Promise<string> => {
+      const answer = await fetch(`http://${endpoint}${target}`, options)
+      return `${answer.status} ${await answer.text()}`
+    }
+    await until(async () => /^200 [0-3] \/users\/7 $/.test(await ask('/users/7')))
+    t.match(await ask('/users/7', { method: 'POST', body: 'hi' }), /^200 [0-3] \/users\/7 hi$/)
+    t.match(await ask('/nokey'), /^200 undefined \/nokey $/)
+    const forged = { headers: { 'gyre-slot': '9', gyre_slot: '9' } }
+    t.match(await ask('/nokey', forged), /^200 undefined \/nokey $/, 'clients cannot send them')
+    const token = async (): Promise<bigint> => BigInt((await ask('/token/7')).slice(4))
+    const higher = (await token()) + 1_000_000_000n
+    for (const seen of ['none', `${higher}`]) {
+      state.seen = seen
+      const { headers } = await fetch(`http://${endpoint}/token/7`)
+      t.equal(headers.get('gyre-seen'), null, 'clients do not see it')
+      t.equal(headers.get('keep-alive'), 'timeout=620', 'longer than load balancers wait')
+    }
+    state.seen = ''
+    t.ok((await token()) > higher, 'the service’s database takes it again')
+    const read = state.told.filter((one) => one.startsWith('POST /slots/invalidate'))
+    t.equal(read.length, 1, 'what it has of this slot is old: the database knows another owner')
+    await t.rejects(ask('/break/1'), 'an answer that breaks off')
+    const socket = new WebSocket(`ws://${endpoint}/users/7`)
+    const said = new Promise<unknown>((resolve) => {
+      socket.addEventListener('message', ({ data }) => resolve(data))
+    })
+    socket.addEventListener('open', () => socket.send('hello'))
+    t.equal(await said, 'service: hello')
+    socket.close()
+    const { port } = splitEndpoint(endpoint as Endpoint)
+    const refused = request({
+      port,
+      path: '/no/7',
+      headers: UPGRADE,
+    })
+    const [answer] = (await once(refused.end(), 'response')) as [IncomingMessage]
+    t.same([answer.statusCode, await text(answer)], [403, 'no'])
+    // Some clients offer an upgrade to HTTP/2 with every request.
+    const offer = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': 'AAM' }
+    const offering = request({ port, method: 'POST', path: '/users/7', headers: offer })
+    const [plain] = (await once(offering.end('body'), 'response')) as [IncomingMessage]
+    t.match(await text(plain), /^[0-3] \/users\/7 body$/)
+    t.equal(state.told.filter((one) => one.startsWith('POST /slots/acquire')).length, 4)
+    // Start a second agent for the same service, so that slots move together with their state.
+    const { endpoint: seed } = terminal.events('ready')[0] as { endpoint: string }
+    const late = run(['agent', '--id', 'b', '--seed', seed, '--config', path], other)
+    await until(() => state.told.includes('POST /slots/acquire kept'))
+    // Some of these requests are for keys that the other member owns.
+    for (let i = 0; i < 12; i++) t.match(await ask(`/users/${i}`), /^200 [0-3] \/users/)
+    other.interrupt()
+    t.equal(await late, 0)
+    t.match(other.lines.join('\n'), / b accepts requests for the service at 127/)
+    state.isWell = false
+    await until(async () => (await ask('/users/7')).startsWith('503'))
+    t.match(await ask('/nokey'), /^503 the service is unhealthy/)
+    state.isWell = true
+    await until(async () => (await ask('/users/7')).startsWith('200'))
+    // This WebSocket has no routing key, so it belongs to no slot.
+    const last = new WebSocket(`ws://${endpoint}/chat`)
+    const closed = new Promise<number>((resolve) => {
+      last.addEventListener('close', ({ code }) => resolve(code))
+    })
+    await new Promise((resolve) => last.addEventListener('open', resolve))
+    // The agent must shut down even if a client never closes its connection and a response never
+    // arrives.
+    const stubborn = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
+    stubborn.on('error', () => {})
+    const key = 'sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA=='
+    const head = `GET /chat HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n${key}`
+    stubborn.write(`${head}\r\n\r\n`)
+    t.match(String((await once(stubborn, 'data'))[0]), /^HTTP\/1.1 101/)
+    const never = ask('/never').catch(() => 'cut off')
+    await sleep(100)
+    terminal.interrupt()
+    t.equal(await closed, 1012)
+    t.equal(await never, 'cut off')
+    t.equal(await ended, 0)
+    stubborn.destroy()
+    t.match(terminal.errors.join(), /\/bin\/false failed on event "ready": 1/)
+    t.match(terminal.errors.join(), /the service is unhealthy; moving its slots to other members/)
+  },
+)
 
-t.test('what is wrong in a configuration is told with its place', async (t) => {
+t.test('a configuration error is reported with its line and column', async (t) => {
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-config-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = pathTo(folder, 'gyre.yaml')
@@ -220,7 +224,7 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
   const busy = taken.replace('127.0.0.1:0', `127.0.0.1:${port}`)
   writeFileSync(path, `ring: [jobs:16, mails:16]\n${busy}, ${more} }`)
   t.equal(await run(['agent', '--config', path], terminal), 1)
-  // Without a health check the service counts as well.
+  // Without a health check, the service is assumed to be healthy.
   writeFileSync(path, `${taken} }`)
   const plain = new FakeTerminal()
   const ended = run(['agent', '--json', '--profile', 'local', '--config', path], plain)
@@ -230,11 +234,11 @@ t.test('what is wrong in a configuration is told with its place', async (t) => {
   t.match(terminal.errors[1], /cannot listen on 127.0.0.1:.*EADDRINUSE/)
 })
 
-t.test('a service that is not there is unwell, and its clients are told', async (t) => {
+t.test('an unreachable service is unhealthy, and its clients get an error response', async (t) => {
   const gone = new ServiceClient('http://127.0.0.1:1')
   t.same(await gone.health('/', 1_000), { is: 'unhealthy' })
   await t.rejects(gone.callSlotHook('/slots', { slot: 1, token: '2' }))
-  // One that is unwell, and silent, is not asked again and again.
+  // Slot hooks are not retried for a service that is known to be unhealthy and does not respond.
   gone.isHealthy = false
   t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
   t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
@@ -252,35 +256,38 @@ t.test('a service that is not there is unwell, and its clients are told', async 
   const to = { port: (front.address() as AddressInfo).port }
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 503)
   await t.rejects(once(request({ ...to, headers: UPGRADE }).end(), 'response'))
-  // One that was well a moment ago.
+  // A service that was healthy until now gives 502 instead of 503.
   gone.isHealthy = true
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 502)
   here.close()
   gone.close()
 })
 
-t.test('what a client no longer waits for ends, and holds up no move', async (t) => {
-  const { port } = await service(t)
-  const here = new ServiceClient(`http://127.0.0.1:${port}`)
-  t.teardown(() => here.close())
-  const ended = new Promise<string>((resolve) => {
-    const front = createHttp(async (request, response) => {
-      await once(response, 'close')
-      await here.answer(request, response, undefined)
-      resolve('ended')
+t.test(
+  'a request whose client has disconnected finishes, so that it cannot block a handoff',
+  async (t) => {
+    const { port } = await service(t)
+    const here = new ServiceClient(`http://127.0.0.1:${port}`)
+    t.teardown(() => here.close())
+    const ended = new Promise<string>((resolve) => {
+      const front = createHttp(async (request, response) => {
+        await once(response, 'close')
+        await here.answer(request, response, undefined)
+        resolve('ended')
+      })
+      front.listen(0, '127.0.0.1', () => {
+        const client = connect((front.address() as AddressInfo).port, '127.0.0.1')
+        client.write('GET /parts HTTP/1.1\r\nhost: x\r\n\r\n', () =>
+          setTimeout(() => client.destroy(), 20),
+        )
+      })
+      t.teardown(() => front.close())
     })
-    front.listen(0, '127.0.0.1', () => {
-      const client = connect((front.address() as AddressInfo).port, '127.0.0.1')
-      client.write('GET /parts HTTP/1.1\r\nhost: x\r\n\r\n', () =>
-        setTimeout(() => client.destroy(), 20),
-      )
-    })
-    t.teardown(() => front.close())
-  })
-  t.equal(await ended, 'ended')
-})
+    t.equal(await ended, 'ended')
+  },
+)
 
-t.test('a program for events runs once for each, and never holds up too many', async (t) => {
+t.test('the event script runs once per event, with a bounded queue and a timeout', async (t) => {
   const failures: string[] = []
   const failed = (why: string): void => void failures.push(why)
   const script = new EventScriptRunner('/nowhere', failed)
@@ -309,8 +316,9 @@ t.test('a program for events runs once for each, and never holds up too many', a
   t.match(failures.at(-1), /hangs failed on event "slow": killed/)
 })
 
-t.test('a service that accepts no connection for a while still gets the state', async (t) => {
-  // Its queue holds two connections, and it looks after them only when it is told to go on.
+t.test('a slot hook succeeds when the service temporarily accepts no connections', async (t) => {
+  // The service's accept queue holds two connections, and the service blocks for two seconds before
+  // it accepts any.
   const program = `
     const server = require('node:http').createServer((_, response) => response.end('packed'))
     server.listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
@@ -328,7 +336,7 @@ t.test('a service that accepts no connection for a while still gets the state', 
   t.same(await server.callSlotHook('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
 })
 
-t.test('keys are found in headers, cookies, queries and paths', async (t) => {
+t.test('routing keys are extracted from headers, cookies, query strings and paths', async (t) => {
   const request = {
     headers: { 'x-user': 'a', cookie: 'theme=dark; session=b' },
     url: '/shop/c?user=d%20e&x=1?y',
@@ -350,7 +358,7 @@ t.test('keys are found in headers, cookies, queries and paths', async (t) => {
   for (const text of ['cookie a', 'query a', 'path 1']) t.equal(keySource(text)?.(bare), undefined)
 })
 
-t.test('one agent serves several copies on its host, and sees to each', async (t) => {
+t.test('one agent serves several local instances, and checks the health of each', async (t) => {
   const copies = [await service(t), await service(t), await service(t)]
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-agent-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
@@ -369,7 +377,7 @@ t.test('one agent serves several copies on its host, and sees to each', async (t
   writeFileSync(pathTo(folder, 'keys'), keys[0], { mode: 0o600 })
   const files = ['snapshot: $/known', 'key-file: $/keys', 'keyring: $/ring', 'token-file: $/token']
   const page = ['observe: 127.0.0.1:0', ...files.map((line) => line.replace('$', folder))]
-  // As in a container.
+  // Bind to all interfaces and advertise a specific address, as in a container.
   const port = await freePort()
   const wide = [`bind: 0.0.0.0:${port}`, `advertise: 127.0.0.1:${port}`]
   writeFileSync(path, [...page, ...wide, ...lines, ...more, '  slots: 64'].join('\n'))
@@ -409,7 +417,7 @@ t.test('one agent serves several copies on its host, and sees to each', async (t
   const again = new FakeTerminal()
   const lost = run(['agent', '--config', path, '--json'], again)
   await until(() => again.lines.length > 0 && again.events('ready').length > 0)
-  // Of two that start in the same second, any may stay.
+  // Wait before reusing the id, because either process may win if both start in the same second.
   await sleep(2_000)
   await join(t, { id: 'web-3', seeds: [`127.0.0.1:${port}`], keys })
   t.equal(await lost, 1, 'whoever runs it shall start it again')

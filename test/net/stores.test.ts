@@ -13,16 +13,26 @@ import { noBouncer, noPostgres, startBouncer, startPostgres } from './postgres.j
 import { noRedis, startRedis } from './redis.js'
 import { until } from './until.js'
 
-// The recipes of docs/guides/lease-stores.md, word for word, while their store restarts, fails over, falls silent, and refuses.
+// Runs the code from docs/guides/lease-stores.md unchanged while the store restarts, fails over,
+// stops responding and rejects writes.
 
-/** The default of `stopAfterMs`: who acts later has a lease that is newer. */
+/**
+ * The default of `stopAfterMs`. A member that writes later than this after an outage must have
+ * renewed its lease.
+ */
 const LEASE_MS = 2_000
-/** Time in which a member acts again once its store answers, as docs/guides/lease-stores.md promises. */
+/**
+ * Maximum time for a member to resume after its store recovers, as documented in
+ * docs/guides/lease-stores.md.
+ */
 const BACK_MS = 5_000
-/** How long a trouble lasts: the leases from before have ended by then. */
+/** Duration of an outage, which is long enough for all earlier leases to expire. */
 const TROUBLE_MS = 3_000
 
-/** Leads to a server, as the name of a managed store does. */
+/**
+ * A TCP proxy with a fixed address and a changeable target, like the DNS name of a managed
+ * database.
+ */
 class Endpoint {
   readonly port: number
   private readonly pairs = new Set<readonly [Socket, Socket]>()
@@ -31,7 +41,7 @@ class Endpoint {
     this.port = port
   }
 
-  /** `to`: the port to which a new connection leads. */
+  /** Starts the proxy. `to` returns the target port for each new connection. */
   static async open(t: Test, to: () => number): Promise<Endpoint> {
     const server = createServer((near) => {
       const far = connect(to(), '127.0.0.1')
@@ -55,7 +65,7 @@ class Endpoint {
     return endpoint
   }
 
-  /** Nothing comes through the present connections any more, and nobody is told. */
+  /** Silently discards all further data on the existing connections, without closing them. */
   silence(): void {
     for (const [near, far] of this.pairs) {
       near.unpipe(far).resume()
@@ -64,16 +74,22 @@ class Endpoint {
   }
 }
 
-/** The code of a document that contains `mark`. */
+/** Returns the code block of `document` that contains `mark`. */
 function recipe(document: string, mark: string): string {
   const found = BLOCKS.find(({ where, code }) => where.startsWith(document) && code.includes(mark))
   return (found as Block).code
 }
 
-/** Code that a module can have only once in several recipes. */
+/**
+ * Matches import statements, which would be duplicated when several code blocks are combined into
+ * one module.
+ */
 const IMPORTS = /^import .*\n/gm
 
-/** A member with the recipe that imports this driver. It writes all the time, through the guard of its database. */
+/**
+ * A member process that runs the documented code for a database driver, and continuously writes
+ * through the fencing guard.
+ */
 class Member {
   readonly name: string
   private readonly child: ChildProcess
@@ -86,7 +102,8 @@ class Member {
       'docs/guides/ownership.md',
       driver === 'pg' ? 'sqlGuard()' : 'redisGuard(',
     )
-    // The guard is made once, and used for each write.
+    // Split the code into the part that creates the guard once and the part that runs for each
+    // write.
     const [, once, each] = /^([^]*?)(const client = [^]*|await guard[^]*)$/.exec(
       guarded.replaceAll(IMPORTS, ''),
     ) as unknown as [string, string, string]
@@ -125,13 +142,13 @@ for (;;) {
     }
   }
 
-  /** Whether it has written since then. */
+  /** Whether the member has completed a write since the time `at`. */
   wroteAfter(at: number): boolean {
     if (this.child.exitCode !== null) throw new Error(`it has ended: ${this.printed}`)
     return this.wroteAt > at
   }
 
-  /** Whether a fault has said this. */
+  /** Whether the member's output matches `reason`. */
   said(reason: RegExp): boolean {
     return reason.test(this.printed)
   }
@@ -145,7 +162,10 @@ for (;;) {
   }
 }
 
-/** Has the members act again in time, once the trouble is over: the store answers again. */
+/**
+ * Causes an outage with `befall`, and checks that every member resumes writing in time after the
+ * store has recovered.
+ */
 async function outlast(
   t: Test,
   members: readonly Member[],
@@ -162,7 +182,7 @@ async function outlast(
   await Promise.all(back)
 }
 
-/** Resolves once no member acts, and all have said why. */
+/** Resolves when all members have stopped writing and have logged `reason`. */
 function areRefused(members: readonly Member[], reason: RegExp): Promise<void> {
   return until(() => {
     const leasesEnded = performance.now() - LEASE_MS
@@ -170,11 +190,11 @@ function areRefused(members: readonly Member[], reason: RegExp): Promise<void> {
   })
 }
 
-t.test('a member outlasts what befalls PostgreSQL', { skip: noPostgres }, async (t) => {
+t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async (t) => {
   let server = await startPostgres()
   t.teardown(() => server.stop())
   const endpoint = await Endpoint.open(t, () => Number(new URL(server.url).port))
-  // One for each member.
+  // Each member uses its own database.
   const databases = ['postgres']
   const sql = async (...statements: readonly string[]): Promise<void> => {
     for (const database of databases) {
@@ -251,7 +271,7 @@ t.test('a member outlasts what befalls PostgreSQL', { skip: noPostgres }, async 
   for (const member of members) await member.leave(t)
 })
 
-t.test('a member outlasts what befalls Redis', { skip: noRedis }, async (t) => {
+t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
   const ports = [await freePort(), await freePort()]
   const servers = [await startRedis(ports[0]), await startRedis(ports[1])]
   t.teardown(() => Promise.all(servers.map((server) => server.stop())))
@@ -287,7 +307,7 @@ t.test('a member outlasts what befalls Redis', { skip: noRedis }, async (t) => {
     await areRefused(members, /OOM/)
     await command(ports[0], 'CONFIG SET maxmemory 0')
   })
-  /** The other server takes over, with all that the present one has. */
+  /** Replicates all data to the other server, and promotes that server to primary. */
   const failOver = async (): Promise<void> => {
     const [from, to] = [ports[primary], ports[1 - primary]]
     await command(to, `REPLICAOF 127.0.0.1 ${from}`)
@@ -297,7 +317,7 @@ t.test('a member outlasts what befalls Redis', { skip: noRedis }, async (t) => {
   }
   await outlast(t, members, 'a failover', async () => {
     await failOver()
-    // The old one goes on as a replica, and keeps its connections.
+    // The old primary becomes a replica, and keeps its client connections open.
     await command(ports[0], `REPLICAOF 127.0.0.1 ${ports[1]}`)
   })
   await outlast(t, members, 'a failover from a host that hangs', async () => {
@@ -308,7 +328,7 @@ t.test('a member outlasts what befalls Redis', { skip: noRedis }, async (t) => {
   for (const member of members) await member.leave(t)
 })
 
-/** Sends a server a command; resolves with the begin of its answer. */
+/** Sends a command to a Redis server, and resolves with the first chunk of the reply. */
 async function command(port: number, words: string): Promise<string> {
   const socket = connect(port, '127.0.0.1')
   socket.write(`${words}\r\n`)

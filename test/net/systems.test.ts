@@ -15,11 +15,15 @@ import {
 import { simulate } from '../../sim/index.js'
 import { until } from './until.js'
 
-// Habits of Windows that no single part of gyre answers for, made to happen here: docs/reference/platforms.md.
+// Simulates behaviour of Windows that affects more than one module. See
+// docs/reference/platforms.md.
 
 const run = promisify(execFile)
 
-/** Has Node put backslashes between folders, and copy nothing without a filter, as below `C:\Users\é`. */
+/**
+ * Makes `path.relative` return backslashes, and makes `cpSync` copy nothing without a filter, as it
+ * does under `C:\Users\é`.
+ */
 const AS_ON_WINDOWS = `
 import fs from 'node:fs'
 import path from 'node:path'
@@ -30,7 +34,7 @@ path.relative = (from, to) => relative(from, to).replaceAll('/', '\\\\')
 syncBuiltinESMExports()
 `
 
-t.test('a build in a folder of Windows finds its files, and begins a service', async (t) => {
+t.test('the build and gyre init work with Windows paths', async (t) => {
   const cwd = join(t.testdir(), 'é', 'gyre')
   mkdirSync(cwd, { recursive: true })
   const sources = 'lib sim page proto examples build.js rules.js package.json README.md LICENSE'
@@ -49,7 +53,7 @@ t.test('a build in a folder of Windows finds its files, and begins a service', a
   t.ok(existsSync(join(cwd, '../shop/src/main.ts')))
 })
 
-t.test('timers that fire up to 16 ms late make no member slow or suspect', async (t) => {
+t.test('timers that fire up to 16 ms late do not make a member degraded or suspect', async (t) => {
   const faults = [{ kind: 'jitter', nodes: [0, 1, 2, 3], atMs: 0, with: { ms: 16 } }] as const
   for (const profile of ['local', 'lan'] as const) {
     await simulate(
@@ -65,7 +69,7 @@ t.test('timers that fire up to 16 ms late make no member slow or suspect', async
         }
         await world.sleep(120_000)
         t.same(doubted, [], profile)
-        // The profile `lan` calls nothing late below 16 ms.
+        // The `lan` profile does not count delays below 16 ms as late ticks.
         t.equal(
           clusters.some(({ stats }) => stats.lateTicks > 0),
           profile === 'local',
@@ -76,7 +80,7 @@ t.test('timers that fire up to 16 ms late make no member slow or suspect', async
 })
 
 t.test(
-  'a killed process is declared dead where a refused stream is reported after 2 s',
+  'a killed process is declared faulty even if refused connections take 2 s to fail',
   async (t) => {
     const transports: Transport[] = []
     const transport = async (bind: Endpoint): Promise<Transport> => {

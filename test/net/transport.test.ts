@@ -39,7 +39,7 @@ async function isFreeForStreams(port: number): Promise<boolean> {
   }
 }
 
-/** A socket on a port that is free for streams. */
+/** Binds a UDP socket to a port that is still free for TCP. */
 async function takenForDatagrams(): Promise<DgramSocket> {
   const socket = createSocket('udp4')
   socket.bind(0, '127.0.0.1')
@@ -49,10 +49,10 @@ async function takenForDatagrams(): Promise<DgramSocket> {
   return takenForDatagrams()
 }
 
-/** Streams that others may open. */
+/** Limit on inbound connections in these tests. */
 const PLACES = 100
 
-t.test('datagrams arrive with their source and their bytes', async (t) => {
+t.test('datagrams arrive with their source address and contents', async (t) => {
   for (const bind of ['127.0.0.1:0', '[::1]:0']) {
     const [one, other] = [await bound(t, parseEndpoint(bind)), await bound(t, parseEndpoint(bind))]
     const got: { from: Endpoint; text: string }[] = []
@@ -80,7 +80,7 @@ t.test('datagrams arrive with their source and their bytes', async (t) => {
   }
 })
 
-t.test('a stream carries messages both ways, small and large', async (t) => {
+t.test('a connection carries small and large messages in both directions', async (t) => {
   const [one, other] = [await bound(t), await bound(t)]
   one.start({ datagram: () => {}, stream: () => {} })
   const accepted = new Promise<Stream>((stream) => other.start({ datagram: () => {}, stream }))
@@ -103,7 +103,7 @@ t.test('a stream carries messages both ways, small and large', async (t) => {
       'kept until asked for',
     )
   }
-  // More than is written at once.
+  // These messages exceed the amount that is batched into one write.
   const some = Array.from({ length: 50 }, (_, i) => Buffer.alloc(1_000, i))
   for (const one of some) there.send(one)
   for (const one of some) t.ok(one.equals((await opened.receive(1_000)) ?? new Uint8Array(0)))
@@ -115,14 +115,14 @@ t.test('a stream carries messages both ways, small and large', async (t) => {
   opened.send(Buffer.from('into the void'))
 })
 
-t.test('who sends can wait until a peer that reads slowly has taken it', async (t) => {
+t.test('a sender can wait until a slow peer has read the buffered data', async (t) => {
   const [one, other] = [await bound(t), await bound(t)]
   one.start({ datagram: () => {}, stream: () => {} })
   const accepted = new Promise<Stream>((stream) => other.start({ datagram: () => {}, stream }))
   const opened = await one.connect(other.endpoint, 1_000)
   const there = await accepted
   t.equal(opened.taken?.(), undefined, 'nothing to wait for')
-  // The first message must be short.
+  // The first message on a connection must be short.
   opened.send(Buffer.from('hello'))
   await there.receive(1_000)
   const part = Buffer.alloc(1_000_000)
@@ -134,16 +134,16 @@ t.test('who sends can wait until a peer that reads slowly has taken it', async (
   for (let i = 0; i < 40; i++) t.equal((await there.receive(5_000))?.length, part.length)
   await taken
   for (let i = 0; i < 40; i++) opened.send(part)
-  // In the end it is given up, before it fills our memory.
+  // The connection is eventually closed, so that its send buffer cannot exhaust the memory.
   const gone = opened.taken?.()
-  // 128 MB may wait, and the system takes some more.
+  // Send more than the buffer limit of 128 MB plus what the kernel buffers.
   for (let i = 0; i < 150; i++) opened.send(part)
   await gone
   opened.send(part)
   t.equal(opened.taken?.(), undefined)
 })
 
-t.test('a peer that never closes its side keeps nothing open', async (t) => {
+t.test('a connection closes even if the peer never closes its side', async (t) => {
   const server = createServer(
     { allowHalfOpen: true },
     (socket) => void socket.on('error', () => {}),
@@ -158,7 +158,7 @@ t.test('a peer that never closes its side keeps nothing open', async (t) => {
   t.equal(await stream.receive(5_000), undefined)
 })
 
-t.test('a message longer than any may be ends the stream', async (t) => {
+t.test('a message that exceeds the maximum length closes the connection', async (t) => {
   const one = await bound(t)
   const accepted = new Promise<Stream>((stream) => one.start({ datagram: () => {}, stream }))
   const { ip, port } = splitEndpoint(one.endpoint)
@@ -169,7 +169,7 @@ t.test('a message longer than any may be ends the stream', async (t) => {
   await once(socket, 'close')
 })
 
-t.test('frames are cut wherever the pieces end', async (t) => {
+t.test('frames are reassembled regardless of chunk boundaries', async (t) => {
   const whole = Buffer.concat([
     frame(Buffer.from('one')),
     frame(new Uint8Array(0)),
@@ -187,7 +187,7 @@ t.test('frames are cut wherever the pieces end', async (t) => {
   }
 })
 
-t.test('no listener: no stream', async (t) => {
+t.test('connecting to a port without a listener is refused', async (t) => {
   const one = await bound(t)
   const gone = await bindUdp(ANY)
   await gone.close()
@@ -200,7 +200,7 @@ t.test('no listener: no stream', async (t) => {
 })
 
 t.test(
-  'the host of a process that stands still takes streams, until they are too many',
+  'the kernel accepts connections for a frozen process until the backlog is full',
   async (t) => {
     const one = await bound(t)
     const program =
@@ -221,7 +221,7 @@ t.test(
   },
 )
 
-t.test('a closed transport sends nothing, opens nothing, and closes once', async (t) => {
+t.test('a closed transport neither sends nor connects, and can be closed again', async (t) => {
   const one = await bindUdp(ANY)
   await Promise.all([one.close(), one.close()])
   one.send(ANY, new Uint8Array(5), 5)
@@ -230,7 +230,7 @@ t.test('a closed transport sends nothing, opens nothing, and closes once', async
   t.equal(one.failures.streamsRefused, 1)
 })
 
-t.test('what the system refuses is counted', async (t) => {
+t.test('datagrams that the operating system fails to send are counted', async (t) => {
   const one = await bound(t)
   one.send(parseEndpoint('127.0.0.1:9'), new Uint8Array(65_508), 65_508)
   one.send(parseEndpoint('[::1]:9'), new Uint8Array(5), 5)
@@ -238,7 +238,7 @@ t.test('what the system refuses is counted', async (t) => {
   t.equal(one.failures.sendsFailed, 2)
 })
 
-t.test('a port in use is refused by name, for datagrams as for streams', async (t) => {
+t.test('binding fails with a clear error if the UDP or TCP port is in use', async (t) => {
   const one = await bound(t)
   await t.rejects(bindUdp(one.endpoint), { code: 'BIND_FAILED', message: /in use \(EADDRINUSE\)/ })
   const socket = await takenForDatagrams()
@@ -252,7 +252,7 @@ t.test('a port in use is refused by name, for datagrams as for streams', async (
   })
 })
 
-t.test('buffers on their way out are bounded, and used again', async (t) => {
+t.test('send buffers are limited in number and reused', async (t) => {
   const pool = new SendBufferPool()
   const bytes = Buffer.from('abc')
   const taken = Array.from({ length: 1_024 }, () => pool.take(bytes, 3) as Buffer)
@@ -264,7 +264,7 @@ t.test('buffers on their way out are bounded, and used again', async (t) => {
   t.ok((pool.take(new Uint8Array(5_000), 5_000) as Buffer).length >= 5_000, 'grows where it must')
 })
 
-t.test('a port that is free for streams only is given up for another one', async (t) => {
+t.test('an ephemeral port that is free only for TCP is replaced by another port', async (t) => {
   let calls = 0
   const taken = (): Promise<never> => {
     calls++
@@ -292,7 +292,7 @@ t.test('a port that is free for streams only is given up for another one', async
   )
 })
 
-t.test('errors of the sockets, and streams over the limit, are counted', async (t) => {
+t.test('socket errors and connections over the limit are counted', async (t) => {
   const one = await bound(t)
   const { socket } = (one as unknown as { socket: { socket: NodeJS.EventEmitter } }).socket
   socket.emit('error', new Error('ENOBUFS'))
@@ -310,7 +310,7 @@ t.test('errors of the sockets, and streams over the limit, are counted', async (
   t.equal(one.failures.streamsRefused, 5, 'the others had a second to say something')
 })
 
-t.test('streams are closed once a slow reader has all', async (t) => {
+t.test('closeStreams waits until a slow reader has received all data', async (t) => {
   const [one, other] = [await bound(t), await bound(t)]
   const opened: Stream[] = []
   one.start({ datagram: () => {}, stream: (stream) => void opened.push(stream) })
@@ -331,7 +331,7 @@ t.test('streams are closed once a slow reader has all', async (t) => {
   await t.rejects(other.connect(one.endpoint, 1_000), { message: /refused the connection/ })
 })
 
-t.test('a packet from port 0, which cannot be sent to, is not answered', async (t) => {
+t.test('a datagram from port 0 is ignored, because no response can be sent to it', async (t) => {
   const one = await bound(t)
   const got: Endpoint[] = []
   one.start({ datagram: (from) => void got.push(from), stream: () => {} })
@@ -344,45 +344,54 @@ t.test('a packet from port 0, which cannot be sent to, is not answered', async (
   t.equal(one.failures.sendsFailed, 1)
 })
 
-t.test('the first message of a stranger is short, later ones may be long', async (t) => {
-  const one = await bound(t)
-  const accepted: Stream[] = []
-  one.start({ datagram: () => {}, stream: (stream) => void accepted.push(stream) })
-  const { ip, port } = splitEndpoint(one.endpoint)
-  const long = frame(Buffer.alloc(70_000))
-  const pushy = connect({ port, host: ip })
-  pushy.on('error', () => {})
-  pushy.write(long)
-  await new Promise((closed) => pushy.once('close', closed))
-  t.equal(await accepted[0].receive(1_000), undefined)
-  const polite = connect({ port, host: ip })
-  polite.write(frame(Buffer.alloc(10)))
-  polite.write(long)
-  await sleep(100)
-  t.equal((await accepted[1].receive(1_000))?.length, 10)
-  t.equal((await accepted[1].receive(1_000))?.length, 70_000)
-  polite.destroy()
-})
+t.test(
+  'the first message on an inbound connection must be short, but later ones may be long',
+  async (t) => {
+    const one = await bound(t)
+    const accepted: Stream[] = []
+    one.start({ datagram: () => {}, stream: (stream) => void accepted.push(stream) })
+    const { ip, port } = splitEndpoint(one.endpoint)
+    const long = frame(Buffer.alloc(70_000))
+    const pushy = connect({ port, host: ip })
+    pushy.on('error', () => {})
+    pushy.write(long)
+    await new Promise((closed) => pushy.once('close', closed))
+    t.equal(await accepted[0].receive(1_000), undefined)
+    const polite = connect({ port, host: ip })
+    polite.write(frame(Buffer.alloc(10)))
+    polite.write(long)
+    await sleep(100)
+    t.equal((await accepted[1].receive(1_000))?.length, 10)
+    t.equal((await accepted[1].receive(1_000))?.length, 70_000)
+    polite.destroy()
+  },
+)
 
-t.test('a peer that floods a stream is made to wait, and cut off once it is closed', async (t) => {
-  const one = await bound(t)
-  const accepted = new Promise<Stream>((stream) => one.start({ datagram: () => {}, stream }))
-  const { ip, port } = splitEndpoint(one.endpoint)
-  const flood = connect({ port, host: ip, allowHalfOpen: true })
-  flood.on('error', () => {})
-  const message = frame(Buffer.alloc(50_000))
-  for (let i = 0; i < 1_000; i++) flood.write(message)
-  const stream = await accepted
-  await sleep(200)
-  t.ok(flood.writableLength > 25_000_000, `${flood.writableLength} of 50,000,000 bytes wait there`)
-  t.equal((await stream.receive(1_000))?.length, 50_000)
-  flood.resume()
-  stream.close()
-  await once(flood, 'end')
-  flood.destroy()
-})
+t.test(
+  'a peer that floods a connection gets backpressure, and is disconnected on close',
+  async (t) => {
+    const one = await bound(t)
+    const accepted = new Promise<Stream>((stream) => one.start({ datagram: () => {}, stream }))
+    const { ip, port } = splitEndpoint(one.endpoint)
+    const flood = connect({ port, host: ip, allowHalfOpen: true })
+    flood.on('error', () => {})
+    const message = frame(Buffer.alloc(50_000))
+    for (let i = 0; i < 1_000; i++) flood.write(message)
+    const stream = await accepted
+    await sleep(200)
+    t.ok(
+      flood.writableLength > 25_000_000,
+      `${flood.writableLength} of 50,000,000 bytes wait there`,
+    )
+    t.equal((await stream.receive(1_000))?.length, 50_000)
+    flood.resume()
+    stream.close()
+    await once(flood, 'end')
+    flood.destroy()
+  },
+)
 
-t.test('what comes from other networks is dropped, and counted', several, async (t) => {
+t.test('traffic from networks that are not allowed is dropped and counted', several, async (t) => {
   const one = await bound(t)
   const friend = await bound(t, parseEndpoint('127.0.0.2:0'))
   const stranger = await bound(t, parseEndpoint('127.0.0.3:0'))
@@ -393,7 +402,7 @@ t.test('what comes from other networks is dropped, and counted', several, async 
     stream: (stream) => void stream.receive(1_000).then((bytes) => heard.push(`${bytes?.length}`)),
   })
   for (const other of [stranger, friend]) other.send(one.endpoint, Buffer.from('hi'), 2)
-  // Streams come from the address that the system chooses: 127.0.0.1.
+  // Connections use the source address that the kernel chooses, which is 127.0.0.1.
   const stream = await stranger.connect(one.endpoint, 1_000)
   t.equal(await stream.receive(1_000), undefined)
   await until(() => heard.length > 0)

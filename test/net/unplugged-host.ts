@@ -5,8 +5,9 @@ import { Namespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
 /**
- * Hosts on one switch. The cable of the first one is pulled for 2 s, which nobody notices, then for
- * longer: it is declared faulty, and comes back, and no other two members ever accuse each other.
+ * Connects hosts to one bridge and unplugs the first host twice. An outage of 2 s must not get any
+ * member declared faulty. In an outage of `cutMs`, the host must be declared faulty and later
+ * rejoin, and no other member may be declared faulty by the connected hosts.
  */
 export async function cables(t: Test, nodes: number, cutMs: number): Promise<void> {
   const hub = new Namespace(t)
@@ -32,7 +33,7 @@ export async function cables(t: Test, nodes: number, cutMs: number): Promise<voi
   }
   await until(() => agents.every(({ live }) => live === nodes - 1), 60_000)
 
-  // In one go, and before all others, so that a busy machine does not make it longer.
+  // Use a single high-priority command, so that a busy machine does not lengthen the outage.
   hub.run('nice', '-n', '-20', 'sh', '-c', `${set} down; sleep 2; ${set} up`)
   await sleep(8_000)
   t.same(

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Waits for what real sockets bring about; fails if they do not in time. */
+/** Polls until `holds` returns true. Throws if that does not happen within `timeoutMs`. */
 export async function until(
   holds: () => boolean | Promise<boolean>,
   timeoutMs = 15_000,

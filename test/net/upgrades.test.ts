@@ -11,9 +11,9 @@ import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNode, type WebNode } from './web-nodes.js'
 
-// Connections that are to speak another protocol, such as WebSockets, on their way to the owner.
+// Tests how HTTP upgrade requests, such as WebSockets, are forwarded to the owner.
 
-t.test('A connection to upgrade', async (t) => {
+t.test('An upgrade request', async (t) => {
   const upgrade = `connection: upgrade\r\nupgrade: other\r\nhost: x\r\n\r\n`
   const pair = async (options: Parameters<typeof webNode>[4]): Promise<WebNode[]> => {
     const all: WebNode[] = []
@@ -22,14 +22,14 @@ t.test('A connection to upgrade', async (t) => {
     return all
   }
 
-  t.test('is refused without a handler for it, or without a valid key', async (t) => {
+  t.test('is rejected if there is no upgrade handler or the key is invalid', async (t) => {
     const all = await pair({ keyOf: ({ url }) => decodeURIComponent(String(url)) })
     for (const path of ['/%', pathOf(all[0].ring, 'm0'), pathOf(all[0].ring, 'm1')]) {
       t.match(await raw(all[0].port, `GET ${path} HTTP/1.1\r\n${upgrade}`), /^HTTP\/1.1 400 /)
     }
   })
 
-  t.test('without a key is taken by the member that gets it', async (t) => {
+  t.test('is handled by the receiving member if it has no key', async (t) => {
     const seen: unknown[] = []
     const [{ port }] = await pair({
       keyOf: () => undefined,
@@ -42,7 +42,7 @@ t.test('A connection to upgrade', async (t) => {
     t.same(seen, [undefined])
   })
 
-  t.test('gets the refusal of its owner, with its body', async (t) => {
+  t.test("receives the owner's rejection, including its body", async (t) => {
     let status = ''
     const all = await pair({
       upgrade: (_incoming, socket) => {
@@ -57,7 +57,7 @@ t.test('A connection to upgrade', async (t) => {
     }
   })
 
-  t.test('is sent on by a member that knows a better owner', async (t) => {
+  t.test('is redirected by a member that knows the actual owner', async (t) => {
     const all = await pair({
       upgrade: (_incoming, socket) => void socket.end('HTTP/1.1 403 Forbidden\r\n\r\nfound'),
     })
@@ -72,7 +72,7 @@ t.test('A connection to upgrade', async (t) => {
     t.match(await raw(all[0].port, `GET ${path} HTTP/1.1\r\n${upgrade}`), /found m2$/)
   })
 
-  t.test('whose owner breaks off, or is not there, gets an error in time', async (t) => {
+  t.test('fails in time if the owner disconnects or is unreachable', async (t) => {
     const all = await pair({
       timeoutMs: 3_000,
       upgrade: (_incoming, socket) => void socket.destroy(),
@@ -91,7 +91,7 @@ t.test('A connection to upgrade', async (t) => {
     t.match(faults, [/"m1" could not be reached/])
   })
 
-  t.test('goes to the member that owns its key by then', async (t) => {
+  t.test('is retried if its slot moves just before the handler starts', async (t) => {
     const [{ ring, port }] = await pair({
       upgrade: (_incoming, socket) => void socket.end('HTTP/1.1 101 Switching Protocols\r\n\r\nus'),
     })
@@ -105,7 +105,7 @@ t.test('A connection to upgrade', async (t) => {
     t.match(await raw(port, `GET ${path} HTTP/1.1\r\n${upgrade}`), /us$/)
   })
 
-  t.test('ends on both sides, whichever of them ends it, and however', async (t) => {
+  t.test('is closed on both sides when either side closes or resets the connection', async (t) => {
     let gone = 0
     const all = await pair({
       timeoutMs: 300,
@@ -140,7 +140,7 @@ t.test('A connection to upgrade', async (t) => {
     t.equal(gone, 3, 'nobody was asked')
   })
 
-  t.test('closes though its client still sends, or never ends its side', async (t) => {
+  t.test('is closed even if the client keeps sending or never closes its side', async (t) => {
     const all = await pair({
       keyOf: ({ url }) => decodeURIComponent(String(url)),
       upgrade: (_incoming, socket) => {
@@ -171,120 +171,129 @@ t.test('A connection to upgrade', async (t) => {
     t.notOk(slow.destroyed, 'who reads slowly gets the rest')
   })
 
-  t.test('whose offer is ignored gets a long answer as fast as it reads', async (t) => {
-    const [part, parts] = [Buffer.alloc(65_536), 2_000]
-    const seen = { asked: 0, made: 0, closed: 0 }
-    const behind = createServer((_asked, response) => {
-      seen.asked++
-      seen.made = 0
-      response.on('close', () => void seen.closed++)
-      const all = (function* () {
-        for (; seen.made < parts; seen.made++) yield part
-      })()
-      Readable.from(all).pipe(response)
-    }).listen(0, '127.0.0.1')
-    await once(behind, 'listening')
-    const service = new ServiceClient(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
-    t.teardown(() => void [service.close(), behind.close()])
-    const all = await pair({
-      upgrade: (incoming, socket, ...more) => {
-        const pass = (): void => service.upgrade(incoming, socket, ...more)
-        if (incoming.headers.mode === 'gone') socket.destroy().once('close', pass)
-        else pass()
-      },
-    })
-    const get = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\n`
-    t.equal(await raw(all[1].port, `${get}mode: gone\r\n${upgrade}`), '')
-    const stalled = async (): Promise<Socket> => {
-      const client = connect(all[0].port, '127.0.0.1')
-      client.write(`${get}${upgrade}`)
-      await until(async () => {
-        const { made } = seen
-        await sleep(300)
-        return made > 0 && made === seen.made
+  t.test(
+    'streams a large response with backpressure if the service ignores the upgrade',
+    async (t) => {
+      const [part, parts] = [Buffer.alloc(65_536), 2_000]
+      const seen = { asked: 0, made: 0, closed: 0 }
+      const behind = createServer((_asked, response) => {
+        seen.asked++
+        seen.made = 0
+        response.on('close', () => void seen.closed++)
+        const all = (function* () {
+          for (; seen.made < parts; seen.made++) yield part
+        })()
+        Readable.from(all).pipe(response)
+      }).listen(0, '127.0.0.1')
+      await once(behind, 'listening')
+      const service = new ServiceClient(
+        `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
+      )
+      t.teardown(() => void [service.close(), behind.close()])
+      const all = await pair({
+        upgrade: (incoming, socket, ...more) => {
+          const pass = (): void => service.upgrade(incoming, socket, ...more)
+          if (incoming.headers.mode === 'gone') socket.destroy().once('close', pass)
+          else pass()
+        },
       })
-      t.ok(seen.made < parts, `${seen.made} parts are on their way`)
-      return client
-    }
-    const slow = await stalled()
-    let length = 0
-    for await (const chunk of slow) length += (chunk as Buffer).length
-    t.ok(length > parts * part.length, 'all of it')
-    const leaving = await stalled()
-    leaving.destroy()
-    await until(() => seen.closed === 2)
-    t.ok(seen.made < parts, 'the rest is not asked for')
-    t.equal(seen.asked, 2, 'not for the client that had gone before')
-  })
-
-  t.test('ends between two frames, and within one without a word', async (t) => {
-    const head =
-      'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n'
-    const frame = (start: number[], length: number): string => {
-      return Buffer.from([0x82, ...start]).toString('latin1') + 'x'.repeat(length)
-    }
-    const frames = [
-      frame([3], 3),
-      frame([126, 1, 4], 260),
-      frame([127, 0, 0, 0, 0, 0, 1, 0, 2], 65_538),
-    ]
-    const last = SERVICE_RESTART.toString('latin1')
-    // By their names: the parts that the service sends, and what its client gets behind them.
-    const cases: Record<string, readonly [readonly string[], string | RegExp]> = {
-      none: [[], /^HTTP\/1.1 503 [^]*retry-after: 1\r\n[^]*\r\n\r\n$/],
-      upgraded: [[head], last],
-      frames: [[head + frames.join(''), ...frames], last],
-      bytes: [[head, ...frames[1]], last],
-      payload: [[head, ...frames, frames[1].slice(0, -1)], ''],
-      length: [[head, frames[1].slice(0, 3)], ''],
-      begin: [[head, frames[0], '\x82'], ''],
-      hints: [
-        ['HTTP/1.1 103 Early Hints\r\nlink: </a>\r\n\r\n', head.slice(0, 10), head.slice(10)],
-        last,
-      ],
-      over: [[head], ''],
-      refused: [['HTTP/1.1 403 Forbidden\r\ncontent-length: 9\r\n\r\nno'], ''],
-    }
-    const dropped: unknown[] = []
-    const all = await pair({
-      keyOf: ({ url }) => String(url).split('?')[0],
-      upgrade: async ({ url }, socket, _head, own) => {
-        for (const part of cases[String(url).split('?')[1]][0]) socket.write(part, 'latin1')
-        socket.resume().on('end', () => socket.end())
-        if (String(url).endsWith('?over')) {
-          socket.end()
-          return endUpgraded(socket)
-        }
-        own.moving.addEventListener('abort', () => {
-          // An agent may end at the same moment.
-          endUpgraded(socket)
-          // As a service does that is still sending.
-          socket.write('more', (error) => void dropped.push(error?.message))
-          socket.write(Buffer.from('more'))
+      const get = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\n`
+      t.equal(await raw(all[1].port, `${get}mode: gone\r\n${upgrade}`), '')
+      const stalled = async (): Promise<Socket> => {
+        const client = connect(all[0].port, '127.0.0.1')
+        client.write(`${get}${upgrade}`)
+        await until(async () => {
+          const { made } = seen
+          await sleep(300)
+          return made > 0 && made === seen.made
         })
-      },
-    })
-    const path = pathOf(all[0].ring, 'm1')
-    const asked = Object.keys(cases).map((name) => {
-      const get = `GET ${path}?${name} HTTP/1.1\r\nhost: x\r\n`
-      const text = `${get}connection: upgrade\r\nupgrade: websocket\r\n\r\n`
-      return Promise.all(all.map(({ port }) => raw(port, text)))
-    })
-    await sleep(300)
-    all[1].cluster.setTraits({ weight: 0 })
-    for (const [i, [name, [parts, end]]] of Object.entries(cases).entries()) {
-      const [other, owner] = await asked[i]
-      const sent = parts.join('')
-      t.ok(owner.startsWith(sent), name)
-      if (typeof end === 'string') t.equal(owner.slice(sent.length), end, name)
-      else t.match(owner, end, name)
-      // Between members the head of the answer is written anew.
-      t.equal(other.split('\r\n\r\n').at(-1), owner.split('\r\n\r\n').at(-1), name)
-    }
-    t.same(new Set(dropped), new Set(['the client was sent away']))
-  })
+        t.ok(seen.made < parts, `${seen.made} parts are on their way`)
+        return client
+      }
+      const slow = await stalled()
+      let length = 0
+      for await (const chunk of slow) length += (chunk as Buffer).length
+      t.ok(length > parts * part.length, 'all of it')
+      const leaving = await stalled()
+      leaving.destroy()
+      await until(() => seen.closed === 2)
+      t.ok(seen.made < parts, 'the rest is not asked for')
+      t.equal(seen.asked, 2, 'not for the client that had gone before')
+    },
+  )
 
-  t.test('is not passed on if its client goes at the last moment', async (t) => {
+  t.test(
+    'gets a close frame on handoff only if the connection is between two frames',
+    async (t) => {
+      const head =
+        'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n'
+      const frame = (start: number[], length: number): string => {
+        return Buffer.from([0x82, ...start]).toString('latin1') + 'x'.repeat(length)
+      }
+      const frames = [
+        frame([3], 3),
+        frame([126, 1, 4], 260),
+        frame([127, 0, 0, 0, 0, 0, 1, 0, 2], 65_538),
+      ]
+      const last = SERVICE_RESTART.toString('latin1')
+      // Each named case lists the chunks that the service sends, and what the client must receive
+      // after them.
+      const cases: Record<string, readonly [readonly string[], string | RegExp]> = {
+        none: [[], /^HTTP\/1.1 503 [^]*retry-after: 1\r\n[^]*\r\n\r\n$/],
+        upgraded: [[head], last],
+        frames: [[head + frames.join(''), ...frames], last],
+        bytes: [[head, ...frames[1]], last],
+        payload: [[head, ...frames, frames[1].slice(0, -1)], ''],
+        length: [[head, frames[1].slice(0, 3)], ''],
+        begin: [[head, frames[0], '\x82'], ''],
+        hints: [
+          ['HTTP/1.1 103 Early Hints\r\nlink: </a>\r\n\r\n', head.slice(0, 10), head.slice(10)],
+          last,
+        ],
+        over: [[head], ''],
+        refused: [['HTTP/1.1 403 Forbidden\r\ncontent-length: 9\r\n\r\nno'], ''],
+      }
+      const dropped: unknown[] = []
+      const all = await pair({
+        keyOf: ({ url }) => String(url).split('?')[0],
+        upgrade: async ({ url }, socket, _head, own) => {
+          for (const part of cases[String(url).split('?')[1]][0]) socket.write(part, 'latin1')
+          socket.resume().on('end', () => socket.end())
+          if (String(url).endsWith('?over')) {
+            socket.end()
+            return endUpgraded(socket)
+          }
+          own.moving.addEventListener('abort', () => {
+            // Simulate an agent that shuts down at the same moment as the handoff.
+            endUpgraded(socket)
+            // Simulate a service that is still sending.
+            socket.write('more', (error) => void dropped.push(error?.message))
+            socket.write(Buffer.from('more'))
+          })
+        },
+      })
+      const path = pathOf(all[0].ring, 'm1')
+      const asked = Object.keys(cases).map((name) => {
+        const get = `GET ${path}?${name} HTTP/1.1\r\nhost: x\r\n`
+        const text = `${get}connection: upgrade\r\nupgrade: websocket\r\n\r\n`
+        return Promise.all(all.map(({ port }) => raw(port, text)))
+      })
+      await sleep(300)
+      all[1].cluster.setTraits({ weight: 0 })
+      for (const [i, [name, [parts, end]]] of Object.entries(cases).entries()) {
+        const [other, owner] = await asked[i]
+        const sent = parts.join('')
+        t.ok(owner.startsWith(sent), name)
+        if (typeof end === 'string') t.equal(owner.slice(sent.length), end, name)
+        else t.match(owner, end, name)
+        // Compare only the bodies, because a forwarding member rewrites the response headers.
+        t.equal(other.split('\r\n\r\n').at(-1), owner.split('\r\n\r\n').at(-1), name)
+      }
+      t.same(new Set(dropped), new Set(['the client was sent away']))
+    },
+  )
+
+  t.test('is not forwarded if the client disconnects just before it would be sent', async (t) => {
     const asked: unknown[] = []
     const last: { client?: Socket } = {}
     const all = await pair({
@@ -304,13 +313,16 @@ t.test('A connection to upgrade', async (t) => {
     t.same(asked, ['here'])
   })
 
-  t.test('is refused at once by a member that has left, and knows no other', async (t) => {
-    const { cluster, port } = await webNode(t, 'm0', [], () => {}, { timeoutMs: 60_000 })
-    await cluster.leave()
-    t.match(await raw(port, `GET /x HTTP/1.1\r\n${upgrade}`), /^HTTP\/1.1 503 /)
-  })
+  t.test(
+    'is rejected immediately by a member that has left and knows no other member',
+    async (t) => {
+      const { cluster, port } = await webNode(t, 'm0', [], () => {}, { timeoutMs: 60_000 })
+      await cluster.leave()
+      t.match(await raw(port, `GET /x HTTP/1.1\r\n${upgrade}`), /^HTTP\/1.1 503 /)
+    },
+  )
 
-  t.test('whose handler throws gets an error, and it is told', async (t) => {
+  t.test('gets a 500 response and causes a fault event if the handler throws', async (t) => {
     const all = await pair({
       upgrade: () => {
         throw new Error('no')

@@ -3,11 +3,12 @@ import type { ClusterRing } from '../../lib/index.js'
 import { directory, votingNode as node } from './voting-nodes.js'
 import { until } from './until.js'
 
-// The voters of a ring are replaced while it runs.
+// Tests replacing the voters of a running ring.
 
 /**
- * Why members lose slots from now on. Rights that end are left out: they do when the machine stands still for a
- * moment. That none ends otherwise is checked by the scenario `calm-voters`.
+ * Records the reason for every slot release from now on. Expired leases are ignored, because they
+ * also occur when the machine stalls briefly. The `calm-voters` scenario checks that no lease
+ * expires for any other reason.
  */
 function lostBy(members: readonly { readonly ring: ClusterRing }[]): string[] {
   const lost: string[] = []
@@ -31,17 +32,19 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
   const next = ['a', 'b', 'd']
   await until(() => all.every(({ ring }) => String(ring.voters) === String(next)))
   t.same(lost, [])
-  // Of the first voters only one is left: the new ones decide.
+  // Stop two of the original three voters. The ring keeps working only if the new voters form the
+  // quorum.
   const [b, c, d] = others
   await Promise.all([b.cluster.close(), c.cluster.close()])
   await until(() => a.ring.owned.length + d.ring.owned.length === 16)
-  // Back with the list that it knew, and a new member with the present one: both learn who votes.
+  // A member that restarts with the old voter list and a new member with the current list must both
+  // end up with the current list.
   const again = await node(t, 'c', first, { dir, seed: a })
   const fresh = await node(t, 'e', next, { dir, seed: a })
   await until(() => [again, fresh].every(({ ring }) => String(ring.voters) === String(next)))
   await Promise.all([a, d, again, fresh].map(({ ring }) => ring.settled()))
   t.equal(fresh.cluster.ring('jobs', { voters: first }), fresh.ring, 'the option counts no more')
-  // Two changes at one time: one after the other.
+  // Concurrent changes from two members are applied one after the other.
   const [one, other] = [
     ['a', 'd', 'c'],
     ['a', 'd', 'e'],
@@ -51,7 +54,7 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
   t.ok([String(one), String(other)].includes(String(a.ring.voters)))
 })
 
-t.test('no slot loses its owner when all voters are new', async (t) => {
+t.test('no slot loses its owner when all voters are replaced at once', async (t) => {
   const dir = directory(t)
   const first = ['a', 'b', 'c']
   const a = await node(t, 'a', first, { dir })
@@ -61,7 +64,7 @@ t.test('no slot loses its owner when all voters are new', async (t) => {
   await Promise.all(all.map(({ ring }) => ring.settled()))
   const lost = lostBy(all)
   await a.ring.changeVoters(['d', 'e', 'f'])
-  // Two calls on one member: one after the other.
+  // Concurrent calls on the same member are applied in order.
   const seen = new Set<string>()
   const changes = [a.ring.changeVoters(['d', 'e', 'a']), a.ring.changeVoters(first)]
   void changes[0].then(() => seen.add(String(a.ring.voters)))
@@ -70,7 +73,7 @@ t.test('no slot loses its owner when all voters are new', async (t) => {
   t.same(lost, [])
 })
 
-t.test('what cannot be voters is refused, with the reason', async (t) => {
+t.test('an invalid or impossible voter change fails with the reason', async (t) => {
   const a = await node(t, 'a', ['a'])
   await a.ring.settled()
   await t.rejects(a.ring.changeVoters([]), {

@@ -4,14 +4,15 @@ import { join as pathTo } from 'node:path'
 import type { Test } from 'tap'
 import { joinCluster, type Cluster, type ClusterRing } from '../../lib/index.js'
 
-// Members of a ring in mode majority, with what they keep across restarts.
+// Helpers that start members of a ring in `majority` mode, with snapshots that persist across
+// restarts.
 
 export interface VotingNode {
   readonly cluster: Cluster
   readonly ring: ClusterRing
 }
 
-/** Longer than a busy machine may take over anything. */
+/** Ring options whose lease times are longer than any delay expected on a busy machine. */
 export const RIGHTS = {
   mode: 'majority',
   slots: 16,
@@ -20,8 +21,9 @@ export const RIGHTS = {
 } as const
 
 /**
- * Removed once the members have ended, which write there until then. In memory where there is such a folder:
- * a disk that other tests keep busy takes longer than an owner may wait for new voters.
+ * Creates a folder for snapshots, which is removed after the members that write to it have stopped.
+ * The folder is in memory if possible, because a disk that other tests keep busy can be slower than
+ * an owner may wait for new voters.
  */
 export function directory(t: Test): string {
   const parent = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
@@ -30,7 +32,10 @@ export function directory(t: Test): string {
   return dir
 }
 
-/** A member with the ring. `dir`: where it keeps its snapshot; without it, it forgets all. */
+/**
+ * Starts a member and opens the ring. The member stores its snapshot in `dir`, and persists nothing
+ * if `dir` is omitted.
+ */
 export async function votingNode(
   t: Test,
   id: string,

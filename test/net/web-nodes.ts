@@ -13,7 +13,7 @@ import {
   type ClusterRing,
 } from '../../lib/index.js'
 
-/** One member that serves HTTP on a ring. */
+/** A member that serves HTTP on a ring. */
 export interface WebNode {
   readonly cluster: Cluster
   readonly ring: ClusterRing
@@ -21,13 +21,13 @@ export interface WebNode {
   readonly port: number
 }
 
-/** What tests set: options of the listener, of the ring, and of the member. */
+/** The options that tests can set for the HTTP listener, the ring and the member. */
 type WebOptions = Partial<HttpOnRingOptions> & {
   readonly drainMs?: number
   readonly profile?: ClusterOptions['profile']
 }
 
-/** Starts a member, and joins it to others. */
+/** Starts a member with an HTTP server, using `others` as its seeds. */
 export async function webNode(
   test: Test,
   id: string,
@@ -53,7 +53,7 @@ export async function webNode(
   return { cluster, ring, server, port }
 }
 
-/** Starts members `m0`, `m1`, …; resolves when the ring is settled. */
+/** Starts the members `m0`, `m1` and so on, and resolves when the ring has settled. */
 export async function webNodes(
   test: Test,
   count: number,
@@ -68,7 +68,7 @@ export async function webNodes(
   return all
 }
 
-/** A path whose owner is this member. */
+/** Returns a URL path whose key belongs to the member `owner`. */
 export function pathOf(ring: ClusterRing, owner: string): string {
   for (let i = 0; ; i++) if (ring.owner(`/${i}`)?.member.id === owner) return `/${i}`
 }
