@@ -1,8 +1,8 @@
 import t from 'tap'
 import '../base/children.js'
-import { cables } from '../net/unplugged-host.js'
-import { halves } from '../net/network-partition.js'
-import { lossy } from '../net/packet-loss.js'
+import { checkUnpluggedHost } from '../net/unplugged-host.js'
+import { checkPartitionHeals } from '../net/network-partition.js'
+import { checkPacketLoss } from '../net/packet-loss.js'
 import { withoutNamespaces } from '../net/namespace.js'
 
 // Runs real processes behind a real firewall. `npm run test:networks` makes each fault last longer,
@@ -16,7 +16,7 @@ t.test(
   `a cluster that is split in half for ${cutMs / 1_000} s heals automatically`,
   { skip },
   (t) => {
-    return halves(t, 16, cutMs)
+    return checkPartitionHeals(t, 16, cutMs)
   },
 )
 
@@ -24,12 +24,12 @@ t.test(
   `no member is declared faulty during ${lossyMs / 1_000} s of 20 % packet loss`,
   { skip },
   (t) => {
-    return lossy(t, 32, lossyMs)
+    return checkPacketLoss(t, 32, lossyMs)
   },
 )
 
 t.test(
   `16 hosts tolerate a 2 s link outage, and recover from an outage of ${pulledMs / 1_000} s`,
   { skip },
-  (t) => cables(t, 16, pulledMs),
+  (t) => checkUnpluggedHost(t, 16, pulledMs),
 )

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { directory, RIGHTS, votingNode } from '../net/voting-nodes.js'
+import { directory, MAJORITY_OPTIONS, votingNode } from '../net/voting-nodes.js'
 import { until } from '../net/until.js'
 
 t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
@@ -25,7 +25,7 @@ t.test('a rolling restart of the voters causes only planned moves on other membe
     await again.ring.settled()
     // A voter grants no leases for `takeAfterMs` after it starts, so wait before restarting the
     // next voter.
-    await sleep(RIGHTS.takeAfterMs)
+    await sleep(MAJORITY_OPTIONS.takeAfterMs)
   }
   t.same([...new Set(lost)], ['moved'], 'planned moves alone')
 })
@@ -52,11 +52,11 @@ t.test(
     const before = owned()
     for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
     await c.cluster.close()
-    await sleep(3 * RIGHTS.takeAfterMs)
+    await sleep(3 * MAJORITY_OPTIONS.takeAfterMs)
     t.equal(owned(), before, 'nobody has got the slots of c')
     t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
     for (const folder of folders.slice(0, 2)) mkdirSync(folder)
-    await until(() => owned() === RIGHTS.slots)
+    await until(() => owned() === MAJORITY_OPTIONS.slots)
     t.same(lost, [])
   },
 )

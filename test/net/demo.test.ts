@@ -20,7 +20,7 @@ import { until } from './until.js'
 
 // Runs the members of `gyre demo` in this process instead of in child processes.
 
-const hireHere: SpawnMember = (options, report) => {
+const spawnInProcess: SpawnMember = (options, report) => {
   const joined = startDemoMember(options, report)
   let finish = (): void => {}
   const gone = new Promise<void>((resolve) => (finish = resolve))
@@ -36,7 +36,7 @@ t.test('gyre demo', async (t) => {
   t.test('demonstrates a crash, a leave and a join, and reports the timings', async (t) => {
     const terminal = new FakeTerminal()
     const args = ['--nodes', '4', '--slots', '64', '--json', '--observe']
-    const running = demo(args, terminal, hireHere)
+    const running = demo(args, terminal, spawnInProcess)
     const page = (): string | undefined =>
       terminal.errors.find((line) => line.startsWith('status page'))
     await until(() => page() !== undefined)
@@ -64,7 +64,7 @@ t.test('gyre demo', async (t) => {
 
   t.test('draws the members and prints a summary on a terminal', async (t) => {
     const terminal = new FakeTerminal(60)
-    t.equal(await demo(['--nodes', '3', '--slots', '64'], terminal, hireHere, 60_000, 50), 0)
+    t.equal(await demo(['--nodes', '3', '--slots', '64'], terminal, spawnInProcess, 60_000, 50), 0)
     t.match(
       terminal.lines.join('\n'),
       /killed +declared faulty by the first member after [^]*all well[^]*Next: /,
@@ -77,7 +77,7 @@ t.test('gyre demo', async (t) => {
   })
 
   t.test('counts a false failure detection that happens during shutdown', async (t) => {
-    const hire: SpawnMember = ({ id }, report) => {
+    const spawnMock: SpawnMember = ({ id }, report) => {
       const leave = (): void => {
         if (id !== 'member-1') return
         report({ kind: 'member', t: Date.now(), member: 'member-4', state: 'faulty' })
@@ -85,7 +85,7 @@ t.test('gyre demo', async (t) => {
       return { pid: 1, kill() {}, leave, gone: Promise.resolve() }
     }
     const terminal = new FakeTerminal()
-    await demo(['--nodes', '3', '--json'], terminal, hire, 1, 0, () => 1)
+    await demo(['--nodes', '3', '--json'], terminal, spawnMock, 1, 0, () => 1)
     t.match(JSON.parse(terminal.lines[0]), { kill: { falseFaulty: 1 }, ok: false })
   })
 
@@ -95,7 +95,7 @@ t.test('gyre demo', async (t) => {
     waitedMs: number,
   ): Promise<{ readonly code: number; readonly outcome: Outcome }> => {
     const reports: ((report: DemoReport) => void)[] = []
-    const hire: SpawnMember = ({ id, slots }, report) => {
+    const spawnMock: SpawnMember = ({ id, slots }, report) => {
       reports.push(report)
       const now = Date.now()
       const all = Array.from({ length: slots }, (_, i) => i)
@@ -110,7 +110,7 @@ t.test('gyre demo', async (t) => {
     }
     const terminal = new FakeTerminal()
     const args = ['--nodes', '3', '--slots', '4', '--json']
-    const running = demo(args, terminal, hire, 300, 0, () => 1)
+    const running = demo(args, terminal, spawnMock, 300, 0, () => 1)
     await until(() => terminal.errors.some((line) => line.startsWith('3 members')))
     reports[0]({ kind: 'member', t: Date.now(), member: 'member-3', state: 'faulty' })
     reports[2]({ kind: 'ring', t: Date.now(), gained: [1, 2], lost: [] })
@@ -156,12 +156,12 @@ t.test('gyre demo', async (t) => {
     ] as const) {
       const terminal = new FakeTerminal()
       const hired: string[] = []
-      const hire: SpawnMember = (options) => {
+      const spawnMock: SpawnMember = (options) => {
         hired.push(options.profile)
         terminal.interrupt()
         return { pid: 1, kill() {}, leave() {}, gone: Promise.resolve() }
       }
-      t.equal(await demo(flags, terminal, hire, 300, 0, () => 0.2), 130)
+      t.equal(await demo(flags, terminal, spawnMock, 300, 0, () => 0.2), 130)
       t.same(hired, [profile])
       t.equal(/gets only 20% of a CPU core/.test(terminal.lines.join()), profile === 'wan')
     }
@@ -245,7 +245,7 @@ t.test('gyre demo', async (t) => {
 
   t.test('exits with 130 when interrupted', async (t) => {
     const terminal = new FakeTerminal()
-    const running = demo(['--nodes', '3', '--profile', 'local'], terminal, hireHere)
+    const running = demo(['--nodes', '3', '--profile', 'local'], terminal, spawnInProcess)
     await until(() => terminal.lines.length > 0)
     terminal.interrupt()
     t.equal(await running, 130)

@@ -21,7 +21,7 @@ async function join(t: Test, options: ClusterOptions): Promise<Cluster> {
   return cluster
 }
 
-async function sealed(t: Test, count: number, key: string): Promise<Cluster[]> {
+async function encryptedCluster(t: Test, count: number, key: string): Promise<Cluster[]> {
   const first = await join(t, { id: 'm0', keys: key })
   const seeds = [first.self.endpoint]
   const ids = Array.from({ length: count - 1 }, (_, i) => `m${i + 1}`)
@@ -41,7 +41,7 @@ function send(to: string, ...datagrams: Uint8Array[]): Promise<void> {
 
 t.test('An encrypted cluster', async (t) => {
   t.test('handles joins, rings and leaves like a plaintext cluster', async (t) => {
-    const all = await sealed(t, 4, newKey())
+    const all = await encryptedCluster(t, 4, newKey())
     const ring = all[0].ring('jobs', { slots: 64 })
     for (const one of all.slice(1)) one.ring('jobs', { slots: 64 })
     await until(() => ring.loads().size === 4)
@@ -53,7 +53,7 @@ t.test('An encrypted cluster', async (t) => {
   })
 
   t.test('rejects a member that lacks the key, and reports the reason', async (t) => {
-    const [first] = await sealed(t, 2, newKey())
+    const [first] = await encryptedCluster(t, 2, newKey())
     const seeds = [first.self.endpoint]
     const refused = (options: ClusterOptions, message: RegExp): Promise<unknown> =>
       t.rejects(join(t, { seeds, ...options }), { code: 'JOIN_REFUSED', message })
@@ -120,7 +120,7 @@ t.test('An encrypted cluster', async (t) => {
 
 const nobody = new Uint8Array(0)
 /** A runtime whose timers fire immediately. */
-const hasty: Runtime = {
+const instantTimers: Runtime = {
   ...systemRuntime,
   after: (_ms, callback) => {
     callback()
@@ -142,7 +142,7 @@ t.test('Key rotation', async (t) => {
 
   t.test('causes no failed probes or membership changes', async (t) => {
     const [old, next] = [newKey(), newKey()]
-    const all = await sealed(t, 5, old)
+    const all = await encryptedCluster(t, 5, old)
     const events: string[] = []
     for (const one of all) one.on('member', (member) => events.push(`${one.id}: ${member.state}`))
     await (all[2].keys as ClusterKeys).rotate(next)
@@ -163,7 +163,7 @@ t.test('Key rotation', async (t) => {
 
   t.test('fails while a member is unreachable, unless it is forced', async (t) => {
     const key = newKey()
-    const all = await sealed(t, 3, key)
+    const all = await encryptedCluster(t, 3, key)
     await all[2].close()
     await t.rejects((all[0].keys as ClusterKeys).rotate(newKey()), {
       code: 'KEYS_INCOMPLETE',
@@ -193,7 +193,7 @@ t.test('Key rotation', async (t) => {
         notifier: { log() {} },
         keyring,
         driver,
-        runtime: hasty,
+        runtime: instantTimers,
         roster: { all: () => peers },
       })
       const before = keys.used
@@ -240,7 +240,7 @@ t.test('Key rotation', async (t) => {
         notifier: { log() {} },
         keyring,
         driver,
-        runtime: hasty,
+        runtime: instantTimers,
         roster: broken,
       })
       const zeros = { op: 'rotate', key: new Uint8Array(32), id: '', force: false, target: nobody }
@@ -250,7 +250,7 @@ t.test('Key rotation', async (t) => {
 
   t.test('requires a hello message, the right target and enabled encryption', async (t) => {
     const key = newKey()
-    const [member] = await sealed(t, 2, key)
+    const [member] = await encryptedCluster(t, 2, key)
     const plain = await join(t, { id: 'plain' })
     const bound = await bindUdp(parseEndpoint('127.0.0.1:0'))
     const client = new EncryptedTransport({

@@ -6,7 +6,7 @@ import { joinCluster } from '../../lib/index.js'
 import { redisLeases } from '../../lib/adapters/redis.js'
 import { redisGuard, sqlGuard, tokenKeyOf, type Evaluate } from '../../lib/adapters/guards.js'
 import { freePort } from './free-port.js'
-import { keepsLeases, outlastsItsClock } from './lease-store-contract.js'
+import { checkLeaseContract, checkClockSetBack } from './lease-store-contract.js'
 import { noPostgres, startPostgres } from './postgres.js'
 import { noRedis, startRedis } from './redis.js'
 import { until } from './until.js'
@@ -187,13 +187,13 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
     async (t) => {
       const evaluate: Evaluate = (script, keys, args) =>
         client.eval(script, { keys, arguments: args })
-      await keepsLeases(t, redisLeases({ evaluate }))
+      await checkLeaseContract(t, redisLeases({ evaluate }))
       const late: Evaluate = (script, keys, args) => {
         t.match(script, "local time = redis.call('TIME')")
         const hourAgo = "local time = redis.call('TIME') time[1] = time[1] - 3600"
         return evaluate(script.replace("local time = redis.call('TIME')", hourAgo), keys, args)
       }
-      await outlastsItsClock(t, redisLeases({ evaluate }), redisLeases({ evaluate: late }))
+      await checkClockSetBack(t, redisLeases({ evaluate }), redisLeases({ evaluate: late }))
       t.throws(() => redisLeases({ evaluate: 7 as never }), { code: 'BAD_OPTION' })
       t.throws(() => redisLeases({ evaluate, prefx: 'x' } as never), { message: /prefix/ })
       // Two members divide the slots of a ring, and one takes over all slots when the other crashes.

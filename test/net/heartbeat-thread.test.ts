@@ -127,8 +127,8 @@ t.test('the heartbeat thread owns the UDP socket and reports its errors', severa
   two.handle('hi', ({ body }) => void got.push(String(body)))
   await one.send('two', 'hi', Buffer.from('there'))
   await until(() => got.length > 0)
-  const deputy = new HeartbeatThread(1_000)
-  const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
+  const heartbeat = new HeartbeatThread(1_000)
+  const bound = await heartbeat.bind(parseEndpoint('127.0.0.1:0'))
   t.teardown(() => bound.close())
   bound.send(parseEndpoint('127.0.0.1:9'), new Uint8Array(65_508), 65_508)
   await until(() => bound.failures.sendsFailed === 1)
@@ -162,16 +162,16 @@ t.test('the heartbeat thread owns the UDP socket and reports its errors', severa
 t.test(
   'the thread sends prepared updates while the main thread is blocked, and notifies it',
   async (t) => {
-    const deputy = new HeartbeatThread(60_000)
-    const bound = await deputy.bind(parseEndpoint('127.0.0.1:0'))
+    const heartbeat = new HeartbeatThread(60_000)
+    const bound = await heartbeat.bind(parseEndpoint('127.0.0.1:0'))
     const prober = createSocket('udp4').bind(0, '127.0.0.1')
     t.teardown(() => Promise.all([bound.close(), prober.close()]))
     await once(prober, 'listening')
     bound.start({ datagram: () => {}, stream: () => {} })
     const label = labelOf('gyre')
-    deputy.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
+    heartbeat.setIdentity({ id: 'x', label, cluster: 'gyre', keys: [] })
     const records = [{ incarnation: 7, update: Uint8Array.of(0x78, 1) }]
-    const told = new Promise((resolve) => deputy.setStages([{ afterMs: 1, records }], resolve))
+    const told = new Promise((resolve) => heartbeat.setStages([{ afterMs: 1, records }], resolve))
     const writer = new PacketWriter()
     writer.begin({ label, from: 'b', mtuBytes: 1_400 }, 0, 0)
     writer.ping(5, 'x')
@@ -200,12 +200,12 @@ t.test('a connection that arrives before the transport has started is closed', a
 
 t.test('a heartbeat thread that dies is replaced', several, async (t) => {
   const ip = '127.0.0.78'
-  const deputy = new HeartbeatThread(60_000)
-  const bound = await deputy.bind(parseEndpoint(`${ip}:0`))
+  const heartbeat = new HeartbeatThread(60_000)
+  const bound = await heartbeat.bind(parseEndpoint(`${ip}:0`))
   t.teardown(() => bound.close())
   let heard = 0
   bound.start({ datagram: () => heard++, stream: () => {} })
-  deputy.setIdentity({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
+  heartbeat.setIdentity({ id: 'x', label: 1, cluster: 'gyre', keys: [] })
   const { socket } = bound as unknown as { socket: { worker: Worker } }
   const first = socket.worker
   await first.terminate()

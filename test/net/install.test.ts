@@ -16,7 +16,7 @@ import { freePort } from './free-port.js'
 // the demo and the first program of the README must work.
 
 /** Maximum number of packages that installing gyre may add, including gyre itself. */
-const PACKAGES_MAX = 13
+const MAX_PACKAGES = 13
 /**
  * The development dependencies that the build needs. The others are removed to avoid downloading
  * them.
@@ -139,7 +139,7 @@ t.test('npm, pnpm and yarn install the tarball without running a script', async 
   const cwd = project('npm')
   const said = await run(cwd, 'npm', 'install', '--no-audit', '--no-fund', '../gyre-0.1.0.tgz')
   const [, packages] = /^\s*added (\d+) packages in \w+\s*$/.exec(said) ?? []
-  t.ok(Number(packages) <= PACKAGES_MAX, said)
+  t.ok(Number(packages) <= MAX_PACKAGES, said)
   await works(t, cwd)
   const others = ['pnpm', 'yarn'].map(async (manager) => {
     const other = project(manager)

@@ -6,7 +6,7 @@ import type { LeaseStore } from '../../lib/index.js'
  * Checks that a lease expires on time even if the store's clock is set back. `late` is the same
  * store with its clock set back by an hour.
  */
-export async function outlastsItsClock(
+export async function checkClockSetBack(
   t: Test,
   store: LeaseStore,
   late: LeaseStore,
@@ -24,7 +24,7 @@ export async function outlastsItsClock(
 }
 
 /** Checks the behaviour that every lease store must have. */
-export async function keepsLeases(t: Test, leases: LeaseStore): Promise<void> {
+export async function checkLeaseContract(t: Test, leases: LeaseStore): Promise<void> {
   const ask = (holder: string, token: bigint, giver = '', ttlMs = 60_000) => {
     return leases.acquire({ ring: 'c/r', holder, giver, slots: [7, 3], token, ttlMs })
   }

@@ -21,7 +21,7 @@ export function withoutNamespaces(): string | false {
 }
 
 /** An event that an agent has printed. */
-export interface Said {
+export interface AgentEvent {
   readonly event: string
   readonly member?: string
   readonly state?: string
@@ -31,7 +31,7 @@ export interface Said {
 /** A `gyre agent` process in a network namespace, and the member states that it has reported. */
 export class NamespaceAgent {
   readonly states = new Map<string, string>()
-  readonly said: Said[] = []
+  readonly said: AgentEvent[] = []
   readonly id: string
   endpoint = ''
   readonly child: ChildProcess
@@ -47,7 +47,7 @@ export class NamespaceAgent {
       .length
   }
 
-  private hear(said: Said): void {
+  private hear(said: AgentEvent): void {
     this.said.push(said)
     if (said.event === 'ready') this.endpoint = String(said.endpoint)
     if (said.event === 'member') this.states.set(String(said.member), String(said.state))
@@ -55,7 +55,7 @@ export class NamespaceAgent {
 }
 
 /** A network namespace and the agents that run in it. Both are removed when the test ends. */
-export class Namespace {
+export class NetworkNamespace {
   readonly name: string = `gyre-${process.pid}-${++made}`
   readonly agents: NamespaceAgent[] = []
 
@@ -79,7 +79,7 @@ export class Namespace {
    * Connects this namespace to another with a veth pair. The interface is named `port` here and
    * `wire` in the other namespace.
    */
-  connect(other: Namespace, port: string = 'wire'): void {
+  connect(other: NetworkNamespace, port: string = 'wire'): void {
     const [near, far] = [`gy${process.pid}a`, `gy${process.pid}b`]
     execFileSync('ip', ['link', 'add', near, 'type', 'veth', 'peer', 'name', far])
     for (const [end, space, name] of [
@@ -93,7 +93,7 @@ export class Namespace {
   }
 
   /** Connects a host to the bridge named `hub` in this namespace. */
-  plug(port: string, host: Namespace): void {
+  plug(port: string, host: NetworkNamespace): void {
     this.connect(host, port)
     this.run('ip', 'link', 'set', port, 'master', 'hub')
   }

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { PROFILES } from '../../lib/core/index.js'
-import { Namespace, type NamespaceAgent } from './namespace.js'
+import { NetworkNamespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
 /**
  * Partitions two hosts, each with half of the members, for `cutMs`, and checks that the cluster
  * heals afterwards.
  */
-export async function halves(t: Test, nodes: number, cutMs: number): Promise<void> {
-  const spaces = [new Namespace(t), new Namespace(t)]
+export async function checkPartitionHeals(t: Test, nodes: number, cutMs: number): Promise<void> {
+  const spaces = [new NetworkNamespace(t), new NetworkNamespace(t)]
   spaces[0].connect(spaces[1])
   const agents: NamespaceAgent[] = []
   for (let i = 0; i < nodes; i++) {

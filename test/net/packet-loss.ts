@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
-import { Namespace } from './namespace.js'
+import { NetworkNamespace } from './namespace.js'
 import { until } from './until.js'
 
 /**
  * Drops 20 % of the packets between members on one host for `forMs`, and checks that no member is
  * declared faulty.
  */
-export async function lossy(t: Test, nodes: number, forMs: number): Promise<void> {
-  const space = new Namespace(t)
+export async function checkPacketLoss(t: Test, nodes: number, forMs: number): Promise<void> {
+  const space = new NetworkNamespace(t)
   const first = space.agent('m0')
   await until(() => first.endpoint !== '', 30_000)
   for (let i = 1; i < nodes; i++) space.agent(`m${i}`, '--seed', first.endpoint)

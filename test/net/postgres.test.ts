@@ -4,7 +4,7 @@ import t from 'tap'
 import { joinCluster, type GyreError } from '../../lib/index.js'
 import { postgresLeases } from '../../lib/adapters/postgres.js'
 import { startExample, stopExample } from './example-process.js'
-import { keepsLeases, outlastsItsClock } from './lease-store-contract.js'
+import { checkLeaseContract, checkClockSetBack } from './lease-store-contract.js'
 import { noPostgres, startPostgres } from './postgres.js'
 import { until } from './until.js'
 
@@ -56,7 +56,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
   t.test(
     "leases are granted, renewed and handed off, and expire by the server's clock",
     async (t) => {
-      await keepsLeases(t, postgresLeases({ query }))
+      await checkLeaseContract(t, postgresLeases({ query }))
     },
   )
 
@@ -66,7 +66,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       const hourAgo = "(clock_timestamp() - interval '1 hour')"
       return query(text.replaceAll('clock_timestamp()', hourAgo), values)
     }
-    await outlastsItsClock(t, postgresLeases({ query }), postgresLeases({ query: late }))
+    await checkClockSetBack(t, postgresLeases({ query }), postgresLeases({ query: late }))
   })
 
   t.test('a role without the necessary privileges gets a permission error', async (t) => {

@@ -59,7 +59,7 @@ async function copies(
 }
 
 /** An HTTP client that stores cookies as a browser does. */
-class Browser {
+class CookieClient {
   private readonly cookies = new Map<string, string>()
 
   async get(endpoint: string, path: string): Promise<string> {
@@ -91,7 +91,7 @@ t.test(
       { key: 'session' },
     )
     for (let i = 0; i < 12; i++) {
-      const browser = new Browser()
+      const browser = new CookieClient()
       const endpoint = (n: number): string => all[(i + n) % 2].sidecar.endpoint
       t.equal(await browser.get(endpoint(0), '/open'), 'hello')
       for (const login of [1, 2]) {

@@ -17,7 +17,7 @@ import { freePort } from './free-port.js'
 
 const skip = spawnSync('python3', ['--version']).status !== 0 && 'python3 is not installed'
 
-interface Copy {
+interface ServiceInstance {
   readonly id: string
   readonly port: number
   /** Port of the agent's admin server. */
@@ -30,8 +30,8 @@ interface Copy {
   readonly said: Record<string, any>[]
 }
 
-class Fleet {
-  readonly copies: Copy[] = []
+class SidecarFleet {
+  readonly copies: ServiceInstance[] = []
   private readonly folder = mkdtempSync(pathTo(tmpdir(), 'gyre-sidecar-'))
   private readonly t: Test
 
@@ -50,7 +50,7 @@ class Fleet {
    * Starts a service instance and its agent. `timeout` applies to health checks, which can take
    * seconds on a busy machine.
    */
-  async start(id: string, timeout = '20s'): Promise<Copy> {
+  async start(id: string, timeout = '20s'): Promise<ServiceInstance> {
     const [port, listen, bind] = [await freePort(), await freePort(), await freePort()]
     const observe = await freePort()
     const service = spawn('python3', ['examples/sidecar/counter.py', `${port}`], {
@@ -77,7 +77,7 @@ class Fleet {
   /**
    * Starts an agent with the given configuration file, and resolves when it has joined the cluster.
    */
-  async agentOf(path: string): Promise<Pick<Copy, 'agent' | 'said'>> {
+  async agentOf(path: string): Promise<Pick<ServiceInstance, 'agent' | 'said'>> {
     const args = ['dist/lib/cli/main.js', 'agent', '--json', '--config', path]
     const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     const said: Record<string, any>[] = []
@@ -95,20 +95,20 @@ class Fleet {
   }
 }
 
-interface Said {
+interface CountResponse {
   readonly user: string
   readonly count: number
   readonly port: number
 }
 
-async function count({ port }: Copy, user: string): Promise<Said> {
+async function count({ port }: ServiceInstance, user: string): Promise<CountResponse> {
   const answer = await fetch(`http://127.0.0.1:${port}/count`, { headers: { 'x-user': user } })
   if (answer.status !== 200) throw new Error(`${answer.status}: ${await answer.text()}`)
-  return (await answer.json()) as Said
+  return (await answer.json()) as CountResponse
 }
 
 t.test('every agent returns consistent counts during a rolling restart', { skip }, async (t) => {
-  const fleet = new Fleet(t)
+  const fleet = new SidecarFleet(t)
   for (const id of ['one', 'two', 'three']) await fleet.start(id)
   const { copies } = fleet
   const users = Array.from({ length: 12 }, (_, i) => `user ${i}`)
@@ -157,10 +157,11 @@ t.test(
   'a running service keeps its state when its agent crashes and restarts',
   { skip },
   async (t) => {
-    const fleet = new Fleet(t)
+    const fleet = new SidecarFleet(t)
     const [one, two] = [await fleet.start('one'), await fleet.start('two')]
     const users = Array.from({ length: 12 }, (_, i) => `user ${i}`)
-    const counts = (): Promise<Said[]> => Promise.all(users.map((user) => count(one, user)))
+    const counts = (): Promise<CountResponse[]> =>
+      Promise.all(users.map((user) => count(one, user)))
     await until(async () => new Set((await counts()).map(({ port }) => port)).size === 2)
     const before = await counts()
     two.agent.kill('SIGKILL')
@@ -180,7 +181,7 @@ t.test(
 )
 
 t.test('an unhealthy service receives no requests until it recovers', { skip }, async (t) => {
-  const fleet = new Fleet(t)
+  const fleet = new SidecarFleet(t)
   const [one, two] = [await fleet.start('one'), await fleet.start('two', '1s')]
   await until(async () => {
     const said = await Promise.all([1, 2, 3, 4, 5, 6, 7].map((i) => count(one, `${i}`)))

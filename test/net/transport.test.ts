@@ -50,7 +50,7 @@ async function takenForDatagrams(): Promise<DgramSocket> {
 }
 
 /** Limit on inbound connections in these tests. */
-const PLACES = 100
+const MAX_INBOUND = 100
 
 t.test('datagrams arrive with their source address and contents', async (t) => {
   for (const bind of ['127.0.0.1:0', '[::1]:0']) {
@@ -299,8 +299,8 @@ t.test('socket errors and connections over the limit are counted', async (t) => 
   t.equal(one.failures.socketErrors, 1)
   const { ip, port } = splitEndpoint(one.endpoint)
   one.start({ datagram: () => {}, stream: () => {} })
-  Object.assign(one, { limiter: new InboundConnectionLimiter(PLACES) })
-  const silent = Array.from({ length: PLACES + 5 }, () => connect(port, ip))
+  Object.assign(one, { limiter: new InboundConnectionLimiter(MAX_INBOUND) })
+  const silent = Array.from({ length: MAX_INBOUND + 5 }, () => connect(port, ip))
   t.teardown(() => silent.forEach((one) => one.destroy()))
   let closed = 0
   for (const one of silent) one.on('close', () => void closed++)

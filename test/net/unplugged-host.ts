@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { PROFILES } from '../../lib/core/index.js'
-import { Namespace, type NamespaceAgent } from './namespace.js'
+import { NetworkNamespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
 /**
@@ -9,13 +9,13 @@ import { until } from './until.js'
  * member declared faulty. In an outage of `cutMs`, the host must be declared faulty and later
  * rejoin, and no other member may be declared faulty by the connected hosts.
  */
-export async function cables(t: Test, nodes: number, cutMs: number): Promise<void> {
-  const hub = new Namespace(t)
+export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number): Promise<void> {
+  const hub = new NetworkNamespace(t)
   hub.run('ip', 'link', 'add', 'hub', 'type', 'bridge')
   hub.run('ip', 'link', 'set', 'hub', 'up')
   const agents: NamespaceAgent[] = []
   for (let i = 0; i < nodes; i++) {
-    const host = new Namespace(t)
+    const host = new NetworkNamespace(t)
     const address = `10.78.0.${i + 1}`
     hub.plug(`port${i}`, host)
     host.run('ip', 'addr', 'add', `${address}/16`, 'dev', 'wire')

@@ -13,7 +13,7 @@ export interface VotingNode {
 }
 
 /** Ring options whose lease times are longer than any delay expected on a busy machine. */
-export const RIGHTS = {
+export const MAJORITY_OPTIONS = {
   mode: 'majority',
   slots: 16,
   stopAfterMs: 1_200,
@@ -46,5 +46,5 @@ export async function votingNode(
   const snapshot = dir === undefined ? undefined : pathTo(dir, `${id}.json`)
   const cluster = await joinCluster({ id, seeds, snapshot, profile: 'local' })
   t.teardown(() => cluster.close())
-  return { cluster, ring: cluster.ring('jobs', { ...RIGHTS, voters }) }
+  return { cluster, ring: cluster.ring('jobs', { ...MAJORITY_OPTIONS, voters }) }
 }

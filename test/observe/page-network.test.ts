@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 import t from 'tap'
-import { Namespace, withoutNamespaces } from '../net/namespace.js'
+import { NetworkNamespace, withoutNamespaces } from '../net/namespace.js'
 import { until } from '../net/until.js'
 
 // A kill, a partition and a heal as the page of one member shows them: eight processes on two hosts, and a real cable. With
@@ -14,7 +14,7 @@ const CHROMIUM = '/usr/bin/chromium'
 const skip = withoutNamespaces() || (existsSync(CHROMIUM) ? false : 'needs Debian’s chromium')
 
 t.test('the page through a kill, a partition and a heal', { skip }, async (t) => {
-  const hosts = [new Namespace(t), new Namespace(t)]
+  const hosts = [new NetworkNamespace(t), new NetworkNamespace(t)]
   hosts[0].connect(hosts[1])
   const folder = mkdtempSync(join(tmpdir(), 'gyre-page-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
