@@ -3,5 +3,5 @@ import type { Cluster } from '../../lib/index.js'
 
 /** Returns a cluster's internal components, for tests that need more than its public API. */
 export function componentsOf(cluster: Cluster): ClusterComponents {
-  return (cluster as unknown as { readonly parts: ClusterComponents }).parts
+  return (cluster as unknown as { readonly components: ClusterComponents }).components
 }

@@ -70,7 +70,7 @@ try {
   for (;;) files.push(openSync('/dev/null'))
 } catch {}
 // Calls over a channel that is open need no descriptor.
-cluster.parts.messenger.disconnect('well', false)
+cluster.components.messenger.disconnect('well', false)
 for (;;) {
   await new Promise((wait) => setTimeout(wait, 50))
   try {

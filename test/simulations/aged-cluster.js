@@ -50,7 +50,7 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
     return Math.round(sum / samples)
   }
   const seen = { attempt: false }
-  const { driver } = members[0].parts
+  const { driver } = members[0].components
   const sync = driver.sync.bind(driver)
   driver.sync = (member) => {
     if (driver.node.table.id(member).startsWith('member-')) seen.attempt = true

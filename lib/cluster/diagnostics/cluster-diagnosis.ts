@@ -313,12 +313,12 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       }),
     ]
   }
-  const troubles = [
+  const problems = [
     ...seen.rings.flatMap((ring) => ringProblems(ring, members)),
     ...memberProblems(seen),
   ]
   if (alone) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'ALONE',
       alert: 'GyreAlone',
@@ -329,7 +329,7 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
     })
   }
   if (health > MAX_HEALTHY_SCORE) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'SLOW',
       urgent: false,
@@ -340,11 +340,11 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       members: [id],
     })
   }
-  return urgentFirst([...troubles, ...seen.faults.map(networkProblem)])
+  return urgentFirst([...problems, ...seen.faults.map(networkProblem)])
 }
 
-function urgentFirst(troubles: readonly Problem[]): Trouble[] {
-  return troubles.map(toTrouble).toSorted((one, other) => Number(other.urgent) - Number(one.urgent))
+function urgentFirst(problems: readonly Problem[]): Trouble[] {
+  return problems.map(toTrouble).toSorted((one, other) => Number(other.urgent) - Number(one.urgent))
 }
 
 function toTrouble(problem: Problem): Trouble {
@@ -359,8 +359,8 @@ function isFaulty({ state }: DiagnosedMember): boolean {
 function memberProblems({ members: all, rings }: DiagnosedStatus): Problem[] {
   const lost = all.filter(isFaulty)
   const doubtful = all.filter(({ state }) => state === 'suspect')
-  const troubles = groupByFailureTime(lost).map((group) => faultyMembersProblem(group, all, rings))
-  if (doubtful.length === 0) return troubles
+  const problems = groupByFailureTime(lost).map((group) => faultyMembersProblem(group, all, rings))
+  if (doubtful.length === 0) return problems
   const members = doubtful.map(({ id }) => id)
   const suspicion: Problem = {
     ...PROBLEM_DEFAULTS,
@@ -372,7 +372,7 @@ function memberProblems({ members: all, rings }: DiagnosedStatus): Problem[] {
     help: 'wait a few seconds for the suspicion to be confirmed or refuted',
     members,
   }
-  return [...troubles, suspicion]
+  return [...problems, suspicion]
 }
 
 /** Maximum number of groups of faulty members. Older failures are merged into the last group. */
@@ -432,7 +432,7 @@ function faultyMembersProblem(
 
 function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Problem[] {
   const { name, mode, minority, storeDown, unowned, shares, voters } = ring
-  const troubles: Problem[] = []
+  const problems: Problem[] = []
   const isLive = (id: string): boolean => {
     return all.some((one) => one.id === id && (one.state === 'alive' || one.state === 'suspect'))
   }
@@ -453,7 +453,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       majority: starts,
       lease: 'check the lease store',
     }
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'SLOTS_UNOWNED',
       ring: name,
@@ -468,7 +468,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
     })
   }
   if (ring.stuckWorkers) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'WORKERS_STUCK',
       ring: name,
@@ -478,7 +478,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
     })
   }
   if (storeDown) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'STORE_DOWN',
       ring: name,
@@ -488,7 +488,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
     })
   }
   if (minority && voters.length > 0) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'VOTERS_FEW',
       ring: name,
@@ -498,7 +498,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       members: missing,
     })
   } else if (minority) {
-    troubles.push({
+    problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'MINORITY',
       ring: name,
@@ -511,7 +511,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       members: all.filter(isFaulty).map(({ id }) => id),
     })
   }
-  return troubles
+  return problems
 }
 
 /** The network faults that gyre can work around with a fallback path. */

@@ -209,8 +209,8 @@ export class NetworkDriver implements Outbox {
     })
     const refused = await this.lines.dialAndWait(to, opener, keyId)
     if (refused !== undefined) {
-      const { reason, message: sentence } = refused
-      throw new GyreError('JOIN_REFUSED', `${to} rejected this member (${reason}): ${sentence}`, {
+      const { reason, message } = refused
+      throw new GyreError('JOIN_REFUSED', `${to} rejected this member (${reason}): ${message}`, {
         endpoint: to,
       })
     }

@@ -71,8 +71,8 @@ export class StallAnnouncer {
   }
 
   private setStages(stages: readonly BlockedStage[]): void {
-    const { heartbeatThread: deputy, driver } = this.deps
-    deputy.setStages(stages, (incarnation) => {
+    const { heartbeatThread, driver } = this.deps
+    heartbeatThread.setStages(stages, (incarnation) => {
       driver.loop.input((now) => driver.node.outbid(now, incarnation))
     })
   }

@@ -227,11 +227,11 @@ export class ChannelPool {
   }
 
   private async connect(id: string): Promise<RpcChannel> {
-    const { label, dialer: paths, runtime } = this.deps
+    const { label, dialer, runtime } = this.deps
     if (this.stopped)
       throw new GyreError('UNKNOWN_MEMBER', `member "${id}" is unknown or no longer alive`)
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
-    const stream = await paths.connect(id, async (opened) => {
+    const stream = await dialer.connect(id, async (opened) => {
       opened.send(encodeStream({ channelOpen: { label: label >>> 0, from, target } }))
       const bytes = await opened.receive(OPEN_TIMEOUT_MS)
       const message = bytes && decodeStream(bytes)

@@ -69,8 +69,9 @@ t.test('A member of the first release gets datagrams, whatever becomes of them',
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 20_000)
-    const { messenger } = (a as never as { parts: { messenger: Messenger } }).parts
-    const { roster } = (a as never as { parts: { roster: { get(id: string): object } } }).parts
+    const { messenger } = (a as never as { components: { messenger: Messenger } }).components
+    const { roster } = (a as never as { components: { roster: { get(id: string): object } } })
+      .components
     const { get } = roster
     roster.get = (id) => ({ ...get.call(roster, id), relays: undefined })
     const heard: string[] = []

@@ -126,7 +126,8 @@ t.test('a member without UDP survives a restart of its TCP proxy', async (t) => 
 t.test('status() lists the 256 latest departures and counts the rest', async (t) => {
   await simulate({ nodes: 1, checks: false }, async (world) => {
     const cluster = await world.join(0, { seeds: [] })
-    const { node, loop } = (cluster as unknown as { parts: ClusterComponents }).parts.driver
+    const { node, loop } = (cluster as unknown as { components: ClusterComponents }).components
+      .driver
     for (let n = 0; n < 300; n++) {
       const record = { ...node.record, id: Buffer.from(`pod-${n}`) }
       loop.input((now) => node.learn(now, [record, { ...record, word: record.word | LEFT }]))

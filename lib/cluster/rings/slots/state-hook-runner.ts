@@ -44,7 +44,7 @@ export type Carrier = StateTransferHooks
 
 /** A set of state transfer hooks, with the async context in which they were registered. */
 export interface RegisteredHooks {
-  readonly carrier: StateTransferHooks
+  readonly hooks: StateTransferHooks
   readonly inContext: RunInContext
 }
 
@@ -72,25 +72,25 @@ export class StateHookRunner {
   }
 
   /** @throws GyreError `BAD_OPTION` if a hook is missing */
-  register(carrier: StateTransferHooks): RegisteredHooks {
-    if (typeof carrier?.release !== 'function' || typeof carrier.acquire !== 'function') {
+  register(hooks: StateTransferHooks): RegisteredHooks {
+    if (typeof hooks?.release !== 'function' || typeof hooks.acquire !== 'function') {
       throw badOption('carry: expected an object with the functions release and acquire')
     }
-    return { carrier, inContext: captureContext(this.runtime) }
+    return { hooks, inContext: captureContext(this.runtime) }
   }
 
   release(of: RegisteredHooks, own: OwnedSlot): Promise<HookResult<Uint8Array | undefined>> {
     const pack = async (): Promise<Uint8Array | undefined> => {
       // The hook gets a term-scoped context, so a store rejects its writes if a competing owner is
       // detected meanwhile.
-      const state = (await of.inContext(() => of.carrier.release(own.currentContext))) ?? undefined
+      const state = (await of.inContext(() => of.hooks.release(own.currentContext))) ?? undefined
       if (state === undefined) return undefined
       checkBody('release', state, MAX_SLOT_STATE_BYTES)
       // Copy the bytes, because they are retained until the receiver confirms them and the hook may
       // reuse its buffer.
       return Buffer.from(state)
     }
-    const mayRetry = (): boolean => of.carrier.retryRelease === true && !own.isGone
+    const mayRetry = (): boolean => of.hooks.retryRelease === true && !own.isGone
     return this.retry('release', own.slot, () => this.calls.call(own.slot, pack), mayRetry)
   }
 
@@ -102,10 +102,10 @@ export class StateHookRunner {
     state: Uint8Array | undefined,
     isNeeded: () => boolean,
   ): Promise<HookResult<unknown>> {
-    const { carrier, inContext } = of
+    const { hooks, inContext } = of
     const hook = (): unknown => {
       if (!isNeeded()) return undefined
-      return name === 'acquire' ? carrier.acquire(own, state) : carrier.invalidate?.(own)
+      return name === 'acquire' ? hooks.acquire(own, state) : hooks.invalidate?.(own)
     }
     // A permit is held for one attempt only, so that failing slots do not hold up the others.
     const attempt = (): Promise<HookResult<unknown>> => {

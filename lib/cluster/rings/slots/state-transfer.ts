@@ -89,14 +89,14 @@ export class StateTransfer {
    * Registers the state transfer hooks, and returns a function that removes them.
    * @throws GyreError `BAD_OPTION`
    */
-  carry(registeredHooks: StateTransferHooks): () => void {
+  carry(hooks: StateTransferHooks): () => void {
     const { exchange } = this.deps
     if (this.registeredHooks !== undefined) {
       throw badOption(
         `ring "${this.deps.name}" already has state transfer hooks; remove them before calling carry() again`,
       )
     }
-    const registered = this.calls.register(registeredHooks)
+    const registered = this.calls.register(hooks)
     this.registeredHooks = registered
     exchange.acceptStates()
     return () => {
@@ -229,7 +229,7 @@ export class StateTransfer {
    */
   async invalidate(own: OwnedSlot): Promise<void> {
     const custody = this.custody.get(own.slot)
-    if (custody === undefined || this.registeredHooks?.carrier.invalidate === undefined) return
+    if (custody === undefined || this.registeredHooks?.hooks.invalidate === undefined) return
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
   }
 
@@ -303,15 +303,15 @@ export class StateTransfer {
       const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }
       await waitUntil(runtime, () => this.hasHooks || !isNeeded(), polling)
     }
-    const { registeredHooks: carrier } = this
-    if (carrier === undefined) {
+    const { registeredHooks } = this
+    if (registeredHooks === undefined) {
       return faults.stateLost(
         [own.slot],
         'the state transfer hooks were removed before the state was unpacked',
       )
     }
-    const result = await this.calls.open(carrier, 'acquire', own, state, isNeeded)
-    custody.holder = carrier
+    const result = await this.calls.open(registeredHooks, 'acquire', own, state, isNeeded)
+    custody.holder = registeredHooks
     if (result.status === 'done' || !isNeeded()) return
     custody.blockedBy = result.blockedBy
     void result.blockedBy?.then(() => this.reset(own, custody))
