@@ -1,4 +1,5 @@
-# A member as a container: docker build -f deploy/Dockerfile -t gyre .
+# Builds an image that runs the gyre command. Run this from the root of the repository:
+#   docker build -f deploy/Dockerfile -t gyre .
 FROM node:22-slim AS build
 WORKDIR /build
 COPY . .
@@ -8,6 +9,6 @@ FROM node:22-slim
 COPY --from=build /build/gyre-*.tgz /tmp/gyre.tgz
 RUN npm install --global --omit=dev /tmp/gyre.tgz && rm /tmp/gyre.tgz
 USER node
-# As process 1 it gets SIGTERM itself, and leaves the cluster.
+# The exec form makes gyre process 1, so that it receives SIGTERM and leaves the cluster gracefully.
 ENTRYPOINT ["gyre"]
 CMD ["agent", "--help"]

@@ -1,10 +1,13 @@
-# Rules for Prometheus. docs/operations/operations.md says of each what it means, and what to do: see `runbook`.
-# Have Prometheus scrape all members, at least once a minute: figures of members are compared.
+# Prometheus alerting rules for gyre. Each alert has a runbook in docs/operations/runbooks.md.
+#
+# Prometheus must scrape every member at least once a minute, because several rules compare the metrics of
+# different members.
 groups:
   - name: gyre
     rules:
       - alert: GyreClusterDown
-        # Targets that once were members, and none answers. A cluster whose targets are gone was taken down.
+        # Fires if every target that recently exported gyre metrics is down. If the targets have been removed
+        # from Prometheus, the cluster was shut down on purpose and the alert does not fire.
         expr: >
           (
             group by (namespace, job, cluster, exported_cluster) (last_over_time(gyre_alone[1h]) and on (namespace, job, instance) up == 0)
@@ -14,11 +17,16 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'No member of the cluster answers'
-          runbook: docs/operations/operations.md#gyreclusterdown
+          summary: 'All members of the cluster are down or unreachable'
+          description: >-
+            Prometheus cannot scrape any member, so the cluster may not be doing any work. Check
+            whether the member processes are running.
+          runbook: docs/operations/runbooks.md#gyreclusterdown
       - alert: GyreMembersFaulty
-        # Members that were restarted have never heard of an earlier death. So the alert goes by its own series, too,
-        # until a member says that it is over, or a day has passed. Who answers Prometheus is not dead, but cut off.
+        # A restarted member does not know about earlier failures, so its metrics would resolve the alert too
+        # early. The rule therefore reads its own ALERTS_FOR_STATE series, and keeps firing until a member
+        # reports the failure as resolved or one day has passed. A member that Prometheus can still scrape is
+        # excluded, because it is partitioned rather than dead.
         expr: >
           (
             max by (namespace, job, cluster, exported_cluster, member) (gyre_member_down) == 1
@@ -29,12 +37,18 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.member }} is dead: start it, or forget it'
-          runbook: docs/operations/operations.md#gyremembersfaulty
+          summary: 'Member "{{ $labels.member }}" is down'
+          description: >-
+            The member was declared faulty and has not returned. Restart it, or remove it with
+            gyre forget if it will not return.
+          runbook: docs/operations/runbooks.md#gyremembersfaulty
       - alert: GyreViewsDiffer
-        # More members answer than any of them has seen: the cluster is cut apart. Or one has always seen more than
-        # another. Members that have started or ended meanwhile do not count: they answer at different moments. Or a
-        # member itself keeps meeting one that sees other members.
+        # Fires if any of these conditions holds:
+        # - Prometheus scrapes more members than any single member has seen alive.
+        # - One member has seen more live members than another member for ten minutes.
+        # - A member reports the VIEWS_DIFFER problem itself.
+        # The first two conditions ignore members that started or stopped during the window, because members
+        # are scraped at different times.
         expr: >
           count by (namespace, job, cluster, exported_cluster) (gyre_alone and gyre_alone offset 3m)
           > max by (namespace, job, cluster, exported_cluster) (max_over_time(gyre_members{state="alive"}[3m]))
@@ -46,8 +60,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Members see different clusters: the network is split'
-          runbook: docs/operations/operations.md#gyreviewsdiffer
+          summary: 'Members disagree about which members are alive'
+          description: >-
+            The network is probably partitioned, so work may be done twice. Run gyre status --all
+            against a member on each side, and check the firewalls and routes between them.
+          runbook: docs/operations/runbooks.md#gyreviewsdiffer
       - alert: GyreAlone
         expr: >
           (gyre_alone == 1) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -55,8 +72,11 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.member }} ({{ $labels.instance }}) reaches no other member'
-          runbook: docs/operations/operations.md#gyrealone
+          summary: 'Member "{{ $labels.member }}" ({{ $labels.instance }}) cannot reach any other member'
+          description: >-
+            The member is isolated from the cluster. Run gyre doctor on its host to check its
+            seeds, ports, cluster name and encryption key.
+          runbook: docs/operations/runbooks.md#gyrealone
       - alert: GyreSlow
         expr: >
           (gyre_health_score > 2) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -64,20 +84,28 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.member }} ({{ $labels.instance }}) is slow, or badly connected'
-          runbook: docs/operations/operations.md#gyreslow
+          summary: 'Member "{{ $labels.member }}" ({{ $labels.instance }}) is slow or has a poor network connection'
+          description: >-
+            The member may be wrongly declared faulty and lose its slots. Check it for a blocked
+            event loop, high CPU load and packet loss.
+          runbook: docs/operations/runbooks.md#gyreslow
       - alert: GyreSlotsUnowned
-        # Members that have just started do not know all owners yet.
+        # Members that started less than two minutes ago are ignored, because they may not know every owner
+        # yet.
         expr: >
           max by (namespace, job, cluster, exported_cluster, ring)
           (min_over_time(gyre_ring_slots_unowned[2m]) and gyre_ring_slots_unowned and gyre_ring_slots_unowned offset 2m) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Slots of the ring {{ $labels.ring }} have no owner: no member does their work'
-          runbook: docs/operations/operations.md#gyreslotsunowned
+          summary: 'Some slots of ring "{{ $labels.ring }}" have no owner'
+          description: >-
+            Requests and jobs for these slots are not being processed. Run gyre status --all to
+            find the cause, such as a lost quorum or an unreachable lease store.
+          runbook: docs/operations/runbooks.md#gyreslotsunowned
       - alert: GyreTwoOwners
-        # Members answer one after the other, so slots that move count twice: it is judged once none has moved for 2 minutes.
+        # Members are scraped at different times, so a slot that has just moved can be counted twice. The rule
+        # therefore applies only when no slot has moved for two minutes.
         expr: >
           sum by (namespace, job, cluster, exported_cluster, ring) (gyre_ring_slots)
           > max by (namespace, job, cluster, exported_cluster, ring) (gyre_ring_size)
@@ -86,8 +114,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Slots of the ring {{ $labels.ring }} have two owners: their work is done twice'
-          runbook: docs/operations/operations.md#gyretwoowners
+          summary: 'Some slots of ring "{{ $labels.ring }}" have two owners'
+          description: >-
+            Work for these slots is being done twice (split brain). Check for a network partition
+            between the members.
+          runbook: docs/operations/runbooks.md#gyretwoowners
       - alert: GyreDetour
         expr: >
           max by (namespace, job, cluster, exported_cluster, code, member) (gyre_member_fault) > 0
@@ -96,10 +127,14 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The network of {{ $labels.member }} is broken ({{ $labels.code }})'
-          runbook: docs/operations/operations.md#gyredetour
+          summary: 'Member "{{ $labels.member }}" has a network or clock fault ({{ $labels.code }})'
+          description: >-
+            Requests to the member may take a slower fallback path or fail. Run gyre links to find
+            out which port, address or clock needs to be fixed.
+          runbook: docs/operations/runbooks.md#gyredetour
       - alert: GyreFlapping
-        # It was restarted three times, has died and come back twice, or was suspected again and again while it lived.
+        # Fires if a member has restarted three times, has changed between faulty and alive three times, or
+        # has repeatedly had to refute suspicions that it had failed.
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
             changes(gyre_start_time_seconds[15m]) > 2
@@ -110,5 +145,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.member }} comes and goes, or is suspected again and again'
-          runbook: docs/operations/operations.md#gyreflapping
+          summary: 'Member "{{ $labels.member }}" keeps failing and recovering'
+          description: >-
+            The member is restarting repeatedly or is often suspected of having failed. Check its
+            log for crashes, and check it for a blocked event loop and packet loss.
+          runbook: docs/operations/runbooks.md#gyreflapping

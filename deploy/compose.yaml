@@ -1,16 +1,19 @@
-# Three members on one machine: docker compose -f deploy/compose.yaml up
-# The page of the first one is at http://localhost:9700/.
-# All have the same seeds: whichever starts anew finds the others. And one key, without which no other process can join.
+# Runs a three-member cluster on one machine:
+#   docker compose -f deploy/compose.yaml up
+#
+# The status page of member "a" is at http://localhost:9700/. All members have the same seeds, so any member
+# can find the others after a restart. They also share an encryption key, which prevents other processes from
+# joining.
 x-image: &image { context: .., dockerfile: deploy/Dockerfile }
 x-member: &member
   build: *image
   volumes: ['keys:/keys:ro']
   depends_on: { keys: { condition: service_completed_successfully } }
-  # Longer than a leave may take: see the option leaveMs.
+  # The grace period must be longer than a graceful shutdown can take (leaveMs, 25 seconds by default).
   stop_grace_period: 30s
 
 services:
-  # Makes the key at the first start; it stays in the volume.
+  # Generates the encryption key on the first start, and stores it in a volume for later starts.
   keys:
     build: *image
     user: root

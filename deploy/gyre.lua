@@ -66,7 +66,7 @@ end
 local function datagram(tvb, pinfo, tree)
   pinfo.cols.protocol = "gyre"
   if tvb(0, 1):uint() == 0 then
-    pinfo.cols.info = "sealed"
+    pinfo.cols.info = "encrypted"
     return
   end
   local packet = tvb

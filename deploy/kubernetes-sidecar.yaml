@@ -1,13 +1,18 @@
-# Three copies of a service in any language, each with `gyre agent` in its pod: docs/guides/sidecar.md. Before:
+# Runs three replicas of a service that can be written in any language. Each pod has a `gyre agent` sidecar
+# that routes requests to the right replica. See docs/guides/sidecar.md.
+#
+# Create the encryption key before you apply this file:
 #   gyre keygen key
 #   kubectl create secret generic web-key --from-file=key
-# Replace `web` by your service, and what it listens to. It must answer on 127.0.0.1 only.
+#
+# Replace `web` with the name and image of your service, and set `service.url` to its address. The service
+# must listen only on 127.0.0.1, so that clients cannot bypass the sidecar.
 apiVersion: v1
 kind: Service
 metadata: { name: web }
 spec:
   selector: { app: web }
-  # Clients ask the agents; any of them leads to the copy that owns the user.
+  # Clients connect to any sidecar, which forwards each request to the replica that owns the user.
   ports:
     - { name: http, port: 80, targetPort: 8080 }
 ---
@@ -69,8 +74,9 @@ spec:
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           resources: { requests: { cpu: 100m, memory: 128Mi } }
           lifecycle:
-            # All containers of a pod are stopped at the same moment. The service goes on until its agent has handed off the
-            # slots with their state: that takes the notice and up to 25 s.
+            # Kubernetes stops all containers of a pod at the same time. This delay keeps the service running
+            # until the sidecar has handed off its slots and their state, which takes the notice period (5
+            # seconds) plus up to 25 seconds.
             preStop: { exec: { command: [sleep, '35'] } }
         - name: agent
           image: gyre
@@ -80,7 +86,8 @@ spec:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           resources: { requests: { cpu: 50m, memory: 96Mi }, limits: { memory: 256Mi } }
-          # Not the service's own: it is behind the agent.
+          # The probes query the sidecar instead of the service, because the service listens only on
+          # 127.0.0.1.
           readinessProbe: { httpGet: { path: /readyz, port: 9700 }, periodSeconds: 2 }
           livenessProbe:
             { httpGet: { path: /healthz, port: 9700 }, periodSeconds: 10, failureThreshold: 6 }

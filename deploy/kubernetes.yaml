@@ -1,4 +1,4 @@
-# Five members as a StatefulSet. Before:
+# Runs five gyre members as a StatefulSet. Create the encryption key before you apply this file:
 #   gyre keygen key
 #   kubectl create secret generic gyre --from-file=key
 apiVersion: v1
@@ -6,7 +6,8 @@ kind: Service
 metadata: { name: gyre, labels: { app: gyre } }
 spec:
   clusterIP: None
-  # A member must find the others before it is ready: otherwise the first ones wait for each other.
+  # Members must be able to find each other before they are ready. Otherwise, the first pods would wait for
+  # each other.
   publishNotReadyAddresses: true
   selector: { app: gyre }
   ports:
@@ -14,8 +15,9 @@ spec:
     - { name: streams, port: 7946, protocol: TCP }
     - { name: observe, port: 9700, protocol: TCP }
 ---
-# With rings in mode majority: never delete a voter's pod by force while its node does not answer. The old process may
-# live, and two voters of one id give two majorities: see docs/guides/ownership.md, "Changing voters".
+# WARNING: If you use a ring in majority mode, never force-delete a voter's pod while its node is unreachable.
+# The old process may still be running, and two voters with the same id can give a slot two owners. See
+# docs/operations/voters.md#safety-rules.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: gyre }
@@ -29,7 +31,8 @@ spec:
       labels: { app: gyre }
       annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '9700' }
     spec:
-      # Longer than the notice and a leave may take: see the option leaveMs.
+      # The grace period must be longer than the notice period (--notice) plus a graceful shutdown (leaveMs,
+      # 25 seconds by default).
       terminationGracePeriodSeconds: 35
       securityContext:
         runAsNonRoot: true
@@ -37,7 +40,7 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      # So that a node that fails takes only its share along.
+      # Spread the pods across nodes, so that a node failure affects as few members as possible.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -46,14 +49,15 @@ spec:
       containers:
         - name: gyre
           image: gyre
-          # The namespace may enforce the Pod Security Standard `restricted`.
+          # These settings satisfy the `restricted` Pod Security Standard, which the namespace may enforce.
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-          # Without requests, pods are the first to be evicted.
+          # Pods without resource requests are the first to be evicted when a node runs short of resources.
           resources: { requests: { cpu: 50m, memory: 96Mi }, limits: { memory: 256Mi } }
           args:
             - agent
             - --id=$(POD_NAME)
-            # Clusters of one name become one if they ever meet: each namespace has its own.
+            # The cluster is named after the namespace, because two clusters with the same name merge if their
+            # members ever contact each other.
             - --cluster=$(POD_NAMESPACE)
             - --bind=$(POD_IP):7946
             - --seed=gyre:7946
@@ -82,6 +86,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: gyre }
 spec:
-  # One at a time, so that its slots have moved before the next one goes.
+  # Evict one pod at a time, so that each member can hand off its slots before the next member stops.
   maxUnavailable: 1
   selector: { matchLabels: { app: gyre } }
