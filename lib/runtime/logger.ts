@@ -7,7 +7,7 @@ export type LogFields = Readonly<Record<string, string | number | boolean>>
 
 /**
  * Receives a member's log entries, each as structured fields and a message. Both pino loggers and
- * `console` implement this interface. The entries are listed in docs/operations/operations.md.
+ * `console` implement this interface. The entries are listed in docs/reference/metrics.md.
  */
 export interface Logger {
   /**

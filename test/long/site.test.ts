@@ -25,7 +25,7 @@ const PAGES = [
   '',
   'README',
   'docs/guides/guide',
-  'docs/operations/operations',
+  'docs/operations/runbooks',
   'docs/reference/configuration',
   'api/',
   'playground',

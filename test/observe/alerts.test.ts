@@ -240,11 +240,11 @@ t.test('the dashboard shows one cluster, and its members by their ids', { skip }
 })
 
 t.test('each alert has a story, a severity, and its section of the manual', { skip }, async (t) => {
-  const manual = readFileSync('docs/operations/operations.md', 'utf8')
+  const manual = readFileSync('docs/operations/runbooks.md', 'utf8')
   for (const { alert, labels, annotations } of RULES) {
     t.ok(fired.has(alert), `${alert} has fired`)
     t.match(labels.severity, /^(critical|warning)$/)
-    t.equal(annotations.runbook, `docs/operations/operations.md#${alert.toLowerCase()}`)
-    t.ok(manual.includes(`\n### \`${alert}\`\n`), annotations.runbook)
+    t.equal(annotations.runbook, `docs/operations/runbooks.md#${alert.toLowerCase()}`)
+    t.ok(manual.includes(`\n## ${alert}\n`), annotations.runbook)
   }
 })

@@ -33,8 +33,12 @@ t.test('each metric of the dashboard and of the alerts is exported', async (t) =
   }
   JSON.parse(read('grafana.json'))
   const alerts = documents('alerts.yaml')[0].groups[0].rules.map(({ alert }: any) => alert)
-  const advice = readFileSync('docs/operations/operations.md', 'utf8')
-  for (const alert of alerts) t.match(advice, `\`${alert}\``, `what to do about ${alert}`)
+  const runbooks = readFileSync('docs/operations/runbooks.md', 'utf8').split(/^## /m)
+  for (const alert of alerts) {
+    const runbook = runbooks.find((section) => section.startsWith(`${alert}\n`))
+    const headings = runbook?.match(/(?<=^### ).+/gm)
+    t.same(headings, ['Symptom', 'Impact', 'Diagnosis', 'Fix'], `${alert} has a complete runbook`)
+  }
 })
 
 t.test('the commands of the manifests run', async (t) => {

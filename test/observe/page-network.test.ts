@@ -8,7 +8,7 @@ import { NetworkNamespace, withoutNamespaces } from '../net/namespace.js'
 import { until } from '../net/until.js'
 
 // A kill, a partition and a heal as the page of one member shows them: eight processes on two hosts, and a real cable. With
-// PICTURES=docs/pictures it also takes the pictures of README.md and docs/operations/operations.md.
+// PICTURES=docs/pictures it also takes the pictures of README.md and docs/operations/monitoring.md.
 
 const CHROMIUM = '/usr/bin/chromium'
 const skip = withoutNamespaces() || (existsSync(CHROMIUM) ? false : 'needs Debian’s chromium')

@@ -13,7 +13,10 @@ import type { NetworkFault } from './network-diagnosis.js'
  * report the same problems.
  */
 export interface Trouble {
-  /** Identifies the kind of problem. Each code is described in docs/operations/operations.md. */
+  /**
+   * Identifies the kind of problem. Each code is described in
+   * docs/operations/troubleshooting.md#problem-codes.
+   */
   readonly code:
     | NetworkFault['code']
     | 'ALONE'

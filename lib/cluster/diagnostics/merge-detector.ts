@@ -144,7 +144,7 @@ export class MergeDetector {
     // instead of our own.
     const count = this.isYoung ? Number(members) : this.newcomers.length
     const met = `merged with another cluster of the same name through seed ${parseEndpoint(seed)}, which added ${count} members`
-    const advice = `the seed is configured on "${by}"; see docs/operations/operations.md for how to separate the clusters`
+    const advice = `the seed is configured on "${by}"; see docs/operations/troubleshooting.md for how to separate the clusters`
     this.deps.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
   }
 }

@@ -211,7 +211,7 @@ export interface ClusterOptions {
    * Whether a member that has `keys` also communicates in plaintext with members that have none.
    * Use `allow` only while you enable encryption in a running cluster, because any process that can
    * reach a member can join until every member is back to `refuse`. See
-   * docs/operations/operations.md.
+   * docs/operations/encryption.md.
    * @default 'refuse'
    */
   readonly unencrypted?: 'allow' | 'refuse' | undefined

@@ -157,9 +157,9 @@ t.test('a cluster is well, or each trouble says what is wrong and what to do', a
 })
 
 t.test(
-  'each trouble has its line in docs/operations/operations.md, and its alert exists',
+  'each trouble has its line in docs/operations/troubleshooting.md, and its alert exists',
   async (t) => {
-    const docs = readFileSync('docs/operations/operations.md', 'utf8')
+    const docs = readFileSync('docs/operations/troubleshooting.md', 'utf8')
     const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
     const known = CASES.flatMap(([seen]) => diagnose(statusOf(seen)))
     const judgement = readFileSync('lib/cluster/diagnostics/cluster-diagnosis.ts', 'utf8')
