@@ -18,7 +18,7 @@ import { parseArgs } from 'node:util'
 import { createClient } from '@redis/client'
 import { sqlGuard } from 'gyre/guards'
 import pg from 'pg'
-import { Namespace } from '../net/namespace.js'
+import { NetworkNamespace } from '../net/namespace.js'
 import { startPostgres } from '../net/postgres.js'
 import { until } from '../net/until.js'
 
@@ -28,7 +28,7 @@ const LISTS = 12
 const CLIENTS = 4
 const RINGS = ['loose', 'voted', 'leased-postgres', 'leased-redis']
 /** Error codes that guarantee that the request was not handled. */
-const REFUSALS = ['UNREACHABLE', 'UNOWNED', 'BUSY', 'UNKNOWN_MEMBER', 'NO_HANDLER']
+const NOT_HANDLED_CODES = ['UNREACHABLE', 'UNOWNED', 'BUSY', 'UNKNOWN_MEMBER', 'NO_HANDLER']
 /**
  * Timeout for starting a member. It is long because the member waits for Redis, which may be down.
  */
@@ -37,7 +37,7 @@ const START_MS = 60_000
 const SETTLED_MS = 40_000
 
 /** A seeded random number generator (mulberry32). */
-class Dice {
+class SeededRandom {
   constructor(seed) {
     this.state = seed >>> 0
   }
@@ -71,7 +71,7 @@ const newKey = () => randomBytes(32).toString('base64')
  * A Redis server on a Unix socket. It syncs every write to disk, so no write is lost when it is
  * killed.
  */
-class Redis {
+class DurableRedisServer {
   constructor(dir) {
     this.dir = dir
     this.path = join(dir, 'redis.sock')
@@ -94,7 +94,7 @@ class Redis {
 }
 
 /** Controls one member in its own network namespace. Each start creates a new process. */
-class Member {
+class MemberProcess {
   constructor({ host, address, options, heard }) {
     this.parts = { host, address, options, heard }
     this.calls = new Map()
@@ -136,8 +136,8 @@ class Member {
   }
 
   /**
-   * Sends a command to the process. Resolves with `{ result }` on success, or with the error's `{
-   * code }`.
+   * Sends a command to the process. Resolves with `{ result }` on success, or with `{ code }` on
+   * failure.
    */
   ask(deed, rest) {
     if (!this.isUp) return Promise.resolve({ code: 'UNREACHABLE' })
@@ -163,12 +163,12 @@ class Member {
  * functions are registered with `owner.teardown`, as in a tap test.
  */
 export async function runHistory(owner, { seconds, seed, careless = false }) {
-  const dice = new Dice(seed)
+  const random = new SeededRandom(seed)
   const dir = mkdtempSync(join(tmpdir(), 'gyre-history-'))
   owner.teardown(() => rmSync(dir, { recursive: true, force: true }))
   const postgres = await startPostgres()
   owner.teardown(() => postgres.stop())
-  const redis = new Redis(dir)
+  const redis = new DurableRedisServer(dir)
   await redis.start()
   owner.teardown(() => redis.end())
   const store = new pg.Client(postgres.url)
@@ -177,7 +177,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   await store.query(sqlGuard().schema)
   await store.end()
 
-  const hub = new Namespace(owner)
+  const hub = new NetworkNamespace(owner)
   hub.run('ip', 'link', 'add', 'hub', 'type', 'bridge')
   hub.run('ip', 'link', 'set', 'hub', 'up')
   const addresses = Array.from({ length: MEMBERS }, (_, i) => `10.79.0.${i + 1}`)
@@ -197,7 +197,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
     }
   }
   const members = addresses.map((address, i) => {
-    const host = new Namespace(owner)
+    const host = new NetworkNamespace(owner)
     hub.plug(`port${i}`, host)
     host.run('ip', 'addr', 'add', `${address}/16`, 'dev', 'wire')
     const options = () => ({
@@ -213,7 +213,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
       postgres: { host: postgres.dir, port: Number(new URL(postgres.url).port) },
       redis: redis.path,
     })
-    return new Member({ host, address, options, heard })
+    return new MemberProcess({ host, address, options, heard })
   })
   owner.teardown(async () => {
     const left = members.filter(({ child }) => child !== undefined && child.exitCode === null)
@@ -231,7 +231,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
     writes.set(added, write)
     const { code } = await by.ask('add', { ring, key: list, added })
     if (code === undefined) write.end = 'confirmed'
-    else if (REFUSALS.includes(code)) write.end = 'refused'
+    else if (NOT_HANDLED_CODES.includes(code)) write.end = 'refused'
     if (code !== undefined) codes[code] = (codes[code] ?? 0) + 1
     return code
   }
@@ -240,8 +240,8 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   const client = async (_, index) => {
     for (let turn = index; !over.signal.aborted; turn++) {
       const up = members.filter(({ isUp }) => isUp)
-      if (up.length > 0) await add(RINGS[turn % 4], dice.one(lists), dice.one(up))
-      await sleep(dice.between(10, 50))
+      if (up.length > 0) await add(RINGS[turn % 4], random.one(lists), random.one(up))
+      await sleep(random.between(10, 50))
     }
   }
   const clients = Promise.all(Array.from({ length: CLIENTS }, client))
@@ -271,39 +271,39 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   const withMember = async (work) => {
     const free = members.filter(({ isBusy, isUp }) => isUp && !isBusy)
     if (free.length < 3) return
-    const member = dice.one(free)
+    const member = random.one(free)
     member.isBusy = true
     await work(member, members.indexOf(member)).finally(() => (member.isBusy = false))
   }
   const others = (index) => members.map((_, i) => i).filter((i) => i !== index)
   const all = new Set()
-  const DEEDS = {
+  const FAULTS = {
     kill: () =>
       withMember(async (member) => {
         await member.end('SIGKILL')
-        await sleep(dice.between(200, 4_000))
+        await sleep(random.between(200, 4_000))
         await member.start()
       }),
     stop: () =>
       withMember(async ({ child }) => {
         child.kill('SIGSTOP')
-        await sleep(dice.between(300, 9_000))
+        await sleep(random.between(300, 9_000))
         child.kill('SIGCONT')
       }),
     isolate: () =>
       withMember((_, index) => {
         const pairs = others(index).flatMap((i) => [`${i} ${index}`, `${index} ${i}`])
-        return cut(pairs, dice.between(500, 9_000))
+        return cut(pairs, random.between(500, 9_000))
       }),
     'cut one way': () =>
       withMember((_, index) =>
-        cut([`${dice.one(others(index))} ${index}`], dice.between(500, 9_000)),
+        cut([`${random.one(others(index))} ${index}`], random.between(500, 9_000)),
       ),
     halves: () => {
-      const [a, b, ...rest] = dice.shuffled(members.map((_, i) => i))
+      const [a, b, ...rest] = random.shuffled(members.map((_, i) => i))
       return cut(
         rest.flatMap((i) => [a, b].flatMap((j) => [`${i} ${j}`, `${j} ${i}`])),
-        dice.between(2_000, 8_000),
+        random.between(2_000, 8_000),
       )
     },
     restart: () =>
@@ -311,10 +311,10 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
         await member.end('SIGTERM')
         await member.start()
       }),
-    weight: () => withMember((member) => member.ask('weight', { weight: dice.one([0.5, 1, 2]) })),
+    weight: () => withMember((member) => member.ask('weight', { weight: random.one([0.5, 1, 2]) })),
     voters: () =>
       withMember(async (member) => {
-        const next = dice.shuffled(ids).slice(0, 3)
+        const next = random.shuffled(ids).slice(0, 3)
         const { code } = await member.ask('voters', { ids: next })
         if (code === undefined) shared.voters = next
       }),
@@ -329,12 +329,12 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
       }),
     postgres: async () => {
       await postgres.down()
-      await sleep(dice.between(100, 4_000))
+      await sleep(random.between(100, 4_000))
       await postgres.up()
     },
     redis: async () => {
       await redis.end()
-      await sleep(dice.between(100, 4_000))
+      await sleep(random.between(100, 4_000))
       await redis.start()
     },
     options: async () => {
@@ -352,18 +352,18 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   const endAt = performance.now() + 1_000 * seconds
   const kinds = []
   while (performance.now() < endAt) {
-    if (kinds.length === 0) kinds.push(...dice.shuffled(Object.keys(DEEDS)))
+    if (kinds.length === 0) kinds.push(...random.shuffled(Object.keys(FAULTS)))
     const kind = kinds.pop()
     if (!under.has(kind)) {
       under.add(kind)
       done[kind] = (done[kind] ?? 0) + 1
-      const deed = DEEDS[kind]().finally(() => {
+      const deed = FAULTS[kind]().finally(() => {
         under.delete(kind)
         all.delete(deed)
       })
       all.add(deed)
     }
-    await sleep(dice.between(1_000, 4_000))
+    await sleep(random.between(1_000, 4_000))
   }
   await Promise.all(all)
   over.abort()
@@ -374,7 +374,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   const last = members.filter(({ isUp }) => isUp)
   const settle = async (ring, list) => {
     for (;;) {
-      const code = await add(ring, list, dice.one(last))
+      const code = await add(ring, list, random.one(last))
       if (code === undefined) return
       if (performance.now() > from + SETTLED_MS)
         return void wrong.push(`${ring}/${list} cannot be written: ${code}`)
@@ -403,7 +403,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
     if (end === 'refused' && found.has(id))
       wrong.push(`${id} was called not handled, and ${name} has it`)
   }
-  wrong.push(...twoOwners([...spans.values()]))
+  wrong.push(...findOwnershipOverlaps([...spans.values()]))
   return { seed, seconds, writes: count, changes: done, codes, faults, settledMs, wrong }
 }
 
@@ -423,7 +423,7 @@ async function readAll(postgres, redis) {
 }
 
 /** Returns a message for each time that two processes owned the same key simultaneously. */
-function twoOwners(spans) {
+function findOwnershipOverlaps(spans) {
   return spans.flatMap((one) => {
     const others = spans.filter(({ what, pid, from }) => {
       return what === one.what && pid !== one.pid && from >= one.from && from < one.to

@@ -114,7 +114,7 @@ const RINGS = {
 const spans = new Map()
 const ended = []
 const now = () => Number(process.hrtime.bigint()) / 1e6
-function look() {
+function sampleOwnership() {
   for (const [name, ring] of Object.entries(rings)) {
     for (const key of keysOf(name)) {
       const before = now()
@@ -161,10 +161,10 @@ for (const [name, { options, write }] of Object.entries(RINGS)) {
     return done
   })
 }
-setInterval(look, 20)
+setInterval(sampleOwnership, 20)
 setInterval(() => tell({ acted: [...ended.splice(0), ...spans.values()] }), 250)
 
-const DEEDS = {
+const COMMANDS = {
   async add({ ring, key, added }) {
     return rings[ring].route('add').forward(key, added, { timeoutMs: 4_000 })
   },
@@ -174,7 +174,7 @@ const DEEDS = {
 }
 process.on('message', async ({ number, deed, ...rest }) => {
   try {
-    tell({ number, result: await DEEDS[deed](rest) })
+    tell({ number, result: await COMMANDS[deed](rest) })
   } catch (error) {
     tell({ number, code: error.code ?? error.message })
   }

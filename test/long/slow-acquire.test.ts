@@ -27,7 +27,7 @@ function originsOf(reports: readonly Report[]): Record<string, string> {
 }
 
 t.setTimeout(600_000)
-const title = `a rolling restart with ${SLOTS} slots and a slow acquire loses no state and no request`
+const title = `a rolling restart with ${SLOTS} slots and a slow acquire hook loses no state or request`
 t.test(title, { timeout: 600_000 }, async (t) => {
   const addresses: string[] = []
   while (addresses.length < IDS.length) addresses.push(`127.0.0.1:${await freePort()}`)

@@ -27,7 +27,7 @@ const { values, positionals } = parseArgs({
  * Timeout for one run. A mutant can cause an infinite loop, so a run that times out counts as a
  * detection.
  */
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 
 function filesIn(path) {
   if (!statSync(path).isDirectory()) return [path]
@@ -40,13 +40,13 @@ function filesIn(path) {
 /**
  * Runs a script with the mutant applied, if one is given. Resolves with true if the script fails.
  */
-function notices(script, mutant, args) {
+function scriptFails(script, mutant, args) {
   const { file, start, length, text } = mutant ?? {}
   const planted = mutant && { MUTANT: JSON.stringify({ file, start, length, text }) }
   const env = { ...process.env, ...planted, TAP_BAIL: '1' }
   const node = ['--import=./test/typescript.mjs', script, ...args]
   const child = spawn(process.execPath, node, { env, stdio: 'ignore' })
-  const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS)
+  const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS)
   return new Promise((resolve) => {
     child.on('exit', (code) => {
       clearTimeout(timer)
@@ -64,9 +64,12 @@ function testsOf(layer) {
 async function verdictOf(mutant) {
   const [, layer] = mutant.file.split('/')
   const tests = testsOf(layer)
-  if (values.only !== 'sweeps' && (await notices('test/mutate/run-test-files.js', mutant, tests)))
+  if (
+    values.only !== 'sweeps' &&
+    (await scriptFails('test/mutate/run-test-files.js', mutant, tests))
+  )
     return 'tests'
-  if (values.only !== 'tests' && (await notices('test/mutate/sweeps.js', mutant, [layer])))
+  if (values.only !== 'tests' && (await scriptFails('test/mutate/sweeps.js', mutant, [layer])))
     return 'sweeps'
   return 'survived'
 }
@@ -93,7 +96,8 @@ for (const layer of new Set(chosen.map(({ file }) => file.split('/')[1]))) {
     ['sweeps', 'test/mutate/sweeps.js', [layer]],
   ]
   for (const [kind, script, args] of scripts) {
-    if (!['all', kind].includes(values.only) || !(await notices(script, undefined, args))) continue
+    if (!['all', kind].includes(values.only) || !(await scriptFails(script, undefined, args)))
+      continue
     console.error(
       `the ${kind} of ${layer} fail without any fault: node --import=./test/typescript.mjs ${script} ${args.join(' ')}`,
     )

@@ -62,19 +62,19 @@ export const FRAMEWORKS = {
     return getRequestListener(app.fetch)
   },
   async nest(count) {
-    class Answers {
+    class BodyLengthController {
       async all(request, response) {
         await count(request.originalUrl)
         response.send(String(request.body?.length ?? 0))
       }
     }
     // Apply the decorators by hand, because this file is plain JavaScript.
-    const { prototype } = Answers
+    const { prototype } = BodyLengthController
     All('*path')(prototype, 'all', Object.getOwnPropertyDescriptor(prototype, 'all'))
     Req()(prototype, 'all', 0)
     Res()(prototype, 'all', 1)
-    Controller()(Answers)
-    const service = { module: Answers, controllers: [Answers] }
+    Controller()(BodyLengthController)
+    const service = { module: BodyLengthController, controllers: [BodyLengthController] }
     const nest = await NestFactory.create(service, { logger: false, bodyParser: false })
     nest.use(express.raw({ type: () => true, limit: '64mb' }))
     await nest.init()

@@ -63,13 +63,13 @@ const [seed] = process.argv.slice(1)
 const cluster = await joinCluster({ id: 'starved', seeds: [seed], profile: 'local' })
 const faults = []
 cluster.on('fault', ({ code }) => faults.push(code))
-// Streams by which the others try whether they reach it must have ended, or their descriptors are free again.
+// Wait until the connections of the reachability checks have closed, or they would free descriptors later.
 await new Promise((wait) => setTimeout(wait, 4_000))
 const files = []
 try {
   for (;;) files.push(openSync('/dev/null'))
 } catch {}
-// Calls over a channel that is open need no descriptor.
+// Close the open connection, because requests over it would need no new descriptor.
 cluster.components.messenger.disconnect('well', false)
 for (;;) {
   await new Promise((wait) => setTimeout(wait, 50))

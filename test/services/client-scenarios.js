@@ -12,13 +12,13 @@ const EVENT_MS = 200
  * Headers that are not compared, because they depend on the connection or the time, or are set by
  * the agent (`key: session`).
  */
-const PASSING = /^(connection|keep-alive|date|transfer-encoding|set-cookie: gyre-key=)/
+const IGNORED_HEADERS = /^(connection|keep-alive|date|transfer-encoding|set-cookie: gyre-key=)/
 
 /**
  * An HTTP client that stores cookies. It logs in at the first URL and sends all later requests to
  * the second.
  */
-export class Client {
+export class SessionClient {
   #place
   #next
   #cookies = new Map()
@@ -64,7 +64,7 @@ export class Client {
     })
     this.#keep(shown)
     lines.push(`${status} ${statusMessage}`)
-    lines.push(...shown.filter((line) => !PASSING.test(line)).toSorted())
+    lines.push(...shown.filter((line) => !IGNORED_HEADERS.test(line)).toSorted())
     // Mask the session id and the server address, which differ between runs.
     const masked = lines.map((line) => {
       return line.replace(/sid=[^;]+/, 'sid=…').replace(place, 'http://place')
@@ -106,19 +106,19 @@ const textOf = ({ lines, parts }) => [...lines, parts.map(({ text }) => text).jo
 
 /** Logs in and visits a page with the session cookie, and also without it. */
 async function login(places) {
-  const client = new Client(places)
+  const client = new SessionClient(places)
   const seen = [
     await client.login(),
     await client.ask('GET', '/me'),
     await client.ask('GET', '/me'),
   ]
-  seen.push(await new Client(places).ask('GET', '/me'), await client.ask('HEAD', '/me'))
+  seen.push(await new SessionClient(places).ask('GET', '/me'), await client.ask('HEAD', '/me'))
   return seen.map(textOf).join('\n')
 }
 
 /** Uploads 2 MB in three ways: with a content length, chunked, and with `Expect: 100-continue`. */
 async function upload(places) {
-  const client = new Client(places)
+  const client = new SessionClient(places)
   await client.login()
   const type = { 'content-type': 'application/octet-stream' }
   const part = Buffer.alloc(200_000, 'part')
@@ -137,7 +137,7 @@ async function upload(places) {
 
 /** Reads a stream of server-sent events, and records the interval in which each event arrives. */
 async function stream(places) {
-  const client = new Client(places)
+  const client = new SessionClient(places)
   await client.login()
   const { lines, parts } = await client.ask('GET', '/stream')
   const events = parts.map(({ text, ms }) => `${Math.round(ms / EVENT_MS)}: ${text}`)
@@ -146,7 +146,7 @@ async function stream(places) {
 
 /** Exchanges short and long messages, a ping and a closing handshake over a WebSocket. */
 async function socket(places) {
-  const client = new Client(places)
+  const client = new SessionClient(places)
   await client.login()
   const one = client.socket()
   const seen = []
@@ -175,4 +175,4 @@ async function socket(places) {
   return seen.join('\n')
 }
 
-export const THINGS = { login, upload, stream, socket }
+export const SCENARIOS = { login, upload, stream, socket }

@@ -113,7 +113,7 @@ export async function startAlone(service) {
 }
 
 /** One instance of a service, together with the cluster member that routes requests to it. */
-class Copy {
+class ServiceInstance {
   /** The base URL to which clients send requests. */
   place
   /** Whether the load balancer sends requests to this instance. */
@@ -179,7 +179,7 @@ export async function copiesOf(service, { count, folder, hasAgents }) {
     if (!hasAgents) {
       const place = `http://127.0.0.1:${http}`
       const commands = [[...service.start(http), id, seeds.join()]]
-      return new Copy({ place, page: place, commands })
+      return new ServiceInstance({ place, page: place, commands })
     }
     const path = join(folder, `${id}-${listen}.yaml`)
     const lines = [
@@ -202,7 +202,7 @@ export async function copiesOf(service, { count, folder, hasAgents }) {
     const agent = [process.execPath, here('../../dist/lib/cli/main.js'), 'agent', '--config', path]
     const commands = [service.start(http), agent]
     const [place, page] = [listen, observe].map((port) => `http://127.0.0.1:${port}`)
-    return new Copy({ place, page, commands })
+    return new ServiceInstance({ place, page, commands })
   })
 }
 

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { visitInPage } from './browser.js'
 import { balancerOf, copiesOf, SERVICES, startAlone } from './cluster.js'
-import { Client, THINGS } from './client-scenarios.js'
+import { SessionClient, SCENARIOS } from './client-scenarios.js'
 
 const { values, positionals } = parseArgs({
   options: { short: { type: 'boolean', default: false } },
@@ -60,7 +60,7 @@ async function visit(copies, { home, isAtOwner, signal, failures }) {
     const wanted = ready.find((copy) => (copy === home) === isAtOwner)
     return (wanted ?? ready[0]).place
   }
-  const client = new Client([home.place])
+  const client = new SessionClient([home.place])
   await client.login()
   const connect = (refusals) => {
     const socket = client.socket()
@@ -156,7 +156,7 @@ async function attempt(run, places) {
  */
 async function compare(service, hasAgents) {
   const alone = await startAlone(service)
-  const things = Object.entries(service.things ?? THINGS)
+  const things = Object.entries(service.things ?? SCENARIOS)
   const copies = await copiesOf(service, { count, folder, hasAgents })
   await Promise.all(copies.map((copy) => copy.start()))
   await Promise.all(copies.map((copy) => copy.settled(count)))
@@ -181,7 +181,7 @@ async function compare(service, hasAgents) {
 const folder = mkdtempSync(join(tmpdir(), 'gyre-services-'))
 process.on('exit', () => rmSync(folder, { recursive: true }))
 const RESTART = 'rolling restart'
-const columns = [...Object.keys(THINGS), RESTART]
+const columns = [...Object.keys(SCENARIOS), RESTART]
 const line = (...cells) => console.log(`| ${cells.join(' | ')} |`)
 line('service', 'asked', ...columns)
 line(...Array(columns.length + 2).fill('---'))

@@ -1,4 +1,4 @@
-"""The service in FastAPI, run by uvicorn: fastapi-service.py PORT."""
+"""The sample service in FastAPI, run by uvicorn. Usage: fastapi-service.py PORT."""
 
 import asyncio
 import hashlib
@@ -11,7 +11,7 @@ from fastapi import FastAPI, Form, Request, Response, WebSocket
 from fastapi.responses import JSONResponse, PlainTextResponse, RedirectResponse, StreamingResponse
 
 app = FastAPI()
-slots = {}  # by slot: its sessions, by the id in their cookie
+slots = {}  # For each slot, a map from session id to session.
 
 
 def sessions(request):

@@ -1,4 +1,4 @@
-// The service with Go's net/http and gorilla/websocket: PORT is its argument.
+// The sample service in Go, with net/http and gorilla/websocket. Its only argument is the port.
 package main
 
 import (
@@ -23,7 +23,7 @@ type session struct {
 
 var (
 	lock sync.Mutex
-	// By slot: its sessions, by the id in their cookie.
+	// For each slot, a map from session id to session.
 	slots = map[string]map[string]*session{}
 )
 

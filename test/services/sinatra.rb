@@ -1,4 +1,4 @@
-# The service in Ruby: Sinatra on Puma, with faye-websocket. PORT is its argument.
+# The sample service in Ruby, with Sinatra, Puma and faye-websocket. Its only argument is the port.
 require 'digest'
 require 'faye/websocket'
 require 'json'
@@ -8,7 +8,7 @@ require 'puma/events'
 require 'securerandom'
 require 'sinatra/base'
 
-# By slot: its sessions, by the id in their cookie.
+# For each slot, a map from session id to session.
 SLOTS = Hash.new { |slots, slot| slots[slot] = {} }
 LOCK = Mutex.new
 
