@@ -177,7 +177,9 @@ t.test('Without any stream', async (t) => {
           t.ok(causes.length < told.length, 'there is no way for what slots carry')
           await ask(clusters)
           const isSaid = ({ sentence }: { readonly sentence: string }): boolean =>
-            /^node-3 takes .*: other members have taken over its slots/.test(sentence)
+            /^node-3 does not accept TCP .*, so other members have taken over its slots/.test(
+              sentence,
+            )
           await world.until(() => clusters[0].faults.some(isSaid), 30_000)
           await world.sleep(50_000)
           t.notOk(countsOf(clusters).includes(0), 'it has some again')
