@@ -11,14 +11,18 @@ import { freePort } from '../net/free-port.js'
 import { noPostgres, startPostgres } from '../net/postgres.js'
 import { noRedis, startRedis } from '../net/redis.js'
 
-// The blocks of documents that need real sockets, each in a process of its own, with servers of its own.
+// Runs the documentation's code blocks that need real sockets, each in its own process and with its
+// own servers.
 
 const blocks = BLOCKS.filter(({ where, notRun }) => {
   // test/net/examples.test.ts runs the README's program, and test/net/tutorial.test.ts runs the tutorial.
   return notRun === undefined && !/^(README|docs\/tutorial)/.test(where)
 })
 
-/** Runs a program to its end, or until it has printed `last`; returns its exit code, and what it has printed. */
+/**
+ * Runs a program until it exits, and interrupts it once its output matches `last`. Returns its exit
+ * code and output.
+ */
 async function run(
   t: Test,
   file: string,
@@ -49,7 +53,7 @@ const folder = (t: Test, { code }: Block, after = ''): string => {
   return join(project(t, files), 'block.js')
 }
 
-/** The block with ports that are free, by those that the document has. */
+/** Returns the block with its documented port numbers replaced by free ports. */
 async function withFreePorts(block: Block): Promise<Block> {
   let { code } = block
   for (const port of new Set(code.match(/\b7\d0\d\b/g))) {
@@ -58,7 +62,7 @@ async function withFreePorts(block: Block): Promise<Block> {
   return { ...block, code }
 }
 
-t.test('the program of the guide runs as pasted', async (t) => {
+t.test('the complete programs in the guides run unchanged', async (t) => {
   const programs = blocks.filter(({ savedAs }) => savedAs !== undefined)
   t.ok(programs.length > 0)
   for (const block of programs) {
@@ -68,7 +72,10 @@ t.test('the program of the guide runs as pasted', async (t) => {
   }
 })
 
-/** A database for a block, by what it imports or names; undefined: it needs none, or there is none here. */
+/**
+ * Starts the database that a block needs, if any, and returns its environment variables. Returns
+ * undefined if that database is not installed.
+ */
 async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv | undefined> {
   if (/from 'pg'|sqlGuard/.test(code)) {
     if (noPostgres !== undefined) return undefined
