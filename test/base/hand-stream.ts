@@ -1,6 +1,6 @@
 import type { Stream } from '../../lib/transport/index.js'
 
-/** One end of a stream whose other end is the test. */
+/** A fake connection that records what is sent and receives what the test passes to `give()`. */
 export class HandStream implements Stream {
   sent: Uint8Array[] = []
   closed = false

@@ -10,16 +10,16 @@ import {
   type Witness,
 } from '../../sim/index.js'
 
-// Names that were changed before the first release: programs that have the old one go on working.
+// These tests check that programs that use names from earlier releases keep working.
 
-t.test('the constants of packets and evidence', async (t) => {
+t.test('the deprecated packet and evidence constants equal their replacements', async (t) => {
   const { GOSSIP, PING, ACK, PING_REQ, NACK, MESSAGE, REFUSED, UNHEARD } = core
   const { gossip, ping, ack, pingReq, nack, message } = core.PACKET
   t.same([GOSSIP, PING, ACK, PING_REQ, NACK, MESSAGE], [gossip, ping, ack, pingReq, nack, message])
   t.same([REFUSED, UNHEARD], [core.EVIDENCE.refused, core.EVIDENCE.unheard])
 })
 
-t.test('the protocol option witnesses is relaysConfirm', async (t) => {
+t.test('the protocol option witnesses is an alias for relaysConfirm', async (t) => {
   t.equal(core.protocolOptions('lan').relaysConfirm, true)
   t.equal(core.protocolOptions('lan', { witnesses: false }).relaysConfirm, false)
   t.equal(
@@ -32,7 +32,7 @@ t.test('the protocol option witnesses is relaysConfirm', async (t) => {
   await cluster.leave()
 })
 
-t.test('runtime of a simulated world, and terms of a ring', async (t) => {
+t.test('world.runtime() and the terms field of a ring entry still work', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.join(0)
     cluster.ring('jobs', { slots: 16 })
@@ -50,13 +50,16 @@ t.test('runtime of a simulated world, and terms of a ring', async (t) => {
   })
 })
 
-t.test('types of a terminal and an observer', async (t) => {
-  const old: [SimTerminal?, Witness?] = []
-  const now: [Terminal?, Observer?] = old
-  t.same(now, old)
-})
+t.test(
+  'the deprecated types SimTerminal and Witness are assignable to their replacements',
+  async (t) => {
+    const old: [SimTerminal?, Witness?] = []
+    const now: [Terminal?, Observer?] = old
+    t.same(now, old)
+  },
+)
 
-t.test('an option that was replaced is refused with the name of the new one', async (t) => {
+t.test('a removed option is rejected with the name of its replacement', async (t) => {
   const options = { keyOf: () => '', addressOf: () => '', agent: {} }
   t.throws(() => httpOnRing(null as never, options as never), {
     code: 'BAD_OPTION',

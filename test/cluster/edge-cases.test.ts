@@ -4,40 +4,46 @@ import type { LeaseStore } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
 import { componentsOf } from '../base/parts.js'
 
-// What members lost, or kept for themselves, in rough or merely unusual times.
+// These tests check that members neither lose data nor leak resources under unusual conditions.
 
-t.test('all of many short broadcasts arrive, also those just before a leave', async (t) => {
-  await simulate({ nodes: 3 }, async (world) => {
-    const all = await world.joinAll()
-    const got = all.map(() => 0)
-    all.forEach((one, i) => one.handle('n', () => void got[i]++))
-    for (let i = 0; i < 3_000; i++) await all[0].broadcast('n', Buffer.of(1))
-    await all[0].leave()
-    await world.sleep(20_000)
-    t.same(got, [3_000, 3_000, 3_000])
-  })
-})
+t.test(
+  'a burst of small broadcasts is fully delivered, even just before the sender leaves',
+  async (t) => {
+    await simulate({ nodes: 3 }, async (world) => {
+      const all = await world.joinAll()
+      const got = all.map(() => 0)
+      all.forEach((one, i) => one.handle('n', () => void got[i]++))
+      for (let i = 0; i < 3_000; i++) await all[0].broadcast('n', Buffer.of(1))
+      await all[0].leave()
+      await world.sleep(20_000)
+      t.same(got, [3_000, 3_000, 3_000])
+    })
+  },
+)
 
-t.test('handlers and readers have bytes of their own', async (t) => {
-  await simulate({ nodes: 12 }, async (world) => {
-    const all = await world.joinAll()
-    const seen = new Set<number>()
-    for (const one of all) one.handle('n', ({ body }) => void seen.add(body[0]++))
-    await all[0].broadcast('n', Buffer.of(100))
-    all[0].state.set('hits', Buffer.of(1))
-    await world.until(() => all[1].state.get('hits', 'node-0') !== undefined, 10_000)
-    const hits = all[0].state.get('hits') as Uint8Array
-    hits[0]++
-    all[0].state.set('hits', hits)
-    await world.until(() => all[1].state.get('hits', 'node-0')?.[0] === 2, 10_000)
-    all[1].state.of('node-0').get('hits')?.fill(9)
-    t.equal(all[1].state.get('hits', 'node-0')?.[0], 2)
-    await world.sleep(10_000)
-    t.same([...seen], [100])
-  })
-})
+t.test(
+  'broadcast handlers and readers of shared state receive their own copy of the bytes',
+  async (t) => {
+    await simulate({ nodes: 12 }, async (world) => {
+      const all = await world.joinAll()
+      const seen = new Set<number>()
+      for (const one of all) one.handle('n', ({ body }) => void seen.add(body[0]++))
+      await all[0].broadcast('n', Buffer.of(100))
+      all[0].state.set('hits', Buffer.of(1))
+      await world.until(() => all[1].state.get('hits', 'node-0') !== undefined, 10_000)
+      const hits = all[0].state.get('hits') as Uint8Array
+      hits[0]++
+      all[0].state.set('hits', hits)
+      await world.until(() => all[1].state.get('hits', 'node-0')?.[0] === 2, 10_000)
+      all[1].state.of('node-0').get('hits')?.fill(9)
+      t.equal(all[1].state.get('hits', 'node-0')?.[0], 2)
+      await world.sleep(10_000)
+      t.same([...seen], [100])
+    })
+  },
+)
 
-t.test('calls go on after 2³² of them', async (t) => {
+t.test('requests keep working when the call id wraps around at 2³²', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     b.handle('echo', ({ body }) => body)
@@ -51,42 +57,48 @@ t.test('calls go on after 2³² of them', async (t) => {
   })
 })
 
-t.test('a member whose clock was ahead in an earlier run is heard', async (t) => {
-  await simulate({ nodes: 3, checks: false }, async (world) => {
-    const { clock } = world.processAt(2).machine
-    clock.wallOffsetSeconds = 3_600
-    const all = await world.joinAll()
-    const got: string[] = []
-    for (const one of all.slice(0, 2)) one.handle('n', ({ body }) => void got.push(String(body)))
-    await all[2].broadcast('n', Buffer.from('first'))
-    await world.sleep(10_000)
-    await all[2].leave()
-    clock.wallOffsetSeconds = 0
-    const again = await world.join(2)
-    await world.until(() => all[0].members.length === 3, 30_000)
-    await world.sleep(10_000)
-    await again.broadcast('n', Buffer.from('again'))
-    await world.sleep(10_000)
-    t.same(got, ['first', 'first', 'again', 'again'])
-  })
-})
+t.test(
+  'broadcasts from a restarted member arrive even if its clock was ahead before',
+  async (t) => {
+    await simulate({ nodes: 3, checks: false }, async (world) => {
+      const { clock } = world.processAt(2).machine
+      clock.wallOffsetSeconds = 3_600
+      const all = await world.joinAll()
+      const got: string[] = []
+      for (const one of all.slice(0, 2)) one.handle('n', ({ body }) => void got.push(String(body)))
+      await all[2].broadcast('n', Buffer.from('first'))
+      await world.sleep(10_000)
+      await all[2].leave()
+      clock.wallOffsetSeconds = 0
+      const again = await world.join(2)
+      await world.until(() => all[0].members.length === 3, 30_000)
+      await world.sleep(10_000)
+      await again.broadcast('n', Buffer.from('again'))
+      await world.sleep(10_000)
+      t.same(got, ['first', 'first', 'again', 'again'])
+    })
+  },
+)
 
-t.test('a member whose clock was set back hears state and broadcasts', async (t) => {
-  await simulate({ nodes: 3 }, async (world) => {
-    const [a, b, c] = await world.joinAll()
-    const got: string[] = []
-    a.handle('n', ({ body }) => void got.push(String(body)))
-    world.stepClock(0, -48 * 3_600)
-    await world.sleep(60_000)
-    await b.broadcast('n', Buffer.from('news'))
-    c.state.set('colour', Buffer.from('blue'))
-    await world.until(() => a.state.get('colour', c.id) !== undefined && got.length === 1, 10_000)
-    t.same(got, ['news'])
-    t.equal(a.stats.messagesMalformed, 0)
-  })
-})
+t.test(
+  'a member whose clock was set back still receives shared state and broadcasts',
+  async (t) => {
+    await simulate({ nodes: 3 }, async (world) => {
+      const [a, b, c] = await world.joinAll()
+      const got: string[] = []
+      a.handle('n', ({ body }) => void got.push(String(body)))
+      world.stepClock(0, -48 * 3_600)
+      await world.sleep(60_000)
+      await b.broadcast('n', Buffer.from('news'))
+      c.state.set('colour', Buffer.from('blue'))
+      await world.until(() => a.state.get('colour', c.id) !== undefined && got.length === 1, 10_000)
+      t.same(got, ['news'])
+      t.equal(a.stats.messagesMalformed, 0)
+    })
+  },
+)
 
-t.test('who reads only the first answer leaves nothing behind', async (t) => {
+t.test('reading only the first response of a query leaks no abort listeners', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const all = await world.joinAll()
     for (const one of all) one.handle('q', () => Buffer.of(1))
@@ -97,7 +109,7 @@ t.test('who reads only the first answer leaves nothing behind', async (t) => {
   })
 })
 
-t.test('one question to the store that is lost costs no slot', async (t) => {
+t.test('a single lost request to the lease store does not cause the loss of a slot', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const rows = new Map<number, { holder: string; token: bigint; ends: number }>()
     let asked = 0
@@ -127,7 +139,7 @@ t.test('one question to the store that is lost costs no slot', async (t) => {
   })
 })
 
-t.test('who only looks up follows the options of those who work', async (t) => {
+t.test('a member that only forwards requests adopts the ring options of the workers', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const old = { slots: 8, role: 'worker' }
     const work = async (node: number, options: object) => {
@@ -151,7 +163,7 @@ t.test('who only looks up follows the options of those who work', async (t) => {
   })
 })
 
-t.test('requests go to the process that has an id now', async (t) => {
+t.test('requests go to the new process after it has taken over a member id', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const a = await world.join(0)
     const old = await world.join(1, { id: 'b' })
@@ -171,7 +183,7 @@ t.test('requests go to the process that has an id now', async (t) => {
   })
 })
 
-t.test('a stream that is dead without a word is replaced', async (t) => {
+t.test('a connection that silently stops working is replaced', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     b.handle('echo', async ({ body }) => {
@@ -188,7 +200,7 @@ t.test('a stream that is dead without a word is replaced', async (t) => {
     }
     const slow = ask(9, 5_000)
     for (const value of [2, 4]) {
-      // As behind a firewall that has forgotten the connection.
+      // Drop all outgoing data, as a firewall does after it has expired the connection.
       channels.opened.get(b.id)!.stream.send = () => {}
       t.equal(await ask(value, 500), 'DEADLINE')
       t.same(await ask(value + 1, 500), Buffer.of(value + 1))
@@ -197,7 +209,7 @@ t.test('a stream that is dead without a word is replaced', async (t) => {
   })
 })
 
-t.test('a leave after a close has ended when all is closed', async (t) => {
+t.test('leave() after close() resolves only when the member has closed', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a] = await world.joinAll()
     let closed = false

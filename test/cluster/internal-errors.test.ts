@@ -6,7 +6,8 @@ import type { Cluster, ClusterRing } from '../../lib/index.js'
 import { componentsOf } from '../base/parts.js'
 import { simulate } from '../../sim/index.js'
 
-// What happens when gyre itself has a bug: an assertion fails in the engine, or in one ring.
+// These tests cover bugs in gyre itself, by making an assertion fail in the protocol engine or in a
+// ring.
 
 const driverOf = (cluster: Cluster): NetworkDriver => componentsOf(cluster).driver
 const partOf = (ring: ClusterRing): RingGeneration['ownershipDriver'] => {
@@ -14,7 +15,7 @@ const partOf = (ring: ClusterRing): RingGeneration['ownershipDriver'] => {
 }
 const fails = (): never => assert(false, 'a slot of the ring', 99) as never
 
-t.test('an assertion names what was expected', async (t) => {
+t.test('a failed assertion states what was expected', async (t) => {
   assert(true, 'anything')
   t.throws(() => assert(false, 'a slot of the ring', 99), {
     message: 'expected a slot of the ring, got 99',
@@ -22,7 +23,7 @@ t.test('an assertion names what was expected', async (t) => {
   t.throws(() => assert(false, 'room in the table'), { message: 'expected room in the table' })
 })
 
-t.test('a bug in the engine closes the member, loudly, and nothing else', async (t) => {
+t.test('an internal error in the engine emits a fault and closes only that member', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const [a, b, c] = await world.joinAll()
     await world.until(() => a.members.length === 3, 10_000)
@@ -41,59 +42,65 @@ t.test('a bug in the engine closes the member, loudly, and nothing else', async 
   })
 })
 
-t.test('a bug in what a timer does closes the member too, also after a wait', async (t) => {
-  for (const [part, method] of [
-    ['states', 'hash'],
-    ['rumours', 'pick'],
-    ['broadcasts', 'expire'],
-  ]) {
-    await simulate({ nodes: 2 }, async (world) => {
-      const [a, b] = await world.joinAll()
-      const faults: string[] = []
-      b.on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
-      b.state.set('load', Buffer.from('1'))
-      b.broadcast('news', Buffer.from('1'))
-      const { disseminator } = componentsOf(b) as unknown as {
-        disseminator: Record<string, Record<string, () => never>>
-      }
-      disseminator[part][method] = fails
-      await world.until(() => b.closed, 60_000)
-      t.same(faults, ['BROKEN'], `${part}.${method}`)
-      t.notOk(a.closed)
-    })
-  }
-})
-
-t.test('a bug in a ring closes the ring, and others take its slots', async (t) => {
-  for (const how of ['tick', 'receive', 'membersChanged', 'close'] as const) {
-    await simulate({ nodes: 3, seed: 5 }, async (world) => {
-      const clusters = await world.joinAll()
-      const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
-      const others = clusters.map((one) => one.ring('others', { slots: 64 }))
-      await Promise.all([...rings, ...others].map((ring) => ring.settled()))
-      const faults: string[] = []
-      clusters[1].on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
-      const run = rings[1].runSlot(rings[1].owned[0], ({ signal, check }) => {
-        return new Promise<boolean>((resolve) => {
-          signal.addEventListener('abort', () => resolve(check()))
-        })
+t.test(
+  'an internal error in a timer callback closes the member, even after an await',
+  async (t) => {
+    for (const [part, method] of [
+      ['states', 'hash'],
+      ['rumours', 'pick'],
+      ['broadcasts', 'expire'],
+    ]) {
+      await simulate({ nodes: 2 }, async (world) => {
+        const [a, b] = await world.joinAll()
+        const faults: string[] = []
+        b.on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
+        b.state.set('load', Buffer.from('1'))
+        b.broadcast('news', Buffer.from('1'))
+        const { disseminator } = componentsOf(b) as unknown as {
+          disseminator: Record<string, Record<string, () => never>>
+        }
+        disseminator[part][method] = fails
+        await world.until(() => b.closed, 60_000)
+        t.same(faults, ['BROKEN'], `${part}.${method}`)
+        t.notOk(a.closed)
       })
-      const { ownership } = partOf(rings[1])
-      ownership[how] = fails
-      // Not even letting go works; its users are told all the same.
-      ownership.close = fails
-      if (how === 'close') ownership.tick = fails
-      clusters[0].setTraits({ weight: 3 })
-      t.notOk(await run, 'what runs for it may not act any more')
-      t.ok(faults.includes('BROKEN'), `${how}: ${faults.join()}`)
-      t.throws(() => clusters[1].ring('jobs'), { code: 'BROKEN' })
-      await world.until(() => rings[0].owned.length + rings[2].owned.length === 64, 30_000)
-      t.ok(others[1].owned.length > 0, 'the member, and its other rings, go on')
-    })
-  }
-})
+    }
+  },
+)
 
-t.test('a placement that cannot be worked out closes the ring too', async (t) => {
+t.test(
+  'an internal error in a ring closes that ring, and other members take over its slots',
+  async (t) => {
+    for (const how of ['tick', 'receive', 'membersChanged', 'close'] as const) {
+      await simulate({ nodes: 3, seed: 5 }, async (world) => {
+        const clusters = await world.joinAll()
+        const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
+        const others = clusters.map((one) => one.ring('others', { slots: 64 }))
+        await Promise.all([...rings, ...others].map((ring) => ring.settled()))
+        const faults: string[] = []
+        clusters[1].on('fault', (error) => void faults.push(`${(error as { code?: string }).code}`))
+        const run = rings[1].runSlot(rings[1].owned[0], ({ signal, check }) => {
+          return new Promise<boolean>((resolve) => {
+            signal.addEventListener('abort', () => resolve(check()))
+          })
+        })
+        const { ownership } = partOf(rings[1])
+        ownership[how] = fails
+        // Closing the ownership protocol fails too, but running tasks must still be aborted.
+        ownership.close = fails
+        if (how === 'close') ownership.tick = fails
+        clusters[0].setTraits({ weight: 3 })
+        t.notOk(await run, 'what runs for it may not act any more')
+        t.ok(faults.includes('BROKEN'), `${how}: ${faults.join()}`)
+        t.throws(() => clusters[1].ring('jobs'), { code: 'BROKEN' })
+        await world.until(() => rings[0].owned.length + rings[2].owned.length === 64, 30_000)
+        t.ok(others[1].owned.length > 0, 'the member, and its other rings, go on')
+      })
+    }
+  },
+)
+
+t.test('an internal error while computing the placement closes the ring', async (t) => {
   await simulate({ nodes: 2, seed: 5 }, async (world) => {
     const [a, b] = await world.joinAll()
     const ring = a.ring('jobs', { slots: 64 })
@@ -109,7 +116,7 @@ t.test('a placement that cannot be worked out closes the ring too', async (t) =>
   })
 })
 
-t.test('a bug while the options of a ring change closes the ring', async (t) => {
+t.test('an internal error while a ring switches to new options closes the ring', async (t) => {
   await simulate({ nodes: 2, seed: 5 }, async (world) => {
     const [a, b] = await world.joinAll()
     a.ring('jobs', { slots: 64 })

@@ -3,9 +3,9 @@ import type { GyreError } from '../../lib/base/error.js'
 import { simulate } from '../../sim/index.js'
 import { componentsOf } from '../base/parts.js'
 
-// How a membership ends.
+// These tests cover leaving a cluster or a ring, and the shutdown that follows.
 
-t.test('a leave ends well, whatever the metadata is like', async (t) => {
+t.test('leave() completes even if the metadata is at its size limit or rate limit', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const clusters = await world.joinAll()
     const faults: string[] = []
@@ -36,7 +36,7 @@ t.test('a leave ends well, whatever the metadata is like', async (t) => {
   })
 })
 
-t.test('the last member ends its work before it leaves', async (t) => {
+t.test('the last member finishes its work before it leaves', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll()
     const ring = cluster.ring('jobs', { slots: 4 })
@@ -71,7 +71,7 @@ t.test('the last member ends its work before it leaves', async (t) => {
   })
 })
 
-t.test('a leave goes on as long as slots go', async (t) => {
+t.test('leave() keeps waiting as long as slots are being handed off', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const clusters = await world.joinAll({ leaveMs: 600_000 })
     const faults: string[] = []
@@ -93,7 +93,7 @@ t.test('a leave goes on as long as slots go', async (t) => {
   })
 })
 
-t.test('a leave that takes too long is cut off, and says so', async (t) => {
+t.test('leave() times out after leaveMs and emits a fault', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const clusters = await world.joinAll({ leaveMs: 1_000 })
     const faults: string[] = []
@@ -112,7 +112,7 @@ t.test('a leave that takes too long is cut off, and says so', async (t) => {
   })
 })
 
-t.test('a transport that never closes does not keep a member from ending', async (t) => {
+t.test('a transport that never closes does not block shutdown', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll()
     const { transport } = componentsOf(cluster).driver
@@ -123,7 +123,7 @@ t.test('a transport that never closes does not keep a member from ending', async
   })
 })
 
-t.test('a ring can be left alone, and opened again', async (t) => {
+t.test('a member can leave a single ring and open it again', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const clusters = await world.joinAll()
     const rings = clusters.map((one) => one.ring('jobs', { slots: 16 }))

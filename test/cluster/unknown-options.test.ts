@@ -8,9 +8,12 @@ import { postgresLeases } from '../../lib/adapters/postgres.js'
 import { Ring } from '../../lib/ring/index.js'
 import { simulate } from '../../sim/index.js'
 
-// An option that does not exist would be ignored in silence: it is refused, wherever options are taken.
+// Every function that takes options rejects unknown ones, because a misspelt option would otherwise
+// be silently ignored.
 
-/** Calls, each with an option that is misspelt, as JavaScript allows. */
+/**
+ * Calls that each pass a misspelt option, keyed by the option name that the error should suggest.
+ */
 type Calls = Readonly<Record<string, () => unknown>>
 
 const refuse = async (t: Test, calls: Calls): Promise<void> => {
@@ -19,7 +22,7 @@ const refuse = async (t: Test, calls: Calls): Promise<void> => {
   }
 }
 
-t.test('options of functions', async (t) => {
+t.test('top-level functions reject a misspelt option and suggest the correct name', async (t) => {
   const keyOf = (): string => ''
   const addressOf = keyOf
   const query = (): never => null as never
@@ -39,30 +42,35 @@ t.test('options of functions', async (t) => {
   t.throws(() => checkOptionNames({ a: true }, null as never, 'x'), { message: /x: .*, got null/ })
 })
 
-t.test('options of members and rings', async (t) => {
-  await simulate({ nodes: 1 }, async (world) => {
-    const cluster = await world.join(0)
-    const ring = cluster.ring('jobs', { slots: 16 })
-    await ring.settled()
-    const body = Buffer.of(1)
-    await refuse(t, {
-      replicas: () => cluster.ring('jobs', { replica: 2 } as object),
-      weight: () => cluster.setTraits({ wieght: 2 } as object),
-      reliable: () => cluster.send('node-0', 'x', body, { relaible: true } as object),
-      timeoutMs: () => cluster.request('node-0', 'x', body, { timeoutMS: 5 } as object),
-      filter: () => cluster.query('x', body, { filters: () => true } as object).next(),
-      exclusive: () => ring.run('a', () => {}, { exclusiv: true } as object),
-      idempotent: () => ring.handle('x', () => {}, { idempotend: true } as object),
-      signal: () => ring.forward('x', 'a', body, { signals: 1 } as object),
+t.test(
+  'methods of clusters and rings reject misspelt options and values of the wrong type',
+  async (t) => {
+    await simulate({ nodes: 1 }, async (world) => {
+      const cluster = await world.join(0)
+      const ring = cluster.ring('jobs', { slots: 16 })
+      await ring.settled()
+      const body = Buffer.of(1)
+      await refuse(t, {
+        replicas: () => cluster.ring('jobs', { replica: 2 } as object),
+        weight: () => cluster.setTraits({ wieght: 2 } as object),
+        reliable: () => cluster.send('node-0', 'x', body, { relaible: true } as object),
+        timeoutMs: () => cluster.request('node-0', 'x', body, { timeoutMS: 5 } as object),
+        filter: () => cluster.query('x', body, { filters: () => true } as object).next(),
+        exclusive: () => ring.run('a', () => {}, { exclusiv: true } as object),
+        idempotent: () => ring.handle('x', () => {}, { idempotend: true } as object),
+        signal: () => ring.forward('x', 'a', body, { signals: 1 } as object),
+      })
+      await t.rejects(ring.settled({ timeoutMs: '5' } as never), {
+        message: /timeoutMs: .*got "5"/,
+      })
+      await t.rejects(ring.settled(500 as never), { message: /an object with options, got 500/ })
+      t.throws(() => ring.plan({ remove: 'b' } as never), { message: /a list of ids, got "b"/ })
+      t.throws(() => cluster.setTraits({ weight: '2' } as never), { message: /weight.*got "2"/ })
     })
-    await t.rejects(ring.settled({ timeoutMs: '5' } as never), { message: /timeoutMs: .*got "5"/ })
-    await t.rejects(ring.settled(500 as never), { message: /an object with options, got 500/ })
-    t.throws(() => ring.plan({ remove: 'b' } as never), { message: /a list of ids, got "b"/ })
-    t.throws(() => cluster.setTraits({ weight: '2' } as never), { message: /weight.*got "2"/ })
-  })
-})
+  },
+)
 
-t.test('what users log is JSON, with terms as text', async (t) => {
+t.test('owners, events and slot contexts serialise to JSON, with terms as strings', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.join(0)
     const ring = cluster.ring('jobs:eu', { slots: 1 })
@@ -75,7 +83,8 @@ t.test('what users log is JSON, with terms as text', async (t) => {
     t.match(shares, [{ slots: [0], term: token, token, reason: 'join' }])
     const own = await ring.run('a', (given) => JSON.parse(JSON.stringify(given)))
     t.same(own, { slot: 0, token })
-    // Names with colons do not meet: `jobs:eu` and `do`, `jobs` and `eu:do`.
+    // Names that contain colons must not collide. Route "do" of ring "jobs:eu" differs from route
+    // "eu:do" of ring "jobs".
     const other = cluster.ring('jobs', { slots: 1 })
     await other.settled()
     ring.handle('do', () => Buffer.from('ring jobs:eu'))
@@ -85,7 +94,7 @@ t.test('what users log is JSON, with terms as text', async (t) => {
   })
 })
 
-t.test('keys have up to 65,535 bytes', (t) => {
+t.test('routing keys are limited to 65,535 bytes', (t) => {
   const ring = new Ring({ slots: 16 })
   for (const key of ['x'.repeat(65_535), 'é'.repeat(32_767), new Uint8Array(65_535)]) {
     t.ok(ring.slotOf(key) >= 0)

@@ -7,7 +7,7 @@ import { bindUdp } from '../../lib/transport/index.js'
 const found = { endpoints: [parseEndpoint('127.0.0.1:1')], failures: [] }
 
 t.test(
-  'errors of a discovery source that subscribes or unsubscribes become failures',
+  'errors thrown while a discovery source subscribes or unsubscribes are reported as failures',
   async (t) => {
     const fail = (): never => {
       throw new Error('registry down')
@@ -27,7 +27,7 @@ t.test(
   },
 )
 
-t.test('a discovery source that hangs is reported even if it has answered before', async (t) => {
+t.test('a discovery source that hangs is reported even if it has responded before', async (t) => {
   let now = 0
   t.intercept(performance, 'now', { value: () => now })
   let answer: ((value: typeof found) => void) | undefined
@@ -43,7 +43,7 @@ t.test('a discovery source that hangs is reported even if it has answered before
   answer?.(found)
 })
 
-t.test('leave closes the member even if its transport throws', async (t) => {
+t.test('leave() closes the member even if its transport throws', async (t) => {
   const cluster = await joinCluster({
     bind: '127.0.0.1:0',
     transport: async (at) => {
@@ -58,7 +58,7 @@ t.test('leave closes the member even if its transport throws', async (t) => {
   t.same([cluster.phase, faults], ['closed', ['the transport threw: no streams']])
 })
 
-t.test('tracing may return a thenable', async (t) => {
+t.test('a tracing hook may return a thenable instead of a promise', async (t) => {
   const outgoing = (_about: unknown, call: (context: string) => Promise<unknown>): unknown => ({
     // oxlint-disable-next-line unicorn/no-thenable
     then: (resolve: () => void, reject: () => void) => call('').then(resolve, reject),

@@ -3,15 +3,17 @@ import { createInterface } from 'node:readline'
 import type { Test } from 'tap'
 import '../base/children.js'
 
-/** A process of `gyre agent`, out of the built package. */
+/** A child process that runs `gyre agent` from the built package. */
 export interface Agent {
   readonly child: ChildProcess
   readonly endpoint: string
-  /** With `--observe`: where its page is; else empty. */
+  /**
+   * The URL of the admin server, or an empty string if the agent was started without `--observe`.
+   */
   readonly url: string
 }
 
-/** Starts one in the ring `jobs`; resolves once it is ready. */
+/** Starts an agent that joins the ring "jobs", and resolves when the agent is ready. */
 export async function startAgent(t: Test, id: string, args: readonly string[]): Promise<Agent> {
   const all = ['agent', '--json', '--id', id, '--profile', 'local', '--ring', 'jobs:256', ...args]
   const child = spawn(process.execPath, ['dist/lib/cli/main.js', ...all], {

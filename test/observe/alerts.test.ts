@@ -4,7 +4,7 @@ import t from 'tap'
 import type { Fault } from '../../sim/index.js'
 import { fired, type Firing, RULES, tell } from './shop.js'
 
-// When each alert fires, when it ends, and when it is silent.
+// These tests check when each Prometheus alert fires, when it resolves, and when it stays silent.
 
 const skip =
   spawnSync('promtool', ['--version']).status === 0
@@ -14,22 +14,26 @@ const skip =
 const MINUTE = 60_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i)
 
-t.test('a dead member is named until it is back, whoever was restarted', { skip }, async (t) => {
-  await tell(t, 5, async (shop) => {
-    await shop.startAll(5)
-    await shop.run(4 * MINUTE, [])
-    shop.kill(4)
-    await shop.run(4 * MINUTE, [])
-    const dead: Firing = [['GyreMembersFaulty', { member: 'shop-4' }]]
-    await shop.run(2 * MINUTE, dead)
-    await shop.roll(upTo(4), 25_000, dead)
-    await shop.run(6 * MINUTE, dead)
-    await shop.start(4)
-    await shop.run(MINUTE, [])
-  })
-})
+t.test(
+  'GyreMembersFaulty fires until the member returns, even across restarts',
+  { skip },
+  async (t) => {
+    await tell(t, 5, async (shop) => {
+      await shop.startAll(5)
+      await shop.run(4 * MINUTE, [])
+      shop.kill(4)
+      await shop.run(4 * MINUTE, [])
+      const dead: Firing = [['GyreMembersFaulty', { member: 'shop-4' }]]
+      await shop.run(2 * MINUTE, dead)
+      await shop.roll(upTo(4), 25_000, dead)
+      await shop.run(6 * MINUTE, dead)
+      await shop.start(4)
+      await shop.run(MINUTE, [])
+    })
+  },
+)
 
-t.test('a dead member that is forgotten is no alert any more', { skip }, async (t) => {
+t.test('GyreMembersFaulty resolves when the member is forgotten', { skip }, async (t) => {
   await tell(t, 3, async (shop) => {
     await shop.startAll(3)
     await shop.run(MINUTE)
@@ -40,11 +44,12 @@ t.test('a dead member that is forgotten is no alert any more', { skip }, async (
   })
 })
 
-t.test('ten members are restarted, and removed, without an alert', { skip }, async (t) => {
+t.test('a rolling restart and a scale-down of ten members fire no alert', { skip }, async (t) => {
   await tell(t, 10, async (shop) => {
     await shop.startAll(10)
     await shop.run(MINUTE, [])
-    // As fast as they are scraped: each scrape of a member finds the same moment of a restart.
+    // Restarting at the scrape interval is the worst case, because every scrape of a member sees
+    // the same phase of a restart.
     await shop.roll(upTo(10), 30_000, [])
     await shop.roll(upTo(4), 23_000, [])
     for (const index of upTo(10).slice(1).toReversed()) {
@@ -55,7 +60,7 @@ t.test('ten members are restarted, and removed, without an alert', { skip }, asy
   })
 })
 
-t.test('members are replaced, and become more, without an alert', { skip }, async (t) => {
+t.test('replacing members and scaling up fire no alert', { skip }, async (t) => {
   await tell(t, 12, async (shop) => {
     await shop.startAll(4)
     await shop.run(4 * MINUTE, [])
@@ -74,21 +79,25 @@ t.test('members are replaced, and become more, without an alert', { skip }, asyn
 })
 
 for (const size of [3, 5]) {
-  t.test(`a cut into ${size} and ${10 - size} is told until it is mended`, { skip }, async (t) => {
-    await tell(t, 10, async (shop) => {
-      await shop.startAll(10)
-      await shop.run(MINUTE, [])
-      const heal = shop.world.partition([upTo(size), upTo(10).slice(size)])
-      const split: Firing = [['GyreViewsDiffer'], ['GyreTwoOwners', { ring: 'jobs' }]]
-      await shop.run(5 * MINUTE, split)
-      await shop.run(2 * MINUTE, split)
-      heal()
-      await shop.run(2 * MINUTE, [])
-    })
-  })
+  t.test(
+    `a partition into ${size} and ${10 - size} fires alerts until it heals`,
+    { skip },
+    async (t) => {
+      await tell(t, 10, async (shop) => {
+        await shop.startAll(10)
+        await shop.run(MINUTE, [])
+        const heal = shop.world.partition([upTo(size), upTo(10).slice(size)])
+        const split: Firing = [['GyreViewsDiffer'], ['GyreTwoOwners', { ring: 'jobs' }]]
+        await shop.run(5 * MINUTE, split)
+        await shop.run(2 * MINUTE, split)
+        heal()
+        await shop.run(2 * MINUTE, [])
+      })
+    },
+  )
 }
 
-t.test('a member without others is alone only if it expects some', { skip }, async (t) => {
+t.test('GyreAlone fires only for a member that expects other members', { skip }, async (t) => {
   await tell(t, 3, async (shop) => {
     await shop.start(0, { seeds: [shop.world.node(0).endpoint] })
     await shop.run(10 * MINUTE, [])
@@ -101,21 +110,25 @@ t.test('a member without others is alone only if it expects some', { skip }, asy
   })
 })
 
-t.test('a cluster is missed when all are gone, unless it was removed', { skip }, async (t) => {
-  await tell(t, 3, async (shop) => {
-    await shop.startAll(3)
-    await shop.run(MINUTE)
-    for (const index of upTo(3)) shop.kill(index)
-    await shop.run(4 * MINUTE, [['GyreClusterDown']])
-    await shop.run(70 * MINUTE, [['GyreClusterDown']])
-    await shop.startAll(3)
-    await shop.run(MINUTE, [])
-    for (const index of upTo(3)) await shop.remove(index)
-    await shop.run(4 * MINUTE, [])
-  })
-})
+t.test(
+  'GyreClusterDown fires if all members crash, but not if they are removed',
+  { skip },
+  async (t) => {
+    await tell(t, 3, async (shop) => {
+      await shop.startAll(3)
+      await shop.run(MINUTE)
+      for (const index of upTo(3)) shop.kill(index)
+      await shop.run(4 * MINUTE, [['GyreClusterDown']])
+      await shop.run(70 * MINUTE, [['GyreClusterDown']])
+      await shop.startAll(3)
+      await shop.run(MINUTE, [])
+      for (const index of upTo(3)) await shop.remove(index)
+      await shop.run(4 * MINUTE, [])
+    })
+  },
+)
 
-t.test('slots without an owner are told, by their ring', { skip }, async (t) => {
+t.test('GyreSlotsUnowned fires with the name of the ring', { skip }, async (t) => {
   await tell(t, 4, async (shop) => {
     shop.ring = { mode: 'majority', voters: ['shop-1', 'shop-2', 'shop-3'] }
     await shop.startAll(4)
@@ -127,7 +140,7 @@ t.test('slots without an owner are told, by their ring', { skip }, async (t) => 
   })
 })
 
-t.test('a member that dies and comes back again and again flaps', { skip }, async (t) => {
+t.test('GyreFlapping fires for a member in a crash loop', { skip }, async (t) => {
   await tell(t, 3, async (shop) => {
     await shop.startAll(3)
     await shop.run(2 * MINUTE, [])
@@ -142,7 +155,7 @@ t.test('a member that dies and comes back again and again flaps', { skip }, asyn
   })
 })
 
-t.test('a member without datagrams is named, with the fault', { skip }, async (t) => {
+t.test('GyreDetour names a member without UDP, and the fault code', { skip }, async (t) => {
   const faults: readonly Fault[] = [
     { kind: 'noudp', atMs: 4 * MINUTE, forMs: 15 * MINUTE, from: [3], with: { ways: 'both' } },
   ]
@@ -159,7 +172,7 @@ t.test('a member without datagrams is named, with the fault', { skip }, async (t
   )
 })
 
-t.test('a member that is reached late is slow, and suspected', { skip }, async (t) => {
+t.test('GyreSlow and GyreFlapping fire for a member with high latency', { skip }, async (t) => {
   const late: Fault = {
     kind: 'delay',
     atMs: 4 * MINUTE,
@@ -184,7 +197,7 @@ t.test('a member that is reached late is slow, and suspected', { skip }, async (
   )
 })
 
-t.test('a member that stands still again and again flaps', { skip }, async (t) => {
+t.test('GyreFlapping fires for a member that stalls repeatedly', { skip }, async (t) => {
   await tell(t, 5, async (shop) => {
     await shop.startAll(5)
     await shop.run(4 * MINUTE, [])
@@ -197,7 +210,7 @@ t.test('a member that stands still again and again flaps', { skip }, async (t) =
   })
 })
 
-t.test('members that see less than others are noticed by a few, too', { skip }, async (t) => {
+t.test('GyreViewsDiffer fires even if only a few members are scraped', { skip }, async (t) => {
   await tell(t, 6, async (shop) => {
     await shop.startAll(6)
     for (const index of [1, 2, 3, 4]) shop.targets.delete(index)
@@ -208,7 +221,7 @@ t.test('members that see less than others are noticed by a few, too', { skip }, 
   })
 })
 
-t.test('a member that never learns of another one is noticed by itself', { skip }, async (t) => {
+t.test('GyreViewsDiffer fires if a member never learns of another member', { skip }, async (t) => {
   await tell(t, 4, async (shop) => {
     await shop.startAll(2)
     await shop.start(2, { protocol: { membersMax: 3 } })
@@ -219,7 +232,7 @@ t.test('a member that never learns of another one is noticed by itself', { skip 
   })
 })
 
-t.test('the dashboard shows one cluster, and its members by their ids', { skip }, async (t) => {
+t.test('the dashboard shows one cluster and labels members by id', { skip }, async (t) => {
   const text = readFileSync('deploy/grafana.json', 'utf8')
   const { panels, templating } = JSON.parse(text)
   t.match(templating.list[1], { name: 'cluster', query: 'label_values(gyre_info, cluster)' })
@@ -239,7 +252,7 @@ t.test('the dashboard shows one cluster, and its members by their ids', { skip }
   })
 })
 
-t.test('each alert has a story, a severity, and its section of the manual', { skip }, async (t) => {
+t.test('every alert has a test scenario, a severity and a runbook section', { skip }, async (t) => {
   const manual = readFileSync('docs/operations/runbooks.md', 'utf8')
   for (const { alert, labels, annotations } of RULES) {
     t.ok(fired.has(alert), `${alert} has fired`)

@@ -7,13 +7,14 @@ import { StatusEndpoints } from '../../lib/adapters/observe/status-endpoints.js'
 import type { Cluster, Member } from '../../lib/index.js'
 import { cluster } from '../net/real-cluster.js'
 
-// What a member keeps and finds for its page: the last changes, and the pages of the others.
+// These tests cover two data sources of the status page: recent membership changes, and links to
+// the pages of other members.
 
 const memberOf = (id: string, more: Partial<Member> = {}): Member => {
   return { id, state: 'alive', weight: 1, ...more } as Member
 }
 
-t.test('a member keeps the changes of the last hour, for people', async (t) => {
+t.test('a member retains the membership changes of the last hour', async (t) => {
   let now = Date.parse('2030-01-01T12:00:00Z')
   t.intercept(Date, 'now', { value: () => now })
   const emitter = new EventEmitter()
@@ -68,11 +69,12 @@ t.test('a member keeps the changes of the last hour, for people', async (t) => {
   t.equal(Date.parse(changes[0].at) - Date.parse(since), 1_000, 'earlier ones are gone')
 })
 
-t.test('a page links to those of other members that can be reached', async (t) => {
+t.test('the status page links only to the reachable pages of other members', async (t) => {
   const at = { b: '10.0.0.2:7946', c: '10.0.0.3:7946', d: '10.0.0.1:7947', e: '[fd00::5]:7946' }
   const told: Readonly<Record<string, string>> = {
     b: '0.0.0.0:9700',
-    // Its own loopback is not ours.
+    // Member c listens on the loopback address of another host, so its page is unreachable from
+    // here.
     c: '127.0.0.1:9700',
     d: '127.0.0.1:9701',
     e: '[::]:9700',
@@ -85,7 +87,7 @@ t.test('a page links to those of other members that can be reached', async (t) =
     id: 'a',
     members,
     self: { endpoint: '10.0.0.1:7946' },
-    // One is forgotten while it is asked.
+    // Member f is forgotten while the query is in flight.
     member: (id: string) =>
       id === 'f' ? undefined : { endpoint: '10.0.0.7:7946', ...endpointOf(id) },
     async *query(_topic: string, _body: unknown, { filter }: { filter(one: Member): boolean }) {
@@ -111,7 +113,7 @@ t.test('a page links to those of other members that can be reached', async (t) =
   t.same(asked, Object.keys(told))
 })
 
-t.test('members tell each other where they listen', async (t) => {
+t.test('members exchange the addresses of their admin servers', async (t) => {
   const all = await cluster(t, 2)
   const observers = [...all, all[1]].map((one) => observe(one))
   const urls: string[] = []

@@ -9,7 +9,7 @@ import { join } from '../net/real-cluster.js'
 import { startAgent } from './agent.js'
 import '../base/children.js'
 
-// What deploy/ has is what gyre does.
+// These tests check that the files in deploy/ match what gyre actually does.
 
 const read = (file: string): string => readFileSync(`deploy/${file}`, 'utf8')
 const documents = (file: string): any[] => {
@@ -19,7 +19,7 @@ const documents = (file: string): any[] => {
   })
 }
 
-t.test('each metric of the dashboard and of the alerts is exported', async (t) => {
+t.test('every metric that the dashboard and the alerts use is exported', async (t) => {
   const text = await exportMetrics(await join(t, { id: 'a' })).metrics()
   const known = new Set(
     [...text.matchAll(/^# TYPE (\S+) (\S+)/gm)].flatMap(([, name, type]) => {
@@ -41,7 +41,7 @@ t.test('each metric of the dashboard and of the alerts is exported', async (t) =
   }
 })
 
-t.test('the commands of the manifests run', async (t) => {
+t.test('the commands in the Kubernetes and Compose manifests run', async (t) => {
   const dir = t.testdir({ key: newKey() })
   const set = documents('kubernetes.yaml').find(({ kind }) => kind === 'StatefulSet')
   const { containers, terminationGracePeriodSeconds } = set.spec.template.spec
@@ -66,7 +66,7 @@ t.test('the commands of the manifests run', async (t) => {
   const { keys, ...services } = documents('compose.yaml')[0].services
   t.same(Object.keys(services), ['a', 'b', 'c'])
   const here = (command: string): string => command.replaceAll('/keys/', `${dir}/compose-`)
-  // Only the image has `gyre`, and the user `node`.
+  // The `gyre` command and the user `node` exist only in the image, so the test replaces both.
   const script = here(keys.entrypoint[2]).replace(
     'gyre',
     `'${process.execPath}' dist/lib/cli/main.js`,
@@ -82,7 +82,7 @@ t.test('the commands of the manifests run', async (t) => {
   }
 })
 
-t.test('pods keep the Pod Security Standard restricted, and have time to hand off', (t) => {
+t.test('pods meet the restricted Pod Security Standard and have time to hand off slots', (t) => {
   const files = [
     'kubernetes.yaml',
     'kubernetes-sidecar.yaml',
@@ -110,7 +110,7 @@ t.test('pods keep the Pod Security Standard restricted, and have time to hand of
   t.end()
 })
 
-t.test('the agent of the sidecar manifest takes its configuration', async (t) => {
+t.test('the agent accepts the configuration in the sidecar manifest', async (t) => {
   const all = documents('kubernetes-sidecar.yaml')
   const text = all.find(({ kind }) => kind === 'ConfigMap').data['gyre.yaml']
   const dir = t.testdir({ key: newKey() })
@@ -123,15 +123,15 @@ t.test('the agent of the sidecar manifest takes its configuration', async (t) =>
   t.match(await startAgent(t, 'x', ['--config', pathTo(dir, 'gyre.yaml')]), { url: /^http/ })
 })
 
-t.test('each cluster has a name of its own', (t) => {
-  // Two that have the same one become one, if a seed leads from one to the other.
+t.test('every deployment file sets a cluster name', (t) => {
+  // Two clusters with the same name would merge if a seed of one pointed to the other.
   for (const file of ['kubernetes.yaml', 'compose.yaml', 'gyre.service']) {
     t.match(read(file), /--cluster[ =]\S+/, file)
   }
   t.end()
 })
 
-t.test('the unit is one that systemd takes', async (t) => {
+t.test('systemd-analyze accepts the unit file', async (t) => {
   const analyze = (args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' })
   if (analyze(['--version']).status !== 0) return t.pass('systemd-analyze is not installed')
   const unit = pathTo(t.testdir(), 'gyre.service')
@@ -142,7 +142,7 @@ t.test('the unit is one that systemd takes', async (t) => {
 
 const noLinter = spawnSync('actionlint', ['-version']).status !== 0 && 'no actionlint'
 
-t.test('the workflow is one that GitHub takes', { skip: noLinter }, async (t) => {
+t.test('actionlint accepts the GitHub workflow', { skip: noLinter }, async (t) => {
   const { status, stdout } = spawnSync('actionlint', { encoding: 'utf8' })
   t.equal(status, 0, stdout)
 })

@@ -9,7 +9,8 @@ import { componentsOf } from '../base/parts.js'
 import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
 
-// What probes and Prometheus read of a process whose cluster is not well.
+// These tests check what health probes and Prometheus see when a member or its cluster has a
+// problem.
 
 interface Answer {
   readonly status: number
@@ -27,7 +28,7 @@ async function observed(t: Test, one: Cluster): Promise<{ get(path: string): Pro
   return { get }
 }
 
-t.test('health fails for what a restart mends, and for nothing else', async (t) => {
+t.test('/healthz fails only for problems that a restart would fix', async (t) => {
   const one = await join(t, { id: 'a' })
   const { get } = await observed(t, one)
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -68,7 +69,7 @@ t.test('health fails for what a restart mends, and for nothing else', async (t) 
   t.match(text, /^gyre_probes_total\{/m)
 })
 
-t.test('a dead member, and a rival for the id, make no other process restart', async (t) => {
+t.test('/healthz stays healthy if another member dies or takes over the id', async (t) => {
   const [seed, one] = await cluster(t, 2)
   const { get } = await observed(t, one)
   await seed.close()
@@ -84,7 +85,7 @@ t.test('a dead member, and a rival for the id, make no other process restart', a
   t.match(await get('readyz'), { status: 503 })
 })
 
-t.test('half-sent requests and idle connections keep no probe waiting', async (t) => {
+t.test('incomplete requests and idle connections do not block a health probe', async (t) => {
   const observer = observe(await join(t, { id: 'a' }))
   t.teardown(() => observer.close())
   const url = new URL(await observer.listen())
@@ -109,7 +110,7 @@ t.test('half-sent requests and idle connections keep no probe waiting', async (t
   t.notOk(held[514].closed)
 })
 
-t.test('a page that is open to the network says who can read it', async (t) => {
+t.test('an admin server that is open to the network logs a warning', async (t) => {
   const told: string[] = []
   const quiet = (): void => {}
   const warn = (_fields: object, message?: string): void => void told.push(String(message))
@@ -122,7 +123,7 @@ t.test('a page that is open to the network says who can read it', async (t) => {
   ])
 })
 
-t.test('an asynchronous readiness condition is awaited, but not for ever', async (t) => {
+t.test('an asynchronous readiness condition is awaited, with a timeout', async (t) => {
   const answers = [Promise.resolve(true), Promise.resolve(false), new Promise<boolean>(() => {})]
   const observer = observe(await join(t, { id: 'a' }), { ready: () => answers.shift() ?? false })
   t.teardown(() => observer.close())
@@ -130,7 +131,7 @@ t.test('an asynchronous readiness condition is awaited, but not for ever', async
   for (const status of [200, 503, 503]) t.equal((await fetch(url)).status, status)
 })
 
-t.test('health names stuck workers without failing', async (t) => {
+t.test('/healthz reports stuck workers without failing', async (t) => {
   const one = await join(t, { id: 'a' })
   one.on('fault', () => {})
   const ring = one.ring('jobs', { slots: 1, drainMs: 100 })

@@ -2,9 +2,9 @@ import t from 'tap'
 import { FAMILIES, type Sample } from '../../lib/adapters/observe/index.js'
 import type { Cluster } from '../../lib/index.js'
 
-// What a member tells Prometheus of the others, at one reading after the other.
+// These tests check how the metrics about other members change from one scrape to the next.
 
-/** Stands for a member `a` that sees what its test sets. */
+/** A fake cluster member with the id "a", whose view of the other members is set by the test. */
 class Seer {
   readonly id = 'a'
   closed = false
@@ -21,7 +21,7 @@ class Seer {
   async read(name: string): Promise<readonly Sample[]> {
     const family = FAMILIES.find((one) => one.name === name)
     const samples = family?.samples(this as unknown as Cluster) ?? []
-    // The status is read anew in the next turn of the event loop.
+    // The metrics cache the status until the next microtask, so yield before the next read.
     await Promise.resolve()
     return samples
   }
@@ -32,25 +32,26 @@ class Seer {
   }
 }
 
-t.test('the id and the version are told', async (t) => {
+t.test('gyre_info contains the member id and the version', async (t) => {
   const labels = { version: '1.2.3', id: 'a' }
   t.same(await new Seer().read('gyre_info'), [{ value: 1, labels }])
 })
 
-t.test('a member is named once it is down, and told to be no longer', async (t) => {
+t.test('gyre_member_down is 1 while a member is faulty, and 0 afterwards', async (t) => {
   const seer = new Seer()
   seer.others = { b: 'alive', c: 'suspect', d: 'left' }
   t.same(await seer.down(), {})
   seer.others = { b: 'faulty', c: 'faulty', d: 'left', e: 'faulty' }
   t.same(await seer.down(), { b: 1, c: 1, e: 1 })
-  // One is back, one has been given up by an operator, one is forgotten.
+  // Member b has recovered, an operator has removed c, and e has been dropped from the member
+  // table.
   seer.others = { b: 'alive', c: 'left' }
   t.same(await seer.down(), { b: 0, c: 0, e: 0 })
   seer.others = { b: 'faulty' }
   t.same(await seer.down(), { b: 1, c: 0, e: 0 })
 })
 
-t.test('of many members that are down the first 16 are named', async (t) => {
+t.test('gyre_member_down names at most 16 faulty members', async (t) => {
   const seer = new Seer()
   const lost = (from: number, to: number): Record<string, string> => {
     const ids = Array.from({ length: to - from }, (_, i) => `m${from + i}`)
@@ -71,7 +72,7 @@ t.test('of many members that are down the first 16 are named', async (t) => {
   t.equal((await seer.read('gyre_member_fault')).length, 16)
 })
 
-t.test('a member misses others that are lost, and none that have left', async (t) => {
+t.test('gyre_alone is 1 if the other members have failed, but not if they have left', async (t) => {
   const seer = new Seer()
   const misses = async (): Promise<number> => (await seer.read('gyre_alone'))[0].value
   t.equal(await misses(), 0)
@@ -87,7 +88,7 @@ t.test('a member misses others that are lost, and none that have left', async (t
   t.equal(await misses(), 1)
 })
 
-t.test('gauges end with the membership, counters stay', async (t) => {
+t.test('a closed member exports its counters but no gauges', async (t) => {
   const seer = Object.assign(new Seer(), { stats: { probes: 5 } })
   t.equal((await seer.read('gyre_members')).length, 4)
   seer.closed = true

@@ -19,7 +19,7 @@ import { cluster, join } from '../net/real-cluster.js'
 import { onWindows, several } from '../base/systems.js'
 import { until } from '../net/until.js'
 
-// A cluster as one of its members shows it over HTTP.
+// These tests cover the admin server, through which a member exposes the cluster over HTTP.
 
 const TOKEN = 'a-token-of-some-length'
 
@@ -44,7 +44,10 @@ async function observed(
   return Object.assign(observer, { get, url })
 }
 
-/** Every value has the type that the schema names, and every field that it wants is there. */
+/**
+ * Asserts that a value has the types and the required fields of a JSON schema, and no undocumented
+ * fields.
+ */
 function follows(t: Test, value: any, schema: any, at: string): void {
   if (schema.const !== undefined) t.equal(value, schema.const, at)
   else if (schema.enum) t.ok(schema.enum.includes(value), at)
@@ -60,7 +63,7 @@ function follows(t: Test, value: any, schema: any, at: string): void {
   } else t.equal(typeof value, schema.type, at)
 }
 
-t.test('what a member knows is told as its schema says', async (t) => {
+t.test('the read-only routes describe the cluster, and /status matches its schema', async (t) => {
   const all = await cluster(t, 3, { keys: undefined })
   const rings = all.map((one) => one.ring('jobs', { slots: 64 }))
   await Promise.all(rings.map((ring) => ring.settled()))
@@ -105,80 +108,86 @@ t.test('what a member knows is told as its schema says', async (t) => {
     const head = await get(page, { method: 'HEAD' })
     t.same([head.status, head.text], [200, ''], page)
   }
-  // One that is gone is told as such.
+  // A member that has closed is either listed with an error or omitted.
   await all[2].close()
   const missing = JSON.parse((await get('cluster')).text)
   t.ok(missing.some(({ member, error }: any) => member === 'm2' && error) || missing.length === 2)
 })
 
-t.test('health, readiness and metrics are for probes, wherever they come from', async (t) => {
-  const one = await join(t, { id: 'a' })
-  const service = { isReady: false }
-  const { get, url } = await observed(t, one, { ready: () => service.isReady })
-  await one.ring('jobs', { slots: 16 }).settled()
-  t.match(await get('healthz'), { status: 200, text: 'ok\n' })
-  t.match(await get('readyz'), { status: 503, text: /the service is not ready/ })
-  service.isReady = true
-  t.match(await get('readyz'), { status: 200 })
-  const metrics = await get('metrics')
-  t.match(metrics.headers.get('content-type'), /^text\/plain; version=0\.0\.4/)
-  t.match(metrics.text, /gyre_members\{cluster="gyre",state="alive"\} 1\n/)
-  t.match(metrics.text, /gyre_ring_slots\{cluster="gyre",ring="jobs"\} 16\n/)
-  t.match(
-    metrics.text,
-    /gyre_ring_slots_acquired_total\{cluster="gyre",ring="jobs",reason="join"\} 16\n/,
-  )
-  t.match(metrics.text, /gyre_round_trip_seconds_bucket\{cluster="gyre",le="\+Inf"\} \d+\n/)
-  const series = async (): Promise<number> => {
-    const { text } = await get('metrics')
-    // Reasons come up as things happen.
-    return text.split('\n').filter((line) => line.startsWith('gyre') && !line.includes('reason='))
-      .length
-  }
-  const alone = await series()
-  for (const id of ['b', 'c']) await join(t, { id, seeds: [one.self.endpoint] })
-  await until(() => one.members.length === 3)
-  t.equal(await series(), alone, 'as many as with one member')
-  // In a registry of the user's own, beside other metrics.
-  const registry = exportMetrics(one, new Registry())
-  // Counters are the member's: a reset of the registry changes none.
-  registry.resetMetrics()
-  t.match(await registry.metrics(), /gyre_datagrams_sent_total\{cluster="gyre"\} \d+/)
-  const ask = (path: string, host: string): Promise<number> => {
-    return new Promise((resolve) => {
-      request(new URL(path, url), { headers: { host } }, (answer) => {
-        answer.resume()
-        resolve(answer.statusCode as number)
-      }).end()
-    })
-  }
-  t.equal(await ask('status', 'evil.example'), 421, 'a page of another site cannot read it')
-  t.equal(await ask('metrics', 'gyre.prod.svc'), 421)
-  t.equal(await ask('readyz', 'gyre.prod.svc'), 200)
-  t.equal(await ask('status', 'LOCALHOST.:80'), 200)
-  t.equal(await ask('status', '[::1]:80'), 200)
-})
+t.test(
+  'health, readiness and metrics are served, and only probes skip the Host check',
+  async (t) => {
+    const one = await join(t, { id: 'a' })
+    const service = { isReady: false }
+    const { get, url } = await observed(t, one, { ready: () => service.isReady })
+    await one.ring('jobs', { slots: 16 }).settled()
+    t.match(await get('healthz'), { status: 200, text: 'ok\n' })
+    t.match(await get('readyz'), { status: 503, text: /the service is not ready/ })
+    service.isReady = true
+    t.match(await get('readyz'), { status: 200 })
+    const metrics = await get('metrics')
+    t.match(metrics.headers.get('content-type'), /^text\/plain; version=0\.0\.4/)
+    t.match(metrics.text, /gyre_members\{cluster="gyre",state="alive"\} 1\n/)
+    t.match(metrics.text, /gyre_ring_slots\{cluster="gyre",ring="jobs"\} 16\n/)
+    t.match(
+      metrics.text,
+      /gyre_ring_slots_acquired_total\{cluster="gyre",ring="jobs",reason="join"\} 16\n/,
+    )
+    t.match(metrics.text, /gyre_round_trip_seconds_bucket\{cluster="gyre",le="\+Inf"\} \d+\n/)
+    const series = async (): Promise<number> => {
+      const { text } = await get('metrics')
+      // Series with a reason label appear only after a matching event, so they are not counted.
+      return text.split('\n').filter((line) => line.startsWith('gyre') && !line.includes('reason='))
+        .length
+    }
+    const alone = await series()
+    for (const id of ['b', 'c']) await join(t, { id, seeds: [one.self.endpoint] })
+    await until(() => one.members.length === 3)
+    t.equal(await series(), alone, 'as many as with one member')
+    // The metrics can also be exported through the application's own registry.
+    const registry = exportMetrics(one, new Registry())
+    // The counters are stored in the member, so resetting the registry does not affect them.
+    registry.resetMetrics()
+    t.match(await registry.metrics(), /gyre_datagrams_sent_total\{cluster="gyre"\} \d+/)
+    const ask = (path: string, host: string): Promise<number> => {
+      return new Promise((resolve) => {
+        request(new URL(path, url), { headers: { host } }, (answer) => {
+          answer.resume()
+          resolve(answer.statusCode as number)
+        }).end()
+      })
+    }
+    t.equal(await ask('status', 'evil.example'), 421, 'a page of another site cannot read it')
+    t.equal(await ask('metrics', 'gyre.prod.svc'), 421)
+    t.equal(await ask('readyz', 'gyre.prod.svc'), 200)
+    t.equal(await ask('status', 'LOCALHOST.:80'), 200)
+    t.equal(await ask('status', '[::1]:80'), 200)
+  },
+)
 
-t.test('a ring in which the member has no part, and one that changes', async (t) => {
-  const [one, other] = await cluster(t, 2)
-  const { get } = await observed(t, one)
-  t.match(await get('readyz'), { status: 200 })
-  one.ring('others', { slots: 16, role: 'worker' })
-  t.match(await get('metrics'), { text: /gyre_ring_slots\{cluster="gyre",ring="others"\} 0\n/ })
-  t.match(await get('rings/others/owner?key=a'), { status: 503 })
-  const ring = one.ring('jobs', { slots: 16 })
-  await ring.settled()
-  other.ring('jobs', { slots: 16 })
-  await until(() => ring.status.shares.some(({ owned, due }) => owned === 0 && due > 0))
-  await ring.settled()
-  one.setTraits({ weight: 0 })
-  await until(() => ring.status.shares.some(({ owned, due }) => owned > 0 && due === 0))
-  const leaving = one.leave()
-  t.equal(one.status().phase, 'leaving')
-  await leaving
-})
+t.test(
+  'the status covers a ring in which the member owns nothing, and a ring that is rebalancing',
+  async (t) => {
+    const [one, other] = await cluster(t, 2)
+    const { get } = await observed(t, one)
+    t.match(await get('readyz'), { status: 200 })
+    one.ring('others', { slots: 16, role: 'worker' })
+    t.match(await get('metrics'), { text: /gyre_ring_slots\{cluster="gyre",ring="others"\} 0\n/ })
+    t.match(await get('rings/others/owner?key=a'), { status: 503 })
+    const ring = one.ring('jobs', { slots: 16 })
+    await ring.settled()
+    other.ring('jobs', { slots: 16 })
+    await until(() => ring.status.shares.some(({ owned, due }) => owned === 0 && due > 0))
+    await ring.settled()
+    one.setTraits({ weight: 0 })
+    await until(() => ring.status.shares.some(({ owned, due }) => owned > 0 && due === 0))
+    const leaving = one.leave()
+    t.equal(one.status().phase, 'leaving')
+    await leaving
+  },
+)
 
-t.test('what is no status is refused', async (t) => {
+t.test('readStatus() rejects data that is not a valid status', async (t) => {
   const one = await join(t, { id: 'a' })
   const good = one.status()
   t.equal(readStatus(Buffer.from(JSON.stringify(good)), 'a').id, 'a')
@@ -198,7 +207,7 @@ t.test('what is no status is refused', async (t) => {
   }
 })
 
-t.test('events go to readers', async (t) => {
+t.test('/events streams member and ring events', async (t) => {
   const one = await join(t, { id: 'a' })
   const { url } = await observed(t, one)
   const stop = new AbortController()
@@ -219,33 +228,29 @@ t.test('events go to readers', async (t) => {
   await one.close()
 })
 
-t.test(
-  'a client with many streams of events takes places from itself alone',
-  several,
-  async (t) => {
-    const observer = await observed(t, await join(t, { id: 'a' }))
-    const { port } = new URL(observer.url)
-    const open = async (localAddress: string): Promise<IncomingMessage> => {
-      const asked = request({ port, host: '127.0.0.1', path: '/events', localAddress }).end()
-      t.teardown(() => asked.destroy())
-      const [answer] = (await once(asked, 'response')) as [IncomingMessage]
-      t.equal(answer.statusCode, 200)
-      return answer.resume()
-    }
-    const single = await open('127.0.0.2')
-    const many: IncomingMessage[] = []
-    for (let i = 0; i < 65; i++) many.push(await open('127.0.0.1'))
-    await until(() => many[1].complete)
-    t.same(
-      [single, many[0], many[2]].map(({ complete }) => complete),
-      [false, true, false],
-    )
-    await observer.close()
-    t.equal(Reflect.get(observer, 'events').serve(), false, 'none is taken after the end')
-  },
-)
+t.test('a client with too many event streams evicts only its own streams', several, async (t) => {
+  const observer = await observed(t, await join(t, { id: 'a' }))
+  const { port } = new URL(observer.url)
+  const open = async (localAddress: string): Promise<IncomingMessage> => {
+    const asked = request({ port, host: '127.0.0.1', path: '/events', localAddress }).end()
+    t.teardown(() => asked.destroy())
+    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+    t.equal(answer.statusCode, 200)
+    return answer.resume()
+  }
+  const single = await open('127.0.0.2')
+  const many: IncomingMessage[] = []
+  for (let i = 0; i < 65; i++) many.push(await open('127.0.0.1'))
+  await until(() => many[1].complete)
+  t.same(
+    [single, many[0], many[2]].map(({ complete }) => complete),
+    [false, true, false],
+  )
+  await observer.close()
+  t.equal(Reflect.get(observer, 'events').serve(), false, 'none is taken after the end')
+})
 
-t.test('readers hear that a member is alone, and that it has lost its id', async (t) => {
+t.test('/events reports that the member is alone and that it has been superseded', async (t) => {
   const [seed, one] = await cluster(t, 2)
   const { url } = await observed(t, one)
   const heard: string[] = []
@@ -262,7 +267,7 @@ t.test('readers hear that a member is alone, and that it has lost its id', async
   t.match(heard.join(''), `"by":"${rival.self.endpoint}"`)
 })
 
-t.test('a reader that does not read is cut off', async (t) => {
+t.test('an event stream is disconnected if its client stops reading', async (t) => {
   const one = await join(t, { id: 'a' })
   const observer = await observed(t, one)
   const slow = connect(Number(new URL(observer.url).port), '127.0.0.1')
@@ -279,7 +284,7 @@ t.test('a reader that does not read is cut off', async (t) => {
   t.equal((await observer.get('healthz')).status, 200)
 })
 
-t.test('many large answers leave the member time for its own work', async (t) => {
+t.test('a flood of large requests is shed and does not stall the member', async (t) => {
   const all = await cluster(t, 2)
   const rings = all.map((one) => one.ring('large', { slots: 16_384 }))
   await Promise.all(rings.map((ring) => ring.settled()))
@@ -295,7 +300,7 @@ t.test('many large answers leave the member time for its own work', async (t) =>
   t.same(faulty, [])
 })
 
-t.test('closed before the member leaves, it is told nothing more', async (t) => {
+t.test('closing the admin server ends event streams and removes its listeners', async (t) => {
   const one = await join(t, { id: 'a' })
   const before = one.listenerCount('member')
   const observer = observe(one)
@@ -311,7 +316,7 @@ t.test('closed before the member leaves, it is told nothing more', async (t) => 
   await one.leave()
 })
 
-t.test('who has the token can act; others cannot', async (t) => {
+t.test('actions require the admin token', async (t) => {
   const dir = t.testdir({ token: `${TOKEN}\n`, short: 'abc' })
   const [one, other] = await cluster(t, 2)
   for (const [tokenFile, message] of [
@@ -373,7 +378,7 @@ t.test('who has the token can act; others cannot', async (t) => {
   t.match(await without.get('actions/leave', { method: 'POST' }), { status: 403 })
 })
 
-t.test('it can be a part of another server, and says where it cannot listen', async (t) => {
+t.test('the admin server can be mounted in another server, and reports bind errors', async (t) => {
   const one = await join(t, { id: 'a' })
   const observer = observe(one, { hosts: ['Gyre.Example'] })
   t.teardown(() => observer.close())
@@ -398,7 +403,7 @@ t.test('it can be a part of another server, and says where it cannot listen', as
   const sent = await fetch(base, { redirect: 'manual' })
   t.match([sent.status, sent.headers.get('location')], [308, '/gyre/'], 'its paths are beside it')
   t.equal((await fetch(`${base}/status`)).status, 200)
-  // The build makes the page: see page.test.ts.
+  // The status page exists only in the built package, where page.test.ts tests it.
   t.match(await (await fetch(mounted)).text(), /ENOENT.*page\.html/)
   await t.rejects(observer.listen(`127.0.0.1:${port}`), {
     code: 'BIND_FAILED',

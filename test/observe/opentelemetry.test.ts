@@ -37,12 +37,12 @@ trace.setGlobalTracerProvider(
   new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(spans)] }),
 )
 
-t.test('a request is one trace over all members that it passes', async (t) => {
+t.test('a request produces a single trace across all members that it passes through', async (t) => {
   const all = await cluster(t, 3, { keys: undefined, tracing: traceMessages() })
   const rings = all.map((one) => one.ring('jobs', { slots: 64 }))
   await Promise.all(rings.map((ring) => ring.settled()))
   for (const [i, ring] of rings.entries()) {
-    // Each owner asks the next member in turn.
+    // Each owner sends a nested request to the next member.
     ring.handle('do', () => all[i].request(all[(i + 1) % 3].id, 'help', Buffer.of()))
     all[i].handle('help', () => Buffer.from(all[i].id))
   }
@@ -85,7 +85,8 @@ t.test('a request is one trace over all members that it passes', async (t) => {
   for (const junk of ['traceparent=1', 'x'.repeat(40_000), '&=&%%%']) {
     t.equal(await tracing.incoming(about, junk, async () => 5), 5)
   }
-  // The work of another request may be what reads this member's socket.
+  // The socket may be read in the context of an unrelated request, whose span must not become the
+  // parent.
   await tracer.startActiveSpan('other', (span) => {
     return tracing.incoming(about, '', async () => 5).finally(() => span.end())
   })
@@ -101,7 +102,7 @@ t.test('a request is one trace over all members that it passes', async (t) => {
   ])
 })
 
-t.test('baggage travels with the trace, unless it is too long', async (t) => {
+t.test('baggage is propagated with the trace unless it is too large', async (t) => {
   const tracing = traceMessages()
   const about = { topic: 'x', kind: 'send', peer: 'b' } as const
   const of = (entries: number, value: string): string => {
@@ -118,13 +119,13 @@ t.test('baggage travels with the trace, unless it is too long', async (t) => {
     /^traceparent=.*baggage=/,
     'some 8,000 bytes, as others have to carry',
   )
-  // That of the W3C has a bound of its own; others have none.
+  // The W3C propagator limits the size of baggage itself, but other propagators may not.
   vendor.baggage = 'x'.repeat(40_000)
   t.match(of(1, 'x'), /^traceparent=[0-9a-f-]+$/)
   vendor.baggage = undefined
 })
 
-t.test('the metrics are those of Prometheus', async (t) => {
+t.test('OpenTelemetry exports the same metrics as Prometheus', async (t) => {
   const [one] = await cluster(t, 2, { keys: undefined })
   await one.ring('jobs', { slots: 16 }).settled()
   const exporter = new InMemoryMetricExporter(AggregationTemporality.CUMULATIVE)

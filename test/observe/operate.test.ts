@@ -21,7 +21,7 @@ import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
 import { FakeTerminal } from '../cli/terminal.js'
 
-// Commands that ask a member over its page.
+// These tests cover the CLI commands that talk to a member's admin server.
 
 const TOKEN = 'a-token-of-some-length'
 
@@ -50,7 +50,7 @@ async function operated(t: Test, count: number) {
   return { all, dir, url, token, ask, act, observer }
 }
 
-t.test('rings, owners, plans and round trips in a terminal', async (t) => {
+t.test('the ring, owner, plan, rtt and metrics commands print their results', async (t) => {
   const { all, ask } = await operated(t, 3)
   const rings = all.map((one) => one.ring('jobs', { slots: 64 }))
   await Promise.all(rings.map((ring) => ring.settled()))
@@ -84,52 +84,45 @@ t.test('rings, owners, plans and round trips in a terminal', async (t) => {
   t.match(JSON.parse((await ask('ring', 'jobs', '--json')).out), { name: 'jobs', slots: 64 })
 })
 
-t.test(
-  'a member is named alike in all commands, by its own port or that of its page',
-  async (t) => {
-    const { all, dir, url } = await operated(t, 2)
-    await until(() => all.every(({ members }) => members.length === 2))
-    const { port } = new URL(url)
-    const pages = [url, `127.0.0.1:${port}`, `localhost:${port}`, `:${port}`]
-    const own = all[0].self.endpoint
-    for (const flag of ['--member', '--at']) {
-      for (const place of [...pages, own, own.replace('127.0.0.1', 'localhost')]) {
-        t.match(
-          await call('status', '--all', flag, place),
-          { code: 0, out: /as seen by m0/ },
-          place,
-        )
-        t.match(await call('explain', 'm1', flag, place), { code: 0, out: /^m1 is alive/ }, place)
-        t.match(await call('links', flag, place), { code: 0, out: /m1 +ok/ }, place)
-      }
-      for (const place of pages)
-        t.match(await call('rtt', flag, place), { code: 0, out: /m1/ }, place)
+t.test('commands accept either the cluster port or the admin server of a member', async (t) => {
+  const { all, dir, url } = await operated(t, 2)
+  await until(() => all.every(({ members }) => members.length === 2))
+  const { port } = new URL(url)
+  const pages = [url, `127.0.0.1:${port}`, `localhost:${port}`, `:${port}`]
+  const own = all[0].self.endpoint
+  for (const flag of ['--member', '--at']) {
+    for (const place of [...pages, own, own.replace('127.0.0.1', 'localhost')]) {
+      t.match(await call('status', '--all', flag, place), { code: 0, out: /as seen by m0/ }, place)
+      t.match(await call('explain', 'm1', flag, place), { code: 0, out: /^m1 is alive/ }, place)
+      t.match(await call('links', flag, place), { code: 0, out: /m1 +ok/ }, place)
     }
-    t.teardown(() => delete process.env.GYRE_PAGE)
-    process.env.GYRE_PAGE = url
-    for (const verb of ['status', 'explain', 'links', 'rtt'])
-      t.match(await call(verb), { code: 0 }, verb)
-    // Keys are changed over the member's own port, whose address the page knows.
-    const key = pathTo(dir, 'key')
-    writeFileSync(key, newKey(), { mode: 0o600 })
-    for (const place of pages) {
-      const rotate = ['rotate', '--key-file', key, '--new-key-file', key, '--member', place]
-      t.match(await call('keys', ...rotate), {
-        code: 1,
-        err: /\[(KEYS_INCOMPLETE|SEED_UNREACHED)\]/,
-      })
-    }
-    process.env.GYRE_PAGE = 'http://127.0.0.1:1'
-    const nobody = {
+    for (const place of pages)
+      t.match(await call('rtt', flag, place), { code: 0, out: /m1/ }, place)
+  }
+  t.teardown(() => delete process.env.GYRE_PAGE)
+  process.env.GYRE_PAGE = url
+  for (const verb of ['status', 'explain', 'links', 'rtt'])
+    t.match(await call(verb), { code: 0 }, verb)
+  // Key rotation uses the member's cluster port, which the command looks up through the admin
+  // server.
+  const key = pathTo(dir, 'key')
+  writeFileSync(key, newKey(), { mode: 0o600 })
+  for (const place of pages) {
+    const rotate = ['rotate', '--key-file', key, '--new-key-file', key, '--member', place]
+    t.match(await call('keys', ...rotate), {
       code: 1,
-      err: /cannot reach an admin server at http:\/\/127.0.0.1:1\/: .*--observe, or .*--member/,
-    }
-    for (const verb of ['status', 'explain', 'links', 'rtt'])
-      t.match(await call(verb), nobody, verb)
-  },
-)
+      err: /\[(KEYS_INCOMPLETE|SEED_UNREACHED)\]/,
+    })
+  }
+  process.env.GYRE_PAGE = 'http://127.0.0.1:1'
+  const nobody = {
+    code: 1,
+    err: /cannot reach an admin server at http:\/\/127.0.0.1:1\/: .*--observe, or .*--member/,
+  }
+  for (const verb of ['status', 'explain', 'links', 'rtt']) t.match(await call(verb), nobody, verb)
+})
 
-t.test('messages and state from a terminal', async (t) => {
+t.test('the CLI sends messages, and reads and writes shared state', async (t) => {
   const { all, dir, ask, act } = await operated(t, 2)
   const got: string[] = []
   for (const one of all) {
@@ -191,7 +184,7 @@ t.test('messages and state from a terminal', async (t) => {
   t.match(await act('restore', pathTo(dir, 'none')), { code: 64, err: /cannot read/ })
 })
 
-t.test('a member is drained, weighed, renamed and sent away from a terminal', async (t) => {
+t.test('the drain, weight, traits, join, debug and leave commands act on a member', async (t) => {
   const { all, dir, token, ask, act } = await operated(t, 2)
   t.match(await ask('drain'), {
     code: 64,
@@ -242,7 +235,7 @@ t.test('a member is drained, weighed, renamed and sent away from a terminal', as
   await until(() => all[1].members.length === 1)
 })
 
-t.test('gyre monitor tells what happens until Ctrl-C', async (t) => {
+t.test('gyre monitor prints events until it is interrupted', async (t) => {
   const { all, url, observer } = await operated(t, 2)
   const [plain, json] = [new FakeTerminal(), new FakeTerminal()]
   const ends = [run(['monitor', '--at', url], plain), run(['monitor', '--json', '--at', url], json)]
@@ -286,7 +279,7 @@ t.test('gyre monitor tells what happens until Ctrl-C', async (t) => {
   ])
 })
 
-t.test('pages that hang, and pages of others, are told apart', async (t) => {
+t.test('the admin client distinguishes a timeout from a server that is not gyre', async (t) => {
   const server = createServer(({ url }, response) => void (url === '/b' && response.end('hello')))
   t.teardown(() => {
     server.closeAllConnections()
@@ -304,34 +297,37 @@ t.test('pages that hang, and pages of others, are told apart', async (t) => {
   await t.rejects(page.get('b'), { code: 'UNREACHABLE', message: /is not a gyre admin server/ })
 })
 
-t.test('pages of the first release are read, and those of other programs refused', async (t) => {
-  const one = (await join(t, { id: 'a' })).status()
-  const { faults: _faults, troubles: _troubles, ...old } = one
-  const cluster = [
-    { member: 'a', status: old },
-    { member: 'b', status: { ...old, id: 'b' } },
-    { member: 'c', error: 'it hangs' },
-  ]
-  const pages: Record<string, unknown> = { '/status': old, '/cluster': cluster, '/x/status': {} }
-  const server = createServer(({ url = '' }, response) => {
-    response.setHeader('content-type', 'application/json').end(JSON.stringify(pages[url]))
-  })
-  t.teardown(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  t.match(await call('status', '--at', url), { code: 0 })
-  t.match(await call('status', '--all', '--at', url), {
-    code: 1,
-    out: /no response from c: it hangs/,
-  })
-  const other = await call('status', '--at', `${url}/x`)
-  t.match(other, { code: 1, err: /\/x is not a gyre admin server \[UNREACHABLE\]/ })
-})
+t.test(
+  'the CLI reads the status of the first release and rejects that of other programs',
+  async (t) => {
+    const one = (await join(t, { id: 'a' })).status()
+    const { faults: _faults, troubles: _troubles, ...old } = one
+    const cluster = [
+      { member: 'a', status: old },
+      { member: 'b', status: { ...old, id: 'b' } },
+      { member: 'c', error: 'it hangs' },
+    ]
+    const pages: Record<string, unknown> = { '/status': old, '/cluster': cluster, '/x/status': {} }
+    const server = createServer(({ url = '' }, response) => {
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(pages[url]))
+    })
+    t.teardown(() => {
+      server.closeAllConnections()
+      server.close()
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    t.match(await call('status', '--at', url), { code: 0 })
+    t.match(await call('status', '--all', '--at', url), {
+      code: 1,
+      out: /no response from c: it hangs/,
+    })
+    const other = await call('status', '--at', `${url}/x`)
+    t.match(other, { code: 1, err: /\/x is not a gyre admin server \[UNREACHABLE\]/ })
+  },
+)
 
-t.test('what is called wrongly is told in a line', async (t) => {
+t.test('usage errors are reported in one line, with exit code 64', async (t) => {
   t.match(await call('monitor', 'all'), { code: 64, err: /unexpected argument "all"/ })
   t.match(await call('ring', '..'), { code: 64, err: /"\.\." cannot be sent to the admin server/ })
   const both = await call('ring', 'a', '--at', ':1', '--member', ':1')
@@ -359,7 +355,7 @@ t.test('what is called wrongly is told in a line', async (t) => {
   t.match(await call('-h'), { out: /gyre state \[KEY\] +show the shared state/ })
 })
 
-t.test("the operator's secret stays with the operator", async (t) => {
+t.test("the operator's secret is sent only with --send-secret", async (t) => {
   const secret = newIdentity()
   const dir = t.testdir({ secret, token: TOKEN })
   const [file, token] = [pathTo(dir, 'secret'), pathTo(dir, 'token')]
@@ -413,7 +409,8 @@ t.test("the operator's secret stays with the operator", async (t) => {
   const isOverheard = (url: string): boolean => new AdminClient({ url }).isPlaintextRemote
   t.same(['https://a/', 'http://localhost:1/', 'http://a/'].map(isOverheard), [false, false, true])
   const [, port] = old.split(':')
-  // This host, too, though its address does not say so.
+  // This address reaches the local host, but the client does not recognise it as loopback and
+  // therefore warns.
   const far = await forget(`http://[::ffff:127.0.0.1]:${port}`, '--send-secret')
   t.match(far, {
     code: 0,

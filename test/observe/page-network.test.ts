@@ -13,7 +13,7 @@ import { until } from '../net/until.js'
 const CHROMIUM = '/usr/bin/chromium'
 const skip = withoutNamespaces() || (existsSync(CHROMIUM) ? false : 'needs Debian’s chromium')
 
-t.test('the page through a kill, a partition and a heal', { skip }, async (t) => {
+t.test('the status page shows a crash, a partition and the recovery', { skip }, async (t) => {
   const hosts = [new NetworkNamespace(t), new NetworkNamespace(t)]
   hosts[0].connect(hosts[1])
   const folder = mkdtempSync(join(tmpdir(), 'gyre-page-'))
@@ -37,11 +37,15 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
   t.teardown(() => browser.close())
   const guide = { width: 720, height: 640 }
   const page = await browser.newPage({ viewport: guide, locale: 'en-GB' })
-  /** Takes a picture of this size; `upTo`: cut below the end of an element. */
+  /**
+   * Saves a screenshot of the given size if PICTURES is set, cropped below the element that `upTo`
+   * selects.
+   */
   const picture = async (name: string, size = guide, upTo = 'html'): Promise<void> => {
     const to = process.env.PICTURES
     if (to === undefined) return
-    // On a busy machine members say that they are slow, which is not what the picture is about.
+    // On a busy machine, members may report that they are slow. Wait until that warning has gone,
+    // so that it is not in the screenshot.
     await page
       .getByText('is slow or has a poor network connection')
       .first()
@@ -50,7 +54,8 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
     const { y, height } = (await page.locator(upTo).boundingBox())!
     const clip = { x: 0, y: 0, ...size, height: Math.min(size.height, Math.ceil(y + height) + 8) }
     const png = (await page.screenshot({ clip })).toString('base64')
-    // As WebP it has half the size. That page would not load it.
+    // WebP halves the file size. The conversion runs in a blank page, because the status page would
+    // refuse to load the image.
     const blank = await browser.newPage()
     const webp = await blank.evaluate<string>(`(async () => {
       const image = new Image()
@@ -86,7 +91,8 @@ t.test('the page through a kill, a partition and a heal', { skip }, async (t) =>
   }
 
   await page.goto('http://127.0.0.1:9700/')
-  // On a busy machine the member may say that it is slow, too.
+  // On a busy machine, the member may also report that it is slow, so the page title is not checked
+  // here.
   await shows('All 8 responding members have the same view.')
   await shows('all slots are settled')
 

@@ -7,7 +7,7 @@ import type { ClusterStatus, MemberStatus } from '../../lib/index.js'
 import { until } from '../net/until.js'
 import { startAgent } from './agent.js'
 
-// The page of the built package, in a browser, beside real processes.
+// These tests open the status page of the built package in a browser, with real agent processes.
 
 const CHROMIUM = '/usr/bin/chromium'
 const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
@@ -36,7 +36,7 @@ const titled = (page: Page, title: string): Promise<void> => {
   return until(async () => (await page.title()) === title, 30_000)
 }
 
-t.test('a kill is understood from the page alone', { skip }, async (t) => {
+t.test('the status page explains a crash and what to do about it', { skip }, async (t) => {
   const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
   const others = await Promise.all(
     [1, 2, 3, 4].map((i) => startAgent(t, `m${i}`, ['--seed', first.endpoint])),
@@ -52,7 +52,8 @@ t.test('a kill is understood from the page alone', { skip }, async (t) => {
   await page.getByText(/What to do: restart it at 127\.0\.0\.1:\d+/).waitFor()
   await page.getByRole('listitem').getByText('m3 was declared faulty').waitFor()
   await page.getByText('all slots are settled').waitFor()
-  // By keyboard: the first button is about the member with trouble.
+  // The first focusable button must belong to the faulty member, so that it is easy to reach by
+  // keyboard.
   await page.keyboard.press('Tab')
   await page.keyboard.press('Enter')
   await page
@@ -62,68 +63,72 @@ t.test('a kill is understood from the page alone', { skip }, async (t) => {
   await page.getByLabel('What if this member left?').selectOption('m1')
   await page.getByText(/\d+ slots would move/).waitFor()
 
-  // One joins that has never heard of the dead one.
+  // The new member has never seen the faulty one, which must not count as a different view.
   await startAgent(t, 'm5', ['--seed', first.endpoint])
   await page.getByText('m5 joined').waitFor()
   await page.getByText('All 5 responding members have the same view.').waitFor()
   t.same(page.errors, [])
 })
 
-t.test('a member that hangs does not look well, and the way leads on', { skip }, async (t) => {
-  const dir = t.testdir({ token: 'a-token-of-some-length' })
-  const token = pathTo(dir, 'token')
-  chmodSync(token, 0o600)
-  const flags = ['--observe', '127.0.0.1:0', '--token-file', token]
-  const first = await startAgent(t, 'm0', flags)
-  const other = await startAgent(t, 'm1', [...flags, '--seed', first.endpoint])
-  const page = await openPage(t, first.url)
-  page.on('dialog', (dialog) => void dialog.accept())
-  await titled(page, 'gyre: 2 members alive, no problems.')
-  const way = page.getByRole('link', { name: 'm1' })
-  await way.waitFor()
-  t.equal(await way.getAttribute('href'), other.url)
+t.test(
+  'the page marks a hanging member as stale and links to other members',
+  { skip },
+  async (t) => {
+    const dir = t.testdir({ token: 'a-token-of-some-length' })
+    const token = pathTo(dir, 'token')
+    chmodSync(token, 0o600)
+    const flags = ['--observe', '127.0.0.1:0', '--token-file', token]
+    const first = await startAgent(t, 'm0', flags)
+    const other = await startAgent(t, 'm1', [...flags, '--seed', first.endpoint])
+    const page = await openPage(t, first.url)
+    page.on('dialog', (dialog) => void dialog.accept())
+    await titled(page, 'gyre: 2 members alive, no problems.')
+    const way = page.getByRole('link', { name: 'm1' })
+    await way.waitFor()
+    t.equal(await way.getAttribute('href'), other.url)
 
-  await page.getByText('Manage m0').click()
-  const said = page.locator('details output')
-  const drain = async (): Promise<void> => {
-    await page.getByLabel('Action').selectOption('drain')
-    await page.getByRole('button', { name: 'Run' }).click()
-  }
-  await page.getByLabel('Token').fill('wrong')
-  await drain()
-  await said.getByText('m0 rejected "drain": the admin token is missing or wrong').waitFor()
-  await page.getByLabel('Token').fill('a-token-of-some-length')
-  await drain()
-  await said.getByText('drain: done by m0').waitFor()
-  await page.getByText('drained (this member)').waitFor()
-  await page.getByRole('button', { name: 'Restore weight 1' }).click()
-  await said.getByText('weight 1: done by m0').waitFor()
-  await page.getByText('No slots assigned (weight 0):').waitFor({ state: 'detached' })
+    await page.getByText('Manage m0').click()
+    const said = page.locator('details output')
+    const drain = async (): Promise<void> => {
+      await page.getByLabel('Action').selectOption('drain')
+      await page.getByRole('button', { name: 'Run' }).click()
+    }
+    await page.getByLabel('Token').fill('wrong')
+    await drain()
+    await said.getByText('m0 rejected "drain": the admin token is missing or wrong').waitFor()
+    await page.getByLabel('Token').fill('a-token-of-some-length')
+    await drain()
+    await said.getByText('drain: done by m0').waitFor()
+    await page.getByText('drained (this member)').waitFor()
+    await page.getByRole('button', { name: 'Restore weight 1' }).click()
+    await said.getByText('weight 1: done by m0').waitFor()
+    await page.getByText('No slots assigned (weight 0):').waitFor({ state: 'detached' })
 
-  // Nobody sees the page now, but its title.
-  await page.evaluate(`
+    // Simulate a background tab, in which only the page title is visible.
+    await page.evaluate(`
     Object.defineProperty(document, 'hidden', { configurable: true, get: () => true })
     document.dispatchEvent(new Event('visibilitychange'))
   `)
-  first.child.kill('SIGSTOP')
-  await titled(page, 'gyre: no response')
-  await page.getByText('No response from m0').waitFor()
-  t.equal(await page.locator('main.old').count(), 1, 'all else is grey')
-  t.equal(await way.getAttribute('href'), other.url)
-  await drain()
-  await said
-    .getByText(/^drain: no response from m0 .* The action may still have been applied/)
-    .waitFor()
-  first.child.kill('SIGCONT')
-  await page.evaluate(`
+    first.child.kill('SIGSTOP')
+    await titled(page, 'gyre: no response')
+    await page.getByText('No response from m0').waitFor()
+    t.equal(await page.locator('main.old').count(), 1, 'all else is grey')
+    t.equal(await way.getAttribute('href'), other.url)
+    await drain()
+    await said
+      .getByText(/^drain: no response from m0 .* The action may still have been applied/)
+      .waitFor()
+    first.child.kill('SIGCONT')
+    await page.evaluate(`
     delete document.hidden
     document.dispatchEvent(new Event('visibilitychange'))
   `)
-  await page.locator('main.old').waitFor({ state: 'detached' })
-  t.same(page.errors, [])
-})
+    await page.locator('main.old').waitFor({ state: 'detached' })
+    t.same(page.errors, [])
+  },
+)
 
-t.test('many members with long ids, and slots without an owner', { skip }, async (t) => {
+t.test('the page handles many members with long ids, and unowned slots', { skip }, async (t) => {
   const { url } = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
   const page = await openPage(t, 'about:blank')
   await page.route('**/status', async (route) => {

@@ -7,8 +7,8 @@ import { FAMILIES } from '../../lib/adapters/observe/index.js'
 import type { Cluster, ClusterOptions, ClusterRingOptions } from '../../lib/index.js'
 import { type Fault, simulate, type SimulatedWorld } from '../../sim/index.js'
 
-// Stories of whole clusters for the alerts: real members in virtual time, scraped every 30 s, one after the other.
-// Prometheus itself judges their figures.
+// This harness tests the alert rules. It runs real members in simulated time, scrapes each member
+// every 30 seconds at staggered times, and lets promtool evaluate the rules against the samples.
 
 const RULES_PATH = resolve('deploy/alerts.yaml')
 const RULES_TEXT = readFileSync(RULES_PATH, 'utf8')
@@ -21,28 +21,30 @@ interface Rule {
 export const RULES: readonly Rule[] = parse(RULES_TEXT).groups[0].rules
 
 type Labels = Readonly<Record<string, string>>
-/** The alerts that fire at one moment, each with the labels that tell it from others. */
+/** The alerts that are expected to fire at one moment, each with its distinguishing labels. */
 export type Firing = readonly (readonly [alert: string, labels?: Labels])[]
 
-/** Alerts that have fired in a story. */
+/** The names of all alerts that any scenario has expected to fire. */
 export const fired = new Set<string>()
 
 const TICK_MS = 5_000
-/** Ticks from one scrape of a member to the next. */
+/** Number of ticks between two scrapes of the same member. */
 const EVERY = 6
 
-/** A cluster that is scraped. Its members are called shop-0, shop-1 and so on. */
+/**
+ * A simulated cluster whose metrics are scraped. Its members are named shop-0, shop-1 and so on.
+ */
 class Shop {
   readonly world: SimulatedWorld
   readonly moments: { readonly tick: number; readonly firing: Firing }[] = []
-  /** Members that run, by their number. */
+  /** The running members, by index. */
   readonly running = new Map<number, Cluster>()
-  /** Members that Prometheus is to scrape. */
+  /** The indexes of the members that are scrape targets. */
   readonly targets = new Set<number>()
   ring: ClusterRingOptions = {}
-  /** Text that names the metrics to keep. */
+  /** Only metrics whose names appear in this text are recorded. */
   reader: string = RULES_TEXT
-  /** Expressions, and what they yield. */
+  /** PromQL expressions for promtool to evaluate, with their expected results. */
   readonly questions: object[] = []
   private readonly startedAt = new Map<number, number>()
   private readonly samples = new Map<string, string[]>()
@@ -68,7 +70,7 @@ class Shop {
     return Promise.all(Array.from({ length: count }, (_, i) => this.start(i)))
   }
 
-  /** A member leaves, and its process ends. */
+  /** Makes a member leave gracefully, and then terminates its process. */
   async stop(index: number): Promise<void> {
     await this.running.get(index)?.leave()
     this.kill(index)
@@ -79,13 +81,16 @@ class Shop {
     this.world.kill(index)
   }
 
-  /** Takes a member out of service for good, as when a cluster is made smaller. */
+  /** Stops a member and removes it from the scrape targets, as in a scale-down. */
   async remove(index: number): Promise<void> {
     await this.stop(index)
     this.targets.delete(index)
   }
 
-  /** Restarts members one after the other, one each `everyMs`, as a deployment does. */
+  /**
+   * Performs a rolling restart with one member every `everyMs`, and expects the alerts in `firing`
+   * after each restart.
+   */
   async roll(indexes: readonly number[], everyMs: number, firing: Firing): Promise<void> {
     for (const index of indexes) {
       const end = this.world.now + everyMs
@@ -96,7 +101,9 @@ class Shop {
     }
   }
 
-  /** Lets time go by; after that, these alerts fire and no others. */
+  /**
+   * Advances time by `ms`. If `firing` is given, exactly those alerts must be firing afterwards.
+   */
   async run(ms: number, firing?: Firing): Promise<void> {
     await this.world.sleep(ms)
     if (firing === undefined) return
@@ -104,7 +111,10 @@ class Shop {
     for (const [alert] of firing) fired.add(alert)
   }
 
-  /** From now on an expression yields something, and these labels have a value there. */
+  /**
+   * Expects that a PromQL expression has a result at the current time, in which all of `labels` are
+   * set.
+   */
   yields(expr: string, labels: readonly string[]): void {
     const marked = labels.reduce((inner, label) => {
       return `label_replace(${inner}, "has_${label}", "yes", "${label}", ".+")`
@@ -117,7 +127,7 @@ class Shop {
     })
   }
 
-  /** Scrapes for as long as the story goes on. */
+  /** Scrapes the targets until `isOver` returns true. */
   async scrape(isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       for (const index of this.present.keys()) if (!this.targets.has(index)) this.lose(index)
@@ -127,7 +137,10 @@ class Shop {
     }
   }
 
-  /** The series, as promtool reads them; with them those of calm clusters of the same name elsewhere. */
+  /**
+   * Returns the recorded series in promtool's format. It adds healthy clusters with the same name
+   * in other jobs and namespaces, which the rules must keep apart.
+   */
   series(): object[] {
     const neighbours = [
       'namespace="test",job="shop"',
@@ -169,7 +182,8 @@ class Shop {
         const own = Object.entries(labels).map(([label, text]) => `${label}="${text}"`)
         const series = `${metricName}{${[target, 'cluster="shop"', ...own].join()}}`
         now.add(series)
-        // All members are in one process here.
+        // All simulated members share one real process, so the start time is replaced by the
+        // simulated one.
         const isStart = name === 'gyre_start_time_seconds'
         this.put(series, isStart ? (this.startedAt.get(index) as number) : value)
       }
@@ -178,7 +192,7 @@ class Shop {
     this.present.set(index, now)
   }
 
-  /** Series that a target no longer has end at once. */
+  /** Marks the series that a target has stopped exporting as stale, as Prometheus does. */
   private lose(index: number, now: ReadonlySet<string> = new Set()): void {
     for (const series of this.present.get(index) ?? []) {
       if (!now.has(series)) this.put(series, 'stale')
@@ -193,7 +207,7 @@ class Shop {
   }
 }
 
-/** Plays a story, and has Prometheus judge it: exactly the alerts fire that it says. */
+/** Runs a scenario, and uses promtool to check that exactly the expected alerts fire. */
 export async function tell(
   t: Test,
   nodes: number,

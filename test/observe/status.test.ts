@@ -14,131 +14,136 @@ import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
 import { FakeTerminal } from '../cli/terminal.js'
 
-// A cluster as `gyre status` prints it, and where an agent can be looked at.
-
-t.test('gyre status', async (t) => {
-  const all = await cluster(t, 3)
-  await Promise.all(all.map((one) => one.ring('jobs', { slots: 16 }).settled()))
-  const ask = async (...args: string[]): Promise<{ code: number; out: string; err: string }> => {
-    const terminal = new FakeTerminal()
-    const code = await run(['status', ...args], terminal)
-    return { code, out: terminal.lines.join('\n'), err: terminal.errors.join('\n') }
-  }
-  const member = ['--member', all[0].self.endpoint]
-  const calm = await ask(...member, '--all')
-  t.equal(calm.code, 0)
-  t.match(calm.out, /^gyre, as seen by m0 \(active\)\n3 alive, no problems\n/)
-  t.match(calm.out, /ring jobs: available, 16 slots, settled\n {2}member +state +since +jobs/)
-  t.match(calm.out, /\n {2}m2 +alive +\d s +\d+ /)
-  const json = (await ask(...member, '--all', '--json')).out
-    .split('\n')
-    .map((line) => JSON.parse(line))
-  t.same(json.map(({ id }) => id).toSorted(), ['m0', 'm1', 'm2'])
-  await all[1].setTraits({ zone: 'a\u009b2J' })
-  const zoneShown = /"zone":"a\\u009b2J"/
-  await until(() => all[0].member('m1')?.zone !== undefined)
-  t.match((await ask(...member, '--json')).out, zoneShown, 'data of others steer no terminal')
-  const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
-  t.equal((await ask(...member)).code, 0, 'that member has no such ring')
-  const troubles =
-    /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters of ring "own" are responding.*; /
-  t.match(await ask(...member, '--all'), { code: 1, out: troubles })
-  await third.close()
-  await all[2].close()
-  await until(() => all[0].status().members.some(({ accusers }) => accusers.length > 0))
-  await until(() => all[0].member('m2')?.state === 'faulty')
-  t.match(await ask(...member), {
-    code: 1,
-    out: /\nm2 is missing.*; restart it[^]*\n +m2 +faulty/,
-  })
-  const silent = await bindUdp(parseEndpoint('127.0.0.1:0'))
-  t.teardown(() => silent.close())
-  silent.start({ datagram: () => {}, stream: (stream) => stream.close() })
-  t.match(await ask('--member', silent.endpoint), { code: 1, err: /did not return a status/ })
-  const key = newKey()
-  const sealed = await join(t, { id: 'sealed', keys: key })
-  const file = pathTo(t.testdir({ key }), 'key')
-  t.match(await ask('--member', sealed.self.endpoint, '--key-file', file), { code: 0 })
-  // One that was just let in, but cannot be reached.
-  await join(t, { id: 'far', seeds: [all[0].self.endpoint], advertise: '127.0.0.1:1' })
-  t.match(await ask(...member, '--all'), { code: 1, out: /no response from far: .*127\.0\.0\.1:1/ })
-})
+// These tests cover the output of `gyre status` and of related commands.
 
 t.test(
-  'faults of the network, and slots with two owners, are told by status and links',
+  'gyre status prints members, rings and problems, and exits with 1 on urgent problems',
   async (t) => {
-    const all = await cluster(t, 5)
+    const all = await cluster(t, 3)
+    await Promise.all(all.map((one) => one.ring('jobs', { slots: 16 }).settled()))
     const ask = async (...args: string[]): Promise<{ code: number; out: string; err: string }> => {
       const terminal = new FakeTerminal()
-      const code = await run([...args, '--member', all[0].self.endpoint], terminal)
+      const code = await run(['status', ...args], terminal)
       return { code, out: terminal.lines.join('\n'), err: terminal.errors.join('\n') }
     }
-    t.match(await ask('links'), { code: 0, out: /^ {2}from +m0 +m1 .*\n {2}m0 +ok +ok +ok +ok\n/ })
-    const told4 = 'm4 responds over TCP only; open its port'
-    const say = (
-      by: number,
-      code: NetworkFault['code'],
-      member: string,
-      sentence: string = told4,
-    ): void => {
-      // Nothing changes it: these members look no more.
-      Object.assign(componentsOf(all[by]).networkFaults, {
-        present: [{ code, member, sentence }],
-        dueAt: 1e15,
-      })
-    }
-    for (const by of [0, 1, 2, 3]) say(by, 'NO_DATAGRAMS', 'm4')
-    const told = 'm0, m1, m2 and 1 more: m4 responds over TCP only; open its port'
-    t.match(await ask('status', '--all'), { code: 0, out: told }, 'it works, by a detour')
-    t.match(await ask('links'), { code: 0, out: /m0 +ok +ok +ok +TCP only\n/ })
-    say(4, 'NOT_REACHED', 'm4', 'others do not reach this member')
-    t.match(await ask('status', '--all'), { code: 1 })
-    const json = (await ask('links', '--json')).out.split('\n').map((line) => JSON.parse(line))
-    t.match(json[0], { id: 'm0', ways: { m1: 'ok', m4: 'TCP only' } })
-    t.equal((await ask('links')).code, 1)
-    say(4, 'NO_STREAMS', 'm3')
-    t.match(await ask('links'), { code: 0, out: /m4 +ok +ok +ok +detour\n/ })
-
-    const { rings } = componentsOf(all[1])
-    const jobs = all.map((one) => one.ring('jobs', { slots: 16 }))
-    await Promise.all(jobs.map((ring) => ring.settled()))
-    t.match(await ask('status', '--all'), { code: 0 })
-    const statuses = rings.statuses.bind(rings)
-    const shares = [{ id: 'm1', owned: 16, due: 3 }]
-    rings.statuses = () => [{ ...statuses()[0], shares }]
-    const others = componentsOf(all[2]).rings
-    const theirs = others.statuses.bind(others)
-    others.statuses = () => [{ ...theirs()[0], shares: [] }]
-    t.match(await ask('status', '--all'), {
+    const member = ['--member', all[0].self.endpoint]
+    const calm = await ask(...member, '--all')
+    t.equal(calm.code, 0)
+    t.match(calm.out, /^gyre, as seen by m0 \(active\)\n3 alive, no problems\n/)
+    t.match(calm.out, /ring jobs: available, 16 slots, settled\n {2}member +state +since +jobs/)
+    t.match(calm.out, /\n {2}m2 +alive +\d s +\d+ /)
+    const json = (await ask(...member, '--all', '--json')).out
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    t.same(json.map(({ id }) => id).toSorted(), ['m0', 'm1', 'm2'])
+    await all[1].setTraits({ zone: 'a\u009b2J' })
+    const zoneShown = /"zone":"a\\u009b2J"/
+    await until(() => all[0].member('m1')?.zone !== undefined)
+    t.match((await ask(...member, '--json')).out, zoneShown, 'data of others steer no terminal')
+    const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
+    t.equal((await ask(...member)).code, 0, 'that member has no such ring')
+    const troubles =
+      /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters of ring "own" are responding.*; /
+    t.match(await ask(...member, '--all'), { code: 1, out: troubles })
+    await third.close()
+    await all[2].close()
+    await until(() => all[0].status().members.some(({ accusers }) => accusers.length > 0))
+    await until(() => all[0].member('m2')?.state === 'faulty')
+    t.match(await ask(...member), {
       code: 1,
-      out: /\d+ slots of ring "jobs" have two owners/,
+      out: /\nm2 is missing.*; restart it[^]*\n +m2 +faulty/,
     })
-
-    // Where the host that asks does not reach a member, another member asks it.
-    const { inbound } = componentsOf(all[2])
-    const statusAsJson = inbound.statusAsJson.bind(inbound)
-    let asked = 0
-    inbound.statusAsJson = async (of) => (asked++ === 0 ? Buffer.from('') : statusAsJson(of))
-    t.match(await ask('links'), { err: '' })
-    t.ok(asked > 0)
-    inbound.statusAsJson = async () => Buffer.from('')
-    t.match(await ask('links'), { code: 1, err: /^no response from m2: / })
-
-    // Of many members only those that not all reach.
-    const first = componentsOf(all[0]).inbound
-    const status = first.status()
-    const lost = Array.from({ length: 15 }, (_, i): MemberStatus => {
-      return { ...status.members[0], id: `x${i}`, state: 'faulty' }
+    const silent = await bindUdp(parseEndpoint('127.0.0.1:0'))
+    t.teardown(() => silent.close())
+    silent.start({ datagram: () => {}, stream: (stream) => stream.close() })
+    t.match(await ask('--member', silent.endpoint), { code: 1, err: /did not return a status/ })
+    const key = newKey()
+    const sealed = await join(t, { id: 'sealed', keys: key })
+    const file = pathTo(t.testdir({ key }), 'key')
+    t.match(await ask('--member', sealed.self.endpoint, '--key-file', file), { code: 0 })
+    // This member joins successfully but advertises an unreachable address.
+    await join(t, { id: 'far', seeds: [all[0].self.endpoint], advertise: '127.0.0.1:1' })
+    t.match(await ask(...member, '--all'), {
+      code: 1,
+      out: /no response from far: .*127\.0\.0\.1:1/,
     })
-    first.status = () => ({ ...status, members: [...status.members, ...lost] })
-    const { out } = await ask('links')
-    t.match(out, /^ {2}from .* x0 .*\n {2}m0 .*faulty/)
-    t.match(out, /\n {2}m1 .*unknown/)
-    t.notMatch(out, /^ {2}from .*m1 /)
   },
 )
 
-t.test('trouble is told in words', async (t) => {
+t.test('gyre status and gyre links report network faults and slots with two owners', async (t) => {
+  const all = await cluster(t, 5)
+  const ask = async (...args: string[]): Promise<{ code: number; out: string; err: string }> => {
+    const terminal = new FakeTerminal()
+    const code = await run([...args, '--member', all[0].self.endpoint], terminal)
+    return { code, out: terminal.lines.join('\n'), err: terminal.errors.join('\n') }
+  }
+  t.match(await ask('links'), { code: 0, out: /^ {2}from +m0 +m1 .*\n {2}m0 +ok +ok +ok +ok\n/ })
+  const told4 = 'm4 responds over TCP only; open its port'
+  const say = (
+    by: number,
+    code: NetworkFault['code'],
+    member: string,
+    sentence: string = told4,
+  ): void => {
+    // The distant `dueAt` postpones the next diagnosis, so that the injected fault is not
+    // overwritten.
+    Object.assign(componentsOf(all[by]).networkFaults, {
+      present: [{ code, member, sentence }],
+      dueAt: 1e15,
+    })
+  }
+  for (const by of [0, 1, 2, 3]) say(by, 'NO_DATAGRAMS', 'm4')
+  const told = 'm0, m1, m2 and 1 more: m4 responds over TCP only; open its port'
+  t.match(await ask('status', '--all'), { code: 0, out: told }, 'it works, by a detour')
+  t.match(await ask('links'), { code: 0, out: /m0 +ok +ok +ok +TCP only\n/ })
+  say(4, 'NOT_REACHED', 'm4', 'others do not reach this member')
+  t.match(await ask('status', '--all'), { code: 1 })
+  const json = (await ask('links', '--json')).out.split('\n').map((line) => JSON.parse(line))
+  t.match(json[0], { id: 'm0', ways: { m1: 'ok', m4: 'TCP only' } })
+  t.equal((await ask('links')).code, 1)
+  say(4, 'NO_STREAMS', 'm3')
+  t.match(await ask('links'), { code: 0, out: /m4 +ok +ok +ok +detour\n/ })
+
+  const { rings } = componentsOf(all[1])
+  const jobs = all.map((one) => one.ring('jobs', { slots: 16 }))
+  await Promise.all(jobs.map((ring) => ring.settled()))
+  t.match(await ask('status', '--all'), { code: 0 })
+  const statuses = rings.statuses.bind(rings)
+  const shares = [{ id: 'm1', owned: 16, due: 3 }]
+  rings.statuses = () => [{ ...statuses()[0], shares }]
+  const others = componentsOf(all[2]).rings
+  const theirs = others.statuses.bind(others)
+  others.statuses = () => [{ ...theirs()[0], shares: [] }]
+  t.match(await ask('status', '--all'), {
+    code: 1,
+    out: /\d+ slots of ring "jobs" have two owners/,
+  })
+
+  // If the CLI gets no status from a member directly, it requests the status through another
+  // member.
+  const { inbound } = componentsOf(all[2])
+  const statusAsJson = inbound.statusAsJson.bind(inbound)
+  let asked = 0
+  inbound.statusAsJson = async (of) => (asked++ === 0 ? Buffer.from('') : statusAsJson(of))
+  t.match(await ask('links'), { err: '' })
+  t.ok(asked > 0)
+  inbound.statusAsJson = async () => Buffer.from('')
+  t.match(await ask('links'), { code: 1, err: /^no response from m2: / })
+
+  // In a large cluster, the table has columns only for members that some member cannot reach.
+  const first = componentsOf(all[0]).inbound
+  const status = first.status()
+  const lost = Array.from({ length: 15 }, (_, i): MemberStatus => {
+    return { ...status.members[0], id: `x${i}`, state: 'faulty' }
+  })
+  first.status = () => ({ ...status, members: [...status.members, ...lost] })
+  const { out } = await ask('links')
+  t.match(out, /^ {2}from .* x0 .*\n {2}m0 .*faulty/)
+  t.match(out, /\n {2}m1 .*unknown/)
+  t.notMatch(out, /^ {2}from .*m1 /)
+})
+
+t.test('the status output describes problems in words and lists them first', async (t) => {
   const one = await join(t, { id: 'a' })
   one.ring('jobs', { slots: 16 })
   const status = one.status()
@@ -157,49 +162,52 @@ t.test('trouble is told in words', async (t) => {
   ])
 })
 
-t.test('members that need a look come first, in the window that there is', async (t) => {
-  const one = await join(t, { id: 'a' })
-  const ring = one.ring('jobs', { slots: 16 })
-  await ring.settled()
-  const status = one.status()
-  const well = { ...status.members[0], sinceMs: 744_000 }
-  const pods = Array.from({ length: 12 }, (_, i) => ({ ...well, id: `pod-${i}` }))
-  const odd = [
-    { ...well, id: 'gone', state: 'left' },
-    { ...well, id: 'new', sinceMs: 9_000 },
-    { ...well, id: 'drained', weight: 0 },
-    { ...well, id: 'slow', degraded: true },
-    { ...well, id: 'accused', state: 'suspect' },
-    { ...well, id: 'dead', state: 'faulty', sinceMs: 3 * 86_400_000 },
-  ] as const
-  const members = [...pods, ...odd]
-  const idsIn = (lines: readonly string[]): string[] =>
-    lines.flatMap((line) => {
-      return /^ {2}(\S+) +(?:alive|suspect|faulty|left)/.exec(line)?.[1] ?? []
-    })
-  const all = renderStatus({ ...status, members })
-  const first = ['dead', 'accused', 'slow', 'drained', 'new', 'pod-0', 'pod-1', 'pod-2']
-  t.same(idsIn(all).slice(0, 8), first, 'numbers count as numbers')
-  t.same(idsIn(all).slice(-3), ['pod-10', 'pod-11', 'gone'])
-  const text = all.join('\n')
-  t.match(text, /dead +faulty +3 d [^]*drained +alive, drained +12 min [^]*new +alive +9 s/)
-  t.match(text, /\ndrained: weight is 0, so no slots are assigned; /)
-  const low = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12 })
-  t.equal(low.length, 11)
-  t.match(
-    low.join('\n'),
-    /^gyre.*\noh\ndrained: .*\n {2}.*\nring jobs: .*settled\n {2}member .*\n {2}dead/,
-  )
-  t.equal(low.at(-1), '  1…4 of 18 members')
-  const end = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12, above: 99 })
-  t.match(end.slice(-2), [/^ {2}gone +left/, '  15…18 of 18 members'])
-  const long = [{ ...well, id: `checkout-${'7'.repeat(90)}-x2kq` }, well]
-  const narrow = renderStatus({ ...status, members: long }, [], { columns: 80, rows: 0 })
-  t.match(narrow.join('\n'), /\n {2}checkout-7+…7+-x2kq +alive/)
-  t.ok(narrow.every((line) => line.length <= 80))
-})
+t.test(
+  'members that need attention are listed first, and the table fits the terminal',
+  async (t) => {
+    const one = await join(t, { id: 'a' })
+    const ring = one.ring('jobs', { slots: 16 })
+    await ring.settled()
+    const status = one.status()
+    const well = { ...status.members[0], sinceMs: 744_000 }
+    const pods = Array.from({ length: 12 }, (_, i) => ({ ...well, id: `pod-${i}` }))
+    const odd = [
+      { ...well, id: 'gone', state: 'left' },
+      { ...well, id: 'new', sinceMs: 9_000 },
+      { ...well, id: 'drained', weight: 0 },
+      { ...well, id: 'slow', degraded: true },
+      { ...well, id: 'accused', state: 'suspect' },
+      { ...well, id: 'dead', state: 'faulty', sinceMs: 3 * 86_400_000 },
+    ] as const
+    const members = [...pods, ...odd]
+    const idsIn = (lines: readonly string[]): string[] =>
+      lines.flatMap((line) => {
+        return /^ {2}(\S+) +(?:alive|suspect|faulty|left)/.exec(line)?.[1] ?? []
+      })
+    const all = renderStatus({ ...status, members })
+    const first = ['dead', 'accused', 'slow', 'drained', 'new', 'pod-0', 'pod-1', 'pod-2']
+    t.same(idsIn(all).slice(0, 8), first, 'numbers count as numbers')
+    t.same(idsIn(all).slice(-3), ['pod-10', 'pod-11', 'gone'])
+    const text = all.join('\n')
+    t.match(text, /dead +faulty +3 d [^]*drained +alive, drained +12 min [^]*new +alive +9 s/)
+    t.match(text, /\ndrained: weight is 0, so no slots are assigned; /)
+    const low = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12 })
+    t.equal(low.length, 11)
+    t.match(
+      low.join('\n'),
+      /^gyre.*\noh\ndrained: .*\n {2}.*\nring jobs: .*settled\n {2}member .*\n {2}dead/,
+    )
+    t.equal(low.at(-1), '  1…4 of 18 members')
+    const end = renderStatus({ ...status, members }, ['oh'], { columns: 80, rows: 12, above: 99 })
+    t.match(end.slice(-2), [/^ {2}gone +left/, '  15…18 of 18 members'])
+    const long = [{ ...well, id: `checkout-${'7'.repeat(90)}-x2kq` }, well]
+    const narrow = renderStatus({ ...status, members: long }, [], { columns: 80, rows: 0 })
+    t.match(narrow.join('\n'), /\n {2}checkout-7+…7+-x2kq +alive/)
+    t.ok(narrow.every((line) => line.length <= 80))
+  },
+)
 
-t.test('eighty members and two rings fit into a window of 80 x 24', async (t) => {
+t.test('eighty members and two rings fit into an 80 x 24 terminal', async (t) => {
   const one = await join(t, { id: 'a' })
   await one.ring('jobs', { slots: 16 }).settled()
   const status = one.status()
@@ -247,37 +255,40 @@ t.test('eighty members and two rings fit into a window of 80 x 24', async (t) =>
   t.match(show({ members: [odd] }, {}).at(-1), String.raw`  a\u001b[2Jb\nc  alive`)
 })
 
-t.test('a trouble names who tells it, unless all do, or it is about that member', async (t) => {
-  const all = await cluster(t, 3)
-  const { inbound } = componentsOf(all[1])
-  const status = inbound.status()
-  const slow = {
-    code: 'SLOW',
-    urgent: false,
-    message: 'm1 itself is slow',
-    sentence: 'm1 itself is slow',
-    sinceMs: 65_000,
-    effect: '',
-    help: 'look',
-    members: ['m1'],
-    ring: undefined,
-    alert: undefined,
-  } as const
-  const lost = {
-    ...slow,
-    code: 'MEMBERS_FAULTY',
-    message: 'x is missing',
-    sentence: 'x is missing',
-    members: ['x'],
-  } as const
-  inbound.status = () => ({ ...status, troubles: [lost, slow] })
-  const terminal = new FakeTerminal()
-  t.equal(await run(['status', '--all', '--member', all[0].self.endpoint], terminal), 1)
-  const told = ['m1: x is missing (65 s); look', 'm1 itself is slow (65 s); look']
-  t.same(terminal.lines.slice(1, 3), told)
-})
+t.test(
+  'a problem names the member that reports it, unless the problem is about that member',
+  async (t) => {
+    const all = await cluster(t, 3)
+    const { inbound } = componentsOf(all[1])
+    const status = inbound.status()
+    const slow = {
+      code: 'SLOW',
+      urgent: false,
+      message: 'm1 itself is slow',
+      sentence: 'm1 itself is slow',
+      sinceMs: 65_000,
+      effect: '',
+      help: 'look',
+      members: ['m1'],
+      ring: undefined,
+      alert: undefined,
+    } as const
+    const lost = {
+      ...slow,
+      code: 'MEMBERS_FAULTY',
+      message: 'x is missing',
+      sentence: 'x is missing',
+      members: ['x'],
+    } as const
+    inbound.status = () => ({ ...status, troubles: [lost, slow] })
+    const terminal = new FakeTerminal()
+    t.equal(await run(['status', '--all', '--member', all[0].self.endpoint], terminal), 1)
+    const told = ['m1: x is missing (65 s); look', 'm1 itself is slow (65 s); look']
+    t.same(terminal.lines.slice(1, 3), told)
+  },
+)
 
-t.test('gyre top names no other member where there is none', async (t) => {
+t.test('gyre top suggests no other member if there is none', async (t) => {
   const status = (await join(t, { id: 'a' })).status()
   t.equal(
     noResponseNote(status, 4_000),
@@ -285,20 +296,25 @@ t.test('gyre top names no other member where there is none', async (t) => {
   )
 })
 
-t.test('an agent says where it can be looked at', async (t) => {
-  const terminal = new FakeTerminal()
-  const args = ['agent', '--profile', 'local', '--observe', '127.0.0.1:0', '--notice', '1']
-  const ended = run(args, terminal)
-  await until(() => terminal.lines.length >= 2)
-  const [, url] = /serves the status page at (http:\/\/127\.0\.0\.1:\d+\/)/.exec(terminal.lines[0])!
-  const ready = async (): Promise<number> => (await fetch(`${url}readyz`)).status
-  t.equal(await ready(), 200)
-  terminal.interrupt()
-  t.equal(await ready(), 503, 'it goes on, for those who have not noticed yet')
-  t.equal(await ended, 0)
-})
+t.test(
+  'an agent prints the URL of its status page, and becomes unready while it shuts down',
+  async (t) => {
+    const terminal = new FakeTerminal()
+    const args = ['agent', '--profile', 'local', '--observe', '127.0.0.1:0', '--notice', '1']
+    const ended = run(args, terminal)
+    await until(() => terminal.lines.length >= 2)
+    const [, url] = /serves the status page at (http:\/\/127\.0\.0\.1:\d+\/)/.exec(
+      terminal.lines[0],
+    )!
+    const ready = async (): Promise<number> => (await fetch(`${url}readyz`)).status
+    t.equal(await ready(), 200)
+    terminal.interrupt()
+    t.equal(await ready(), 503, 'it goes on, for those who have not noticed yet')
+    t.equal(await ended, 0)
+  },
+)
 
-t.test('shells complete commands and flags', async (t) => {
+t.test('shell completion suggests commands, flags and member ids', async (t) => {
   const all = await cluster(t, 1)
   const observer = observe(all[0])
   t.teardown(() => observer.close())

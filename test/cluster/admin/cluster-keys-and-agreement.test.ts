@@ -11,7 +11,7 @@ import { parseKey, Keyring, newKey } from '../../../lib/encryption/index.js'
 import { endpoint } from '../../core/rig.js'
 import t from 'tap'
 
-/** A runtime in which no pause takes any time. */
+/** A runtime whose timers fire immediately. */
 const runtime: Runtime = {
   ...systemRuntime,
   after: (_ms, callback) => {
@@ -30,7 +30,7 @@ const member = (id: string, at: number): Member => {
   } as unknown as Member
 }
 
-t.test('members that answer late, or come late, take part all the same', async (t) => {
+t.test('a key rotation includes members that respond late or join while it runs', async (t) => {
   const [old, next] = [newKey(), newKey()].map((key) => parseKey(key))
   const keyring = new Keyring([old])
   const peers = [member('b', 2)]
@@ -57,7 +57,7 @@ t.test('members that answer late, or come late, take part all the same', async (
   )
 })
 
-t.test('a change that failed half-way is taken up again, by any member', async (t) => {
+t.test('a key rotation that failed halfway can be resumed', async (t) => {
   const [old, next] = [newKey(), newKey()].map((key) => parseKey(key))
   const keyring = new Keyring([old])
   let deaf = true
@@ -82,12 +82,13 @@ t.test('a change that failed half-way is taken up again, by any member', async (
   t.same([keys.ids, keys.used], [[next.id], next.id])
 })
 
-t.test('members are grouped by what they see of each other', async (t) => {
+t.test('agree() groups members by their view of the cluster', async (t) => {
   const members = Array.from({ length: 28 }, (_, at) => member(`m${100 + at}`, at + 1))
   const self = { ...members[0], isSelf: true } as Member
   const live = [self, ...members.slice(1)]
   const seenBy = (at: number): Member[] => {
-    // Three see the same; the others each see another member as suspect; those that have left do not count.
+    // The first three members share one view, and each other member sees a different suspect.
+    // Members that have left must not affect the comparison.
     const gone = { ...member(`gone-${at}`, 90), state: 'left' } as Member
     return [
       gone,

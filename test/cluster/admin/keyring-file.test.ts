@@ -16,11 +16,11 @@ import { KeyringFile, readKeyring, writeKeyring } from '../../../lib/encryption/
 import { simulate } from '../../../sim/index.js'
 import { onWindows, posix } from '../../base/systems.js'
 
-// The file in which a member keeps its encryption keys.
+// These tests cover the keyring file, in which a member persists its encryption keys.
 
 /**
- * Has members stand still while they write their keys: they are simulated, and their time would not wait for a real
- * disk. test/cluster/joining/file-durability.test.ts has disks that take their time.
+ * Makes keyring writes synchronous, because simulated time would not wait for a real disk. Slow
+ * disks are covered by test/cluster/joining/file-durability.test.ts.
  */
 function standStill(t: Test): void {
   const { persist: keep } = KeyringFile.prototype
@@ -37,7 +37,7 @@ function folder(t: Test): string {
 }
 
 t.test(
-  'a member that starts again has the keys of changes since its first start',
+  'a restarted member uses the keys from rotations since its first start',
   posix,
   async (t) => {
     standStill(t)
@@ -53,7 +53,7 @@ t.test(
       const { used } = clusters[0].keys!
       t.notOk(readFileSync(keyring(1), 'utf8').includes(keys), 'the first key is gone everywhere')
       world.kill(1)
-      // Its options are still those of the first start.
+      // The member restarts with its original `keys` option, which the keyring file overrides.
       const again = await world.join(1, { keys, keyring: keyring(1), minMembers: 3 })
       t.same(again.keys?.ids, [used])
       world.kill(2)
@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'a change that a member cannot keep is refused by name, and can be made later',
+  'a rotation names the member that cannot persist the key, and succeeds when retried',
   async (t) => {
     standStill(t)
     const made = folder(t)
@@ -92,60 +92,76 @@ t.test(
   },
 )
 
-t.test('a file that is not safe, or holds something else, is refused at once', posix, async (t) => {
-  const made = folder(t)
-  const keyring = pathTo(made, 'keys')
-  const refused = (message: RegExp, options = {}): Promise<unknown> => {
-    return t.rejects(joinCluster({ keyring, ...options }), { code: 'BAD_OPTION', message })
-  }
-  await refused(/keys does not exist yet, so the first start needs keys/)
-  writeFileSync(keyring, newKey(), { mode: 0o644 })
-  await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
-  await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, { keys: newKey() })
-  chmodSync(keyring, 0o600)
-  writeFileSync(keyring, '# nothing\n')
-  await refused(/keys contains no keys/)
-  writeFileSync(keyring, 'abc\n')
-  await refused(/expected 32 bytes in base64/)
-  await refused(/cannot read .*: EISDIR|is readable by other users/, { keyring: made })
-  await refused(/expected a path, got 7/, { keyring: 7 })
-  const nowhere = pathTo(made, 'none', 'keys')
-  await t.rejects(joinCluster({ keys: newKey(), keyring: nowhere }), { code: 'KEYRING_UNWRITABLE' })
-})
+t.test(
+  'a keyring file with unsafe permissions or invalid content is rejected at startup',
+  posix,
+  async (t) => {
+    const made = folder(t)
+    const keyring = pathTo(made, 'keys')
+    const refused = (message: RegExp, options = {}): Promise<unknown> => {
+      return t.rejects(joinCluster({ keyring, ...options }), { code: 'BAD_OPTION', message })
+    }
+    await refused(/keys does not exist yet, so the first start needs keys/)
+    writeFileSync(keyring, newKey(), { mode: 0o644 })
+    await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
+    await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, {
+      keys: newKey(),
+    })
+    chmodSync(keyring, 0o600)
+    writeFileSync(keyring, '# nothing\n')
+    await refused(/keys contains no keys/)
+    writeFileSync(keyring, 'abc\n')
+    await refused(/expected 32 bytes in base64/)
+    await refused(/cannot read .*: EISDIR|is readable by other users/, { keyring: made })
+    await refused(/expected a path, got 7/, { keyring: 7 })
+    const nowhere = pathTo(made, 'none', 'keys')
+    await t.rejects(joinCluster({ keys: newKey(), keyring: nowhere }), {
+      code: 'KEYRING_UNWRITABLE',
+    })
+  },
+)
 
-t.test('a file that a volume has opened to its group is taken back', posix, async (t) => {
-  const keyring = pathTo(folder(t), 'keys')
-  const keys = newKey()
-  await simulate({ nodes: 1 }, async (world) => {
-    await world.join(0, { keys, keyring })
-    world.kill(0)
-    chmodSync(keyring, 0o660)
-    t.equal((await world.join(0, { keyring })).keys?.ids.length, 1)
-    t.equal(statSync(keyring).mode & 0o777, 0o600)
-  })
-})
+t.test(
+  'a keyring file that a volume mount made group-accessible is reset to mode 600',
+  posix,
+  async (t) => {
+    const keyring = pathTo(folder(t), 'keys')
+    const keys = newKey()
+    await simulate({ nodes: 1 }, async (world) => {
+      await world.join(0, { keys, keyring })
+      world.kill(0)
+      chmodSync(keyring, 0o660)
+      t.equal((await world.join(0, { keyring })).keys?.ids.length, 1)
+      t.equal(statSync(keyring).mode & 0o777, 0o600)
+    })
+  },
+)
 
-t.test('what is no file of ours stays as it is', posix, async (t) => {
-  const made = folder(t)
-  const keyring = pathTo(made, 'keys')
-  writeFileSync(keyring, newKey(), { mode: 0o640 })
-  chmodSync(made, 0o750)
-  const options = { code: 'BAD_OPTION', message: /is readable by other users .* chmod 600/ }
-  await t.rejects(joinCluster({ keyring: made }), options)
-  t.equal(statSync(made).mode & 0o777, 0o750)
-  const { chmodSync: real } = fs
-  t.teardown(() => {
-    fs.chmodSync = real
+t.test(
+  'permissions stay unchanged if the keyring is a folder or belongs to another user',
+  posix,
+  async (t) => {
+    const made = folder(t)
+    const keyring = pathTo(made, 'keys')
+    writeFileSync(keyring, newKey(), { mode: 0o640 })
+    chmodSync(made, 0o750)
+    const options = { code: 'BAD_OPTION', message: /is readable by other users .* chmod 600/ }
+    await t.rejects(joinCluster({ keyring: made }), options)
+    t.equal(statSync(made).mode & 0o777, 0o750)
+    const { chmodSync: real } = fs
+    t.teardown(() => {
+      fs.chmodSync = real
+      syncBuiltinESMExports()
+    })
+    fs.chmodSync = () => {
+      throw Object.assign(new Error('EPERM'), { code: 'EPERM' })
+    }
     syncBuiltinESMExports()
-  })
-  fs.chmodSync = () => {
-    throw Object.assign(new Error('EPERM'), { code: 'EPERM' })
-  }
-  syncBuiltinESMExports()
-  await t.rejects(joinCluster({ keyring }), options)
-})
+    await t.rejects(joinCluster({ keyring }), options)
+  },
+)
 
-t.test('an empty keyring is one that has no keys yet', async (t) => {
+t.test('an empty keyring file is treated as new and is filled from the keys option', async (t) => {
   const keyring = pathTo(folder(t), 'keys')
   writeFileSync(keyring, '', { mode: 0o600 })
   const keys = newKey()

@@ -53,7 +53,7 @@ function blockNewConnections(
   })
 }
 
-t.test('A member keeps its slots if connections fail because the other host is gone', async (t) => {
+t.test('a member keeps its slots if connections fail because the other host is gone', async (t) => {
   await simulate({ nodes: 2, checks: false, profile: 'memberlist-lan' }, async (world) => {
     const [survivor] = await world.joinAll()
     survivor.ring('carts', { slots: SLOTS })
@@ -69,7 +69,7 @@ t.test('A member keeps its slots if connections fail because the other host is g
   })
 })
 
-t.test('While no new connection opens, a member', async (t) => {
+t.test('while new connections are blocked, a member', async (t) => {
   const cases = {
     'keeps its slots if an outbound connection works': [[[2, 0]], 15_000],
     'keeps its slots if an idle inbound connection works': [[[0, 2]], 15_000],

@@ -11,45 +11,48 @@ import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-t.test('A relay waits until the slower side has taken what it passes on', async (t) => {
-  let take!: () => void
-  const taken = new Promise<void>((resolve) => void (take = resolve))
-  const far = Object.assign(new HandStream(), { taken: () => taken })
-  const live = ['a', 'b']
-  const deps = {
-    id: 'us',
-    label: 1,
-    runtime: systemRuntime,
-    roster: {
-      endpointOf: (id: string) => (live.includes(id) ? id : undefined),
-      get: () => undefined,
-      isLive: (id: string) => live.includes(id),
-      sample: () => [],
-    } as never,
-    transport: { connect: async () => far, send: () => {} } as never,
-    driver: { post: () => {}, serve: () => Promise.resolve() },
-    pingChannel: () => Promise.resolve(false),
-  }
-  const paths = new PeerDialer(deps)
-  const relayServer = new RelayServer({ ...deps, dialer: paths })
-  const near = new HandStream()
-  const ended = relayServer.serve(near, {
-    relayOpen: { label: 1, from: bytes('a'), target: bytes('b') },
-  })
-  await turns()
-  near.give(encodeStream({ watching: {} }))
-  near.give(encodeStream({ watching: {} }))
-  await turns()
-  t.equal(far.sent.length, 1, 'the second one waits')
-  take()
-  await turns()
-  t.equal(far.sent.length, 2)
-  near.give(undefined)
-  await ended
-  t.ok(far.closed && near.closed)
-})
+t.test(
+  'a relay applies backpressure until the slower side has read the forwarded data',
+  async (t) => {
+    let take!: () => void
+    const taken = new Promise<void>((resolve) => void (take = resolve))
+    const far = Object.assign(new HandStream(), { taken: () => taken })
+    const live = ['a', 'b']
+    const deps = {
+      id: 'us',
+      label: 1,
+      runtime: systemRuntime,
+      roster: {
+        endpointOf: (id: string) => (live.includes(id) ? id : undefined),
+        get: () => undefined,
+        isLive: (id: string) => live.includes(id),
+        sample: () => [],
+      } as never,
+      transport: { connect: async () => far, send: () => {} } as never,
+      driver: { post: () => {}, serve: () => Promise.resolve() },
+      pingChannel: () => Promise.resolve(false),
+    }
+    const paths = new PeerDialer(deps)
+    const relayServer = new RelayServer({ ...deps, dialer: paths })
+    const near = new HandStream()
+    const ended = relayServer.serve(near, {
+      relayOpen: { label: 1, from: bytes('a'), target: bytes('b') },
+    })
+    await turns()
+    near.give(encodeStream({ watching: {} }))
+    near.give(encodeStream({ watching: {} }))
+    await turns()
+    t.equal(far.sent.length, 1, 'the second one waits')
+    take()
+    await turns()
+    t.equal(far.sent.length, 2)
+    near.give(undefined)
+    await ended
+    t.ok(far.closed && near.closed)
+  },
+)
 
-t.test('A way that was found is forgotten after a while, and found again', async (t) => {
+t.test('a relay path expires after a while and is discovered again', async (t) => {
   await simulate({ nodes: 4, checks: false }, async (world) => {
     const clusters = await world.joinAll()
     for (const one of clusters) one.handle('who', () => bytes(one.id))
@@ -59,13 +62,13 @@ t.test('A way that was found is forgotten after a while, and found again', async
     await world.sleep(5_000)
     for (const id of ['node-2', 'node-3', 'node-2']) {
       t.equal(Buffer.from(await ask(id)).toString(), id)
-      // Until the channel has been closed, too.
+      // Wait long enough for the path to expire and for the idle channel to close.
       await world.sleep(150_000)
     }
   })
 })
 
-t.test('A member of the first release gets datagrams, whatever becomes of them', async (t) => {
+t.test('a member of the first release, which cannot relay, is sent plain datagrams', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 20_000)
@@ -83,7 +86,7 @@ t.test('A member of the first release gets datagrams, whatever becomes of them',
 })
 
 t.test(
-  'What is too long for a datagram is not gossiped, and who is forgotten has flapped never',
+  'an oversized broadcast is not gossiped, and dropping a member clears its flap history',
   async (t) => {
     await simulate({ nodes: 2, checks: false }, async (world) => {
       const [a] = await world.joinAll()
@@ -118,12 +121,12 @@ t.test(
   },
 )
 
-t.test('A member that nothing reaches closes its standby streams when it ends', async (t) => {
+t.test('an unreachable member closes its standby connections when it shuts down', async (t) => {
   const faults = [{ kind: 'address', nodes: [3], atMs: 5_000 }] as never
   await simulate({ nodes: 4, checks: false, faults }, async (world) => {
     const clusters = await world.joinAll()
     await world.sleep(8_000)
-    // One of the others cannot be reached, either.
+    // node-3 also loses its link to node-0, so one of its standby connections cannot work.
     world.partition([[3], [0]])
     await world.sleep(20_000)
     const { standbys } = componentsOf(clusters[3]).reachability as never as {
@@ -136,7 +139,7 @@ t.test('A member that nothing reaches closes its standby streams when it ends', 
   })
 })
 
-t.test('A channel ignores answers to calls that have ended', async (t) => {
+t.test('a channel ignores responses to calls that have already finished', async (t) => {
   const stream = new HandStream()
   const channel = new RpcChannel(stream, systemRuntime, 'b')
   const running = channel.run()

@@ -12,7 +12,7 @@ function cpu(nodes: number[], share: number, atMs: number, forMs: number): Fault
   return { kind: 'cpu', nodes, atMs, forMs, with: { share } }
 }
 
-t.test('An overloaded cluster recovers within ten seconds after the cause has gone', async (t) => {
+t.test('an overloaded cluster recovers within ten seconds after the cause has gone', async (t) => {
   const nodes = 32
   const callers = Array.from({ length: nodes - 1 }, (_, i) => i + 1)
   // Every member has a twentieth of a core, except that node-0 has almost none for three seconds.
@@ -41,7 +41,7 @@ t.test('An overloaded cluster recovers within ten seconds after the cause has go
 })
 
 t.test(
-  'A member that accepts a connection but responds late gets no fallback traffic',
+  'a member that accepts a connection but responds late gets no fallback traffic',
   async (t) => {
     await simulate({ nodes: 8, checks: false }, async (world) => {
       const clusters = await world.joinAll()
@@ -59,62 +59,65 @@ t.test(
   },
 )
 
-t.test('With an exhausted budget', async (t) => {
-  await simulate({ nodes: 3, checks: false }, async (world) => {
-    const [a, b] = await world.joinAll()
-    b.handle('echo', ({ body }) => body)
-    await world.sleep(10_000)
-    const { messenger, reachability, relayServer } = componentsOf(a)
-    const { dialer: paths } = messenger
-    const exhaust = (kind: Parameters<TrafficBudget['take']>[0], id: string): void => {
-      while (paths.budget.take(kind, id));
-    }
-    paths.budget.recordResponse(b.id, true)
+t.test(
+  'an exhausted traffic budget suppresses or delays dial-backs, checks and relaying',
+  async (t) => {
+    await simulate({ nodes: 3, checks: false }, async (world) => {
+      const [a, b] = await world.joinAll()
+      b.handle('echo', ({ body }) => body)
+      await world.sleep(10_000)
+      const { messenger, reachability, relayServer } = componentsOf(a)
+      const { dialer: paths } = messenger
+      const exhaust = (kind: Parameters<TrafficBudget['take']>[0], id: string): void => {
+        while (paths.budget.take(kind, id));
+      }
+      paths.budget.recordResponse(b.id, true)
 
-    exhaust('serve', b.id)
-    const before = a.stats.datagramsSent
-    await relayServer.answerReverse(b.id, { number: 1 })
-    const dialBack = {
-      label: (paths as never as { deps: { label: number } }).deps.label,
-      from: Buffer.from(b.id),
-      number: 1,
-    }
-    await relayServer.serve(new HandStream(), { dialBack })
-    t.equal(a.stats.datagramsSent, before, 'a member does not dial back')
+      exhaust('serve', b.id)
+      const before = a.stats.datagramsSent
+      await relayServer.answerReverse(b.id, { number: 1 })
+      const dialBack = {
+        label: (paths as never as { deps: { label: number } }).deps.label,
+        from: Buffer.from(b.id),
+        number: 1,
+      }
+      await relayServer.serve(new HandStream(), { dialBack })
+      t.equal(a.stats.datagramsSent, before, 'a member does not dial back')
 
-    exhaust('check', b.id)
-    t.equal((await paths.checkLinks([b.id])).opens, undefined, 'a check is inconclusive')
+      exhaust('check', b.id)
+      t.equal((await paths.checkLinks([b.id])).opens, undefined, 'a check is inconclusive')
 
-    paths.budget.recordResponse(a.id, true)
-    exhaust('check', a.id)
-    const { questions } = reachability
-    reachability.clockWasSet()
-    reachability.doubt()
-    await world.sleep(3_000)
-    t.equal(reachability.questions, questions, 'a slow member postpones its own check')
+      paths.budget.recordResponse(a.id, true)
+      exhaust('check', a.id)
+      const { questions } = reachability
+      reachability.clockWasSet()
+      reachability.doubt()
+      await world.sleep(3_000)
+      t.equal(reachability.questions, questions, 'a slow member postpones its own check')
 
-    messenger.disconnect(b.id, false)
-    exhaust('connect', b.id)
-    const startedAt = world.now
-    await a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 10_000 })
-    t.ok(world.now - startedAt >= 250, 'a connection waits, and then opens')
+      messenger.disconnect(b.id, false)
+      exhaust('connect', b.id)
+      const startedAt = world.now
+      await a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 10_000 })
+      t.ok(world.now - startedAt >= 250, 'a connection waits, and then opens')
 
-    world.partition([[0], [1]])
-    messenger.disconnect(b.id, false)
-    paths.budget.recordResponse(a.id, false)
-    paths.budget.recordResponse(b.id, true)
-    await world.sleep(4_000)
-    messenger.disconnect(b.id, false)
-    exhaust('relay', b.id)
-    await t.rejects(
-      a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 2_000 }),
-      { code: 'UNREACHABLE' },
-      'no relay is tried',
-    )
-  })
-})
+      world.partition([[0], [1]])
+      messenger.disconnect(b.id, false)
+      paths.budget.recordResponse(a.id, false)
+      paths.budget.recordResponse(b.id, true)
+      await world.sleep(4_000)
+      messenger.disconnect(b.id, false)
+      exhaust('relay', b.id)
+      await t.rejects(
+        a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 2_000 }),
+        { code: 'UNREACHABLE' },
+        'no relay is tried',
+      )
+    })
+  },
+)
 
-t.test('A slow member that cannot be reached is tried via two relays only', async (t) => {
+t.test('a slow member that cannot be reached is tried via two relays only', async (t) => {
   await simulate({ nodes: 8, checks: false }, async (world) => {
     const [caller, target, ...relays] = await world.joinAll()
     await world.sleep(10_000)
@@ -137,7 +140,7 @@ t.test('A slow member that cannot be reached is tried via two relays only', asyn
   })
 })
 
-t.test('The relay that worked last is used again without drawing on the budget', async (t) => {
+t.test('the relay that worked last is used again without drawing on the budget', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const [caller, target] = await world.joinAll()
     target.handle('echo', ({ body }) => body)
@@ -156,7 +159,7 @@ t.test('The relay that worked last is used again without drawing on the budget',
   })
 })
 
-t.test('Fallbacks stop when the member is declared faulty', async (t) => {
+t.test('fallback attempts stop when the target is declared faulty', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const [caller, target] = await world.joinAll()
     await world.sleep(10_000)
@@ -175,7 +178,7 @@ t.test('Fallbacks stop when the member is declared faulty', async (t) => {
   })
 })
 
-t.test('No fallback is tried if the member itself rejects the connection', async (t) => {
+t.test('no fallback is tried if the target itself rejects the connection', async (t) => {
   await simulate({ nodes: 3, checks: false }, async (world) => {
     const [caller, target] = await world.joinAll()
     await world.sleep(10_000)
@@ -190,7 +193,7 @@ t.test('No fallback is tried if the member itself rejects the connection', async
   })
 })
 
-t.test('A member that is slow again and again rarely changes its degraded mark', async (t) => {
+t.test('a member that is repeatedly slow rarely toggles its degraded flag', async (t) => {
   const world = new World({ nodes: 4 })
   world.run(2_000)
   const { table, self } = world.engine(1)
@@ -209,7 +212,7 @@ t.test('A member that is slow again and again rarely changes its degraded mark',
 })
 
 t.test(
-  'A CPU budget charges an engine for what it sends, until the limit is removed',
+  'a simulated CPU limit charges an engine for what it sends, until the limit is removed',
   async (t) => {
     const world = new World({ nodes: 4 })
     world.run(2_000)
@@ -226,43 +229,46 @@ t.test(
   },
 )
 
-t.test('A traffic budget', async (t) => {
-  let now = 0
-  const degraded = new Set(['slow'])
-  const roster = { get: (id: string) => ({ degraded: degraded.has(id) }) as never }
-  const budget = new TrafficBudget({ id: 'self', runtime: { now: () => now }, roster })
-  const burst = (idOf: (attempt: number) => string): number => {
-    let count = 0
-    while (budget.take('relay', idOf(count))) count++
-    return count
-  }
-  t.equal(
-    burst(() => 'healthy'),
-    64,
-  )
-  t.equal(
-    burst(() => 'slow'),
-    4,
-    'gives a slow member less',
-  )
-  now += 4_000
-  t.same([burst(() => 'healthy'), burst(() => 'slow')], [16, 1], 'refills over time')
-  now += 60_000
-  for (let i = 0; i < 100; i++) await budget.spend('relay', 'healthy', async () => {})
-  t.equal(
-    burst(() => 'healthy'),
-    64,
-    'refunds successes',
-  )
-  await budget.spend('relay', 'slow', async () => {})
-  t.equal(
-    burst(() => 'slow'),
-    3,
-    'except those with a slow member',
-  )
-  now += 60_000
-  t.equal(burst(String), 512, 'limits the total for all members')
-  now += 60_000
-  degraded.add('self')
-  t.equal(burst(String), 32, 'lowers the total while this member is slow')
-})
+t.test(
+  'a traffic budget limits attempts per member and in total, and refills over time',
+  async (t) => {
+    let now = 0
+    const degraded = new Set(['slow'])
+    const roster = { get: (id: string) => ({ degraded: degraded.has(id) }) as never }
+    const budget = new TrafficBudget({ id: 'self', runtime: { now: () => now }, roster })
+    const burst = (idOf: (attempt: number) => string): number => {
+      let count = 0
+      while (budget.take('relay', idOf(count))) count++
+      return count
+    }
+    t.equal(
+      burst(() => 'healthy'),
+      64,
+    )
+    t.equal(
+      burst(() => 'slow'),
+      4,
+      'gives a slow member less',
+    )
+    now += 4_000
+    t.same([burst(() => 'healthy'), burst(() => 'slow')], [16, 1], 'refills over time')
+    now += 60_000
+    for (let i = 0; i < 100; i++) await budget.spend('relay', 'healthy', async () => {})
+    t.equal(
+      burst(() => 'healthy'),
+      64,
+      'refunds successes',
+    )
+    await budget.spend('relay', 'slow', async () => {})
+    t.equal(
+      burst(() => 'slow'),
+      3,
+      'except those with a slow member',
+    )
+    now += 60_000
+    t.equal(burst(String), 512, 'limits the total for all members')
+    now += 60_000
+    degraded.add('self')
+    t.equal(burst(String), 32, 'lowers the total while this member is slow')
+  },
+)

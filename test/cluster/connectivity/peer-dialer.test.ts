@@ -10,7 +10,10 @@ import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-/** Four members in virtual time that all know each other, in a network with these faults from the second 10 on. */
+/**
+ * Starts four simulated members, injects `faults` at `atMs`, and calls `main` at 15 seconds of
+ * simulated time. `main` also receives a list that collects the faults that the members emit.
+ */
 function inNetwork(
   faults: readonly object[],
   main: (world: SimulatedWorld, clusters: Cluster[], told: string[]) => Promise<void>,
@@ -39,7 +42,7 @@ function inNetwork(
   })
 }
 
-/** What each member gets as an answer from each other one. */
+/** Sends a request between every pair of members, and returns a description of each failure. */
 async function ask(clusters: readonly Cluster[], timeoutMs: number = 3_000): Promise<string[]> {
   const pairs = clusters.flatMap((from) => clusters.map((to) => [from, to] as const))
   const asked = pairs.map(async ([from, to]) => {
@@ -52,10 +55,10 @@ async function ask(clusters: readonly Cluster[], timeoutMs: number = 3_000): Pro
   return (await Promise.all(asked)).filter((wrong) => wrong !== '')
 }
 
-t.test('A member is reached', async (t) => {
-  t.test('over a third one where its link is cut, also with much to say', async (t) => {
+t.test('a member is reached', async (t) => {
+  t.test('via a relay if the direct link is cut, even with a large body', async (t) => {
     await inNetwork([{ kind: 'cut', from: [0], to: [3] }], async (world, clusters) => {
-      // A channel that rests is tried every five seconds only.
+      // An idle channel is checked only every five seconds, so wait until the cut has been noticed.
       await world.sleep(2_000)
       t.same(await ask(clusters), [])
       const much = new Uint8Array(3_000_000).fill(7)
@@ -66,7 +69,7 @@ t.test('A member is reached', async (t) => {
     })
   })
 
-  t.test('over a third one within three seconds after its link has broken', async (t) => {
+  t.test('via a relay within three seconds after the direct link has failed', async (t) => {
     await inNetwork([], async (world, clusters) => {
       t.same(await ask(clusters), [])
       world.partition([[0], [3]])
@@ -76,7 +79,7 @@ t.test('A member is reached', async (t) => {
     })
   })
 
-  t.test('over the only one of twenty that reaches both', async (t) => {
+  t.test('via the only one of twenty members that can reach both sides', async (t) => {
     await simulate({ nodes: 21, checks: false }, async (world) => {
       const clusters = await world.joinAll()
       for (const one of clusters) one.handle('who', () => bytes(one.id))
@@ -91,12 +94,12 @@ t.test('A member is reached', async (t) => {
     })
   })
 
-  t.test('by a stream that it opens itself where TCP to it is blocked', async (t) => {
+  t.test('over a reverse connection if inbound TCP is blocked', async (t) => {
     const fault = { kind: 'notcp', to: [3], with: { open: 'stay' } }
     await inNetwork([fault], async (_world, clusters) => void t.same(await ask(clusters), []))
   })
 
-  t.test('by a stream that it keeps open where it advertises a wrong address', async (t) => {
+  t.test('over its standby connection if it advertises a wrong address', async (t) => {
     const fault = { kind: 'address', nodes: [3] }
     await inNetwork([fault], async (world, clusters, told) => {
       await world.sleep(10_000)
@@ -112,7 +115,7 @@ t.test('A member is reached', async (t) => {
     })
   })
 
-  t.test('by nobody once it is gone, and calls that wait for it end', async (t) => {
+  t.test('by no path after it has crashed, and pending requests fail promptly', async (t) => {
     await inNetwork([], async (world, [a]) => {
       world.kill(3)
       const asked = a.request('node-3', 'who', bytes(''), { timeoutMs: 60_000 })
@@ -122,18 +125,15 @@ t.test('A member is reached', async (t) => {
   })
 })
 
-t.test(
-  'A port that is closed while no member needs it is found within three minutes',
-  async (t) => {
-    await inNetwork([], async (world, _clusters, told) => {
-      world.rule(blockTcp({ to: [3], ways: 'one' }, 'stay'))
-      await world.until(() => told.length > 0, 180_000)
-      t.match(told, [/^node-3 NO_STREAMS: other members can reach this member over UDP only/])
-    })
-  },
-)
+t.test('a closed TCP port is detected within three minutes even if nothing uses it', async (t) => {
+  await inNetwork([], async (world, _clusters, told) => {
+    world.rule(blockTcp({ to: [3], ways: 'one' }, 'stay'))
+    await world.until(() => told.length > 0, 180_000)
+    t.match(told, [/^node-3 NO_STREAMS: other members can reach this member over UDP only/])
+  })
+})
 
-t.test('A port is seldom called closed where a third of all packets is lost', async (t) => {
+t.test('a port is rarely reported as closed under 30 % packet loss', async (t) => {
   const loss = { kind: 'loss', with: { rate: 0.3 } }
   let wrong = 0
   const askSome = async (
@@ -151,7 +151,7 @@ t.test('A port is seldom called closed where a third of all packets is lost', as
   t.ok(wrong <= 3, `in ${wrong} of 50 clusters`)
 })
 
-t.test('Without any stream', async (t) => {
+t.test('when TCP is blocked', async (t) => {
   const slots = 16
   const notcp = { kind: 'notcp', with: { ways: 'both', open: 'lost' }, forMs: 20_000 }
   const countsOf = (clusters: readonly Cluster[]): number[] => {
@@ -159,7 +159,7 @@ t.test('Without any stream', async (t) => {
   }
 
   t.test(
-    'a member says so, and other members have taken over its slots until streams pass again',
+    'for one member, it reports the fault and gives up its slots until TCP works again',
     async (t) => {
       await inNetwork(
         [{ ...notcp, from: [3], forMs: 55_000 }],
@@ -190,13 +190,13 @@ t.test('Without any stream', async (t) => {
     },
   )
 
-  t.test('between any two, one of them all has the slots', async (t) => {
+  t.test('between all members, a single member owns all slots', async (t) => {
     await inNetwork(
       [notcp],
       async (world, clusters) => {
         countsOf(clusters)
         await world.sleep(15_000)
-        // Nor does one that has just ended open a stream.
+        // A crashed member accepts no connections either, which must not change the outcome.
         world.crash(3)
         await world.sleep(5_000)
         t.same(countsOf(clusters.slice(0, 3)), [slots, 0, 0])
@@ -207,7 +207,7 @@ t.test('Without any stream', async (t) => {
 })
 
 t.test(
-  'Who asks for a relay, or a stream back, must be a live member of this cluster',
+  'only a live member of the same cluster may request a relay or a reverse connection',
   async (t) => {
     const connects: string[] = []
     let far = new HandStream()

@@ -7,11 +7,15 @@ import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import t from 'tap'
 
-// Networks that are half broken, and what members say of them. Nodes have the addresses of their places.
+// These tests check which faults members report when the network is partly broken.
 
 type World = SimulatedWorld
 
-/** Runs members of which some, by index, have other transports, clocks or options. */
+/**
+ * Starts a cluster, waits until every member sees all others, and runs `main`. `odd` can alter the
+ * simulated processes before they join, and `optionsOf` returns the options of each member by
+ * index.
+ */
 function among(
   nodes: number,
   odd: (world: World) => void,
@@ -27,7 +31,7 @@ function among(
   })
 }
 
-/** Has no datagram reach or leave a node while `isClosed`. */
+/** Drops all datagrams to and from a node while `isClosed` returns true. */
 function withoutDatagrams(world: World, index: number, isClosed: () => boolean): void {
   const guest = world.processAt(index)
   const send = guest.send.bind(guest)
@@ -38,7 +42,7 @@ function withoutDatagrams(world: World, index: number, isClosed: () => boolean):
   })
 }
 
-/** Has streams from one node to others not open. */
+/** Makes a node's outbound connections fail for each endpoint that `isClosedTo` selects. */
 function withoutStreams(world: World, index: number, isClosedTo: (to: Endpoint) => boolean): void {
   const guest = world.processAt(index)
   const connect = guest.connect.bind(guest)
@@ -51,46 +55,50 @@ const codes = ({ faults }: Cluster): string[] =>
   faults.map(({ code, member }) => `${code} ${member}`)
 const sentences = ({ faults }: Cluster): string[] => faults.map(({ sentence }) => sentence)
 
-t.test('a member whose UDP port is closed is named, and gets all state and news', async (t) => {
-  let isClosed = true
-  const told: string[] = []
-  await among(
-    4,
-    (world) => withoutDatagrams(world, 3, () => isClosed),
-    async (world, clusters) => {
-      for (const one of clusters) one.on('fault', ({ code }) => void told.push(`${one.id} ${code}`))
-      const news: string[] = []
-      for (const topic of ['all', 'one']) {
-        clusters[3].handle(topic, ({ body }) => void news.push(String(Buffer.from(body))))
-      }
-      await world.until(() => clusters.every(({ faults }) => faults.length > 0), 40_000)
-      await world.sleep(20_000)
-      const { endpoint } = clusters[3].self
-      const port = endpoint.split(':')[1]
-      for (const one of clusters.slice(0, 3)) {
-        t.same(sentences(one), [`node-3 responds over TCP only; open its port ${port} for UDP`])
-      }
-      t.same(sentences(clusters[3]), [
-        `other members can reach this member over TCP only; open its port ${port} for UDP`,
-      ])
-      t.same(
-        told.toSorted(),
-        clusters.map(({ id }) => `${id} NO_DATAGRAMS`),
-        'once each',
-      )
-      clusters[0].state.set('colour', Buffer.from('blue'))
-      clusters[1].broadcast('all', Buffer.from('hello'))
-      await clusters[1].send('node-3', 'one', Buffer.from('you'))
-      await world.until(() => clusters[3].state.get('colour', 'node-0') !== undefined, 5_000)
-      await world.until(() => news.length === 2, 5_000)
-      isClosed = false
-      await world.until(() => clusters.every(({ faults }) => faults.length === 0), 60_000)
-      t.equal(told.length, 4)
-    },
-  )
-})
+t.test(
+  'a member with a closed UDP port is reported, and still receives state and messages',
+  async (t) => {
+    let isClosed = true
+    const told: string[] = []
+    await among(
+      4,
+      (world) => withoutDatagrams(world, 3, () => isClosed),
+      async (world, clusters) => {
+        for (const one of clusters)
+          one.on('fault', ({ code }) => void told.push(`${one.id} ${code}`))
+        const news: string[] = []
+        for (const topic of ['all', 'one']) {
+          clusters[3].handle(topic, ({ body }) => void news.push(String(Buffer.from(body))))
+        }
+        await world.until(() => clusters.every(({ faults }) => faults.length > 0), 40_000)
+        await world.sleep(20_000)
+        const { endpoint } = clusters[3].self
+        const port = endpoint.split(':')[1]
+        for (const one of clusters.slice(0, 3)) {
+          t.same(sentences(one), [`node-3 responds over TCP only; open its port ${port} for UDP`])
+        }
+        t.same(sentences(clusters[3]), [
+          `other members can reach this member over TCP only; open its port ${port} for UDP`,
+        ])
+        t.same(
+          told.toSorted(),
+          clusters.map(({ id }) => `${id} NO_DATAGRAMS`),
+          'once each',
+        )
+        clusters[0].state.set('colour', Buffer.from('blue'))
+        clusters[1].broadcast('all', Buffer.from('hello'))
+        await clusters[1].send('node-3', 'one', Buffer.from('you'))
+        await world.until(() => clusters[3].state.get('colour', 'node-0') !== undefined, 5_000)
+        await world.until(() => news.length === 2, 5_000)
+        isClosed = false
+        await world.until(() => clusters.every(({ faults }) => faults.length === 0), 60_000)
+        t.equal(told.length, 4)
+      },
+    )
+  },
+)
 
-t.test('a broken link is named at both ends, with the relay that requests use', async (t) => {
+t.test('a broken link is reported together with the relay that requests use', async (t) => {
   let isBroken = true
   await among(
     4,
@@ -124,7 +132,7 @@ t.test('a broken link is named at both ends, with the relay that requests use', 
   )
 })
 
-t.test('a member that others do not reach at its address is named by all', async (t) => {
+t.test('every member reports a member that is unreachable at its advertised address', async (t) => {
   const lines: string[] = []
   const info = (_fields: object, sentence: string): void => void lines.push(sentence)
   const logger = { info, warn: info, error: info }
@@ -146,7 +154,7 @@ t.test('a member that others do not reach at its address is named by all', async
   )
 })
 
-t.test('a member whose TCP port is closed later notices it by itself', async (t) => {
+t.test('a member detects by itself that its TCP port has been closed', async (t) => {
   let isClosed = false
   await among(
     4,
@@ -172,7 +180,7 @@ t.test('a member whose TCP port is closed later notices it by itself', async (t)
   )
 })
 
-t.test('members of two versions of IP are told so', async (t) => {
+t.test('a mismatch between IPv4 and IPv6 is reported as the cause of a fault', async (t) => {
   const faults: string[] = []
   const member = (id: string, ip: string): object => ({
     id,
@@ -227,7 +235,7 @@ t.test('members of two versions of IP are told so', async (t) => {
   t.equal(faults.length, 2)
 })
 
-t.test('a clock that was set wrongly is told by its member, until it is right', async (t) => {
+t.test('a member reports that its clock is wrong until the clock is corrected', async (t) => {
   const step = (atMs: number, hours: number) => {
     return { kind: 'step', nodes: [0], atMs, with: { seconds: 3_600 * hours } } as const
   }
@@ -245,46 +253,54 @@ t.test('a clock that was set wrongly is told by its member, until it is right', 
   })
 })
 
-t.test('a clock that lets no datagrams through is no closed port', async (t) => {
-  // With keys, members drop datagrams that are half a day off by their clocks.
-  let isOff = false
-  await among(
-    3,
-    (world) => withoutDatagrams(world, 2, () => isOff),
-    async (world, clusters) => {
-      const told = new Set<string>()
-      for (const one of clusters) one.on('fault', ({ code }) => void told.add(`${one.id} ${code}`))
-      isOff = true
-      world.stepClock(2, 30 * 3_600)
-      await world.sleep(150_000)
-      t.same(clusters.map(codes), [[], [], ['CLOCK_SKEW node-2']])
-      t.same([...told], ['node-2 CLOCK_SKEW'])
-    },
-  )
-})
+t.test(
+  'clock skew that causes datagrams to be dropped is not reported as a closed port',
+  async (t) => {
+    // With encryption, members drop datagrams whose timestamp is off by more than 12 hours. The test
+    // imitates that by blocking UDP.
+    let isOff = false
+    await among(
+      3,
+      (world) => withoutDatagrams(world, 2, () => isOff),
+      async (world, clusters) => {
+        const told = new Set<string>()
+        for (const one of clusters)
+          one.on('fault', ({ code }) => void told.add(`${one.id} ${code}`))
+        isOff = true
+        world.stepClock(2, 30 * 3_600)
+        await world.sleep(150_000)
+        t.same(clusters.map(codes), [[], [], ['CLOCK_SKEW node-2']])
+        t.same([...told], ['node-2 CLOCK_SKEW'])
+      },
+    )
+  },
+)
 
-t.test('members of an older version do not tell their clocks', async (t) => {
-  await simulate({ nodes: 3, profile: 'lan', checks: false }, async (world) => {
-    const clusters = await world.joinAll()
-    const [one] = clusters
-    const silence = (index: number): void => {
-      Object.assign(world.processAt(index), { epochSeconds: () => 0 })
-    }
-    world.stepClock(0, 3_600)
-    await world.until(() => one.faults.length > 0, 20_000)
-    silence(1)
-    await world.sleep(20_000)
-    t.same(codes(one), ['CLOCK_SKEW node-0'], 'one answer alone ends no fault')
-    world.stepClock(0, -3_600)
-    await world.until(() => one.faults.length === 0, 20_000)
-    silence(2)
-    world.stepClock(0, 3_600)
-    await world.sleep(20_000)
-    t.same(codes(one), [])
-  })
-})
+t.test(
+  'older members, which do not send their time, neither cause nor clear CLOCK_SKEW',
+  async (t) => {
+    await simulate({ nodes: 3, profile: 'lan', checks: false }, async (world) => {
+      const clusters = await world.joinAll()
+      const [one] = clusters
+      const silence = (index: number): void => {
+        Object.assign(world.processAt(index), { epochSeconds: () => 0 })
+      }
+      world.stepClock(0, 3_600)
+      await world.until(() => one.faults.length > 0, 20_000)
+      silence(1)
+      await world.sleep(20_000)
+      t.same(codes(one), ['CLOCK_SKEW node-0'], 'one answer alone ends no fault')
+      world.stepClock(0, -3_600)
+      await world.until(() => one.faults.length === 0, 20_000)
+      silence(2)
+      world.stepClock(0, 3_600)
+      await world.sleep(20_000)
+      t.same(codes(one), [])
+    })
+  },
+)
 
-t.test('of two members, both tell that their clocks are apart', async (t) => {
+t.test('in a cluster of two, both members report clock skew', async (t) => {
   const step = { kind: 'step', nodes: [0], atMs: 20_000, with: { seconds: -100 } } as const
   await simulate({ nodes: 2, profile: 'lan', checks: false, faults: [step] }, async (world) => {
     const clusters = await world.joinAll()
@@ -298,37 +314,40 @@ t.test('of two members, both tell that their clocks are apart', async (t) => {
   })
 })
 
-t.test('an address that the machine has lost is a fault, where it has got another', async (t) => {
-  let addresses: readonly string[] = []
-  await among(
-    2,
-    (world) => {
-      const guest = world.processAt(1)
-      const [ip] = guest.endpoint.split(':')
-      addresses = [ip]
-      Object.assign(guest, { addresses: () => addresses })
-    },
-    async (world, clusters) => {
-      const [, two] = clusters
-      const [old] = addresses
-      addresses = ['fd00::1']
-      await world.sleep(20_000)
-      t.same(codes(two), [], 'a cable may be unplugged')
-      addresses = ['10.1.1.1']
-      await world.until(() => two.faults.length > 0, 20_000)
-      t.same(sentences(two), [
-        `this machine no longer has its advertised address ${old}; restart this member`,
-      ])
-      await clusters[0].leave()
-      await world.sleep(20_000)
-      t.same(codes(two), ['ADDRESS_LOST node-1'], 'also alone')
-      addresses = [old]
-      await world.until(() => two.faults.length === 0, 20_000)
-    },
-  )
-})
+t.test(
+  'a lost address is reported only if the machine has another one of the same IP version',
+  async (t) => {
+    let addresses: readonly string[] = []
+    await among(
+      2,
+      (world) => {
+        const guest = world.processAt(1)
+        const [ip] = guest.endpoint.split(':')
+        addresses = [ip]
+        Object.assign(guest, { addresses: () => addresses })
+      },
+      async (world, clusters) => {
+        const [, two] = clusters
+        const [old] = addresses
+        addresses = ['fd00::1']
+        await world.sleep(20_000)
+        t.same(codes(two), [], 'a cable may be unplugged')
+        addresses = ['10.1.1.1']
+        await world.until(() => two.faults.length > 0, 20_000)
+        t.same(sentences(two), [
+          `this machine no longer has its advertised address ${old}; restart this member`,
+        ])
+        await clusters[0].leave()
+        await world.sleep(20_000)
+        t.same(codes(two), ['ADDRESS_LOST node-1'], 'also alone')
+        addresses = [old]
+        await world.until(() => two.faults.length === 0, 20_000)
+      },
+    )
+  },
+)
 
-t.test('where the system does not tell its addresses, none is missed', async (t) => {
+t.test('ownAddresses() returns an empty list if the OS cannot list its interfaces', async (t) => {
   t.ok(Array.isArray(ownAddresses()))
   const { networkInterfaces } = os
   const forbid = (): never => {
@@ -341,7 +360,7 @@ t.test('where the system does not tell its addresses, none is missed', async (t)
   syncBuiltinESMExports()
 })
 
-t.test('a member whose address works again keeps no streams open for it', async (t) => {
+t.test('NOT_REACHED clears when the advertised address works again', async (t) => {
   const fault = { kind: 'address', nodes: [2], atMs: 5_000, forMs: 30_000 } as const
   await simulate({ nodes: 3, profile: 'lan', checks: false, faults: [fault] }, async (world) => {
     const clusters = await world.joinAll()
@@ -351,7 +370,7 @@ t.test('a member whose address works again keeps no streams open for it', async 
   })
 })
 
-t.test('two members that advertise one address are named', async (t) => {
+t.test('two members that advertise the same address are reported by id', async (t) => {
   await among(
     3,
     () => {},

@@ -5,9 +5,9 @@ import { LEFT, wordOf } from '../../../lib/core/index.js'
 import { digestOf, encodeUserPacket } from '../../../lib/wire/index.js'
 import { simulate } from '../../../sim/index.js'
 
-// Datagrams, decoded for people.
+// These tests cover watchPackets(), which decodes datagrams for display.
 
-t.test('each kind of datagram is told in words', async (t) => {
+t.test('every kind of datagram is decoded into a readable summary', async (t) => {
   const id = Buffer.from('b')
   const news = [{ member: 'b', state: 'left', incarnation: 7 }]
   const updates = [{ id, word: wordOf(7, LEFT) }]
@@ -50,7 +50,7 @@ t.test('each kind of datagram is told in words', async (t) => {
   }
 })
 
-t.test('a member shows its datagrams, and no more than can be read', async (t) => {
+t.test('watchPackets() reports sent and received datagrams, up to a rate limit', async (t) => {
   await simulate({ nodes: 2, seed: 1 }, async (world) => {
     const [a, b] = await world.joinAll()
     const seen: SeenPacket[] = []

@@ -20,7 +20,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text)
 
 const text = (body?: Uint8Array): string => Buffer.from(body ?? []).toString()
 
-/** A cluster of so many in virtual time, all of whom see all. */
+/** Runs `main` in a simulated cluster of `nodes` members, once every member sees all others. */
 function inCluster(
   nodes: number,
   main: (world: SimulatedWorld, clusters: Cluster[]) => Promise<void>,
@@ -34,8 +34,8 @@ function inCluster(
   })
 }
 
-t.test('Broadcasts', async (t) => {
-  t.test('reach all, each once, whatever is lost', async (t) => {
+t.test('broadcasts', async (t) => {
+  t.test('reach every member exactly once despite packet loss', async (t) => {
     const nodes = 20
     await inCluster(
       nodes,
@@ -57,7 +57,7 @@ t.test('Broadcasts', async (t) => {
     )
   })
 
-  t.test('that gossip has missed are asked for', async (t) => {
+  t.test('are fetched from a peer if gossip has missed them', async (t) => {
     await inCluster(4, async (world, clusters) => {
       const got: string[] = []
       clusters[3].handle('news', ({ body }) => void got.push(text(body)))
@@ -70,7 +70,7 @@ t.test('Broadcasts', async (t) => {
     })
   })
 
-  t.test('wait for a member that joins', async () => {
+  t.test('are retained for a member that joins shortly afterwards', async () => {
     await simulate({ nodes: 2 }, async (world) => {
       const first = await world.join(0, { seeds: [] })
       first.broadcast('news', bytes('early'))
@@ -82,7 +82,7 @@ t.test('Broadcasts', async (t) => {
     })
   })
 
-  t.test('a bounded number is passed on, and is kept', async (t) => {
+  t.test('are queued and retained only up to a limit', async (t) => {
     const one = new BroadcastBuffer('a', 1)
     for (let i = 0; i < 16; i++) {
       t.notOk(one.isBusy)
@@ -121,7 +121,7 @@ t.test('Broadcasts', async (t) => {
     )
   })
 
-  t.test('are told apart by their numbers, in whatever order they come', async (t) => {
+  t.test('are deduplicated by sequence number, in any order of arrival', async (t) => {
     const order = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 120 })
     fc.assert(
       fc.property(order, (numbers) => {
@@ -139,14 +139,14 @@ t.test('Broadcasts', async (t) => {
     t.ok(arrived.take(4_199))
   })
 
-  t.test('begin a new run after the highest number', async (t) => {
+  t.test('continue under a new run number when the sequence number overflows', async (t) => {
     const one = new BroadcastBuffer('a', 1)
     Object.assign(one, { sequence: MAX_SEQUENCE - 1 })
     t.match(one.create('t', bytes('')), { run: 1, sequence: MAX_SEQUENCE })
     t.match(one.create('t', bytes('')), { run: 2, sequence: 1 })
   })
 
-  t.test('what was sent most often makes room for what is new', async (t) => {
+  t.test('that have been sent most often are evicted first from a full queue', async (t) => {
     const full = new BroadcastBuffer('b', 1)
     const broadcast = { origin: 'a', run: 1, topic: 't' }
     full.spread(0, { ...broadcast, sequence: 1, body: new Uint8Array(200) })
@@ -167,98 +167,102 @@ t.test('Broadcasts', async (t) => {
   })
 })
 
-t.test('State', async (t) => {
-  t.test('is seen by all, changed, deleted, and gone with its process', async (t) => {
-    await inCluster(8, async (world, clusters) => {
-      const changes: string[] = []
-      clusters[5].on('state', ({ owner, key, value }: StateChange) => {
-        changes.push(`${owner} ${key} ${value ? text(value) : '-'}`)
-      })
-      const [a] = clusters
-      const see = (key: string): string[] =>
-        clusters.map(({ state }) => text(state.get(key, 'node-0')))
-      a.state.set('load', bytes('1'))
-      await world.until(() => see('load').every((value) => value === '1'), 5_000)
-      a.state.set('load', bytes('2'))
-      a.state.set('load', bytes('2'))
-      a.state.set('zone', bytes('x'))
-      await world.until(() => see('load').every((value) => value === '2'), 5_000)
-      a.state.delete('zone')
-      a.state.delete('zone')
-      await world.until(() => see('zone').every((value) => value === ''), 5_000)
-      t.equal(text(a.state.get('load')), '2')
-      t.same([...clusters[3].state.of('node-0').keys()], ['load'])
-      t.same([...clusters[3].state.of('node-1').keys()], [])
-      t.same(changes, ['node-0 load 1', 'node-0 load 2', 'node-0 zone x', 'node-0 zone -'])
-      t.throws(() => a.state.set('', bytes('')), { code: 'BAD_OPTION' })
-      world.kill(0)
-      await world.sleep(20_000)
-      const again = await world.join(0)
-      await world.until(
-        () => clusters.slice(1).every(({ members }) => members.length === 8),
-        20_000,
-      )
-      await world.until(
-        () =>
-          see('load')
-            .slice(1)
-            .every((value) => value === ''),
-        30_000,
-      )
-      again.state.set('load', bytes('3'))
-      await world.until(
-        () =>
-          see('load')
-            .slice(1)
-            .every((value) => value === '3'),
-        5_000,
-      )
-      await again.leave()
-      t.throws(() => again.state.set('load', bytes('4')), { code: 'CLOSED' })
-    })
-  })
-
-  t.test('too long for a datagram, it is asked for; with loss, it is repaired', async (t) => {
-    await inCluster(
-      8,
-      async (world, clusters) => {
-        const value = new Uint8Array(20_000).fill(7)
-        clusters.forEach(({ state }, i) => state.set('blob', value.fill(i)))
-        const have = (): boolean =>
-          clusters.every(({ state }) => {
-            return clusters.every((_, i) => state.get('blob', `node-${i}`)?.[0] === i)
-          })
-        await world.until(have, 60_000)
-        t.ok(clusters.some(({ stats }) => stats.statePages > 0))
-      },
-      { loss: 0.1 },
-    )
-  })
-
+t.test('shared state', async (t) => {
   t.test(
-    'many that start at once, and say something at once, soon know it of each other',
-    async () => {
-      const nodes = isWhole ? 24 : 12
-      for (const seed of isWhole ? [1, 2, 3] : [1]) {
-        await simulate({ nodes, seed }, async (world) => {
-          const start = async (index: number): Promise<Cluster> => {
-            await world.sleep(40 * index)
-            const cluster = await world.join(index)
-            for (let i = 0; i < 60; i++) cluster.state.set(`k${i}`, new Uint8Array(980).fill(1))
-            return cluster
-          }
-          const clusters = await Promise.all(Array.from({ length: nodes }, (_, i) => start(i)))
-          const knowsAll = ({ state }: Cluster): boolean => {
-            return clusters.every(({ id }) => state.of(id).size === 60)
-          }
-          // Mostly 2.4 s; now and then gossip misses one, and hashes find it.
-          await world.until(() => clusters.every(knowsAll), 12_000)
+    'propagates changes and deletions, and is discarded when its owner restarts',
+    async (t) => {
+      await inCluster(8, async (world, clusters) => {
+        const changes: string[] = []
+        clusters[5].on('state', ({ owner, key, value }: StateChange) => {
+          changes.push(`${owner} ${key} ${value ? text(value) : '-'}`)
         })
-      }
+        const [a] = clusters
+        const see = (key: string): string[] =>
+          clusters.map(({ state }) => text(state.get(key, 'node-0')))
+        a.state.set('load', bytes('1'))
+        await world.until(() => see('load').every((value) => value === '1'), 5_000)
+        a.state.set('load', bytes('2'))
+        a.state.set('load', bytes('2'))
+        a.state.set('zone', bytes('x'))
+        await world.until(() => see('load').every((value) => value === '2'), 5_000)
+        a.state.delete('zone')
+        a.state.delete('zone')
+        await world.until(() => see('zone').every((value) => value === ''), 5_000)
+        t.equal(text(a.state.get('load')), '2')
+        t.same([...clusters[3].state.of('node-0').keys()], ['load'])
+        t.same([...clusters[3].state.of('node-1').keys()], [])
+        t.same(changes, ['node-0 load 1', 'node-0 load 2', 'node-0 zone x', 'node-0 zone -'])
+        t.throws(() => a.state.set('', bytes('')), { code: 'BAD_OPTION' })
+        world.kill(0)
+        await world.sleep(20_000)
+        const again = await world.join(0)
+        await world.until(
+          () => clusters.slice(1).every(({ members }) => members.length === 8),
+          20_000,
+        )
+        await world.until(
+          () =>
+            see('load')
+              .slice(1)
+              .every((value) => value === ''),
+          30_000,
+        )
+        again.state.set('load', bytes('3'))
+        await world.until(
+          () =>
+            see('load')
+              .slice(1)
+              .every((value) => value === '3'),
+          5_000,
+        )
+        await again.leave()
+        t.throws(() => again.state.set('load', bytes('4')), { code: 'CLOSED' })
+      })
     },
   )
 
-  t.test('a joiner and a member that was cut off get what they lack', async (t) => {
+  t.test(
+    'is fetched if it is too large for a datagram, and is repaired after packet loss',
+    async (t) => {
+      await inCluster(
+        8,
+        async (world, clusters) => {
+          const value = new Uint8Array(20_000).fill(7)
+          clusters.forEach(({ state }, i) => state.set('blob', value.fill(i)))
+          const have = (): boolean =>
+            clusters.every(({ state }) => {
+              return clusters.every((_, i) => state.get('blob', `node-${i}`)?.[0] === i)
+            })
+          await world.until(have, 60_000)
+          t.ok(clusters.some(({ stats }) => stats.statePages > 0))
+        },
+        { loss: 0.1 },
+      )
+    },
+  )
+
+  t.test('converges quickly if many members start and write at the same time', async () => {
+    const nodes = isWhole ? 24 : 12
+    for (const seed of isWhole ? [1, 2, 3] : [1]) {
+      await simulate({ nodes, seed }, async (world) => {
+        const start = async (index: number): Promise<Cluster> => {
+          await world.sleep(40 * index)
+          const cluster = await world.join(index)
+          for (let i = 0; i < 60; i++) cluster.state.set(`k${i}`, new Uint8Array(980).fill(1))
+          return cluster
+        }
+        const clusters = await Promise.all(Array.from({ length: nodes }, (_, i) => start(i)))
+        const knowsAll = ({ state }: Cluster): boolean => {
+          return clusters.every(({ id }) => state.of(id).size === 60)
+        }
+        // Convergence usually takes 2.4 s. It takes longer if gossip misses an update, which the
+        // hash comparison then repairs.
+        await world.until(() => clusters.every(knowsAll), 12_000)
+      })
+    }
+  })
+
+  t.test('is fetched by a new member and by a member that was partitioned', async (t) => {
     await simulate({ nodes: 5, seed: 4 }, async (world) => {
       const clusters = [await world.join(0), await world.join(1), await world.join(2)]
       const dead = await world.join(4)
@@ -285,7 +289,7 @@ t.test('State', async (t) => {
   })
 })
 
-t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
+t.test('malformed payloads are counted and have no effect', async (t) => {
   const junk = Uint8Array.of(255, 1, 2, 3)
   t.same(decodeBroadcasts(junk), [])
   t.same(decodeFactsPage(junk), { facts: [], all: false })
@@ -295,7 +299,7 @@ t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
     const strange = { run: 1, since: 0, upto: 1, facts: [] }
     driver.post('node-1', encodeUserPacket({ facts: [{ owner: 'nobody', ...strange }] }))
     driver.post('nobody', junk)
-    // There is more of its state, it says; asked for it, it has none.
+    // This payload claims that node-0 has more state, but node-0 returns none when it is fetched.
     const boast = { owner: 'node-0', run: a.self.incarnation, since: 5, upto: 9, facts: [] }
     driver.post('node-1', encodeUserPacket({ facts: [boast] }))
     const long = { key: 'k', version: 6, value: new Uint8Array(1), deleted: false }
@@ -322,7 +326,7 @@ t.test('bytes that mean nothing are counted, and change nothing', async (t) => {
   })
 })
 
-t.test('who is spoken for by another member is heard again', async (t) => {
+t.test('a member recovers after another member has forged its state and broadcasts', async (t) => {
   await inCluster(5, async (world, clusters) => {
     const [victim, liar, ...others] = clusters
     const heard: string[] = []
@@ -353,27 +357,30 @@ t.test('who is spoken for by another member is heard again', async (t) => {
   })
 })
 
-t.test('what was handed over is kept as it was, whatever becomes of the buffer', async (t) => {
-  await inCluster(2, async (world, [a, b]) => {
-    const heard: string[] = []
-    const hear = ({ body }: { body: Uint8Array }): void => {
-      heard.push(Buffer.from(body).toString())
-    }
-    a.handle('t', hear)
-    b.handle('t', hear)
-    const buffer = Buffer.from('old')
-    a.state.set('k', buffer)
-    a.setMeta(buffer)
-    a.broadcast('t', buffer)
-    const sent = a.send('node-0', 't', buffer)
-    buffer.write('new')
-    await sent
-    await world.sleep(1_000)
-    t.same(heard, ['old', 'old', 'old'])
-    t.same([a.state.get('k'), b.state.get('k', 'node-0')], [bytes('old'), bytes('old')])
-    t.same(b.member('node-0')?.meta, bytes('old'))
-    a.setMeta(buffer)
-    await world.sleep(1_000)
-    t.same(b.member('node-0')?.meta, bytes('new'), 'a change in place is a change')
-  })
-})
+t.test(
+  'bytes are copied when they are passed in, so the caller may reuse its buffer',
+  async (t) => {
+    await inCluster(2, async (world, [a, b]) => {
+      const heard: string[] = []
+      const hear = ({ body }: { body: Uint8Array }): void => {
+        heard.push(Buffer.from(body).toString())
+      }
+      a.handle('t', hear)
+      b.handle('t', hear)
+      const buffer = Buffer.from('old')
+      a.state.set('k', buffer)
+      a.setMeta(buffer)
+      a.broadcast('t', buffer)
+      const sent = a.send('node-0', 't', buffer)
+      buffer.write('new')
+      await sent
+      await world.sleep(1_000)
+      t.same(heard, ['old', 'old', 'old'])
+      t.same([a.state.get('k'), b.state.get('k', 'node-0')], [bytes('old'), bytes('old')])
+      t.same(b.member('node-0')?.meta, bytes('old'))
+      a.setMeta(buffer)
+      await world.sleep(1_000)
+      t.same(b.member('node-0')?.meta, bytes('new'), 'a change in place is a change')
+    })
+  },
+)

@@ -4,36 +4,39 @@ import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-t.test('broadcasts are handled in the order of their sender, if it wants that', async (t) => {
-  const nodes = 8
-  await simulate({ nodes, profile: 'lan', network: { loss: 0.1 } }, async (world) => {
-    const clusters = await world.joinAll()
-    const got = clusters.map((): Map<string, number[]> => new Map())
-    clusters.forEach((one, i) => {
-      one.handle('step', ({ body, from }) => {
-        got[i].set(from, (got[i].get(from) ?? []).concat(Number(Buffer.from(body).toString())))
+t.test(
+  'ordered broadcasts are delivered in the order in which each member sent them',
+  async (t) => {
+    const nodes = 8
+    await simulate({ nodes, profile: 'lan', network: { loss: 0.1 } }, async (world) => {
+      const clusters = await world.joinAll()
+      const got = clusters.map((): Map<string, number[]> => new Map())
+      clusters.forEach((one, i) => {
+        one.handle('step', ({ body, from }) => {
+          got[i].set(from, (got[i].get(from) ?? []).concat(Number(Buffer.from(body).toString())))
+        })
+      })
+      const ordered = { ordered: true }
+      for (let step = 1; step <= 60; step++) {
+        for (const one of clusters.slice(0, 2)) {
+          // Every seventh broadcast is too large for a datagram, so it travels over TCP.
+          void one.broadcast('step', bytes(String(step).padEnd(step % 7 ? 3 : 3_000)), ordered)
+          void one.broadcast('other', bytes('in between'))
+        }
+        await world.sleep(10)
+      }
+      const all = Array.from({ length: 60 }, (_, i) => i + 1)
+      await world.until(() => got.every((one) => one.get('node-1')?.length === 60), 60_000)
+      await world.until(() => got.every((one) => one.get('node-0')?.length === 60), 60_000)
+      for (const one of got) t.same([...one.values()], [all, all])
+      t.throws(() => clusters[0].broadcast('step', bytes(''), { order: true } as never), {
+        code: 'BAD_OPTION',
       })
     })
-    const ordered = { ordered: true }
-    for (let step = 1; step <= 60; step++) {
-      for (const one of clusters.slice(0, 2)) {
-        // Some are too long for a datagram.
-        void one.broadcast('step', bytes(String(step).padEnd(step % 7 ? 3 : 3_000)), ordered)
-        void one.broadcast('other', bytes('in between'))
-      }
-      await world.sleep(10)
-    }
-    const all = Array.from({ length: 60 }, (_, i) => i + 1)
-    await world.until(() => got.every((one) => one.get('node-1')?.length === 60), 60_000)
-    await world.until(() => got.every((one) => one.get('node-0')?.length === 60), 60_000)
-    for (const one of got) t.same([...one.values()], [all, all])
-    t.throws(() => clusters[0].broadcast('step', bytes(''), { order: true } as never), {
-      code: 'BAD_OPTION',
-    })
-  })
-})
+  },
+)
 
-t.test('a newcomer waits for nothing that was sent before its time', async (t) => {
+t.test('a new member does not wait for broadcasts that were sent before it joined', async (t) => {
   await simulate({ nodes: 4 }, async (world) => {
     const [first, second] = [await world.join(0, { seeds: [] }), await world.join(1)]
     const say = (one: typeof first, text: string): void => {
@@ -44,7 +47,8 @@ t.test('a newcomer waits for nothing that was sent before its time', async (t) =
       say(second, text)
       await world.sleep(1_000)
     }
-    // So long that others have forgotten them, or not.
+    // The first member joins after the earlier broadcasts have expired, and the second while they
+    // are still retained.
     for (const [node, forMs] of [
       [2, 40_000],
       [3, 1_000],
@@ -65,7 +69,7 @@ t.test('a newcomer waits for nothing that was sent before its time', async (t) =
   })
 })
 
-t.test('a newcomer gets all from its time on, in order, while others talk', async (t) => {
+t.test('a member that joins under load receives all later broadcasts in order', async (t) => {
   await simulate({ nodes: 6, profile: 'lan', network: { loss: 0.05 } }, async (world) => {
     const senders = [await world.join(0, { seeds: [] }), await world.join(1), await world.join(2)]
     const got = new Map<string, number[]>()
@@ -98,106 +102,112 @@ t.test('a newcomer gets all from its time on, in order, while others talk', asyn
   })
 })
 
-t.test('after a partition no member waits for what was sent to one side', async (t) => {
-  await simulate({ nodes: 4 }, async (world) => {
-    const clusters = await world.joinAll()
-    const got: string[][] = clusters.map(() => [])
-    clusters.forEach((one, i) => {
-      one.handle('step', ({ body, from }) => void got[i].push(`${from} ${String(body)}`))
+t.test(
+  'after a partition, no member waits for expired broadcasts from the other side',
+  async (t) => {
+    await simulate({ nodes: 4 }, async (world) => {
+      const clusters = await world.joinAll()
+      const got: string[][] = clusters.map(() => [])
+      clusters.forEach((one, i) => {
+        one.handle('step', ({ body, from }) => void got[i].push(`${from} ${String(body)}`))
+      })
+      const say = (text: string): void => {
+        for (const one of clusters) void one.broadcast('step', bytes(text), { ordered: true })
+      }
+      say('before')
+      await world.sleep(2_000)
+      const heal = world.partition([
+        [0, 1],
+        [2, 3],
+      ])
+      for (let i = 0; i < 6; i++) {
+        await world.sleep(10_000)
+        say(`during ${i}`)
+      }
+      // Wait until no member retains the broadcasts that were sent during the partition.
+      await world.sleep(35_000)
+      heal()
+      await world.until(() => clusters.every(({ members }) => members.length === 4), 60_000)
+      say('after')
+      await world.sleep(2_000)
+      for (const one of got) t.equal(one.filter((text) => text.endsWith('after')).length, 4)
     })
-    const say = (text: string): void => {
-      for (const one of clusters) void one.broadcast('step', bytes(text), { ordered: true })
-    }
-    say('before')
-    await world.sleep(2_000)
-    const heal = world.partition([
-      [0, 1],
-      [2, 3],
-    ])
-    for (let i = 0; i < 6; i++) {
-      await world.sleep(10_000)
-      say(`during ${i}`)
-    }
-    // Nobody keeps them any more.
-    await world.sleep(35_000)
-    heal()
-    await world.until(() => clusters.every(({ members }) => members.length === 4), 60_000)
-    say('after')
-    await world.sleep(2_000)
-    for (const one of got) t.equal(one.filter((text) => text.endsWith('after')).length, 4)
-  })
-})
+  },
+)
 
-t.test('a broadcast waits for those before it, but not for ever', async (t) => {
-  const got: string[] = []
-  const timers = new Set<() => void>()
-  const after = (_ms: number, callback: () => void): (() => void) => {
-    timers.add(callback)
-    return () => void timers.delete(callback)
-  }
-  const asked: string[] = []
-  const orderedDelivery = new OrderedDelivery({
-    runtime: { after },
-    handOn: ({ run, sequence }) => void got.push(`${run}:${sequence}`),
-    ask: (origin) => void asked.push(origin),
-    skipped: () => {},
-  })
-  const take = (sequence: number, before: number, run = 1, length = 1): string[] => {
-    const body = new Uint8Array(length)
-    orderedDelivery.take({ origin: 'a', run, sequence, after: before, topic: 't', body })
-    return got.splice(0)
-  }
-  t.same(take(3, 1), [])
-  t.same(take(2, 0), ['1:2'], 'in any order')
-  t.same(take(7, 5), [])
-  t.same(take(1, 1), ['1:1', '1:3'])
-  t.same(take(5, 3), ['1:5', '1:7'])
-  t.equal(timers.size, 0)
-  t.same(take(12, 11), [])
-  t.same(take(10, 9), [])
-  for (const timer of timers) timer()
-  t.same(got.splice(0), ['1:10', '1:12'], 'the ninth does not come')
-  t.same(take(9, 7), ['1:9'], 'or late')
-  t.same(take(15, 14), [])
-  t.same(take(18, 17), [])
-  const [timer] = timers
-  t.same(take(14, 12), ['1:14', '1:15'])
-  t.notOk(timers.has(timer), 'who is missing now has its own time')
-  t.same(take(17, 15), ['1:17', '1:18'])
-  t.same(take(20, 19), [])
-  t.same(take(5, 4, 2), ['1:20'], 'an earlier run is over')
-  t.same(take(7, 6, 2, 2 ** 24), ['2:5', '2:7'], 'memory has an end')
-  t.same(take(9, 8, 2), [])
-  orderedDelivery.stop()
-  t.equal(timers.size, 0)
-  orderedDelivery.forget('a')
-  orderedDelivery.forget('b')
-  t.same(got.splice(0), ['2:9'])
-  asked.length = 0
-  t.same([take(8, 7), take(6, 5), take(5, 3)], [[], [], []])
-  t.same([asked, orderedDelivery.waits('a'), orderedDelivery.waits('b')], [['a'], true, false])
-  const place = { origin: 'a', run: 1, sequence: 5 }
-  for (const wrong of [{ run: 2 }, { sequence: 0 }, { origin: 'b' }]) {
-    orderedDelivery.enter({ ...place, ...wrong })
-    t.same(got.splice(0), [])
-  }
-  orderedDelivery.enter(place)
-  t.same(got.splice(0), ['1:6'], 'the fifth was sent before our time, the seventh is on its way')
-  orderedDelivery.enter(place)
-  t.same(got.splice(0), [], 'we are further')
-  t.same(take(4, 3), [], 'from before our time')
-  t.same(take(7, 6), ['1:7', '1:8'])
-  t.same(take(20, 19), [])
-  t.same(asked, ['a'], 'gossip has missed one')
-  orderedDelivery.meet('a')
-  orderedDelivery.meet('b')
-  t.same([take(30, 29), asked.length], [[], 1], 'it still waits')
-  orderedDelivery.enter({ ...place, sequence: 25 })
-  t.same(got.splice(0), ['1:20'])
-  t.same(take(29, 25), ['1:29', '1:30'])
-  orderedDelivery.meet('a')
-  t.same([take(40, 39), asked.length], [[], 2])
-})
+t.test(
+  'a broadcast waits for its predecessors, up to a time limit and a memory limit',
+  async (t) => {
+    const got: string[] = []
+    const timers = new Set<() => void>()
+    const after = (_ms: number, callback: () => void): (() => void) => {
+      timers.add(callback)
+      return () => void timers.delete(callback)
+    }
+    const asked: string[] = []
+    const orderedDelivery = new OrderedDelivery({
+      runtime: { after },
+      handOn: ({ run, sequence }) => void got.push(`${run}:${sequence}`),
+      ask: (origin) => void asked.push(origin),
+      skipped: () => {},
+    })
+    const take = (sequence: number, before: number, run = 1, length = 1): string[] => {
+      const body = new Uint8Array(length)
+      orderedDelivery.take({ origin: 'a', run, sequence, after: before, topic: 't', body })
+      return got.splice(0)
+    }
+    t.same(take(3, 1), [])
+    t.same(take(2, 0), ['1:2'], 'in any order')
+    t.same(take(7, 5), [])
+    t.same(take(1, 1), ['1:1', '1:3'])
+    t.same(take(5, 3), ['1:5', '1:7'])
+    t.equal(timers.size, 0)
+    t.same(take(12, 11), [])
+    t.same(take(10, 9), [])
+    for (const timer of timers) timer()
+    t.same(got.splice(0), ['1:10', '1:12'], 'the ninth does not come')
+    t.same(take(9, 7), ['1:9'], 'or late')
+    t.same(take(15, 14), [])
+    t.same(take(18, 17), [])
+    const [timer] = timers
+    t.same(take(14, 12), ['1:14', '1:15'])
+    t.notOk(timers.has(timer), 'who is missing now has its own time')
+    t.same(take(17, 15), ['1:17', '1:18'])
+    t.same(take(20, 19), [])
+    t.same(take(5, 4, 2), ['1:20'], 'an earlier run is over')
+    t.same(take(7, 6, 2, 2 ** 24), ['2:5', '2:7'], 'memory has an end')
+    t.same(take(9, 8, 2), [])
+    orderedDelivery.stop()
+    t.equal(timers.size, 0)
+    orderedDelivery.forget('a')
+    orderedDelivery.forget('b')
+    t.same(got.splice(0), ['2:9'])
+    asked.length = 0
+    t.same([take(8, 7), take(6, 5), take(5, 3)], [[], [], []])
+    t.same([asked, orderedDelivery.waits('a'), orderedDelivery.waits('b')], [['a'], true, false])
+    const place = { origin: 'a', run: 1, sequence: 5 }
+    for (const wrong of [{ run: 2 }, { sequence: 0 }, { origin: 'b' }]) {
+      orderedDelivery.enter({ ...place, ...wrong })
+      t.same(got.splice(0), [])
+    }
+    orderedDelivery.enter(place)
+    t.same(got.splice(0), ['1:6'], 'the fifth was sent before our time, the seventh is on its way')
+    orderedDelivery.enter(place)
+    t.same(got.splice(0), [], 'we are further')
+    t.same(take(4, 3), [], 'from before our time')
+    t.same(take(7, 6), ['1:7', '1:8'])
+    t.same(take(20, 19), [])
+    t.same(asked, ['a'], 'gossip has missed one')
+    orderedDelivery.meet('a')
+    orderedDelivery.meet('b')
+    t.same([take(30, 29), asked.length], [[], 1], 'it still waits')
+    orderedDelivery.enter({ ...place, sequence: 25 })
+    t.same(got.splice(0), ['1:20'])
+    t.same(take(29, 25), ['1:29', '1:30'])
+    orderedDelivery.meet('a')
+    t.same([take(40, 39), asked.length], [[], 2])
+  },
+)
 
 for (const [before, cutMs] of [
   [20, 8_000],

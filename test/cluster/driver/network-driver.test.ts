@@ -9,7 +9,7 @@ import { noFailures, type Receiver, type Transport } from '../../../lib/transpor
 import { alive, endpointOfName, packet } from '../../core/rig.js'
 import t from 'tap'
 
-/** A world whose time passes by hand. */
+/** A runtime whose clock and timers the test advances manually. */
 class HandRuntime implements Runtime {
   readonly wallMs = (): number => 0
 
@@ -39,7 +39,7 @@ class HandRuntime implements Runtime {
     this.queue.push(callback)
   }
 
-  /** Fires the timers that are due, as Node does: before anything is read. */
+  /** Fires the timers that are due. As in Node.js, timers run before pending I/O is read. */
   fire(): void {
     const due = this.timers.filter(({ at }) => at <= this.time)
     this.timers = this.timers.filter(({ at }) => at > this.time)
@@ -100,7 +100,7 @@ function setUp() {
   return { runtime, driver, sent, connects, changes, receive }
 }
 
-t.test('one timer: an earlier deadline replaces a later one', async (t) => {
+t.test('the driver keeps one timer, and an earlier deadline replaces a later one', async (t) => {
   const { runtime, receive } = setUp()
   runtime.drain()
   t.equal(runtime.timers.length, 1)
@@ -111,7 +111,7 @@ t.test('one timer: an earlier deadline replaces a later one', async (t) => {
   t.equal(runtime.timers.length, 1)
 })
 
-t.test('an input that tells no deadline leaves the timer as it is', async (t) => {
+t.test('an input that returns no deadline leaves the timer unchanged', async (t) => {
   const { runtime, driver } = setUp()
   runtime.drain()
   const timers = [...runtime.timers]
@@ -120,7 +120,7 @@ t.test('an input that tells no deadline leaves the timer as it is', async (t) =>
   t.equal(timers.length, 1)
 })
 
-t.test('a late tick comes behind what waits to be read', async (t) => {
+t.test('a late tick runs after pending datagrams have been read', async (t) => {
   const { runtime, driver, receive, sent } = setUp()
   receive('b', { updates: [alive('b', 5)] })
   runtime.drain()
@@ -130,7 +130,7 @@ t.test('a late tick comes behind what waits to be read', async (t) => {
     runtime.drain()
   }
   const ping = sent.find((one) => one.ping)?.ping
-  // The process stands still for ten seconds; the ack has come meanwhile.
+  // The process stalls for ten seconds, and the ack arrives during the stall.
   runtime.time += 10_000
   runtime.fire()
   receive('b', { ack: { sequence: ping?.sequence } })
@@ -140,7 +140,7 @@ t.test('a late tick comes behind what waits to be read', async (t) => {
   t.equal(driver.node.counters.probesFailed, 0)
 })
 
-t.test('the wall clock is read now and then', async (t) => {
+t.test('the wall clock is read again periodically', async (t) => {
   const { runtime, driver, receive } = setUp()
   let seconds = 100
   runtime.epochSeconds = () => seconds
@@ -156,7 +156,7 @@ t.test('the wall clock is read now and then', async (t) => {
   t.equal(driver.node.liveCount, 2)
 })
 
-t.test('a tick that was overtaken does nothing', async (t) => {
+t.test('a deferred tick is skipped if an input has rescheduled it', async (t) => {
   for (const isOvertaken of [false, true]) {
     const { runtime, receive, driver, sent } = setUp()
     receive('b', { updates: [alive('b', 5)] })
@@ -170,7 +170,7 @@ t.test('a tick that was overtaken does nothing', async (t) => {
   }
 })
 
-t.test('a tick in time runs at once, a late one behind the datagrams that wait', async (t) => {
+t.test('a punctual tick runs immediately, and a late tick is deferred', async (t) => {
   for (const [lateMs, queued] of [
     [2, 0],
     [3, 1],
@@ -184,14 +184,17 @@ t.test('a tick in time runs at once, a late one behind the datagrams that wait',
   }
 })
 
-t.test('a stream that cannot be opened is no harm', async (t) => {
-  const { driver } = setUp()
-  t.equal(await driver.syncWith(parseEndpoint('10.0.0.9:1'), true), false)
-  driver.stop()
-  driver.loop.input(() => t.fail('nothing goes in any more') as unknown as number)
-})
+t.test(
+  'a sync returns false if the connection fails, and a stopped driver ignores input',
+  async (t) => {
+    const { driver } = setUp()
+    t.equal(await driver.syncWith(parseEndpoint('10.0.0.9:1'), true), false)
+    driver.stop()
+    driver.loop.input(() => t.fail('nothing goes in any more') as unknown as number)
+  },
+)
 
-t.test('a member that never started says no goodbye', async (t) => {
+t.test('a stopped member sends no leave announcement', async (t) => {
   const { runtime, driver, sent } = setUp()
   driver.node.stop()
   const before = sent.length
@@ -199,11 +202,14 @@ t.test('a member that never started says no goodbye', async (t) => {
   t.equal(sent.length, before)
 })
 
-t.test('what an input refuses is for its caller, and no bug', async (t) => {
-  const { driver } = setUp()
-  const refuse = (): number => {
-    throw new GyreError('META_TOO_OFTEN', 'not now')
-  }
-  t.throws(() => driver.loop.input(refuse), { code: 'META_TOO_OFTEN' })
-  t.notOk(driver.loop.stopped)
-})
+t.test(
+  'a GyreError from an input is thrown to the caller and does not stop the loop',
+  async (t) => {
+    const { driver } = setUp()
+    const refuse = (): number => {
+      throw new GyreError('META_TOO_OFTEN', 'not now')
+    }
+    t.throws(() => driver.loop.input(refuse), { code: 'META_TOO_OFTEN' })
+    t.notOk(driver.loop.stopped)
+  },
+)

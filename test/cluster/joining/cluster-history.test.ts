@@ -23,7 +23,7 @@ function helpers(world: World) {
 const ids = ({ members }: Cluster): string => members.map(({ id }) => id).join(' ')
 
 for (const pauseMs of [0, 5_000]) {
-  t.test(`another cluster that reuses an address after ${pauseMs} ms stays apart`, async (t) => {
+  t.test(`another cluster that reuses an address after ${pauseMs} ms stays separate`, async (t) => {
     await simulate({ nodes: 5, checks: false }, async (world) => {
       const { join } = helpers(world)
       const prod = await join(0, 'prod-1', [])
@@ -42,58 +42,67 @@ for (const pauseMs of [0, 5_000]) {
 }
 
 for (const format of ['current', 'without ids']) {
-  t.test(`a snapshot (${format}) leads to its own cluster only`, async (t) => {
-    const snapshot = pathOf(t.testdir(), 'snapshot')
-    await simulate({ nodes: 4, checks: false }, async (world) => {
-      const { join } = helpers(world)
-      await join(1, 'prod-2', [])
-      await join(0, 'prod-1', [1])
-      const first = await join(2, 'prod-3', [1], { snapshot })
-      await world.sleep(1_000)
-      await first.close()
-      if (format !== 'current') {
-        const content = JSON.parse(readFileSync(snapshot, 'utf8')) as object
-        writeFileSync(snapshot, JSON.stringify({ ...content, ids: undefined }))
-      }
-      for (const index of [0, 2]) world.kill(index)
-      const staging = await join(0, 'staging-1', [])
-      const restarted = await join(2, 'prod-3', [], { snapshot })
-      await world.sleep(25_000)
-      t.same([ids(restarted), ids(staging)], ['prod-2 prod-3', 'staging-1'])
-      await restarted.close()
-    })
-  })
+  t.test(
+    `a member that restarts from a snapshot (${format}) rejoins only its own cluster`,
+    async (t) => {
+      const snapshot = pathOf(t.testdir(), 'snapshot')
+      await simulate({ nodes: 4, checks: false }, async (world) => {
+        const { join } = helpers(world)
+        await join(1, 'prod-2', [])
+        await join(0, 'prod-1', [1])
+        const first = await join(2, 'prod-3', [1], { snapshot })
+        await world.sleep(1_000)
+        await first.close()
+        if (format !== 'current') {
+          const content = JSON.parse(readFileSync(snapshot, 'utf8')) as object
+          writeFileSync(snapshot, JSON.stringify({ ...content, ids: undefined }))
+        }
+        for (const index of [0, 2]) world.kill(index)
+        const staging = await join(0, 'staging-1', [])
+        const restarted = await join(2, 'prod-3', [], { snapshot })
+        await world.sleep(25_000)
+        t.same([ids(restarted), ids(staging)], ['prod-2 prod-3', 'staging-1'])
+        await restarted.close()
+      })
+    },
+  )
 }
 
-t.test('members that waited alone and meet late are not reported as a merger', async (t) => {
-  await simulate({ nodes: 5, checks: false }, async (world) => {
-    const { join, mergers } = helpers(world)
-    for (const index of [0, 1, 2]) await join(index, `early-${index}`, [4])
-    await world.sleep(40_000)
-    const bridge = await join(3, 'bridge', [0, 1, 2])
-    await world.sleep(30_000)
-    t.equal(bridge.members.length, 4)
-    t.equal(mergers(), 0)
-  })
-})
+t.test(
+  'members that started alone and meet later are not reported as merged clusters',
+  async (t) => {
+    await simulate({ nodes: 5, checks: false }, async (world) => {
+      const { join, mergers } = helpers(world)
+      for (const index of [0, 1, 2]) await join(index, `early-${index}`, [4])
+      await world.sleep(40_000)
+      const bridge = await join(3, 'bridge', [0, 1, 2])
+      await world.sleep(30_000)
+      t.equal(bridge.members.length, 4)
+      t.equal(mergers(), 0)
+    })
+  },
+)
 
-t.test('a merger through a member that moves with its id and address is reported', async (t) => {
-  await simulate({ nodes: 5, checks: false }, async (world) => {
-    const { join, mergers } = helpers(world)
-    const prod = await join(0, 'prod-1', [])
-    await join(1, 'prod-2', [0])
-    await join(2, 'moved', [0])
-    await join(3, 'staging-1', [])
-    await join(4, 'staging-2', [3])
-    await world.sleep(40_000)
-    world.kill(2)
-    await world.sleep(2_000)
-    await join(2, 'moved', [3])
-    await world.sleep(25_000)
-    t.equal(prod.members.length, 5)
-    t.equal(mergers(), 5)
-  })
-})
+t.test(
+  'a merge is reported if a member moves to another cluster with the same id and address',
+  async (t) => {
+    await simulate({ nodes: 5, checks: false }, async (world) => {
+      const { join, mergers } = helpers(world)
+      const prod = await join(0, 'prod-1', [])
+      await join(1, 'prod-2', [0])
+      await join(2, 'moved', [0])
+      await join(3, 'staging-1', [])
+      await join(4, 'staging-2', [3])
+      await world.sleep(40_000)
+      world.kill(2)
+      await world.sleep(2_000)
+      await join(2, 'moved', [3])
+      await world.sleep(25_000)
+      t.equal(prod.members.length, 5)
+      t.equal(mergers(), 5)
+    })
+  },
+)
 
 t.test('a member without UDP survives a restart of its TCP proxy', async (t) => {
   await simulate({ nodes: 5, checks: false }, async (world) => {

@@ -11,7 +11,7 @@ import t from 'tap'
 
 const seeds = ['10.0.0.1:1', '10.0.0.2:1', '10.0.0.3:1'].map(parseEndpoint)
 
-/** A joiner in a world where time passes by hand. */
+/** Creates a joiner with a fake driver, and with timers that the test fires manually. */
 function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = seeds, given = list) {
   const timers: { ms: number; callback: () => void }[] = []
   const tried: Endpoint[] = []
@@ -63,7 +63,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
   return { joiner, discovery, timers, tried, reported, state, turn }
 }
 
-t.test('only seeds that were given can refuse us', async (t) => {
+t.test('only a rejection by a configured seed fails the join', async (t) => {
   const refuse = async (endpoint: Endpoint): Promise<boolean> => {
     throw new GyreError('JOIN_REFUSED', `${endpoint} is of another cluster`)
   }
@@ -73,7 +73,7 @@ t.test('only seeds that were given can refuse us', async (t) => {
   })
 })
 
-t.test('a rejection by a seed that can be stale is reported and retried', async (t) => {
+t.test('a rejection by a seed that may be stale is reported and retried', async (t) => {
   let isStale = true
   const { joiner, timers, reported, turn } = joinerWith(async () => {
     if (isStale) throw new GyreError('JOIN_REFUSED', 'another cluster')
@@ -88,7 +88,7 @@ t.test('a rejection by a seed that can be stale is reported and retried', async 
   t.same(reported, ['JOIN_REFUSED'])
 })
 
-t.test('all seeds but ourselves are tried, and one good answer is enough', async (t) => {
+t.test('every seed except the member itself is tried, and one success is enough', async (t) => {
   const { joiner, tried } = joinerWith(async (endpoint) => {
     if (endpoint === seeds[1]) throw new GyreError('JOIN_REFUSED', 'no')
     return true
@@ -97,7 +97,7 @@ t.test('all seeds but ourselves are tried, and one good answer is enough', async
   t.same(tried, seeds.slice(1))
 })
 
-t.test('a refusal counts only if no seed lets us in', async (t) => {
+t.test('a rejection fails the attempt only if no seed accepts the member', async (t) => {
   const refusing = joinerWith(async (endpoint) => {
     if (endpoint === seeds[1]) throw new GyreError('JOIN_REFUSED', 'no')
     return false
@@ -106,14 +106,14 @@ t.test('a refusal counts only if no seed lets us in', async (t) => {
   t.equal(await joinerWith(async () => false).joiner.attempt(), false)
 })
 
-t.test('many seeds are tried ten at a time', async (t) => {
+t.test('seeds are tried in batches of ten', async (t) => {
   const list = Array.from({ length: 25 }, (_, i) => parseEndpoint(`10.0.1.${i}:1`))
   const { joiner, tried } = joinerWith(async (endpoint) => endpoint === list[12], list)
   t.equal(await joiner.attempt(), true)
   t.equal(tried.length, 20)
 })
 
-t.test('seeds that hang hold up neither those beside them nor those after them', async (t) => {
+t.test('a seed that hangs delays neither its own batch nor later batches', async (t) => {
   const hangs = new Promise<boolean>(() => {})
   const beside = joinerWith((endpoint) => (endpoint === seeds[1] ? hangs : Promise.resolve(true)))
   t.equal(await beside.joiner.attempt(), true)
@@ -130,7 +130,7 @@ t.test('seeds that hang hold up neither those beside them nor those after them',
   t.same(after.timers, [])
 })
 
-t.test('it retries with back-off for as long as we are alone', async (t) => {
+t.test('the joiner retries with backoff for as long as the member is alone', async (t) => {
   const { joiner, timers, state, turn, reported } = joinerWith(async () => {
     throw new GyreError('JOIN_REFUSED', 'no')
   })
@@ -148,7 +148,7 @@ t.test('it retries with back-off for as long as we are alone', async (t) => {
   t.equal(timers[0].ms, 100, 'and begins anew')
 })
 
-t.test('stopped, it tries no more', async (t) => {
+t.test('the joiner makes no attempts after stop()', async (t) => {
   const { joiner, timers, tried } = joinerWith(async () => false)
   joiner.keepTrying()
   joiner.stop()
@@ -158,32 +158,35 @@ t.test('stopped, it tries no more', async (t) => {
   t.same(tried, [])
 })
 
-t.test('it watches for seeds that are no members, and tries one an interval', async (t) => {
-  const { joiner, timers, tried, state, turn } = joinerWith(async () => {
-    throw new GyreError('JOIN_REFUSED', 'no')
-  })
-  joiner.watch(500)
-  await turn()
-  t.same(tried, [], 'alone, all are tried anyway')
-  state.alone = false
-  state.known = [seeds[1]]
-  t.equal(await turn(), 500)
-  t.same(tried, [seeds[2]])
-  state.known = [seeds[1], seeds[2]]
-  await turn()
-  t.equal(tried.length, 1, 'all are members')
-  t.equal(timers.length, 1, 'and it goes on watching')
-  state.known = []
-  const last = timers[0].callback
-  joiner.stop()
-  t.equal(timers.length, 0)
-  last()
-  for (let i = 0; i < 10; i++) await Promise.resolve()
-  t.equal(tried.length, 1)
-  t.equal(timers.length, 0)
-})
+t.test(
+  'the joiner watches for seeds that are not members, and tries one per interval',
+  async (t) => {
+    const { joiner, timers, tried, state, turn } = joinerWith(async () => {
+      throw new GyreError('JOIN_REFUSED', 'no')
+    })
+    joiner.watch(500)
+    await turn()
+    t.same(tried, [], 'alone, all are tried anyway')
+    state.alone = false
+    state.known = [seeds[1]]
+    t.equal(await turn(), 500)
+    t.same(tried, [seeds[2]])
+    state.known = [seeds[1], seeds[2]]
+    await turn()
+    t.equal(tried.length, 1, 'all are members')
+    t.equal(timers.length, 1, 'and it goes on watching')
+    state.known = []
+    const last = timers[0].callback
+    joiner.stop()
+    t.equal(timers.length, 0)
+    last()
+    for (let i = 0; i < 10; i++) await Promise.resolve()
+    t.equal(tried.length, 1)
+    t.equal(timers.length, 0)
+  },
+)
 
-t.test('a seed that somebody names is tried once, and its fault is told', async (t) => {
+t.test('joinVia() tries the given seed once and reports why it failed', async (t) => {
   const { joiner, tried } = joinerWith(async () => false)
   const lost = {
     find: async () => ({ endpoints: [], failures: [new GyreError('CLOSED', 'gone')] }),
@@ -198,7 +201,7 @@ t.test('a seed that somebody names is tried once, and its fault is told', async 
   t.same(tried, [seeds[1]])
 })
 
-t.test('a discovery that cannot end does not keep the member from ending', async (t) => {
+t.test('a discovery source that throws on unsubscribe does not block shutdown', async (t) => {
   const { joiner, discovery, reported } = joinerWith(async () => false)
   const fail = (code: 'CLOSED' | 'BUSY') => () => {
     throw new GyreError(code, 'no')
@@ -212,7 +215,7 @@ t.test('a discovery that cannot end does not keep the member from ending', async
   t.same(reported, ['CLOSED', 'BUSY'])
 })
 
-t.test('seeds that change are looked at at once', async (t) => {
+t.test('a change of the seed list triggers an immediate attempt', async (t) => {
   const { joiner, discovery, tried, state, reported, timers } = joinerWith(async () => false)
   let ends = 0
   let changed = (): void => {}
@@ -246,7 +249,7 @@ t.test('seeds that change are looked at at once', async (t) => {
   t.equal(timers.length, 0)
 })
 
-t.test('two clusters that meet through a wrong seed are told so, once', async (t) => {
+t.test('each member reports once that two clusters have merged through a wrong seed', async (t) => {
   await simulate({ nodes: 6, profile: 'lan' }, async (world) => {
     const faults: string[] = []
     const join = async (index: number, ...seeds: readonly number[]): Promise<Cluster> => {

@@ -28,13 +28,14 @@ import { fileSeeds } from '../../../lib/discovery/file.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { onWindows, posix } from '../../base/systems.js'
 
-// A file that a member says it has kept must be there after a loss of power: its text, and its name.
+// A file that a member reports as persisted must survive a power failure, so both the file and its
+// folder must be synced.
 
 type Call = 'sync of a file' | 'sync of the folder' | 'rename'
 
 /**
- * Writes down, in order, what reaches the disk while `work` runs. `fail` may throw in the place of the
- * system, or return a promise that the system waits for.
+ * Records the fsync and rename calls that are made while `work` runs, in order. `fail` runs before
+ * each call, and can throw to simulate an error or return a promise to simulate a slow disk.
  */
 async function callsDuring(
   work: () => unknown,
@@ -95,18 +96,22 @@ function made(t: Test, writeMsMax?: number) {
   return { folder, path, faults, snapshot }
 }
 
-t.test('snapshots and keyrings are kept once their folder is synced', posix, async (t) => {
-  const { folder, snapshot } = made(t)
-  t.same(await callsDuring(async () => t.ok(await snapshot.keep())), DURABLE, 'a snapshot')
-  const keys = pathTo(folder, 'keys')
-  t.same(await callsDuring(() => writeKeyring(keys, [parseKey(newKey())])), DURABLE, 'a keyring')
-  t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'], 'nothing is left beside them')
-  for (const name of ['keys', 'snapshot']) {
-    t.equal(statSync(pathTo(folder, name)).mode & 0o777, 0o600, `only we may read the ${name}`)
-  }
-})
+t.test(
+  'snapshots and keyrings are written with fsync, rename and an fsync of the folder',
+  posix,
+  async (t) => {
+    const { folder, snapshot } = made(t)
+    t.same(await callsDuring(async () => t.ok(await snapshot.keep())), DURABLE, 'a snapshot')
+    const keys = pathTo(folder, 'keys')
+    t.same(await callsDuring(() => writeKeyring(keys, [parseKey(newKey())])), DURABLE, 'a keyring')
+    t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'], 'nothing is left beside them')
+    for (const name of ['keys', 'snapshot']) {
+      t.equal(statSync(pathTo(folder, name)).mode & 0o777, 0o600, `only we may read the ${name}`)
+    }
+  },
+)
 
-t.test('a file that Windows holds for a moment is replaced within a second', posix, async (t) => {
+t.test('a rename is retried on Windows while the file is briefly locked', posix, async (t) => {
   const { folder, snapshot } = made(t)
   const keys = pathTo(folder, 'keys')
   const held = (times: number) => {
@@ -133,7 +138,7 @@ t.test('a file that Windows holds for a moment is replaced within a second', pos
 })
 
 t.test(
-  'a folder that cannot be synced is no failure, a disk that fails is one',
+  'an unsupported folder sync is ignored, but an I/O error fails the write',
   posix,
   async (t) => {
     const { folder, faults, snapshot } = made(t)
@@ -159,7 +164,7 @@ t.test(
 )
 
 t.test(
-  'a change of keys waits two seconds for a disk at most, and counts only if it is kept',
+  'a key change times out on a hanging disk, and takes effect only if it is persisted',
   posix,
   async (t) => {
     const { folder } = made(t)
@@ -200,7 +205,10 @@ function noFault(t: Test): { readonly fault: (error: unknown) => void } {
   return { fault: (error) => void t.error(error) }
 }
 
-/** Fails in the place of the system the first time that it is called for this. */
+/**
+ * Returns a hook for `callsDuring` that throws an error with `code` on the first call of the given
+ * kind.
+ */
 function once(failing: Call, code: string): (call: Call) => void {
   let isDue = true
   return (call) => {
@@ -211,7 +219,7 @@ function once(failing: Call, code: string): (call: Call) => void {
 }
 
 t.test(
-  'a disk that hangs is no promise, and does not keep a member from ending',
+  'a snapshot write times out on a hanging disk and does not block shutdown',
   posix,
   async (t) => {
     const { path, faults, snapshot } = made(t, 20)
@@ -229,7 +237,7 @@ t.test(
       await end
     }
     await callsDuring(work, (call) => {
-      // Both writes come to their end, that of `keep` and that of `stop`.
+      // Wait until both writes have finished, the one from `keep()` and the one from `stop()`.
       if (call === 'sync of the folder' && ++synced === 2) noteEnd()
       return call === 'rename' ? hangs : undefined
     })
@@ -238,40 +246,45 @@ t.test(
   },
 )
 
-t.test('a file that is mounted is written where it lies', posix, async (t) => {
-  const { folder, path, faults, snapshot } = made(t)
-  const keys = pathTo(folder, 'keys')
-  const given = parseKey(newKey())
-  const contents = { snapshot: '', keys: `# ${'a long line '.repeat(20)}` }
-  for (const [name, text] of Object.entries(contents)) {
-    writeFileSync(pathTo(folder, name), text, { mode: 0o600 })
-  }
-  t.equal(readSnapshot(path, 'gyre', noFault(t)), NOTHING, 'an empty file is a new one')
-  const places = [path, keys].map((file) => statSync(file).ino)
-  const safe = ['sync of a file', 'rename', 'sync of the folder', 'sync of a file']
-  const keeps = async (): Promise<void> => void t.ok(await snapshot.keep())
-  t.same(await callsDuring(keeps, once('rename', 'EBUSY')), safe)
-  const writes = (): void => writeKeyring(keys, [given])
-  t.same(await callsDuring(writes, once('rename', 'EBUSY')), safe)
-  t.same(
-    [path, keys].map((file) => statSync(file).ino),
-    places,
-  )
-  t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
-  t.equal(readKeyring(keys)?.[0].id, given.id)
-  t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'])
+t.test(
+  'a bind-mounted file, which cannot be renamed over, is overwritten in place',
+  posix,
+  async (t) => {
+    const { folder, path, faults, snapshot } = made(t)
+    const keys = pathTo(folder, 'keys')
+    const given = parseKey(newKey())
+    const contents = { snapshot: '', keys: `# ${'a long line '.repeat(20)}` }
+    for (const [name, text] of Object.entries(contents)) {
+      writeFileSync(pathTo(folder, name), text, { mode: 0o600 })
+    }
+    t.equal(readSnapshot(path, 'gyre', noFault(t)), NOTHING, 'an empty file is a new one')
+    const places = [path, keys].map((file) => statSync(file).ino)
+    const safe = ['sync of a file', 'rename', 'sync of the folder', 'sync of a file']
+    const keeps = async (): Promise<void> => void t.ok(await snapshot.keep())
+    t.same(await callsDuring(keeps, once('rename', 'EBUSY')), safe)
+    const writes = (): void => writeKeyring(keys, [given])
+    t.same(await callsDuring(writes, once('rename', 'EBUSY')), safe)
+    t.same(
+      [path, keys].map((file) => statSync(file).ino),
+      places,
+    )
+    t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
+    t.equal(readKeyring(keys)?.[0].id, given.id)
+    t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'])
 
-  // A loss of power in the middle of that: the copy beside it is whole.
-  renameSync(path, `${path}.new`)
-  writeFileSync(path, '{"version":1,"clus')
-  t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
-  rmSync(`${path}.new`)
-  t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7, 'and was put in its place')
-  t.same(faults, [])
-})
+    // Simulate a power failure during the in-place write, which leaves a torn file and a complete
+    // ".new" copy.
+    renameSync(path, `${path}.new`)
+    writeFileSync(path, '{"version":1,"clus')
+    t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
+    rmSync(`${path}.new`)
+    t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7, 'and was put in its place')
+    t.same(faults, [])
+  },
+)
 
 t.test(
-  'a snapshot is kept on a full disk, too, while it has the room that it needs',
+  'a snapshot is overwritten in place on a full disk if the file does not need to grow',
   posix,
   async (t) => {
     const { path, faults, snapshot } = made(t)
@@ -292,7 +305,7 @@ t.test(
   },
 )
 
-t.test('a file of seeds is watched under the whole name of its folder', posix, async (t) => {
+t.test('a seed file is watched through the real path of its folder', posix, async (t) => {
   const { folder: dir } = made(t)
   mkdirSync(pathTo(dir, 'long name'))
   symlinkSync('long name', pathTo(dir, 'LONGNA~1'))

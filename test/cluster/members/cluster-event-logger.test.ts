@@ -9,14 +9,16 @@ import type { LogFields, Logger } from '../../../lib/index.js'
 import { systemRuntime, EventNotifier } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'
 
-/** A logger of pino, and the lines that it has written, without what pino adds. */
+/**
+ * Returns a pino logger and the entries that it has written, without timestamp, pid and hostname.
+ */
 function log(): { readonly logger: Logger; readonly lines: LogFields[] } {
   const lines: LogFields[] = []
   const write = (line: string): void => void lines.push(JSON.parse(line) as LogFields)
   return { logger: pino({ base: null, timestamp: false, level: 'debug' }, { write }), lines }
 }
 
-t.test('the log tells the life of a cluster, for people and for programs', async (t) => {
+t.test('membership and ring events are logged with a message and structured fields', async (t) => {
   const { logger, lines } = log()
   await simulate({ nodes: 3, seed: 1 }, async (world) => {
     const [a, b, c] = [
@@ -47,7 +49,7 @@ t.test('the log tells the life of a cluster, for people and for programs', async
   t.match(death, { cluster: 'shop', by: 'a', event: 'member', member: 'b', was: 'suspect' })
 })
 
-t.test('a logger that takes the text first writes the sentences all the same', (t) => {
+t.test('a logger that expects the message as its first argument receives the message', (t) => {
   const lines: string[] = []
   const info = (text: unknown): void => void lines.push(`${text as string}`)
   const notifier = new EventNotifier(new EventEmitter(), { info, warn: info, error: info })
@@ -56,7 +58,7 @@ t.test('a logger that takes the text first writes the sentences all the same', (
   t.end()
 })
 
-t.test('half of a large cluster that goes is a few lines', (t) => {
+t.test('a mass failure is summarised in a few log lines', (t) => {
   const { logger, lines } = log()
   const due: (() => void)[] = []
   const after = (_ms: number, callback: () => void): (() => void) => {
@@ -92,7 +94,7 @@ t.test('half of a large cluster that goes is a few lines', (t) => {
   t.end()
 })
 
-t.test('a logger that throws ends nothing', async (t) => {
+t.test('a logger that throws or rejects causes only a process warning', async (t) => {
   const fails = (): never => {
     throw new Error('the disk is full')
   }
@@ -110,7 +112,7 @@ t.test('a logger that throws ends nothing', async (t) => {
   notifier.log('debug', {}, 'what this logger does not take')
 })
 
-t.test('a logger may end the member', async (t) => {
+t.test('a logger may call leave() on the member', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const info = ({ event }: LogFields): void => {
       if (event === 'member' || event === 'leaving') void a.leave()
@@ -123,7 +125,7 @@ t.test('a logger may end the member', async (t) => {
   })
 })
 
-t.test('a console gets sentences', async (t) => {
+t.test('a Console logger receives plain messages', async (t) => {
   const written = new PassThrough()
   const logger = new Console(written, written)
   await simulate({ nodes: 1 }, async (world) => {

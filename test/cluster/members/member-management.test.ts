@@ -10,51 +10,60 @@ import { simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../base/parts.js'
 import t from 'tap'
 
-t.test('traits that a listener changes are those that hold', async (t) => {
-  await simulate({ nodes: 1 }, async (world) => {
-    const one = await world.join(0)
-    one.once('member', () => one.setTraits({ weight: 5 }))
-    for (const weight of [2, 5, 2]) {
-      one.setTraits({ weight })
-      await world.sleep(10)
-    }
-    t.equal(one.self.weight, 2)
-  })
-})
-
-t.test('traits are checked, and what cannot be read says nothing', async (t) => {
-  await simulate({ nodes: 1 }, async (world) => {
-    const one = await world.join(0)
-    const wrong: [object, RegExp][] = [
-      [{ roles: 'web' }, /roles: expected an array of strings, got "web"/],
-      [{ roles: [''] }, /roles: expected a string of 1…128 bytes, got ""/],
-      [{ zone: 'x'.repeat(129) }, /zone/],
-      [{ host: 5 }, /host: expected a string of 1…128 bytes, got 5/],
-      [{ meta: 'text' }, /meta: expected a Uint8Array/],
-      [{ meta: new Uint8Array(1_025) }, /in all, got 1028/],
-    ]
-    for (const [traits, message] of wrong) {
-      t.throws(() => one.setTraits(traits), { code: 'BAD_OPTION', message })
-    }
-    t.same(decodeTraits(Uint8Array.of(255, 255, 255)), NO_TRAITS)
-    t.same(decodeTraits(encodeTraits(NO_TRAITS)), NO_TRAITS)
-    t.same(decodeTraits(Uint8Array.of(0x12, 0x01, 0xff)).weight, 1)
-  })
-})
-
-t.test('a member joins over one more seed, unless that is of another cluster', async (t) => {
-  await simulate({ nodes: 3 }, async (world) => {
-    const [one, other] = [await world.join(0, { seeds: [] }), await world.join(1, { seeds: [] })]
-    const stranger = await world.join(2, { seeds: [], cluster: 'other' })
-    await t.rejects(one.join(stranger.self.endpoint), { code: 'JOIN_REFUSED' })
-    t.equal(one.members.length, 1)
-    await one.join(other.self.endpoint)
-    await world.until(() => other.members.length === 2, 5_000)
-  })
-})
+t.test(
+  'setTraits() can be called from a member listener without losing later changes',
+  async (t) => {
+    await simulate({ nodes: 1 }, async (world) => {
+      const one = await world.join(0)
+      one.once('member', () => one.setTraits({ weight: 5 }))
+      for (const weight of [2, 5, 2]) {
+        one.setTraits({ weight })
+        await world.sleep(10)
+      }
+      t.equal(one.self.weight, 2)
+    })
+  },
+)
 
 t.test(
-  'a member that is scrapped is forgotten everywhere, and comes back if it lives',
+  'invalid traits are rejected, and undecodable traits fall back to the defaults',
+  async (t) => {
+    await simulate({ nodes: 1 }, async (world) => {
+      const one = await world.join(0)
+      const wrong: [object, RegExp][] = [
+        [{ roles: 'web' }, /roles: expected an array of strings, got "web"/],
+        [{ roles: [''] }, /roles: expected a string of 1…128 bytes, got ""/],
+        [{ zone: 'x'.repeat(129) }, /zone/],
+        [{ host: 5 }, /host: expected a string of 1…128 bytes, got 5/],
+        [{ meta: 'text' }, /meta: expected a Uint8Array/],
+        [{ meta: new Uint8Array(1_025) }, /in all, got 1028/],
+      ]
+      for (const [traits, message] of wrong) {
+        t.throws(() => one.setTraits(traits), { code: 'BAD_OPTION', message })
+      }
+      t.same(decodeTraits(Uint8Array.of(255, 255, 255)), NO_TRAITS)
+      t.same(decodeTraits(encodeTraits(NO_TRAITS)), NO_TRAITS)
+      t.same(decodeTraits(Uint8Array.of(0x12, 0x01, 0xff)).weight, 1)
+    })
+  },
+)
+
+t.test(
+  'join() connects through an additional seed unless it belongs to another cluster',
+  async (t) => {
+    await simulate({ nodes: 3 }, async (world) => {
+      const [one, other] = [await world.join(0, { seeds: [] }), await world.join(1, { seeds: [] })]
+      const stranger = await world.join(2, { seeds: [], cluster: 'other' })
+      await t.rejects(one.join(stranger.self.endpoint), { code: 'JOIN_REFUSED' })
+      t.equal(one.members.length, 1)
+      await one.join(other.self.endpoint)
+      await world.until(() => other.members.length === 2, 5_000)
+    })
+  },
+)
+
+t.test(
+  'forget() removes a faulty member everywhere, and the member returns if it is alive',
   async (t) => {
     await simulate({ nodes: 4 }, async (world) => {
       const protocol = { tombstoneMs: 60_000 }
@@ -88,7 +97,7 @@ t.test(
 
 for (const isSigned of [false, true]) {
   t.test(
-    `with identities, only the operator ${isSigned ? 'signs' : 'says'} that one is gone`,
+    `with identities, forget() requires the operator's ${isSigned ? 'signature' : 'secret'}`,
     async (t) => {
       const [secret, other] = [newIdentity(), newIdentity()]
       const operator = new SigningIdentity({ secret }).publicKey
@@ -131,7 +140,7 @@ for (const isSigned of [false, true]) {
   )
 }
 
-t.test('missing file descriptors are told once a minute', async (t) => {
+t.test('running out of file descriptors is reported at most once a minute', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [one] = await world.joinAll()
     const faults: string[] = []
@@ -148,7 +157,7 @@ t.test('missing file descriptors are told once a minute', async (t) => {
   })
 })
 
-t.test('a key that was seen with an id is known after a restart', async (t) => {
+t.test('the public key that is pinned to a member id survives a restart', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'gyre-pins-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const snapshot = join(folder, 'snapshot')
@@ -160,7 +169,7 @@ t.test('a key that was seen with an id is known after a restart', async (t) => {
     await first.leave()
     world.kill(1)
     const again = await world.join(0, { identity, snapshot, seeds: [] })
-    // Somebody else comes with the name of the member that was there.
+    // A process with a different identity tries to join under the id of the earlier member.
     await t.rejects(world.join(1, { identity: newIdentity(), seeds: [again.self.endpoint] }), {
       code: 'JOIN_REFUSED',
       message: /BAD_IDENTITY/,
@@ -173,7 +182,7 @@ t.test('a key that was seen with an id is known after a restart', async (t) => {
   t.match(faults, [/pins: invalid public key/])
 })
 
-t.test('a member whose key is trusted no longer is shut out', async (t) => {
+t.test('a member whose public key is removed from the trusted list is evicted', async (t) => {
   const secrets = [0, 1, 2, 3].map(() => newIdentity())
   const listed = secrets.map((secret, i) => [
     `node-${i}`,
@@ -197,7 +206,8 @@ t.test('a member whose key is trusted no longer is shut out', async (t) => {
       t.equal(one.members.length, 3)
       t.equal(one.member('node-3')?.state, 'left')
     }
-    // By mistake nobody is trusted; then all are again, and come back by themselves.
+    // An operator clears the trusted list by mistake. Once the list is restored, the members
+    // reconnect automatically.
     healthy[1].trust({})
     t.equal(healthy[1].members.length, 1)
     for (const wrong of [null, undefined, [], 'a']) {
@@ -206,7 +216,7 @@ t.test('a member whose key is trusted no longer is shut out', async (t) => {
     t.throws(() => healthy[1].forget(null as never), { code: 'BAD_OPTION', message: /got null/ })
     healthy[1].trust(others)
     await world.until(() => healthy.every(({ members }) => members.length === 3), 20_000)
-    // Its machine is set up anew, with another identity.
+    // The evicted member's machine is reinstalled and joins with a new identity.
     const identity = newIdentity()
     const trusted = { ...others, 'node-3': new SigningIdentity({ secret: identity }).publicKey }
     for (const one of healthy) one.trust(trusted)

@@ -6,7 +6,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text)
 
 const text = (body?: Uint8Array): string => Buffer.from(body ?? []).toString()
 
-/** A cluster of so many in virtual time, all of whom see all. */
+/** Runs `main` in a simulated cluster of `nodes` members, once every member sees all others. */
 function inCluster(
   nodes: number,
   main: (world: SimulatedWorld, clusters: Cluster[]) => Promise<void>,
@@ -20,8 +20,8 @@ function inCluster(
   })
 }
 
-t.test('Sending', async (t) => {
-  t.test('in a datagram, and over a stream', async (t) => {
+t.test('send()', async (t) => {
+  t.test('delivers a message over UDP, or over TCP if it is reliable', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const got: Message[] = []
       const remove = b.handle('news', (message) => void got.push(message))
@@ -45,7 +45,7 @@ t.test('Sending', async (t) => {
     })
   })
 
-  t.test('what is wrong is told at once', async (t) => {
+  t.test('and the related methods reject invalid arguments and calls after leave()', async (t) => {
     await inCluster(2, async (_world, [a, b]) => {
       const big = new Uint8Array(1_400)
       const huge = new Uint8Array(9 * 1_024 * 1_024)
@@ -76,30 +76,33 @@ t.test('Sending', async (t) => {
   })
 })
 
-t.test('Requests', async (t) => {
-  t.test('are answered, in any order, by others and by ourselves', async (t) => {
-    await inCluster(3, async (world, [a, b]) => {
-      for (const one of [a, b]) {
-        one.handle('double', async ({ body }) => {
-          await world.sleep(100 - body[0])
-          return Uint8Array.of(2 * body[0])
-        })
-      }
-      const answers = [1, 50, 99].map((n) => a.request('node-1', 'double', Uint8Array.of(n)))
-      t.same(
-        (await Promise.all(answers)).map(([n]) => n),
-        [2, 100, 198],
-      )
-      t.same([...(await b.request('node-1', 'double', Uint8Array.of(4)))], [8])
-      const large = new Uint8Array(1_000_000).fill(7)
-      b.handle('echo', ({ body }) => body)
-      t.equal((await a.request(b.self, 'echo', large)).length, large.length)
-      b.handle('nothing', () => {})
-      t.equal((await a.request(b.self, 'nothing', large)).length, 0)
-    })
-  })
+t.test('requests', async (t) => {
+  t.test(
+    'receive responses in any order, from other members and from the sender itself',
+    async (t) => {
+      await inCluster(3, async (world, [a, b]) => {
+        for (const one of [a, b]) {
+          one.handle('double', async ({ body }) => {
+            await world.sleep(100 - body[0])
+            return Uint8Array.of(2 * body[0])
+          })
+        }
+        const answers = [1, 50, 99].map((n) => a.request('node-1', 'double', Uint8Array.of(n)))
+        t.same(
+          (await Promise.all(answers)).map(([n]) => n),
+          [2, 100, 198],
+        )
+        t.same([...(await b.request('node-1', 'double', Uint8Array.of(4)))], [8])
+        const large = new Uint8Array(1_000_000).fill(7)
+        b.handle('echo', ({ body }) => body)
+        t.equal((await a.request(b.self, 'echo', large)).length, large.length)
+        b.handle('nothing', () => {})
+        t.equal((await a.request(b.self, 'nothing', large)).length, 0)
+      })
+    },
+  )
 
-  t.test('fail with what went wrong', async (t) => {
+  t.test('fail with an error code that identifies the cause', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const faults: string[] = []
       b.on('fault', (error) => void faults.push(error.message))
@@ -129,7 +132,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('end with their deadline, or when the caller wants no more', async (t) => {
+  t.test('fail when they time out or when the caller aborts them', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const ended: string[] = []
       b.handle('slow', async ({ signal }) => {
@@ -152,7 +155,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('or while the channel is still to be opened', async (t) => {
+  t.test('can time out or be aborted while the connection is still opening', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const heal = world.cut([0], [1, 2])
       const early = a.request(b.id, 't', bytes(''), { timeoutMs: 300 })
@@ -166,7 +169,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('learn at once that the other one is gone', async (t) => {
+  t.test('fail promptly if the target crashes or leaves', async (t) => {
     await inCluster(4, async (world, [a, b, c]) => {
       for (const one of [b, c]) one.handle('never', () => new Promise<void>(() => {}))
       const crash = a.request(b.id, 'never', bytes(''), { timeoutMs: 60_000 })
@@ -187,7 +190,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('are turned away where too many are under way', async (t) => {
+  t.test('are rejected with BUSY if too many are in flight', async (t) => {
     await inCluster(2, async (_world, [a, b]) => {
       b.handle('never', () => new Promise<void>(() => {}))
       const control = new AbortController()
@@ -202,7 +205,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('can go on with their bytes and their signal', async (t) => {
+  t.test('copy their body and reject an invalid signal', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       b.handle('echo', ({ body }) => body)
       const body = Buffer.from('hello')
@@ -223,7 +226,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('of which a member has begun one are not told to try again', async (t) => {
+  t.test('fail with HANDLER_FAILED instead of BUSY if a nested request is rejected', async (t) => {
     await inCluster(3, async (world, [a, b, c]) => {
       c.handle('never', () => new Promise<void>(() => {}))
       b.handle('nested', () => b.request(c.id, 'never', bytes('')))
@@ -250,7 +253,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('are answered before a member has left, and end when it closes', async (t) => {
+  t.test('are completed before the target leaves, and fail when the member closes', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       b.handle('slow', () => world.sleep(1_000).then(() => bytes('done')))
       b.handle('never', () => new Promise<void>(() => {}))
@@ -270,7 +273,7 @@ t.test('Requests', async (t) => {
     })
   })
 
-  t.test('idle channels are closed, and opened again', async (t) => {
+  t.test('succeed after an idle channel has been closed', async (t) => {
     await inCluster(2, async (world, [a, b]) => {
       b.handle('echo', ({ body }) => body)
       const echo = async (): Promise<string> => text(await a.request(b.id, 'echo', bytes('x')))
@@ -283,42 +286,45 @@ t.test('Requests', async (t) => {
   })
 })
 
-t.test('Queries', async (t) => {
-  t.test('are answered by all that pass the filter, as they come', async (t) => {
-    await inCluster(5, async (world, clusters) => {
-      clusters.forEach((one, i) => {
-        one.handle('who', async () => {
-          await world.sleep(100 * (5 - i))
-          return bytes(one.id)
+t.test('queries', async (t) => {
+  t.test(
+    'yield the responses of all members that pass the filter, in order of arrival',
+    async (t) => {
+      await inCluster(5, async (world, clusters) => {
+        clusters.forEach((one, i) => {
+          one.handle('who', async () => {
+            await world.sleep(100 * (5 - i))
+            return bytes(one.id)
+          })
         })
+        const all: string[] = []
+        for await (const { body } of clusters[0].query('who', bytes(''))) {
+          all.push(text(body))
+          // More responses arrive while the loop is processing this one.
+          await world.sleep(150)
+        }
+        t.same(all, ['node-4', 'node-3', 'node-2', 'node-1', 'node-0'])
+        const filter = ({ id }: { readonly id: string }): boolean => id !== 'node-4'
+        const some: Answer[] = []
+        const { signal } = new AbortController()
+        for await (const answer of clusters[0].query('who', bytes(''), { filter, signal })) {
+          some.push(answer)
+          if (some.length === 2) break
+        }
+        t.same(
+          some.map(({ member }) => member),
+          ['node-3', 'node-2'],
+        )
+        const failed: Answer[] = []
+        for await (const answer of clusters[0].query('what', bytes(''))) failed.push(answer)
+        t.ok(failed.every(({ error }) => (error as { code?: string }).code === 'NO_HANDLER'))
+        t.equal(failed.length, 5)
       })
-      const all: string[] = []
-      for await (const { body } of clusters[0].query('who', bytes(''))) {
-        all.push(text(body))
-        // Others answer while this one is looked at.
-        await world.sleep(150)
-      }
-      t.same(all, ['node-4', 'node-3', 'node-2', 'node-1', 'node-0'])
-      const filter = ({ id }: { readonly id: string }): boolean => id !== 'node-4'
-      const some: Answer[] = []
-      const { signal } = new AbortController()
-      for await (const answer of clusters[0].query('who', bytes(''), { filter, signal })) {
-        some.push(answer)
-        if (some.length === 2) break
-      }
-      t.same(
-        some.map(({ member }) => member),
-        ['node-3', 'node-2'],
-      )
-      const failed: Answer[] = []
-      for await (const answer of clusters[0].query('what', bytes(''))) failed.push(answer)
-      t.ok(failed.every(({ error }) => (error as { code?: string }).code === 'NO_HANDLER'))
-      t.equal(failed.length, 5)
-    })
-  })
+    },
+  )
 })
 
-t.test('a request to oneself ends in time, too', async (t) => {
+t.test('a request to the member itself can also time out or be aborted', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.join(0, { seeds: [] })
     const signals: AbortSignal[] = []

@@ -10,33 +10,36 @@ import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-t.test('A channel', async (t) => {
-  t.test('serves a bounded number of calls, and aborts what is under way at its end', async (t) => {
-    const stream = new HandStream()
-    const aborted: number[] = []
-    const serve = (call: Call, { signal }: Abortable): Promise<never> => {
-      signal.addEventListener('abort', () => aborted.push(call.id))
-      return new Promise(() => {})
-    }
-    const done = serveCalls(stream, systemRuntime, serve)
-    for (let id = 1; id <= 1_025; id++) {
-      const call = { id, kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000 }
-      stream.give(encodeStream({ call }))
-      await Promise.resolve()
-    }
-    await turns()
-    const reply = decodeStream(stream.sent[0])
-    t.match(reply, { reply: { id: 1_025, failure: 'BUSY' } })
-    stream.give(encodeStream({ cancel: { id: 7 } }))
-    stream.give(encodeStream({ cancel: { id: 4_711 } }))
-    await turns()
-    t.same(aborted, [7])
-    stream.give(encodeStream({ watching: {} }))
-    await done
-    t.equal(aborted.length, 1_024)
-  })
+t.test('an RPC channel', async (t) => {
+  t.test(
+    'limits the number of concurrent calls, and aborts in-flight calls when it closes',
+    async (t) => {
+      const stream = new HandStream()
+      const aborted: number[] = []
+      const serve = (call: Call, { signal }: Abortable): Promise<never> => {
+        signal.addEventListener('abort', () => aborted.push(call.id))
+        return new Promise(() => {})
+      }
+      const done = serveCalls(stream, systemRuntime, serve)
+      for (let id = 1; id <= 1_025; id++) {
+        const call = { id, kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000 }
+        stream.give(encodeStream({ call }))
+        await Promise.resolve()
+      }
+      await turns()
+      const reply = decodeStream(stream.sent[0])
+      t.match(reply, { reply: { id: 1_025, failure: 'BUSY' } })
+      stream.give(encodeStream({ cancel: { id: 7 } }))
+      stream.give(encodeStream({ cancel: { id: 4_711 } }))
+      await turns()
+      t.same(aborted, [7])
+      stream.give(encodeStream({ watching: {} }))
+      await done
+      t.equal(aborted.length, 1_024)
+    },
+  )
 
-  t.test('ends with a call whose id is taken, or whose body is too long', async (t) => {
+  t.test('closes if a call reuses an id or has an oversized body', async (t) => {
     const call = { id: 1, kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000 }
     for (const odd of [call, { ...call, id: 2, body: new Uint8Array(10 * 2 ** 20) }]) {
       const stream = new HandStream()
@@ -47,7 +50,7 @@ t.test('A channel', async (t) => {
     }
   })
 
-  t.test('does not serve a peer that does not take the answers', async (t) => {
+  t.test('stops serving a peer that does not read its responses', async (t) => {
     const stream = new HandStream()
     let take = (): void => {}
     const untaken = new Promise<void>((resolve) => void (take = resolve))
@@ -74,38 +77,41 @@ t.test('A channel', async (t) => {
     await done
   })
 
-  t.test('sends long answers one after another', async (t) => {
-    const stream = new HandStream()
-    const waits: (() => void)[] = []
-    let isFull = false
-    const taken = (): Promise<void> | undefined => {
-      return isFull ? new Promise((resolve) => void waits.push(resolve)) : undefined
-    }
-    const answers: (() => void)[] = []
-    const reply = { failure: '', reason: '', body: bytes('long') }
-    const serve = (): Promise<typeof reply> =>
-      new Promise((resolve) => void answers.push(() => resolve(reply)))
-    const done = serveCalls(Object.assign(stream, { taken }), systemRuntime, serve)
-    for (const id of [1, 2, 3]) {
-      stream.give(
-        encodeStream({ call: { id, kind: 0, topic: 't', body: bytes(''), timeoutMs: 9e3 } }),
-      )
-    }
-    await turns()
-    isFull = true
-    for (const answer of answers) answer()
-    stream.give(encodeStream({ cancel: { id: 3 } }))
-    await turns()
-    t.equal(stream.sent.length, 0)
-    isFull = false
-    for (const take of waits) take()
-    await turns()
-    t.equal(stream.sent.length, 2, 'and those that nobody waits for any more, not at all')
-    stream.give(undefined)
-    await done
-  })
+  t.test(
+    'applies backpressure to responses, and drops the responses to cancelled calls',
+    async (t) => {
+      const stream = new HandStream()
+      const waits: (() => void)[] = []
+      let isFull = false
+      const taken = (): Promise<void> | undefined => {
+        return isFull ? new Promise((resolve) => void waits.push(resolve)) : undefined
+      }
+      const answers: (() => void)[] = []
+      const reply = { failure: '', reason: '', body: bytes('long') }
+      const serve = (): Promise<typeof reply> =>
+        new Promise((resolve) => void answers.push(() => resolve(reply)))
+      const done = serveCalls(Object.assign(stream, { taken }), systemRuntime, serve)
+      for (const id of [1, 2, 3]) {
+        stream.give(
+          encodeStream({ call: { id, kind: 0, topic: 't', body: bytes(''), timeoutMs: 9e3 } }),
+        )
+      }
+      await turns()
+      isFull = true
+      for (const answer of answers) answer()
+      stream.give(encodeStream({ cancel: { id: 3 } }))
+      await turns()
+      t.equal(stream.sent.length, 0)
+      isFull = false
+      for (const take of waits) take()
+      await turns()
+      t.equal(stream.sent.length, 2, 'and those that nobody waits for any more, not at all')
+      stream.give(undefined)
+      await done
+    },
+  )
 
-  t.test('makes room for another one if there are many', async (t) => {
+  t.test('is evicted from a full pool if it is the least recently used idle channel', async (t) => {
     const streams = new Map<string, HandStream>()
     const channels = new ChannelPool({
       runtime: systemRuntime,
@@ -136,7 +142,7 @@ t.test('A channel', async (t) => {
     channels.stop()
   })
 
-  t.test('gives a sign of life before a call is risked on it after a pause', async (t) => {
+  t.test('is checked for liveness before it is reused after an idle period', async (t) => {
     let now = 0
     const rest = async () => {
       for (let i = 0; i < 5; i++) await turns()
@@ -187,7 +193,7 @@ t.test('A channel', async (t) => {
     channels.stop()
   })
 
-  t.test('sends forwarded requests one for another once 1,024 are under way', async (t) => {
+  t.test('queues forwarded requests while 1,024 calls are in flight', async (t) => {
     let now = 0
     const timers: { readonly at: number; readonly ring: () => void }[] = []
     const after = (ms: number, ring: () => void) => {
@@ -246,7 +252,7 @@ t.test('A channel', async (t) => {
     await ended
   })
 
-  t.test('holds back forwarded requests whose bodies have more than 64 MiB', async (t) => {
+  t.test('queues forwarded requests while more than 64 MiB of bodies are in flight', async (t) => {
     const stream = new HandStream()
     const channel = new RpcChannel(stream, systemRuntime, 'b')
     void channel.run()
@@ -265,14 +271,14 @@ t.test('A channel', async (t) => {
     t.same(new Set(lost), new Set(['CALL_LOST']))
   })
 
-  t.test('that has ended takes no more calls', async (t) => {
+  t.test('rejects calls after it has closed', async (t) => {
     const channel = new RpcChannel(new HandStream(), systemRuntime, 'b')
     channel.close()
     const outgoing = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 1_000, signal: undefined }
     await t.rejects(channel.call(outgoing), { code: 'UNREACHABLE' })
   })
 
-  t.test('is not opened by another member, or a silent one', async (t) => {
+  t.test('fails to open if the peer rejects the handshake or closes the connection', async (t) => {
     const stream = new HandStream()
     const channels = new ChannelPool({
       runtime: systemRuntime,
@@ -292,7 +298,7 @@ t.test('A channel', async (t) => {
   })
 
   t.test(
-    'is opened to live members of this cluster that mean us, and to nobody else',
+    'is accepted only from a live member of the same cluster that addresses this member',
     async (t) => {
       await simulate({ nodes: 2 }, async (world) => {
         const [a, b] = await world.joinAll()
@@ -314,7 +320,7 @@ t.test('A channel', async (t) => {
           const reply = await stream.receive(1_000)
           const message = reply && decodeStream(reply)
           if (message && 'channelOpened' in message) refusals.push(message.channelOpened.refusal)
-          // Of a kind that only a later version knows.
+          // Kind 9 stands for a kind of call that only a future version knows.
           const call = { id: 1, kind: 9, topic: 't', body: bytes(''), timeoutMs: 1_000 }
           stream.send(encodeStream({ call }))
           await world.sleep(50)

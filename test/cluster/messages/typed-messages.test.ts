@@ -2,7 +2,7 @@ import t from 'tap'
 import { json, type Codec, type GyreError } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 
-// Messages, requests and state with values instead of bytes.
+// These tests cover topics, routes and shared state that use a codec to carry typed values.
 
 interface Price {
   readonly item: string
@@ -18,7 +18,7 @@ const number: Codec<number> = {
   decode: (bytes) => Buffer.from(bytes).readDoubleBE(),
 }
 
-t.test('a topic carries values both ways', async (t) => {
+t.test('a topic encodes and decodes messages, requests and responses', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const clusters = await world.joinAll()
     await world.until(() => clusters.every(({ members }) => members.length === 3), 10_000)
@@ -52,13 +52,13 @@ t.test('a topic carries values both ways', async (t) => {
   })
 })
 
-t.test('JSON stands for undefined by no bytes', async (t) => {
+t.test('the JSON codec encodes undefined as an empty body', async (t) => {
   const { encode, decode } = json<number | undefined>()
   t.equal(encode(undefined).length, 0)
   t.same([decode(encode(undefined)), decode(encode(7))], [undefined, 7])
 })
 
-t.test('what a codec cannot read is told on both sides', async (t) => {
+t.test('a decoding error is reported to both the sender and the receiver', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2 && b.members.length === 2, 10_000)
@@ -80,7 +80,7 @@ t.test('what a codec cannot read is told on both sides', async (t) => {
   })
 })
 
-t.test('so do the routes of a ring', async (t) => {
+t.test('a ring route encodes and decodes requests and responses', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const rings = (await world.joinAll()).map((one) => one.ring('shop', { slots: 16 }))
     for (const ring of rings) {
@@ -97,7 +97,7 @@ t.test('so do the routes of a ring', async (t) => {
   })
 })
 
-t.test('entries of the state have values, and tell who has them', async (t) => {
+t.test('a shared state entry holds typed values and lists them by member', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const [a, b, c] = await world.joinAll()
     const loads = [a, b, c].map(({ state }) => state.entry<number>('load'))
@@ -111,7 +111,7 @@ t.test('entries of the state have values, and tell who has them', async (t) => {
     ])
     t.same([loads[2].get(), loads[2].get('node-1')], [undefined, 0])
     t.same([...c.state.holders('other').keys()], ['node-1'])
-    // What cannot be read is as if it were not there.
+    // A value that cannot be decoded is treated as absent.
     a.state.set('load', Buffer.from('{'))
     await world.until(() => loads[2].all().size === 1, 10_000)
     t.equal(loads[2].get('node-0'), undefined)

@@ -4,7 +4,7 @@ import { runsOnRing, type RunsOnRing } from '../../../lib/adapters/cron.js'
 import type { Cluster, ClusterRing, ClusterRingOptions } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 
-/** Simulated members, each with a coordinator. */
+/** Opens the "schedules" ring on each simulated member and creates a cron coordinator for it. */
 const coordinators = (
   clusters: readonly Cluster[],
   options: ClusterRingOptions = {},
@@ -18,75 +18,78 @@ const keyAt = (second: number): string => {
   return `node-cron:report:12:2025-11-22T10:00:${String(second).padStart(2, '0')}.000Z`
 }
 
-t.test('each run is done once, while clocks differ and its job moves', async (t) => {
-  await simulate({ nodes: 3, seed: 3 }, async (world) => {
-    const clusters = await world.joinAll()
-    const all = coordinators(clusters)
-    await Promise.all(all.map(({ ring }) => ring.settled()))
-    const counts: number[] = []
-    for (let second = 0; second < 30; second++) {
-      // The job moves at about the time of the run.
-      const owner = clusters.find((_, i) => all[i].ring.owns('node-cron:report:12'))
-      for (const one of clusters) if (one !== owner) one.setTraits({ weight: 1 })
-      void world.sleep(second * 10).then(() => owner?.setTraits({ weight: 0 }))
-      const asked = all.map(async ({ shouldRun }, i) => {
-        await world.sleep(150 * i)
-        return shouldRun(keyAt(second))
-      })
-      counts.push((await Promise.all(asked)).filter(Boolean).length)
-    }
-    t.same(new Set(counts), new Set([1]), counts.join(' '))
-  })
-})
-
-for (const mode of ['available', 'majority'] as const) {
-  t.test(`a run whose owner has died is done by the next one: ${mode}`, async (t) => {
-    await simulate({ nodes: 4, seed: 5 }, async (world) => {
-      const clusters = await world.joinAll()
-      const voters = clusters.map(({ id }) => id)
-      const all = coordinators(clusters, mode === 'majority' ? { mode, voters } : {})
-      await Promise.all(all.map(({ ring }) => ring.settled()))
-      const dead = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
-      t.ok(await all[dead].shouldRun(keyAt(0)), 'it begins a run, and dies in it')
-      world.kill(dead)
-      const alive = all.filter((_, i) => i !== dead)
-      const ran = async (second: number): Promise<number> => {
-        const asked = await Promise.all(alive.map(({ shouldRun }) => shouldRun(keyAt(second))))
-        return asked.filter(Boolean).length
-      }
-      t.same([await ran(0), await ran(1)], [0, 1])
-    })
-  })
-}
-
 t.test(
-  'what is asked twice is answered once, and an owner that has just changed is asked again',
+  'each scheduled run executes exactly once while clocks differ and the job changes owner',
   async (t) => {
-    await simulate({ nodes: 1 }, async (world) => {
-      const [{ ring, shouldRun }] = coordinators([await world.join(0)])
-      await ring.settled()
-      const both = await Promise.all([shouldRun(keyAt(0)), shouldRun(keyAt(0))])
-      t.same(both.toSorted(), [false, true])
-      await world.sleep(61_000)
-      t.ok(await shouldRun(keyAt(1)), 'and what is old is forgotten')
-      // A slot that is on its way holds runs up: both are let go at one time.
-      const later = async (_key: unknown, work: () => unknown): Promise<unknown> => {
-        await world.sleep(10)
-        return work()
+    await simulate({ nodes: 3, seed: 3 }, async (world) => {
+      const clusters = await world.joinAll()
+      const all = coordinators(clusters)
+      await Promise.all(all.map(({ ring }) => ring.settled()))
+      const counts: number[] = []
+      for (let second = 0; second < 30; second++) {
+        // Setting the owner's weight to 0 moves the job at about the time when the run is due.
+        const owner = clusters.find((_, i) => all[i].ring.owns('node-cron:report:12'))
+        for (const one of clusters) if (one !== owner) one.setTraits({ weight: 1 })
+        void world.sleep(second * 10).then(() => owner?.setTraits({ weight: 0 }))
+        const asked = all.map(async ({ shouldRun }, i) => {
+          await world.sleep(150 * i)
+          return shouldRun(keyAt(second))
+        })
+        counts.push((await Promise.all(asked)).filter(Boolean).length)
       }
-      const held = runsOnRing(Object.create(ring, { run: { value: later } }))
-      const asked = await Promise.all([held.shouldRun(keyAt(3)), held.shouldRun(keyAt(3))])
-      t.same(asked.toSorted(), [false, true])
-      const reasons = [new GyreError('NOT_OWNER', 'it has just moved'), new Error('a bug')]
-      const run = (): Promise<never> => Promise.reject(reasons.shift() as Error)
-      const moving = runsOnRing(Object.create(ring, { run: { value: run } }))
-      await t.rejects(moving.shouldRun(keyAt(2)), { message: 'a bug' })
+      t.same(new Set(counts), new Set([1]), counts.join(' '))
     })
   },
 )
 
+for (const mode of ['available', 'majority'] as const) {
+  t.test(
+    `the successor of a crashed owner executes the next run, but not the started one (${mode})`,
+    async (t) => {
+      await simulate({ nodes: 4, seed: 5 }, async (world) => {
+        const clusters = await world.joinAll()
+        const voters = clusters.map(({ id }) => id)
+        const all = coordinators(clusters, mode === 'majority' ? { mode, voters } : {})
+        await Promise.all(all.map(({ ring }) => ring.settled()))
+        const dead = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
+        t.ok(await all[dead].shouldRun(keyAt(0)), 'it begins a run, and dies in it')
+        world.kill(dead)
+        const alive = all.filter((_, i) => i !== dead)
+        const ran = async (second: number): Promise<number> => {
+          const asked = await Promise.all(alive.map(({ shouldRun }) => shouldRun(keyAt(second))))
+          return asked.filter(Boolean).length
+        }
+        t.same([await ran(0), await ran(1)], [0, 1])
+      })
+    },
+  )
+}
+
+t.test('a run that is requested twice is granted once, and NOT_OWNER causes a retry', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const [{ ring, shouldRun }] = coordinators([await world.join(0)])
+    await ring.settled()
+    const both = await Promise.all([shouldRun(keyAt(0)), shouldRun(keyAt(0))])
+    t.same(both.toSorted(), [false, true])
+    await world.sleep(61_000)
+    t.ok(await shouldRun(keyAt(1)), 'and what is old is forgotten')
+    // This stub delays both requests and then releases them together, as a slot handoff would.
+    const later = async (_key: unknown, work: () => unknown): Promise<unknown> => {
+      await world.sleep(10)
+      return work()
+    }
+    const held = runsOnRing(Object.create(ring, { run: { value: later } }))
+    const asked = await Promise.all([held.shouldRun(keyAt(3)), held.shouldRun(keyAt(3))])
+    t.same(asked.toSorted(), [false, true])
+    const reasons = [new GyreError('NOT_OWNER', 'it has just moved'), new Error('a bug')]
+    const run = (): Promise<never> => Promise.reject(reasons.shift() as Error)
+    const moving = runsOnRing(Object.create(ring, { run: { value: run } }))
+    await t.rejects(moving.shouldRun(keyAt(2)), { message: 'a bug' })
+  })
+})
+
 t.test(
-  'who joins does not repeat what was done, and what the owner misses others do',
+  'a new member does not repeat completed runs, and runs that the owner misses execute elsewhere',
   async (t) => {
     await simulate({ nodes: 2, seed: 4 }, async (world) => {
       const [a] = coordinators([await world.join(0)])
@@ -100,7 +103,8 @@ t.test(
       t.ok(b.ring.owned.length > 0)
       const again = await Promise.all(keys.map((key) => b.shouldRun(key)))
       t.notOk(again.some(Boolean), 'its clock is behind')
-      // The clock of b is ahead: it came to these before it had the ring.
+      // These runs simulate a clock on b that is ahead, so that b passed their time before it
+      // opened the ring.
       const missed = keys.map((key) => key.replace('10:00:00', '10:00:01'))
       t.ok((await Promise.all(missed.map((key) => a.shouldRun(key)))).every(Boolean))
       t.notOk((await Promise.all(missed.map((key) => b.shouldRun(key)))).some(Boolean))
@@ -123,7 +127,7 @@ t.test('each job may have its own coordinator', async (t) => {
   })
 })
 
-t.test('runs whose owner has no jobs are done by another member', async (t) => {
+t.test('another member executes a run if the owner of the job has no coordinator', async (t) => {
   await simulate({ nodes: 4, seed: 6 }, async (world) => {
     const clusters = await world.joinAll()
     const idle = clusters[0].ring('schedules', { slots: 16 })
@@ -140,28 +144,32 @@ t.test('runs whose owner has no jobs are done by another member', async (t) => {
   })
 })
 
-t.test('an owner that dies while it is asked for a run is replaced', async (t) => {
-  await simulate({ nodes: 4, seed: 5 }, async (world) => {
-    const all = coordinators(await world.joinAll())
-    await Promise.all(all.map(({ ring }) => ring.settled()))
-    const owner = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
-    const others = all.filter((_, i) => i !== owner)
-    const asked = others.map(({ shouldRun }) => shouldRun(keyAt(3)))
-    // Its own clock is late, so after two seconds the others ask it.
-    await world.sleep(1_999)
-    world.kill(owner)
-    t.equal((await Promise.all(asked)).filter(Boolean).length, 1)
-  })
-})
+t.test(
+  'a run executes once if its owner crashes just before the other members contact it',
+  async (t) => {
+    await simulate({ nodes: 4, seed: 5 }, async (world) => {
+      const all = coordinators(await world.joinAll())
+      await Promise.all(all.map(({ ring }) => ring.settled()))
+      const owner = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
+      const others = all.filter((_, i) => i !== owner)
+      const asked = others.map(({ shouldRun }) => shouldRun(keyAt(3)))
+      // The owner never requests the run, as if its clock were late, so the other members contact it
+      // after two seconds.
+      await world.sleep(1_999)
+      world.kill(owner)
+      t.equal((await Promise.all(asked)).filter(Boolean).length, 1)
+    })
+  },
+)
 
-t.test('a run is done once it is due by most clocks, and once', async (t) => {
+t.test('a run executes exactly once, when it is due according to most clocks', async (t) => {
   await simulate({ nodes: 3, seed: 3 }, async (world) => {
     const all = coordinators(await world.joinAll())
     await Promise.all(all.map(({ ring }) => ring.settled()))
     const owner = all.findIndex(({ ring }) => ring.owns('report'))
     const inMs = (ms: number): string =>
       `report:${new Date(world.node(0).now() + ms).toISOString()}`
-    // The owner's clock is 90 s ahead: its node-cron asks too early.
+    // The owner's clock is 90 s ahead, so its node-cron requests the run too early.
     world.stepClock(owner, 90)
     const key = inMs(90_000)
     const ask = (i: number): Promise<boolean> => world.node(i).run(() => all[i].shouldRun(key))
@@ -173,24 +181,27 @@ t.test('a run is done once it is due by most clocks, and once', async (t) => {
   })
 })
 
-t.test('no member does what the owner skips, since its last run goes on', async (t) => {
-  await simulate({ nodes: 2, seed: 3 }, async (world) => {
-    const all = coordinators(await world.joinAll())
-    await Promise.all(all.map(({ ring }) => ring.settled()))
-    const [owner, other] = all.toSorted((a, b) => +b.ring.owns('report') - +a.ring.owns('report'))
-    const keys = [0, 1, 2, 3].map((second) => `report:2025-01-01T00:00:0${second}.000Z`)
-    t.ok(await owner.shouldRun(keys[0]))
-    t.ok(await owner.shouldRun(keys[1]), 'without noOverlap it asks')
-    owner.onComplete?.(keys[0])
-    t.notOk(await other.shouldRun(keys[2]))
-    owner.onComplete?.(keys[1])
-    t.notOk(await other.shouldRun(keys[2]), 'a skipped run is not made up for')
-    t.ok(await other.shouldRun(keys[3]))
-    other.onComplete?.(keys[3])
-    owner.onComplete?.('a run that was not ours')
-    t.ok(await owner.shouldRun('report'), 'a key without a time is due')
-  })
-})
+t.test(
+  'no member executes a run that the owner skips because the previous run is still active',
+  async (t) => {
+    await simulate({ nodes: 2, seed: 3 }, async (world) => {
+      const all = coordinators(await world.joinAll())
+      await Promise.all(all.map(({ ring }) => ring.settled()))
+      const [owner, other] = all.toSorted((a, b) => +b.ring.owns('report') - +a.ring.owns('report'))
+      const keys = [0, 1, 2, 3].map((second) => `report:2025-01-01T00:00:0${second}.000Z`)
+      t.ok(await owner.shouldRun(keys[0]))
+      t.ok(await owner.shouldRun(keys[1]), 'without noOverlap it asks')
+      owner.onComplete?.(keys[0])
+      t.notOk(await other.shouldRun(keys[2]))
+      owner.onComplete?.(keys[1])
+      t.notOk(await other.shouldRun(keys[2]), 'a skipped run is not made up for')
+      t.ok(await other.shouldRun(keys[3]))
+      other.onComplete?.(keys[3])
+      owner.onComplete?.('a run that was not ours')
+      t.ok(await owner.shouldRun('report'), 'a key without a time is due')
+    })
+  },
+)
 
 for (const noOverlap of [true, false]) {
   t.test(
