@@ -7,8 +7,9 @@ import t from 'tap'
 import { NetworkNamespace, withoutNamespaces } from '../net/namespace.js'
 import { until } from '../net/until.js'
 
-// A kill, a partition and a heal as the page of one member shows them: eight processes on two hosts, and a real cable. With
-// PICTURES=docs/pictures it also takes the pictures of README.md and docs/operations/monitoring.md.
+// This test watches the status page through a crash, a partition and the recovery. It runs eight
+// processes in two connected network namespaces. With PICTURES=docs/pictures, it also takes the
+// screenshots for README.md and docs/operations/monitoring.md.
 
 const CHROMIUM = '/usr/bin/chromium'
 const skip = withoutNamespaces() || (existsSync(CHROMIUM) ? false : 'needs Debian’s chromium')

@@ -11,7 +11,8 @@ import { readStatus } from '../../../lib/cluster/diagnostics/status.js'
 import { simulate } from '../../../sim/index.js'
 import { endpoint } from '../../core/rig.js'
 
-// The one judgement of a cluster: page, /status and commands tell what it says.
+// These tests cover the cluster diagnosis, whose problems are shown by the status page, by /status
+// and by the CLI.
 
 const memberOf = (id: string, more: Partial<MemberStatus> = {}): MemberStatus => {
   return { id, endpoint: endpoint(1), state: 'alive', sinceMs: 90_000, ...more } as MemberStatus
@@ -35,7 +36,10 @@ const lost = (id: string, sinceMs: number, zone?: string): MemberStatus => {
 const [a, b, c] = ['a', 'b', 'c'].map((id) => memberOf(id))
 const voters = ['a', 'b', 'c']
 
-/** What is seen, and what is said of it: code, whether it is urgent, and words of its sentences. */
+/**
+ * Each case is a status, followed by the problems that it should produce. A problem is given as its
+ * code, its urgency, and a pattern for its message, effect and advice.
+ */
 const CASES: readonly (readonly [
   Partial<ClusterStatus>,
   ...(readonly [Trouble['code'], boolean, RegExp])[],
@@ -142,22 +146,25 @@ const CASES: readonly (readonly [
   ],
 ]
 
-t.test('a cluster is well, or each trouble says what is wrong and what to do', async (t) => {
-  for (const [seen, ...expected] of CASES) {
-    const troubles = diagnose(statusOf(seen))
-    const told = troubles.map(({ code, urgent }) => [code, urgent])
-    const wanted = expected.map(([code, urgent]) => [code, urgent])
-    t.same(told, wanted, JSON.stringify(seen))
-    for (const [at, [code, , words]] of expected.entries()) {
-      const { message, sentence, effect, help } = troubles[at]
-      t.equal(sentence, message)
-      t.match(`${sentence} ${effect} ${help}`, words, code)
+t.test(
+  'each problem states what is wrong and what to do, and a healthy cluster has none',
+  async (t) => {
+    for (const [seen, ...expected] of CASES) {
+      const troubles = diagnose(statusOf(seen))
+      const told = troubles.map(({ code, urgent }) => [code, urgent])
+      const wanted = expected.map(([code, urgent]) => [code, urgent])
+      t.same(told, wanted, JSON.stringify(seen))
+      for (const [at, [code, , words]] of expected.entries()) {
+        const { message, sentence, effect, help } = troubles[at]
+        t.equal(sentence, message)
+        t.match(`${sentence} ${effect} ${help}`, words, code)
+      }
     }
-  }
-})
+  },
+)
 
 t.test(
-  'each trouble has its line in docs/operations/troubleshooting.md, and its alert exists',
+  'each problem is listed in docs/operations/troubleshooting.md, and its alert exists',
   async (t) => {
     const docs = readFileSync('docs/operations/troubleshooting.md', 'utf8')
     const alerts = readFileSync('deploy/alerts.yaml', 'utf8')
@@ -174,7 +181,7 @@ t.test(
   },
 )
 
-t.test('a trouble says for how long it has been noticed', async (t) => {
+t.test('a problem reports how long ago it was first detected', async (t) => {
   let now = 1_000
   const live = [{ ...a, isSelf: true }, b, c]
   let seenByC: readonly MemberStatus[] = live
@@ -203,7 +210,7 @@ t.test('a trouble says for how long it has been noticed', async (t) => {
   now += 1_000
   t.same(since(ofRing), [['SLOTS_UNOWNED', 0]], 'another one')
 
-  // Views that differ are a trouble once news would have come.
+  // Differing views count as a problem only after gossip has had time to converge.
   await judging.agree()
   t.same(since(statusOf()), [])
   seenByC = [a, c]
@@ -231,7 +238,7 @@ t.test('a trouble says for how long it has been noticed', async (t) => {
   t.same(since(statusOf()), [])
 })
 
-t.test('a member notices by itself that another one keeps seeing other members', async (t) => {
+t.test("a member detects by itself that another member's view keeps differing", async (t) => {
   await simulate({ nodes: 4, profile: 'lan', checks: false }, async (world) => {
     const full = { protocol: { membersMax: 3 } }
     const all = [await world.join(0), await world.join(1), await world.join(2, full)]
@@ -252,7 +259,7 @@ t.test('a member notices by itself that another one keeps seeing other members',
   })
 })
 
-t.test('a rolling restart is no difference of views', async (t) => {
+t.test('a rolling restart is not reported as differing views', async (t) => {
   await simulate({ nodes: 10, profile: 'lan', checks: false }, async (world) => {
     const all = await Promise.all(Array.from({ length: 10 }, (_, i) => world.join(i)))
     await world.until(() => all.every(({ members }) => members.length === 10), 20_000)
@@ -270,7 +277,7 @@ t.test('a rolling restart is no difference of views', async (t) => {
   })
 })
 
-t.test('after a death, a newcomer sees the same cluster as the others', async (t) => {
+t.test('a member that joins after a crash has the same view as the other members', async (t) => {
   await simulate({ nodes: 4, profile: 'lan', checks: false }, async (world) => {
     const all = await Promise.all([0, 1, 2].map((i) => world.join(i)))
     await world.until(() => all.every(({ members }) => members.length === 3), 20_000)
@@ -289,14 +296,17 @@ t.test('after a death, a newcomer sees the same cluster as the others', async (t
   })
 })
 
-t.test('a problem from an older member, which sends only sentence, gets a message', async (t) => {
-  await simulate({ nodes: 1 }, async (world) => {
-    const [cluster] = await world.joinAll()
-    await cluster.close()
-    const json = JSON.stringify(cluster.status(), (key, value) =>
-      key === 'message' ? undefined : value,
-    )
-    const [problem] = readStatus(Buffer.from(json), cluster.id).troubles
-    t.match(problem, { code: 'CLOSED', message: cluster.status().troubles[0].message })
-  })
-})
+t.test(
+  'the message of a problem from an older member is copied from its sentence field',
+  async (t) => {
+    await simulate({ nodes: 1 }, async (world) => {
+      const [cluster] = await world.joinAll()
+      await cluster.close()
+      const json = JSON.stringify(cluster.status(), (key, value) =>
+        key === 'message' ? undefined : value,
+      )
+      const [problem] = readStatus(Buffer.from(json), cluster.id).troubles
+      t.match(problem, { code: 'CLOSED', message: cluster.status().troubles[0].message })
+    })
+  },
+)
