@@ -136,12 +136,10 @@ t.test('every error code is documented, used and tested', async (t) => {
     return files.map(read).join('\n')
   }
   const [library, tests] = [readAll('lib/'), readAll('test/')]
-  const reference = read('docs/reference/errors.md')
   const codes = [...source.matchAll(/^ {2}\| '([A-Z_]+)'/gm)].map(([, code]) => code)
   const offenders = codes.flatMap((code) => {
     const isPresentIn: Record<string, boolean> = {
       [`the doc comment in ${definition}`]: source.includes(`\`${code}\``),
-      'docs/reference/errors.md': reference.includes(`\`${code}\``),
       'lib/': library.includes(`'${code}'`),
       'test/': tests.includes(code),
     }

@@ -9,6 +9,7 @@ export type Query = (
 ) => Promise<{ readonly rows: readonly Record<string, unknown>[] }>
 
 export interface PostgresLeasesOptions {
+  /** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */
   readonly query: Query
   /**
    * Name of the lease table, optionally with a schema. It may contain letters, digits and

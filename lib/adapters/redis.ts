@@ -6,6 +6,7 @@ import type { Evaluate } from './guards.js'
 export type { Evaluate }
 
 export interface RedisLeasesOptions {
+  /** Runs a Lua script on the Redis server, usually by calling your client's `eval` method. */
   readonly evaluate: Evaluate
   /**
    * Prefix of the Redis keys. The store uses one key per ring.

@@ -16,7 +16,7 @@ export interface RingOptions {
    */
   readonly slots?: number | undefined
   /**
-   * The number of distinct members that `owners` returns for a slot, including the primary owner,
+   * The number of distinct members in the preference list of a slot, including the primary owner,
    * from 1 to 8. Replicas are placed in distinct zones if possible, and otherwise on distinct
    * hosts.
    * @default 1

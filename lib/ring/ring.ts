@@ -59,8 +59,11 @@ export interface Plan {
  * const owner = ring.owner('user:42')
  */
 export class Ring {
+  /** The number of slots in the ring. */
   readonly slots: number
+  /** The default length of a preference list, including the primary owner. */
   readonly replicas: number
+  /** The maximum load of a member, as a multiple of its fair share. */
   readonly loadBound: number
   private readonly options: Required<RingOptions>
   private readonly shift: number

@@ -9,7 +9,6 @@ import {
 } from '../../sim/index.js'
 import t from 'tap'
 import { readFileSync } from 'node:fs'
-import { faultsPage } from '../../docs/faults-page.js'
 import { isWhole, rounds } from '../base/rounds.js'
 
 t.test('the cluster survives every kind of fault', async (t) => {
@@ -246,10 +245,6 @@ budget: { detectionMs: { p99: 1s }, bytes: { mean: 300 } }`,
     t.equal(planOf(often.build(), 1).faults.length, 3)
   },
 )
-
-t.test('docs/reference/simulator-faults.md matches the output of `npm run docs`', async (t) => {
-  t.equal(readFileSync('docs/reference/simulator-faults.md', 'utf8'), faultsPage())
-})
 
 t.test('the example scenario in docs/guides/simulator.md passes', async (t) => {
   const [, yaml] =

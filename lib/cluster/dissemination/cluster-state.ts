@@ -92,6 +92,7 @@ export class ClusterState {
  * treated as missing.
  */
 export class Entry<T> {
+  /** The shared state key that this view reads and writes. */
   readonly key: string
   private readonly state: ClusterState
   private readonly codec: Codec<T>

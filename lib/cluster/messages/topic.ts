@@ -43,6 +43,7 @@ interface Messages {
  * like the `Cluster` method with the same name.
  */
 export class Topic<T, R = T> {
+  /** The name of the topic. */
   readonly name: string
   private readonly cluster: Messages
   private readonly codec: Codec<T>

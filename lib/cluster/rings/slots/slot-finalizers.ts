@@ -7,6 +7,8 @@ import type { SlotFaultReporter } from './slot-fault-reporter.js'
 /** Tells a `Finalizer` why this member gives up a slot. */
 export interface Finalization {
   /**
+   * Why the slot is given up:
+   *
    * - `moved`: the slot is being handed off. This member owns it until the hook has finished.
    * - `shutdown`: this member is leaving, and no member can take the slot. It owns the slot until the hook
    *   has finished.

@@ -26,7 +26,7 @@ export interface RunOptions {
    * Starts the work only after all earlier exclusive work for the same key has finished. The wait counts
    * towards `timeoutMs`. Inside a request or another run, the wait also ends when that caller gives up, and
    * the work then never runs. The lock is not reentrant, so a nested run waits for the enclosing run.
-   * @default false: work for one key overlaps
+   * @default false
    */
   readonly exclusive?: boolean | undefined
 }

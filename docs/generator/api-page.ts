@@ -1,0 +1,78 @@
+import { ts } from './typescript.js'
+import { apiSections } from './api-sections.js'
+import { blocks, code, contents, listItem, sentence, table } from './markdown.js'
+import { type ApiItem, exportNamed, isDeprecated, membersOf } from './public-api.js'
+import { signatureOf } from './signature.js'
+
+/** Formats a doc comment. Examples are omitted, because they are fragments that cannot be run. */
+function describe({ comment: { text, tags } }: ApiItem): string {
+  const returns = tags.returns?.replace(/^./, (first) => first.toLowerCase())
+  const errors = tags.throws?.replaceAll('GyreError ', '')
+  return blocks(
+    text,
+    tags.default === undefined ? '' : sentence(`Default: ${tags.default}`),
+    returns === undefined ? '' : sentence(`Returns ${returns}`),
+    errors === undefined ? '' : sentence(`Errors: ${errors}`),
+  )
+}
+
+function signatures({ name, declarations }: ApiItem): string[] {
+  return declarations.map((declaration) => code(signatureOf(name, declaration)))
+}
+
+function hasMembers({ declarations: [first] }: ApiItem): boolean {
+  return ts.isClassDeclaration(first) || ts.isInterfaceDeclaration(first)
+}
+
+/** Formats a function or type. Members of a class get headings, and fields of an interface a list. */
+function formatExport(item: ApiItem): string {
+  const heading = `### ${item.name}`
+  if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))
+  const members = membersOf(item).filter((member) => !isDeprecated(member))
+  if (ts.isClassDeclaration(item.declarations[0])) {
+    const entries = members.map((member) => {
+      return blocks(
+        `#### ${code(`${item.name}.${member.name}`.replace('.[', '['))}`,
+        ...signatures(member),
+        describe(member),
+      )
+    })
+    return blocks(heading, describe(item), ...entries)
+  }
+  const entries = members.map((member) => {
+    return listItem([signatures(member).join(', '), describe(member)].filter(Boolean).join(' · '))
+  })
+  return blocks(heading, describe(item), entries.join('\n'))
+}
+
+function deprecatedTable(items: readonly ApiItem[]): string {
+  const rows = items.flatMap((item) => {
+    const members = hasMembers(item) ? membersOf(item) : []
+    return [item, ...members].filter(isDeprecated).map((one) => {
+      const name = one === item ? item.name : `${item.name}.${one.name}`
+      return [code(name), sentence(one.comment.tags.deprecated as string)]
+    })
+  })
+  return table(['Name', 'What to do'], rows)
+}
+
+export function apiPage(): string {
+  const sections = apiSections()
+  const all = [...sections.flatMap(({ items }) => items), exportNamed('gyre', 'ProtocolOverrides')]
+  return blocks(
+    '# API',
+    `This page lists gyre's functions, classes, events and types. Import them from \`gyre\` unless a section names another
+entry point. Option types such as \`ClusterOptions\` are described in [Configuration](configuration.md), and the codes
+after "Errors:" are described in [Errors](errors.md). Your editor also shows an example for each main method.`,
+    `For \`gyre/sim\`, see [Test with the simulator](../guides/simulator.md). The low-level entry points \`gyre/core\` and
+\`gyre/transport\` are documented in their type declarations.`,
+    contents([...sections.map(({ title }) => title), 'Deprecated names']),
+    ...sections.map(({ title, introduction, items }) => {
+      const current = items.filter((item) => !isDeprecated(item))
+      return blocks(`## ${title}`, introduction, ...current.map(formatExport))
+    }),
+    '## Deprecated names',
+    'These names still work, but new code should not use them.',
+    deprecatedTable(all),
+  )
+}

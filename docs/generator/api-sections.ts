@@ -1,0 +1,89 @@
+import { OPTION_GROUPS } from './option-groups.js'
+import { type ApiItem, exportNamed, exportsOf } from './public-api.js'
+
+/** One section of the API page. */
+export interface ApiSection {
+  readonly title: string
+  readonly introduction: string
+  readonly items: readonly ApiItem[]
+}
+
+/** Types that have their own page, together with the types that only combine them. */
+const DOCUMENTED_ELSEWHERE = new Set([
+  ...OPTION_GROUPS.map(({ type }) => type),
+  'ProtocolOptions',
+  'GyreErrorCode',
+])
+
+const MAIN_SECTIONS: readonly (readonly [title: string, introduction: string, names: string])[] = [
+  [
+    'Cluster membership',
+    'See [Membership and failure detection](../concepts/membership.md) for an introduction.',
+    'joinCluster Cluster ClusterEvents Member',
+  ],
+  [
+    'Rings',
+    'See [How gyre works](../concepts/how-gyre-works.md) for an introduction.',
+    'ClusterRing ClusterRingEvents SlotContext Owner Share Reason',
+  ],
+  [
+    'Routes',
+    'See [Route requests](../guides/requests.md) for examples.',
+    'Route RouteHandler RoutedRequest HedgedRequest',
+  ],
+  [
+    'Workers and hooks',
+    'See [Transfer state](../guides/state-transfer.md) for examples, and [Callbacks](callbacks.md) for the rules that apply to your code.',
+    'EachSlot StateTransferHooks Finalizer Finalization',
+  ],
+  [
+    'Topics and shared state',
+    'See [Send messages and share state](../guides/messages.md) for examples.',
+    'Topic Handler Message Codec json ClusterState Entry StateChange',
+  ],
+  [
+    'Encryption keys',
+    'See [Enable encryption and rotate keys](../operations/encryption.md) for the procedures.',
+    'ClusterKeys newKey newIdentity',
+  ],
+  ['Errors', 'See [Errors](errors.md) for the meaning of each code.', 'GyreError'],
+]
+
+const ADAPTER_SECTIONS: readonly (readonly [title: string, entryPoint: string])[] = [
+  ['HTTP routing', 'gyre/http'],
+  ['Admin server', 'gyre/observe'],
+  ['OpenTelemetry', 'gyre/opentelemetry'],
+  ['Cache', 'gyre/cache'],
+  ['Scheduled jobs', 'gyre/cron'],
+  ['Fencing guards', 'gyre/guards'],
+  ['PostgreSQL leases', 'gyre/postgres'],
+  ['Redis leases', 'gyre/redis'],
+  ['Hyperswarm', 'gyre/hyperswarm'],
+  ['Standalone ring', 'gyre/ring'],
+]
+
+/** Assigns the exports to sections. An export that no section names goes into the last section. */
+export function apiSections(): ApiSection[] {
+  const listed = new Set<ApiItem['symbol']>()
+  const section = (title: string, introduction: string, all: readonly ApiItem[]): ApiSection => {
+    const items = all.filter(({ name, symbol }) => {
+      return !listed.has(symbol) && !DOCUMENTED_ELSEWHERE.has(name)
+    })
+    for (const { symbol } of items) listed.add(symbol)
+    return { title, introduction, items }
+  }
+  const main = MAIN_SECTIONS.map(([title, introduction, names]) => {
+    const items = names.split(' ').map((name) => exportNamed('gyre', name))
+    return section(title, introduction, items)
+  })
+  const other = section('Other types', 'Import these types from `gyre`.', exportsOf('gyre'))
+  const adapters = ADAPTER_SECTIONS.map(([title, entryPoint]) => {
+    const functionsFirst = exportsOf(entryPoint).toSorted((a, b) => isType(a) - isType(b))
+    return section(title, `Import these names from \`${entryPoint}\`.`, functionsFirst)
+  })
+  return [...main, ...adapters, other]
+}
+
+function isType({ name }: ApiItem): number {
+  return Number(/^[A-Z]/.test(name))
+}

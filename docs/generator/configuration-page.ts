@@ -1,0 +1,66 @@
+import { PROFILES } from '../../lib/core/index.js'
+import { blocks, code, contents, listItem } from './markdown.js'
+import { OPTION_GROUPS, type OptionGroup, type OptionSpec } from './option-groups.js'
+import type { ApiItem } from './public-api.js'
+import { typeOf } from './signature.js'
+
+/** The profiles that are meant for real members. The other profiles reproduce published protocols. */
+const PRODUCTION_PROFILES = ['local', 'lan', 'wan'] as const
+
+/** Formats a value as doc comments do, for example 65,536 or 'lan'. */
+export function formatValue(value: unknown): string {
+  if (typeof value === 'string') return `'${value}'`
+  return String(value).replace(/^\d+/, (digits) => digits.replaceAll(/\B(?=(\d{3})+$)/g, ','))
+}
+
+function formatLiteral(value: unknown): string {
+  return typeof value === 'number' ? formatValue(value) : code(formatValue(value))
+}
+
+function formatType({ declarations }: ApiItem, spec: OptionSpec | undefined): string {
+  if (spec === undefined) return code(typeOf(declarations[0]))
+  if ('range' in spec) return spec.whole ? 'integer' : code('number')
+  const isBoolean = typeof spec.choices[0] === 'boolean'
+  return code(isBoolean ? 'boolean' : spec.choices.map(formatValue).join(' | '))
+}
+
+/** Formats the default of an option. A protocol option can have a different default per profile. */
+function formatDefault({ name, comment }: ApiItem, spec: OptionSpec | undefined): string {
+  if (spec?.defaults === undefined) {
+    return (comment.tags.default ?? '').replace(/^('.*?'|true\b|false\b|\[\]|\{\})/, '`$1`')
+  }
+  const values = PRODUCTION_PROFILES.map((profile) => {
+    return formatLiteral(PROFILES[profile][name as keyof typeof PROFILES.lan])
+  })
+  if (new Set(values).size === 1) return values[0]
+  return values.map((value, i) => `${value} (${code(PRODUCTION_PROFILES[i])})`).join(', ')
+}
+
+/** Formats one option. Its range comes from the doc comment, which a test compares with the spec. */
+function formatOption(option: ApiItem, spec: OptionSpec | undefined): string {
+  const isRequired = spec === undefined && !/^[^:]*\?:/.test(option.declarations[0].getText())
+  const byDefault = formatDefault(option, spec).replace(/\.$/, '')
+  const facts = [
+    `Type: ${formatType(option, spec)}.`,
+    isRequired ? 'Required.' : '',
+    byDefault === '' ? '' : `Default: ${byDefault}.`,
+  ]
+  const text = option.comment.text.replace(/Range\s([\d,.]+)…/, 'The range is $1 to ')
+  return listItem(blocks(`**${code(option.name)}** · ${facts.join(' ')}`, text))
+}
+
+function formatGroup({ title, introduction, options, specs }: OptionGroup): string {
+  const entries = options.map((option) => formatOption(option, specs[option.name]))
+  return blocks(`## ${title}`, introduction, ...entries)
+}
+
+export function configurationPage(): string {
+  return blocks(
+    '# Configuration',
+    `This page lists the options of gyre's functions and methods. An option whose name ends in \`Ms\` is a duration in
+milliseconds. gyre rejects an invalid value with a \`BAD_OPTION\` error. For the flags of the \`gyre\` command, see
+[Command line](cli.md).`,
+    contents(OPTION_GROUPS.map(({ title }) => title)),
+    ...OPTION_GROUPS.map(formatGroup),
+  )
+}

@@ -1,0 +1,37 @@
+import { readFileSync } from 'node:fs'
+import { FAMILIES, type Family } from '../../lib/adapters/observe/metrics.js'
+import type { Cluster } from '../../lib/index.js'
+import { code, listItem } from './markdown.js'
+
+const HISTOGRAM = { atMost: [], sum: 0, count: 0 }
+
+/** A stand-in for a member that has a sample of every metric. The samples reveal the label names. */
+const SAMPLE_CLUSTER = {
+  id: 'a',
+  stats: {},
+  faults: [{ code: 'NO_STREAMS', member: 'b' }],
+  metrics: {
+    gauges: {},
+    histograms: { roundTripMs: HISTOGRAM, lateMs: HISTOGRAM, suspicionMs: HISTOGRAM },
+  },
+  status: () => ({
+    software: {},
+    members: [{ id: 'b', state: 'faulty' }],
+    troubles: [{ code: 'ALONE' }],
+    rings: [{ name: 'jobs', shares: [], moves: { acquired: { join: 1 }, released: { moved: 1 } } }],
+  }),
+} as unknown as Cluster
+
+function formatMetric({ name, type, help, samples }: Family): string {
+  const labels = Object.keys(samples(SAMPLE_CLUSTER)[0].labels).filter((label) => label !== 'le')
+  const labelled = labels.length === 0 ? '' : `, labelled by ${labels.map(code).join(' and ')}`
+  return listItem(`**${code(name)}** (${type}${labelled}) · ${help}`)
+}
+
+/** Replaces the list of metrics in the page. The rest of the page is written by hand. */
+export function metricsPage(): string {
+  return readFileSync('docs/reference/metrics.md', 'utf8').replace(
+    /(?<=<!-- Start of the generated list.*\n)[^]*(?=<!-- End of the generated list)/,
+    () => `\n${FAMILIES.map(formatMetric).join('\n')}\n\n`,
+  )
+}

@@ -1,0 +1,181 @@
+import { HTTP_OPTION_SPECS } from '../../lib/adapters/http/listener-options.js'
+import type { ChoiceOptionSpec, NumberOptionSpec } from '../../lib/base/option-validation.js'
+import { JOIN_ROWS } from '../../lib/cluster/joining/cluster-options.js'
+import { CALL_ROWS } from '../../lib/cluster/messages/message.js'
+import { RING_OPTION_SPECS } from '../../lib/cluster/rings/options/ring-settings.js'
+import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/served-route.js'
+import { EXPERIMENTS } from '../../lib/core/options/experiment-options.js'
+import { OPERATION, type OptionRow } from '../../lib/core/options/protocol-options.js'
+import { PLACEMENT_ROWS } from '../../lib/ring/index.js'
+import { type ApiItem, exportNamed, isDeprecated, membersOf } from './public-api.js'
+
+/** The allowed values and the default of an option, as the validation code defines them. */
+export type OptionSpec = (NumberOptionSpec | ChoiceOptionSpec) & {
+  readonly default: number | string | boolean | undefined
+  /** The default in each profile. Only protocol options have this field. */
+  readonly defaults?: OptionRow['defaults']
+}
+
+/** One section of the configuration page. */
+export interface OptionGroup {
+  readonly title: string
+  readonly introduction: string
+  /** The name of the exported type that declares the options. */
+  readonly type: string
+  readonly options: readonly ApiItem[]
+  readonly specs: Readonly<Record<string, OptionSpec | undefined>>
+}
+
+function group(
+  title: string,
+  [entryPoint, type]: readonly [string, string],
+  introduction: string,
+  specs: OptionGroup['specs'] = {},
+): OptionGroup {
+  const options = membersOf(exportNamed(entryPoint, type)).filter((one) => !isDeprecated(one))
+  return { title, introduction, type, options, specs }
+}
+
+/** Narrows a group to the options that its type declares itself, without the inherited options. */
+function ownOnly(all: OptionGroup): OptionGroup {
+  const options = all.options.filter(({ declarations: [{ parent }] }) => {
+    return (parent as { readonly name?: { readonly text: string } }).name?.text === all.type
+  })
+  return { ...all, options }
+}
+
+/** Creates a group for one table of protocol options, whose default profile is `lan`. */
+function protocolGroup(
+  title: string,
+  introduction: string,
+  rows: Readonly<Record<string, OptionRow>>,
+): OptionGroup {
+  const specs = Object.entries(rows).map(([name, row]) => {
+    return [name, { ...row, default: row.defaults.lan }]
+  })
+  const all = group(title, ['gyre', 'ProtocolOverrides'], introduction, Object.fromEntries(specs))
+  return { ...all, options: all.options.filter(({ name }) => name in rows) }
+}
+
+const WITH_CALL_OPTIONS = 'the [call options](#calls) and the following option.'
+
+export const OPTION_GROUPS: readonly OptionGroup[] = [
+  group('Cluster', ['gyre', 'ClusterOptions'], 'Pass these options to `joinCluster`.', JOIN_ROWS),
+  group(
+    'Rings',
+    ['gyre', 'ClusterRingOptions'],
+    'Pass these options to `cluster.ring`. To change them in a running cluster, see [Upgrade gyre and change ring options](../operations/upgrading.md).',
+    { ...RING_OPTION_SPECS, ...PLACEMENT_ROWS },
+  ),
+  group(
+    'Routes',
+    ['gyre', 'RouteOptions'],
+    'Pass these options to `ring.handle` or `route.handle`.',
+    ROUTE_OPTION_SPECS,
+  ),
+  group(
+    'Calls',
+    ['gyre', 'CallOptions'],
+    'Pass these options to `cluster.request`, `topic.request`, `ring.settled` or `ring.changeVoters`. The two ring methods have a default timeout of 30 seconds.',
+    CALL_ROWS,
+  ),
+  ownOnly(
+    group(
+      'Forwarded requests',
+      ['gyre', 'ForwardOptions'],
+      `\`ring.forward\` and \`route.forward\` accept ${WITH_CALL_OPTIONS}`,
+    ),
+  ),
+  ownOnly(
+    group(
+      'Messages',
+      ['gyre', 'SendOptions'],
+      `\`cluster.send\` and \`topic.send\` accept ${WITH_CALL_OPTIONS}`,
+    ),
+  ),
+  ownOnly(
+    group(
+      'Queries',
+      ['gyre', 'QueryOptions'],
+      `\`cluster.query\` and \`topic.query\` accept ${WITH_CALL_OPTIONS}`,
+    ),
+  ),
+  group(
+    'Broadcasts',
+    ['gyre', 'BroadcastOptions'],
+    'Pass this option to `cluster.broadcast` or `topic.broadcast`.',
+  ),
+  group('Runs', ['gyre', 'RunOptions'], 'Pass these options to `ring.run` or `ring.runSlot`.'),
+  group(
+    'Key changes',
+    ['gyre', 'KeyOptions'],
+    'Pass this option to the methods of `cluster.keys`.',
+  ),
+  group(
+    'HTTP listener',
+    ['gyre/http', 'HttpOnRingOptions'],
+    'Pass these options to `httpOnRing` from `gyre/http`.',
+    HTTP_OPTION_SPECS,
+  ),
+  group(
+    'Fetch handler',
+    ['gyre/http', 'FetchOnRingOptions'],
+    'Pass these options to `fetchOnRing` from `gyre/http`.',
+  ),
+  group(
+    'Admin server',
+    ['gyre/observe', 'ObserveOptions'],
+    'Pass these options to `observe` from `gyre/observe`.',
+  ),
+  group(
+    'Cache',
+    ['gyre/cache', 'CacheOptions'],
+    'Pass these options to `cacheOnRing` from `gyre/cache`.',
+  ),
+  group(
+    'PostgreSQL leases',
+    ['gyre/postgres', 'PostgresLeasesOptions'],
+    'Pass these options to `postgresLeases` from `gyre/postgres`.',
+  ),
+  group(
+    'Redis leases',
+    ['gyre/redis', 'RedisLeasesOptions'],
+    'Pass these options to `redisLeases` from `gyre/redis`.',
+  ),
+  group(
+    'SQL guard',
+    ['gyre/guards', 'SqlGuardOptions'],
+    'Pass this option to `sqlGuard` from `gyre/guards`.',
+  ),
+  group(
+    'Object store guard',
+    ['gyre/guards', 'ObjectGuardOptions'],
+    'Pass these options to `objectGuard` from `gyre/guards`.',
+  ),
+  group(
+    'Hyperswarm',
+    ['gyre/hyperswarm', 'SwarmOptions'],
+    'Pass these options to `openSwarm` from `gyre/hyperswarm`.',
+  ),
+  group(
+    'Standalone ring',
+    ['gyre/ring', 'RingOptions'],
+    'Pass these options to the `Ring` constructor from `gyre/ring`, which computes a placement without a cluster.',
+    PLACEMENT_ROWS,
+  ),
+  group(
+    'Simulator',
+    ['gyre/sim', 'SimulateOptions'],
+    'Pass these options to `simulate` from `gyre/sim`.',
+  ),
+  protocolGroup(
+    'Protocol',
+    'Set these options in the `protocol` option of `joinCluster`. Their defaults depend on the `profile` option, which is `lan` unless you set it.',
+    OPERATION,
+  ),
+  protocolGroup(
+    'Experimental protocol options',
+    'These `protocol` options tune or disable individual mechanisms, so that experiments can measure the effect of each mechanism. Leave them at their defaults in production.',
+    EXPERIMENTS,
+  ),
+]

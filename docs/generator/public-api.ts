@@ -1,0 +1,115 @@
+import { readFileSync } from 'node:fs'
+import { posix, relative } from 'node:path'
+import type TypeScript from 'typescript'
+import { ts } from './typescript.js'
+import { type DocComment, docCommentOf } from './doc-comment.js'
+
+/** An export of the package, or a public member of an exported class or interface. */
+export interface ApiItem {
+  readonly name: string
+  /** The declarations of the item. An overloaded function has one declaration per overload. */
+  readonly declarations: readonly TypeScript.Declaration[]
+  readonly comment: DocComment
+  readonly symbol: TypeScript.Symbol
+}
+
+const { exports } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+  readonly exports: Readonly<Record<string, { readonly default?: string }>>
+}
+
+/** The source file of each entry point, by the name under which users import the entry point. */
+export const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(exports).flatMap(([path, entry]) => {
+    const source = entry.default?.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts')
+    return source === undefined ? [] : [[path.replace('.', 'gyre'), source] as const]
+  }),
+  // The reference needs only the simulator's options, so the rest of the simulator is not parsed.
+  ['gyre/sim', 'sim/simulate/simulate-options.ts'],
+])
+
+/** Loads the files in lib/ without the types of Node.js and npm packages, which are slow to parse. */
+function loadProgram(): TypeScript.Program {
+  const lib = ['lib.es5.d.ts', 'lib.esnext.disposable.d.ts']
+  const options = { lib, types: [], target: ts.ScriptTarget.ES2023 }
+  const host = ts.createCompilerHost(options)
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
+  host.resolveModuleNameLiterals = (names, importer) =>
+    names.map(({ text }) => {
+      const resolvedFileName = posix.join(posix.dirname(importer), text).replace(/\.js$/, '.ts')
+      const isLoaded = text.startsWith('.') && relative('.', resolvedFileName).startsWith('lib')
+      return { resolvedModule: isLoaded ? { resolvedFileName, extension: '.ts' } : undefined }
+    })
+  return ts.createProgram([...ENTRY_POINTS.values()], options, host)
+}
+
+const program = loadProgram()
+const checker = program.getTypeChecker()
+
+/** Returns the node to which the doc comment of a declaration is attached. */
+function statementOf(declaration: TypeScript.Declaration): TypeScript.Node {
+  const isPartOfList = ts.isVariableDeclaration(declaration) || ts.isExportSpecifier(declaration)
+  return isPartOfList ? declaration.parent.parent : declaration
+}
+
+function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
+  return declarations.some((one) => 'internal' in docCommentOf(statementOf(one)).tags)
+}
+
+function itemOf(name: string, symbol: TypeScript.Symbol): ApiItem {
+  const all = symbol.declarations ?? []
+  // The implementation of an overloaded function is not one of its public signatures.
+  const overloads = all.filter((one) => ts.isFunctionLike(one) && !('body' in one && one.body))
+  const declarations = overloads.length > 0 ? overloads : all.slice(0, 1)
+  return { name, declarations, comment: docCommentOf(statementOf(declarations[0])), symbol }
+}
+
+/** Lists the exports of an entry point such as `gyre/http`, sorted by name. */
+export function exportsOf(entryPoint: string): ApiItem[] {
+  const file = program.getSourceFile(
+    ENTRY_POINTS.get(entryPoint) as string,
+  ) as TypeScript.SourceFile
+  return checker
+    .getExportsOfModule(checker.getSymbolAtLocation(file) as TypeScript.Symbol)
+    .filter((symbol) => !isInternal(symbol))
+    .map((symbol) => {
+      const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0
+      return itemOf(symbol.name, isAlias ? checker.getAliasedSymbol(symbol) : symbol)
+    })
+    .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
+}
+
+/** Finds one export of an entry point, and throws if the export does not exist. */
+export function exportNamed(entryPoint: string, name: string): ApiItem {
+  const item = exportsOf(entryPoint).find((one) => one.name === name)
+  if (item === undefined) throw new Error(`${entryPoint} does not export "${name}"`)
+  return item
+}
+
+/** Lists the public members of a type, including those that it inherits from gyre's own types. */
+export function membersOf({ symbol }: ApiItem): ApiItem[] {
+  return checker
+    .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
+    .filter(({ declarations = [] }) => declarations.length > 0 && declarations.every(isPublic))
+    .filter((member) => !isInternal(member))
+    .map((member) => itemOf(checker.symbolToString(member), member))
+}
+
+function isPublic(declaration: TypeScript.Declaration): boolean {
+  const flags = ts.getCombinedModifierFlags(declaration)
+  return (
+    (flags & ts.ModifierFlags.NonPublicAccessibilityModifier) === 0 &&
+    !program.isSourceFileDefaultLibrary(declaration.getSourceFile())
+  )
+}
+
+export function isDeprecated({ comment }: ApiItem): boolean {
+  return comment.tags.deprecated !== undefined
+}
+
+/** Formats the type that an alias resolves to, which is clearer than a definition that uses `typeof`. */
+export function resolvedTypeOf(alias: TypeScript.TypeAliasDeclaration): string {
+  const flags = ts.TypeFormatFlags.InTypeAlias | ts.TypeFormatFlags.NoTruncation
+  return checker
+    .typeToString(checker.getTypeAtLocation(alias), undefined, flags)
+    .replaceAll('"', "'")
+}
