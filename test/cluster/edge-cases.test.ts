@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import t from 'tap'
 import type { LeaseStore } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 
 // These tests check that members neither lose data nor leak resources under unusual conditions.
 

@@ -3,7 +3,7 @@ import { assert } from '../../lib/base/error.js'
 import type { NetworkDriver } from '../../lib/cluster/driver/network-driver.js'
 import type { RingGeneration } from '../../lib/cluster/rings/slots/ring-generation.js'
 import type { Cluster, ClusterRing } from '../../lib/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { simulate } from '../../sim/index.js'
 
 // These tests cover bugs in gyre itself, by making an assertion fail in the protocol engine or in a

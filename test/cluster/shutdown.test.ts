@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { GyreError } from '../../lib/base/error.js'
 import { simulate } from '../../sim/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 
 // These tests cover leaving a cluster or a ring, and the shutdown that follows.
 

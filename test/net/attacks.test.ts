@@ -18,7 +18,7 @@ import {
 } from '../../lib/index.js'
 import { parseKey, Keyring, EncryptedTransport } from '../../lib/encryption/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 
 // Sends hostile traffic to one member of a cluster. The target must count the traffic, and no

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cluster, join } from './real-cluster.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import t from 'tap'
 
 t.test('A cluster on real sockets', async (t) => {

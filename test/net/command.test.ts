@@ -11,7 +11,7 @@ import { VERSION } from '../../lib/cluster/diagnostics/status.js'
 import { joinCluster, newKey } from '../../lib/index.js'
 import { bindUdp } from '../../lib/transport/index.js'
 import { FakeTerminal } from '../cli/terminal.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 
 t.test('The gyre command', async (t) => {

@@ -8,7 +8,7 @@ import { joinCluster, newKey, type Cluster, type ClusterOptions } from '../../li
 import type { Runtime } from '../../lib/runtime/index.js'
 import { bindUdp, type Transport } from '../../lib/transport/index.js'
 import { FakeTerminal } from '../cli/terminal.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { onWindows } from '../base/systems.js'
 import { until } from './until.js'
 

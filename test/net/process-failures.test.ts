@@ -9,7 +9,7 @@ import '../base/children.js'
 import { readSnapshot, type SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
 import { joinCluster } from '../../lib/index.js'
 import { readKeyring } from '../../lib/encryption/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 
 // Tests processes that are killed at arbitrary moments, or that run out of file descriptors or disk

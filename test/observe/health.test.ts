@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { observe } from '../../lib/adapters/observe/index.js'
 import type { Cluster, NetworkFault } from '../../lib/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { cluster, join } from '../net/real-cluster.js'
 import { until } from '../net/until.js'
 

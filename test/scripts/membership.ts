@@ -1,4 +1,4 @@
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import type { Script } from './transcript.js'
 
 // Scripts for the membership protocol: probes, suspicions, joins, leaves and repairs.

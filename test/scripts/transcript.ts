@@ -4,7 +4,7 @@ import type { StreamMessage } from '../../lib/conversations/index.js'
 import { incarnationOf, NOTES, STATE_NAMES, stateOf, type Journal } from '../../lib/core/index.js'
 import type { RingMessage } from '../../lib/ownership/index.js'
 import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
-import { componentsOf } from '../base/parts.js'
+import { componentsOf } from '../base/components.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 
 // Records the events in a small simulated cluster as a transcript, with one line per event:

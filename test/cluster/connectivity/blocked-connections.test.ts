@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { simulate } from '../../../sim/index.js'
 import { blockTcp } from '../../../sim/network/rules.js'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import t from 'tap'
 
 const SLOTS = 64

@@ -4,7 +4,7 @@ import { simulate } from '../../../sim/index.js'
 import { blockTcp } from '../../../sim/network/rules.js'
 import type { Fault } from '../../../sim/plans/plan.js'
 import { World } from '../../../sim/world/world.js'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import { HandStream } from '../../base/hand-stream.js'
 import t from 'tap'
 

@@ -13,7 +13,7 @@ import {
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import { isWhole } from '../../base/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)

@@ -5,7 +5,7 @@ import { encodeRings } from '../../../lib/cluster/members/traits.js'
 import { RingListFetcher } from '../../../lib/cluster/dissemination/ring-list-fetcher.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import { isWhole } from '../../base/rounds.js'
 
 // Tests members that have more rings than fit into their metadata.

@@ -15,7 +15,7 @@ import {
   encodeForwardReply,
 } from '../../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import t from 'tap'
 
 // Tests that a request sent to any member is handled by the owner of its key.

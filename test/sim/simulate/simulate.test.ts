@@ -4,7 +4,7 @@ import { labelOf, type Endpoint, type MemberIndex } from '../../../lib/core/inde
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'
-import { componentsOf } from '../../base/parts.js'
+import { componentsOf } from '../../base/components.js'
 import { injectBug } from '../../../sim/plants/index.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {
