@@ -112,7 +112,7 @@ t.test(
 // oxlint-disable-next-line typescript/no-explicit-any -- what is spoilt here is private
 const inside = (of: unknown): any => of
 const partsOf = (owner: ReturnType<SimulatedRing['node']>): any => {
-  return inside(owner?.ownership).parts
+  return inside(owner?.ownership).components
 }
 
 t.test('the convergence check explains why a ring has not converged', async (t) => {
