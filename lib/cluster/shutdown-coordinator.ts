@@ -8,7 +8,7 @@ import {
   sleep,
   waitUntil,
 } from '../runtime/index.js'
-import type { NetworkDriver } from './driver/network-driver.js'
+import type { SwimNetworkAdapter } from './driver/network-driver.js'
 import type { ClusterJoiner } from './joining/cluster-joiner.js'
 import type { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
 import type { SnapshotFile } from './joining/snapshot-file.js'
@@ -18,7 +18,7 @@ import type { Messenger } from './messages/messenger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
 import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
-import type { EngineLoop } from './driver/engine-loop.js'
+import type { SwimEventLoop } from './driver/engine-loop.js'
 
 /**
  * The timeouts during a graceful leave for finishing in-flight calls and for flushing outgoing
@@ -36,7 +36,7 @@ interface ShutdownCoordinatorDeps {
   readonly name: string
   readonly runtime: Runtime
   readonly protocol: ProtocolOptions
-  readonly driver: NetworkDriver
+  readonly driver: SwimNetworkAdapter
   readonly joiner: ClusterJoiner
   readonly reachability: ReachabilityMonitor
   readonly rings: RingRegistry
@@ -225,7 +225,7 @@ const LINGER_ROUNDS = 3
  * for a little longer.
  */
 export async function sayGoodbye(
-  loop: EngineLoop,
+  loop: SwimEventLoop,
   runtime: Runtime,
   { gossipIntervalMs }: ProtocolOptions,
   shutdown: { readonly over: boolean },

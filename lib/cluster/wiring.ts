@@ -3,7 +3,7 @@ import { incarnationOf, labelOf, WIRE_VERSIONS } from '../core/index.js'
 import type { WireVersions } from '../core/index.js'
 import { EventNotifier, type Runtime, guardRuntime } from '../runtime/index.js'
 import type { Transport } from '../transport/index.js'
-import { NetworkDriver, type EngineOf } from './driver/network-driver.js'
+import { SwimNetworkAdapter, type EngineOf } from './driver/network-driver.js'
 import { ShutdownCoordinator } from './shutdown-coordinator.js'
 import { InboundDispatcher, type InboundDispatcherDeps } from './inbound-dispatcher.js'
 import { ClusterJoiner } from './joining/cluster-joiner.js'
@@ -74,7 +74,7 @@ export function createComponents(
 
   // The protocol engine and its network driver.
   const meta = encodeTraits(traits)
-  const driver = new NetworkDriver(
+  const driver = new SwimNetworkAdapter(
     { transport, runtime, engineOf },
     { protocol, cluster: name, id, endpoint, meta, identity, past, versions },
   )

@@ -2,7 +2,7 @@ import type { Endpoint } from '../base/endpoint.js'
 import { utf8Bytes } from '../base/utf8.js'
 import type { MemberIndex, ProtocolOptions, SwimNode } from '../core/index.js'
 import { isAddressedToUs, type Conversation, type Dialer } from './conversation.js'
-import { CrashWatches, WatchResponder } from './crash-watches.js'
+import { ConnectionCrashDetector, CrashWatchResponder } from './crash-watches.js'
 import { KeyChangeResponder, type ChangeKeys } from './key-change.js'
 import type { StreamMessage } from './messages.js'
 import { PingInitiator, PingResponder } from './ping.js'
@@ -38,8 +38,8 @@ interface ConversationDeps {
  *    membership change ───► watches ┘
  *    first message on an incoming connection ──► createResponder
  */
-export class ConversationManager {
-  readonly watches: CrashWatches
+export class TcpExchangeManager {
+  readonly watches: ConnectionCrashDetector
   private readonly protocol: ProtocolOptions
   private pings: PingInitiator[] = []
   private repairing: SyncInitiator | undefined
@@ -49,7 +49,7 @@ export class ConversationManager {
   constructor(deps: ConversationDeps, protocol: ProtocolOptions) {
     this.deps = deps
     this.protocol = protocol
-    this.watches = new CrashWatches(deps.node, deps.dialer, protocol)
+    this.watches = new ConnectionCrashDetector(deps.node, deps.dialer, protocol)
   }
 
   /** Pings a member over TCP. This implements `Outbox.streamPing`. */
@@ -102,7 +102,7 @@ export class ConversationManager {
       this.watchers < MAX_WATCHERS
     ) {
       this.watchers++
-      return new WatchResponder(() => void this.watchers--)
+      return new CrashWatchResponder(() => void this.watchers--)
     }
     return 'keyChange' in first ? new KeyChangeResponder(node, changeKeys) : undefined
   }

@@ -21,7 +21,7 @@ import type { StreamMessage } from './messages.js'
  * Keeps an idle TCP connection open to a member. If the member's process is killed, its kernel
  * closes the connection, which reveals the crash much sooner than a probe would.
  */
-class WatchInitiator implements Initiator {
+class CrashWatchInitiator implements Initiator {
   readonly connectTimeoutMs: number = MESSAGE_TIMEOUT_MS
   receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   /** True while the connection is open and the member has accepted the watch. */
@@ -79,9 +79,9 @@ class WatchInitiator implements Initiator {
  * Detects crashed processes quickly by keeping idle TCP connections open to a few members, which
  * `watchedBy` selects. A closed connection is reopened within one protocol period.
  */
-export class CrashWatches {
+export class ConnectionCrashDetector {
   /** The watch for each selected member, keyed by member id. */
-  private readonly initiators = new Map<string, WatchInitiator>()
+  private readonly initiators = new Map<string, CrashWatchInitiator>()
   /** When to reselect the members to watch, or Infinity if the membership has not changed. */
   private chooseAt = Infinity
   /** When to reopen closed connections. */
@@ -142,14 +142,14 @@ export class CrashWatches {
     const { node, dialer } = this
     const member = findLiveMember(node, id)
     if (member === NO_MEMBER) return
-    const initiator = new WatchInitiator(node, id)
+    const initiator = new CrashWatchInitiator(node, id)
     this.initiators.set(id, initiator)
     dialer.dial(node.table.endpoint(member), initiator)
   }
 }
 
 /** Accepts another member's watch connection, and keeps it open until either process exits. */
-export class WatchResponder implements Conversation {
+export class CrashWatchResponder implements Conversation {
   readonly receiveTimeoutMs: number = Infinity
   /** Called when the watch connection closes. */
   private readonly onClosed: () => void

@@ -17,7 +17,14 @@ export { CONNECT_PART, EVIDENCE, REFUSED, UNHEARD, type Evidence } from './suspi
 export type { KnownView } from './membership/membership.js'
 export type { Inside, ProbeView, SuspicionView } from './telemetry/engine-views.js'
 export { Histogram, type HistogramView } from './telemetry/histogram.js'
-export { Journal, NOTES, type Note, type NoteName } from './telemetry/journal.js'
+export {
+  ProtocolEventLog,
+  /** @deprecated Use `ProtocolEventLog`. */
+  ProtocolEventLog as Journal,
+  NOTES,
+  type Note,
+  type NoteName,
+} from './telemetry/journal.js'
 export { SwimNode } from './swim-node.js'
 export type { SwimNodeOptions } from './swim-node.js'
 export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
@@ -57,14 +64,20 @@ export type { Difference } from './sync/view-comparator.js'
 export { rumourBudget } from './gossip/rumour-queue.js'
 export { suspicionSpan } from './suspicion/suspicion-timeout.js'
 export {
-  Directory,
+  MemberDirectory,
+  /** @deprecated Use `MemberDirectory`. */
+  MemberDirectory as Directory,
   NO_MEMBER,
   NO_SLOT,
   type MemberIndex,
   /** @deprecated Use `MemberIndex`. */
   type MemberIndex as TableSlot,
 } from './view/directory.js'
-export { DenseTable } from './view/dense-table.js'
+export {
+  DenseMemberTable,
+  /** @deprecated Use `DenseMemberTable`. */
+  DenseMemberTable as DenseTable,
+} from './view/dense-table.js'
 export { NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
 export { ViewHash } from './view/view-hash.js'
 export { SKEW_SECONDS_MAX } from './view/status-word.js'

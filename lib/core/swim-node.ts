@@ -5,7 +5,7 @@ import { GossipRounds } from './gossip-rounds.js'
 import { GossipScheduler } from './gossip/gossip-scheduler.js'
 import { FROM_SYNC, Membership, type KnownView } from './membership/membership.js'
 import { checkId, checkMeta } from './membership/record-validation.js'
-import { SignedRecords, type Identity } from './membership/signed-records.js'
+import { MemberSignatureVerifier, type Identity } from './membership/signed-records.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import { PacketHandler, type ToldView } from './packet-handler.js'
 import type { Outbox } from './packets/outbox.js'
@@ -22,10 +22,10 @@ import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer } from './sync/sync
 import type { Difference } from './sync/view-comparator.js'
 import { createCounters, type Counters } from './telemetry/counters.js'
 import type { Inside } from './telemetry/engine-views.js'
-import type { Journal } from './telemetry/journal.js'
+import type { ProtocolEventLog } from './telemetry/journal.js'
 import { createTimers, nextDeadline, TIMER } from './time/timers.js'
-import { DenseTable } from './view/dense-table.js'
-import { Directory, NO_MEMBER, type MemberIndex } from './view/directory.js'
+import { DenseMemberTable } from './view/dense-table.js'
+import { MemberDirectory, NO_MEMBER, type MemberIndex } from './view/directory.js'
 import type { MemberTable } from './view/member-table.js'
 import * as W from './view/status-word.js'
 import { SKEW_SECONDS_MAX } from './view/status-word.js'
@@ -77,7 +77,7 @@ export class SwimNode {
   private readonly label: number
   private readonly sync: AntiEntropy
   private readonly reconnector: Reconnector
-  private readonly journal: Journal | undefined
+  private readonly journal: ProtocolEventLog | undefined
   private running = false
   private hasLeft = false
   private readonly isSigned: boolean
@@ -90,13 +90,13 @@ export class SwimNode {
     const { meta = new Uint8Array(0), endpoint, incarnation, epochSeconds, known } = config
     checkId(id)
     checkMeta(meta, id, options.mtuBytes, identity !== undefined)
-    const { directory = new Directory(), versions = WIRE_VERSIONS } = config
-    const { table = new DenseTable(options.membersMax, directory) } = config
+    const { directory = new MemberDirectory(), versions = WIRE_VERSIONS } = config
+    const { table = new DenseMemberTable(options.membersMax, directory) } = config
     const { counters, timers } = this
     const label = labelOf(cluster)
     const self = directory.enterId(id)
     const rng = new Rng(...config.seed)
-    const signatures = identity && new SignedRecords(table, self, identity, cluster)
+    const signatures = identity && new MemberSignatureVerifier(table, self, identity, cluster)
     if (signatures !== undefined) table.proofs = signatures
     this.isSigned = signatures !== undefined
     this.protocol = options
@@ -634,7 +634,7 @@ export interface SwimNodeOptions {
    * directory.
    * @default a new `Directory`
    */
-  readonly directory?: Directory | undefined
+  readonly directory?: MemberDirectory | undefined
   /**
    * Stores the member records. It must use the same directory as the engine.
    * @default a new `DenseTable`
@@ -649,7 +649,7 @@ export interface SwimNodeOptions {
    * Records recent events for each member, such as probes and suspicions.
    * @default no events are recorded
    */
-  readonly journal?: Journal | undefined
+  readonly journal?: ProtocolEventLog | undefined
   /**
    * The range of wire protocol versions to support.
    * @default `WIRE_VERSIONS`

@@ -4,7 +4,7 @@ import type { BlockedStage } from './thread-messages.js'
  * Chooses the membership update that the heartbeat thread announces when its member is suspected or
  * has been blocked for a long time.
  */
-export class SelfUpdateSelector {
+export class StallUpdateSelector {
   private stages: readonly BlockedStage[] = []
   /** The incarnation that was announced last, or 0 if nothing has been announced. */
   announcedIncarnation = 0

@@ -8,7 +8,7 @@ import type {
   ThreadReport,
   ThreadOptions,
 } from './thread-messages.js'
-import { SelfUpdateSelector } from './self-update-selector.js'
+import { StallUpdateSelector } from './self-update-selector.js'
 import { MainThreadWatchdog } from './main-thread-watchdog.js'
 
 // Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every
@@ -42,7 +42,7 @@ const watchdog = new MainThreadWatchdog(() => Atomics.load(processedCount, 0), {
   hangMs,
 })
 let responder: PingResponder | undefined
-const selfUpdates = new SelfUpdateSelector()
+const selfUpdates = new StallUpdateSelector()
 let incoming: ThreadDatagram[] = []
 let timer: NodeJS.Timeout | undefined
 let failed = 0

@@ -1,11 +1,11 @@
 import { ClaimTable } from './model/claim-table.js'
 import { VoterConfig } from './voters/voter-config.js'
-import { AwaitedSlots } from './handoff/awaited-slots.js'
+import { PendingHandoffSlots } from './handoff/awaited-slots.js'
 import { OwnedSlots } from './handoff/owned-slots.js'
 import type { HeldSlot, OwnershipHost, RingView, SlotWork } from './model/host.js'
 import { ClaimSync } from './claims/claim-sync.js'
 import { PartitionHealPolicy } from './claims/partition-heal-policy.js'
-import { RecentConflicts } from './claims/recent-conflicts.js'
+import { ClaimConflictTracker } from './claims/recent-conflicts.js'
 import { type Grant, type RingMessage, type RunId, isValidMessage } from './model/messages.js'
 import { type Flip, HandoffReceiver } from './handoff/handoff-receiver.js'
 import { HandoffSender } from './handoff/handoff-sender.js'
@@ -15,7 +15,7 @@ import { ClaimReceiver } from './takeover/claim-receiver.js'
 import { PlacementReconciler } from './takeover/placement-reconciler.js'
 import { TakeoverPolicy } from './takeover/takeover-policy.js'
 import { TakeoverQuorum } from './takeover/takeover-quorum.js'
-import { type Term, TermClock } from './model/term.js'
+import { type Term, OwnershipTermGenerator } from './model/term.js'
 import { LeaseVoter } from './leases/lease-voter.js'
 import { type OwnershipOptions, STORE, type VoterMemory } from './model/voters.js'
 import { StallDetector } from './stall-detector.js'
@@ -39,7 +39,7 @@ export class OwnershipProtocol {
   readonly claims: ClaimTable
   readonly id: string
   /** The slots with recent conflicting claims. Lookups report their `confidence` as `contested`. */
-  readonly conflicts: RecentConflicts
+  readonly conflicts: ClaimConflictTracker
   /** The voter configuration in `majority` mode, and undefined in the other modes. */
   readonly voterConfig: VoterConfig | undefined
   private readonly components: ReturnType<typeof createComponents>
@@ -325,11 +325,11 @@ function createComponents(config: OwnershipConfig) {
   const { id, incarnation, options, now, host, work, view } = config
   const held = new Map<number, HeldSlot>()
   const claims = new ClaimTable(config.slots)
-  const clock = new TermClock(id, () => host.wallMs(), now, config.latestTermMs)
+  const clock = new OwnershipTermGenerator(id, () => host.wallMs(), now, config.latestTermMs)
   const runId: RunId = `${id}/${incarnation}`
 
   // These components replicate the claims.
-  const conflicts = new RecentConflicts(held, work, options.intervalMs)
+  const conflicts = new ClaimConflictTracker(held, work, options.intervalMs)
   const healPolicy = new PartitionHealPolicy(held)
   const claimSync = new ClaimSync({ id, options, claims, clock, host, view }, now)
 
@@ -348,7 +348,7 @@ function createComponents(config: OwnershipConfig) {
 
   // These components move slots between members by handoff.
   const outgoing = new OutgoingHandoffs(host.random(), options.movesMax)
-  const awaited = new AwaitedSlots(options.intervalMs)
+  const awaited = new PendingHandoffSlots(options.intervalMs)
   const ownedSlots = new OwnedSlots({
     id,
     work,

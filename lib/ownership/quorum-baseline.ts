@@ -17,7 +17,7 @@ interface BaselineMember {
  *   the takeover provides these messages, so the baseline keeps up with a crash loop.
  * - `retainMs` has passed, more than half of the baseline is alive, and no member is suspect.
  */
-export class QuorumBaseline {
+export class QuorumMemberSet {
   /**
    * The ids in the baseline. The set cannot outgrow the member list, because ids that leave the
    * list are removed.

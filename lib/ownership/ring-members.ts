@@ -1,6 +1,6 @@
 import { hash32String } from '../base/hash.js'
 import type { Ring, RingMember } from '../ring/index.js'
-import { QuorumBaseline } from './quorum-baseline.js'
+import { QuorumMemberSet } from './quorum-baseline.js'
 import type { RingView } from './model/host.js'
 
 /** A cluster member together with its participation in one ring. */
@@ -60,7 +60,7 @@ export class RingMembers implements RingView {
   private changing = false
   private readonly ring: Ring
   private readonly options: RingMembersOptions
-  private readonly baselineMembers: QuorumBaseline
+  private readonly baselineMembers: QuorumMemberSet
   private known = new Map<string, Participant>()
   /**
    * For each slot owner that does not participate in the ring, the time at which that was first
@@ -73,7 +73,7 @@ export class RingMembers implements RingView {
   constructor(ring: Ring, options: RingMembersOptions) {
     this.ring = ring
     this.options = options
-    this.baselineMembers = new QuorumBaseline(RETAIN_GRACES * options.graceMs)
+    this.baselineMembers = new QuorumMemberSet(RETAIN_GRACES * options.graceMs)
   }
 
   get baseline(): ReadonlySet<string> {

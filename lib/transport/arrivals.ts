@@ -4,7 +4,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
  * A queue of the messages received on a connection, for implementing `Stream.receive`. Only one
  * reader may wait at a time.
  */
-export class Arrivals {
+export class ReceiveQueue {
   private readonly messages: Uint8Array[] = []
   private waiting: ((message: Uint8Array | undefined) => void) | undefined
   private ended = false

@@ -4,8 +4,16 @@
  */
 export type { Endpoint } from '../base/endpoint.js'
 export { frame, FrameReader } from './frames.js'
-export { Arrivals } from './arrivals.js'
-export { Networks } from './networks.js'
+export {
+  ReceiveQueue,
+  /** @deprecated Use `ReceiveQueue`. */
+  ReceiveQueue as Arrivals,
+} from './arrivals.js'
+export {
+  NetworkAllowlist,
+  /** @deprecated Use `NetworkAllowlist`. */
+  NetworkAllowlist as Networks,
+} from './networks.js'
 export { noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
 export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'

@@ -5,7 +5,7 @@ import { badOption } from '../base/error.js'
 const MAX_CACHED_ADDRESSES = 65_536
 
 /** An allowlist of IP networks. */
-export class Networks {
+export class NetworkAllowlist {
   private readonly list = new BlockList()
   private readonly known = new Map<string, boolean>()
 

@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Socket } from 'node:net'
 import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './frames.js'
-import { Arrivals } from './arrivals.js'
+import { ReceiveQueue } from './arrivals.js'
 import type { Stream } from './transport.js'
 
 /**
@@ -39,7 +39,7 @@ const LARGE_MESSAGE_BYTES = 16 * 1_024
 export class TcpStream implements Stream {
   private readonly socket: Socket
   private readonly reader: FrameReader
-  private readonly arrivals = new Arrivals()
+  private readonly arrivals = new ReceiveQueue()
   private closed = false
   /** The messages waiting for the next write, and their total size including length prefixes. */
   private batch: Uint8Array[] = []

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../base/endpoint.js'
-import type { Networks } from './networks.js'
+import type { NetworkAllowlist } from './networks.js'
 
 /**
  * Carries datagrams and connections between members. The default transport uses UDP and TCP, and
@@ -34,7 +34,7 @@ export interface Transport {
    */
   close(): Promise<void>
   /** Starts dropping all traffic from addresses outside the given networks. */
-  admitOnly?(networks: Networks): void
+  admitOnly?(networks: NetworkAllowlist): void
   /** Registers a listener that stops the member when another process has taken this transport's address. */
   onSuperseded?(listener: (reason: string) => void): void
   /**

@@ -7,7 +7,7 @@ import { GyreError } from '../base/error.js'
 import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
 import { InboundConnectionLimiter } from './inbound-connection-limiter.js'
 import { TcpStream } from './tcp-stream.js'
-import type { Networks } from './networks.js'
+import type { NetworkAllowlist } from './networks.js'
 import {
   type Receiver,
   type Stream,
@@ -150,7 +150,7 @@ class UdpTransport implements Transport {
   /** Number of open outbound connections. */
   private opened = 0
   private closing: Promise<void> | undefined
-  private networks: Networks | undefined
+  private networks: NetworkAllowlist | undefined
 
   constructor({ socket, server }: Sockets, endpoint: Endpoint) {
     this.socket = socket
@@ -175,7 +175,7 @@ class UdpTransport implements Transport {
     })
   }
 
-  admitOnly(networks: Networks): void {
+  admitOnly(networks: NetworkAllowlist): void {
     this.networks = networks
   }
 

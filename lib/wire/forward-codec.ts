@@ -1,7 +1,13 @@
 import { utf8Length } from '../base/utf8.js'
 import type { RingKey } from '../ring/index.js'
 import { gyre } from '#proto/gyre'
-import { bytesField, FieldReader, FieldWriter, TAG, varintBytes } from './protobuf-fields.js'
+import {
+  bytesField,
+  ProtobufFieldReader,
+  ProtobufFieldWriter,
+  TAG,
+  varintBytes,
+} from './protobuf-fields.js'
 import { safeDecode } from './safe-decode.js'
 
 /**
@@ -40,7 +46,9 @@ export type ForwardReply =
 export function encodeForwarded({ key, body, hedged, runs = [] }: Forwarded): Uint8Array {
   const keyBytes = typeof key === 'string' && !hedged && runs.length === 0 ? utf8Length(key) : -1
   if (keyBytes >= 0) {
-    const fields = new FieldWriter(1 + varintBytes(keyBytes) + keyBytes + bytesField(body.length))
+    const fields = new ProtobufFieldWriter(
+      1 + varintBytes(keyBytes) + keyBytes + bytesField(body.length),
+    )
     fields.text(TAG.forwardedText, key as string, keyBytes)
     if (body.length > 0) fields.raw(TAG.body, body)
     return fields.bytes
@@ -60,7 +68,7 @@ export function encodeForwarded({ key, body, hedged, runs = [] }: Forwarded): Ui
  * Decodes a forwarded request. Returns undefined if it is malformed or its routing key is invalid.
  */
 export function decodeForwarded(bytes: Uint8Array): Forwarded | undefined {
-  const fields = new FieldReader(bytes)
+  const fields = new ProtobufFieldReader(bytes)
   const key = fields.text(TAG.forwardedText)
   const body = fields.raw(TAG.body)
   if (key !== undefined && fields.isDone) return { key, body, hedged: false, runs: [] }
@@ -80,14 +88,14 @@ function decodeAnyForwarded(bytes: Uint8Array): Forwarded | undefined {
 export function encodeForwardReply(reply: ForwardReply): Uint8Array {
   if ('refused' in reply) return gyre.ForwardReply.encode(reply).finish()
   const { length } = reply.handled
-  const fields = new FieldWriter(1 + varintBytes(length) + length)
+  const fields = new ProtobufFieldWriter(1 + varintBytes(length) + length)
   fields.raw(TAG.handled, reply.handled)
   return fields.bytes
 }
 
 /** Decodes the response to a forwarded request. Returns undefined if it is malformed. */
 export function decodeForwardReply(bytes: Uint8Array): ForwardReply | undefined {
-  const fields = new FieldReader(bytes)
+  const fields = new ProtobufFieldReader(bytes)
   const handled = fields.raw(TAG.handled)
   if (bytes[0] === TAG.handled && fields.isDone) return { handled }
   const wire = safeDecode(bytes, gyre.ForwardReply.decode, false)

@@ -39,7 +39,7 @@ export function bytesField(length: number): number {
 }
 
 /** Writes protobuf fields into a buffer whose exact size is known in advance. */
-export class FieldWriter {
+export class ProtobufFieldWriter {
   readonly bytes: Uint8Array
   private at = 0
 
@@ -83,7 +83,7 @@ const NO_BYTES = new Uint8Array(0)
  * default. Any other input is left unread, so the caller must check `isDone` and otherwise fall
  * back to the generated decoder.
  */
-export class FieldReader {
+export class ProtobufFieldReader {
   private readonly bytes: Uint8Array
   private at = 0
 

@@ -3,8 +3,8 @@ import type { Call, Reply, StreamMessage } from '../conversations/index.js'
 import { gyre } from '#proto/gyre'
 import {
   bytesField,
-  FieldReader,
-  FieldWriter,
+  ProtobufFieldReader,
+  ProtobufFieldWriter,
   numberField,
   TAG,
   varintBytes,
@@ -43,7 +43,7 @@ function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Arr
   if (trace || topicBytes <= 0) return undefined
   const numbers = numberField(id) + numberField(kind) + numberField(timeoutMs)
   const length = numbers + bytesField(topicBytes) + bytesField(body.length)
-  const fields = new FieldWriter(1 + varintBytes(length) + length)
+  const fields = new ProtobufFieldWriter(1 + varintBytes(length) + length)
   fields.head(TAG.call, length)
   fields.number(TAG.id, id)
   fields.number(TAG.kind, kind)
@@ -60,7 +60,7 @@ function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Arr
 function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
   if (failure !== '') return undefined
   const length = numberField(id) + bytesField(body.length)
-  const fields = new FieldWriter(1 + varintBytes(length) + length)
+  const fields = new ProtobufFieldWriter(1 + varintBytes(length) + length)
   fields.head(TAG.reply, length)
   fields.number(TAG.id, id)
   if (body.length > 0) fields.raw(TAG.body, body)
@@ -74,7 +74,7 @@ function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
 function decodeCallOrReply(bytes: Uint8Array): StreamMessage | undefined {
   const [tag] = bytes
   if (tag !== TAG.call && tag !== TAG.reply) return undefined
-  const fields = new FieldReader(bytes)
+  const fields = new ProtobufFieldReader(bytes)
   if (fields.number(tag) !== fields.remaining) return undefined
   const id = fields.number(TAG.id)
   if (tag === TAG.reply) {

@@ -7,7 +7,7 @@ import type { CheckedWorld } from './check.js'
  * Tracks when the network could have delayed a member record, either behind a partition or in a
  * late datagram.
  */
-export class DelayTracker implements Observer {
+export class NetworkDelayTracker implements Observer {
   private readonly world: CheckedWorld
   private openPartitions = 0
   /**

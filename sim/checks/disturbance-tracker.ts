@@ -16,7 +16,7 @@ const DEGRADING_FAULTS = ['slow', 'cpu', 'jitter', 'drift', 'refuse', 'address']
  * Tracks which pairs of nodes have been healthy and able to communicate, according to the
  * simulator's true state.
  */
-export class DisturbanceTracker implements RunningCheck {
+export class NodePairHealthTracker implements RunningCheck {
   private readonly world: CheckedWorld
   /**
    * For each pair of nodes, the last time at which a fault affected the packets between them. Links

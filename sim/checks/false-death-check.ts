@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Check } from './check.js'
-import { AFTERMATH_MS, DisturbanceTracker } from './disturbance-tracker.js'
+import { AFTERMATH_MS, NodePairHealthTracker } from './disturbance-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
 
 export const falseDeathCheck: Check = {
@@ -9,7 +9,7 @@ export const falseDeathCheck: Check = {
   frequency: 'second',
   maxNodes: 64,
   start({ world, report }) {
-    const tracker = new DisturbanceTracker(world)
+    const tracker = new NodePairHealthTracker(world)
     /**
      * Holds 1 if the observer's current suspicion of the subject began during a disturbance, and 0
      * otherwise.

@@ -35,7 +35,7 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
 }
 
 /** Records which of the `SITUATIONS` have occurred in a run. */
-export class SituationTracker implements RunningCheck {
+export class SituationCoverageTracker implements RunningCheck {
   readonly met: Set<string> = new Set<string>()
   private readonly world: World
   private readonly decoder = new DatagramDecoder()

@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
-import { DelayTracker } from './delay-tracker.js'
+import { NetworkDelayTracker } from './delay-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
 
 // Safety checks that run on every change in a node's membership view. A status word is a member's
@@ -134,7 +134,7 @@ export const resurrectionCheck: Check = {
      */
     const tombstoneAt = new NodePairTable(world.nodes, 0)
     const tombstoneAtLocal = new NodePairTable(world.nodes, 0)
-    const delays = new DelayTracker(world)
+    const delays = new NetworkDelayTracker(world)
     /**
      * The incarnations that reappeared because the network delayed a record. Gossip then spreads
      * them like any other update.

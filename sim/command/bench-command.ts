@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { speedOf, WORKLOADS, type Speed, type Workload } from '../runs/speed.js'
-import { AveragingBenchmark } from '../runs/averaging-benchmark.js'
+import { EventQueueBenchmark } from '../runs/averaging-benchmark.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
 import type { Terminal } from '../../lib/terminal/index.js'
@@ -41,7 +41,7 @@ export function bench(
     if (!flags.json) for (const line of formatWorkload(workload, speed)) terminal.out(line)
     return Object.assign(speed, { workload, ok: meetsGate(workload, speed) })
   })
-  const events = new AveragingBenchmark().run(CYCLES).speed
+  const events = new EventQueueBenchmark().run(CYCLES).speed
   const averaging = {
     eventsPerSecond: events,
     peersim: PEERSIM_EVENTS_PER_SECOND,

@@ -11,7 +11,7 @@ const SKEW_MS = 60_000
  * Provides the network, the application hooks and the membership view for the members of the
  * ownership model. All of them operate on the `state` that is currently being modified.
  */
-export class ModelEnvironment {
+export class ModelCheckingEnvironment {
   state!: State
   /** Messages that a member has sent to itself and that have not been delivered yet. */
   readonly toSelf: RingMessage[] = []

@@ -8,7 +8,7 @@ import {
 import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
-import { ModelEnvironment } from './model-environment.js'
+import { ModelCheckingEnvironment } from './model-environment.js'
 
 /**
  * The number of fault-free time steps after which `a` owns the slot and is about to hand it off to
@@ -33,7 +33,7 @@ export class OwnershipModel implements Model<State> {
   readonly start: State
   private readonly shared: Shared = new WeakSet()
   private readonly hashes = new WeakMap<OwnershipProtocol, number>()
-  private readonly environment = new ModelEnvironment()
+  private readonly environment = new ModelCheckingEnvironment()
   private readonly hosts: Record<Id, OwnershipHost & SlotWork>
   private readonly views: Record<Id, RingView>
 

@@ -1,5 +1,5 @@
-import { OwnershipDriver } from '../../lib/cluster/index.js'
-import { QuorumBaseline, OwnershipProtocol, VoterConfig } from '../../lib/ownership/testing.js'
+import { OwnershipProtocolRunner } from '../../lib/cluster/index.js'
+import { QuorumMemberSet, OwnershipProtocol, VoterConfig } from '../../lib/ownership/testing.js'
 import { PingInitiator, SyncResponder, SyncInitiator } from '../../lib/conversations/testing.js'
 import type { Plan } from '../plans/plan.js'
 import { DEFAULT_RING } from '../plans/ring-plan.js'
@@ -59,7 +59,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
       ring: { ...DEFAULT_RING, slots: 16 },
       prelude: { restarts: 0, replacements: 3, leaves: 0, reuses: 0 },
     },
-    plant: () => replace(QuorumBaseline, 'prune', () => () => {}),
+    plant: () => replace(QuorumMemberSet, 'prune', () => () => {}),
   },
   {
     name: 'repair-never-ends',
@@ -121,7 +121,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
     finds: ['R18'],
     where: { ...AVAILABLE, faults: [{ kind: 'cut', atMs: 0, from: [3], to: [0] }] },
     plant: () => {
-      return replace(OwnershipDriver, 'send', (send) => {
+      return replace(OwnershipProtocolRunner, 'send', (send) => {
         return function (to, message) {
           this.detours.isDue = () => false
           send.call(this, to, message)
@@ -134,6 +134,6 @@ export const DRIVER_PLANTS: readonly Plant[] = [
     says: 'the timer that drives slot ownership is never started',
     finds: ['L10'],
     where: AVAILABLE,
-    plant: () => replace(OwnershipDriver, 'arm', () => () => {}),
+    plant: () => replace(OwnershipProtocolRunner, 'arm', () => () => {}),
   },
 ]

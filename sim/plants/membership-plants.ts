@@ -3,7 +3,7 @@ import {
   DeadlineHeap,
   PacketHandler,
   Membership,
-  OwnRecord,
+  LocalMemberRecord,
   SuspicionTracker,
   SwimNode,
 } from '../../lib/core/testing.js'
@@ -59,7 +59,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     name: 'no-refute',
     says: 'a member does not refute accusations against itself',
     finds: ['S5'],
-    plant: () => replace(OwnRecord, 'merge', () => () => {}),
+    plant: () => replace(LocalMemberRecord, 'merge', () => () => {}),
   },
   {
     name: 'stale-alive',
@@ -193,7 +193,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a member that leaves is announced as faulty',
     finds: ['S14', 'S5', 'L6'],
     plant: () => {
-      return replace(OwnRecord, 'leave', () => {
+      return replace(LocalMemberRecord, 'leave', () => {
         return function (now) {
           this.set(now, this.word | core.FAULTY)
         }
@@ -254,7 +254,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     says: 'a member that learns that it is suspected marks itself as suspect',
     finds: ['S5'],
     plant: () => {
-      return replace(OwnRecord, 'merge', (merge) => {
+      return replace(LocalMemberRecord, 'merge', (merge) => {
         return function (now, update, bytes) {
           const own = this.word >>> 0
           if (core.stateOf(update.word) === core.SUSPECT && update.word >>> 0 > own) {

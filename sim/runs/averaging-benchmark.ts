@@ -12,7 +12,7 @@ export function cpuSeconds(): number {
  * Benchmarks the bare event queue with the averaging protocol that is used to measure the PeerSim
  * simulator. In each cycle, every node sends a message to one random node.
  */
-export class AveragingBenchmark {
+export class EventQueueBenchmark {
   private readonly wheel = new TimingWheel()
   private readonly values: Float64Array
   private state = 1

@@ -25,7 +25,7 @@ interface Totals {
 /**
  * Collects the measurements of a run: failure detection times, false positives and network traffic.
  */
-export class Measures implements RunningCheck {
+export class RunMeasurements implements RunningCheck {
   falseSuspects = 0
   falseDeaths = 0
   /**

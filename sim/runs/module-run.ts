@@ -9,7 +9,7 @@ import type { Simulation } from '../simulate/simulation.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { simulationFaults } from '../simulate/simulation-faults.js'
 import { virtualGlobals } from '../simulate/virtual-globals.js'
-import { Measures } from './measures.js'
+import { RunMeasurements } from './measures.js'
 import type { Outcome } from './outcome.js'
 import type { RunOptions } from './run.js'
 
@@ -63,7 +63,7 @@ export async function runModule(
   const restoreGlobals = virtualGlobals()
   const thrown: Violation[] = []
   const world = new SimulatedWorld({ ...options, ...changed })
-  const measures = new Measures(world)
+  const measures = new RunMeasurements(world)
   world.observe(measures)
   world.eachSecond(() => measures.second())
   for (const observer of observers?.(world) ?? []) world.observe(observer)

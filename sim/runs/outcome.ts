@@ -1,7 +1,7 @@
 import type { Violation } from '../checks/index.js'
 import { formatFigure } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
-import type { Measures } from './measures.js'
+import type { RunMeasurements } from './measures.js'
 import { encodeToken } from './token.js'
 
 /**
@@ -36,7 +36,7 @@ export interface Outcome {
   /** The upper limits that the scenario sets on its figures, by name. */
   readonly expect: Readonly<Record<string, number>>
   /** The detailed measurements and time series, which reports use. */
-  readonly measures: Measures
+  readonly measures: RunMeasurements
 }
 
 /** Formats one figure of a run with its unit, such as `3.4 s`. */

@@ -3,7 +3,7 @@ import {
   isLoaded,
   LIVENESS,
   settleBoundMs,
-  SituationTracker,
+  SituationCoverageTracker,
   type RunSummary,
   type SettleCondition,
   type Violation,
@@ -17,7 +17,7 @@ import { injectBug } from '../plants/index.js'
 import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
-import { Measures, type MeasuredWorld } from './measures.js'
+import { RunMeasurements, type MeasuredWorld } from './measures.js'
 import { gateViolations, type Outcome } from './outcome.js'
 import { extrasOf, playPrelude } from './play-prelude.js'
 import type { Prelude } from '../plans/prelude.js'
@@ -92,8 +92,8 @@ class ScenarioRunner {
   private readonly checks: SafetyCheckRunner
   private readonly owners: SimulatedRing | undefined
   private readonly ringCheck: RingInvariantCheck | undefined
-  private readonly measures: Measures
-  private readonly sometimes: SituationTracker
+  private readonly measures: RunMeasurements
+  private readonly sometimes: SituationCoverageTracker
   private readonly faults: FaultScheduler
   /** Whether the fault injection phase has ended. */
   private faultsEnded = false
@@ -140,8 +140,8 @@ class ScenarioRunner {
       )
       this.owners.observe(this.ringCheck)
     }
-    this.measures = new Measures(this.world)
-    this.sometimes = new SituationTracker(this.world)
+    this.measures = new RunMeasurements(this.world)
+    this.sometimes = new SituationCoverageTracker(this.world)
     this.observers = options.observers
   }
 

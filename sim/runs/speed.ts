@@ -1,6 +1,6 @@
 import { World } from '../world/world.js'
 import { SafetyCheckRunner } from '../checks/index.js'
-import { cpuSeconds, AveragingBenchmark } from './averaging-benchmark.js'
+import { cpuSeconds, EventQueueBenchmark } from './averaging-benchmark.js'
 
 /** A benchmark workload for the simulator, with limits on its speed and memory use. */
 export interface Workload {
@@ -62,7 +62,7 @@ const CYCLES = 10
  */
 export function speedOf(workload: Workload): Speed {
   const { name, nodes, crashes, seconds } = workload
-  const machine = new AveragingBenchmark()
+  const machine = new EventQueueBenchmark()
   const world = new World({ nodes, protocol: { periodMs: WORKLOAD_PERIOD_MS } })
   const checks = new SafetyCheckRunner(world, false)
   const before = cpuSeconds()

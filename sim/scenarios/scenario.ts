@@ -74,12 +74,12 @@ export function planOf(scenario: Scenario, seed: number): Plan {
   const { durationMs, ring } = scenario.plan
   const nodes = sizeOf(scenario, seed)
   const timed = scenario.timeline.flatMap((entry, i) => {
-    return faultsOf(entry, durationMs, new SeededChoices(seed, i, nodes))
+    return faultsOf(entry, durationMs, new SeededRandomPicker(seed, i, nodes))
   })
   const swarm = scenario.swarm === undefined ? [] : swarmFaults(scenario.swarm, nodes, seed)
   const faults = [...timed, ...swarm].toSorted((a, b) => a.atMs - b.atMs)
   checkNodes(scenario.name, nodes, faults)
-  const voters = new SeededChoices(seed, -1, nodes).nodesOf(scenario.voters, 0)
+  const voters = new SeededRandomPicker(seed, -1, nodes).nodesOf(scenario.voters, 0)
   const rings = ring && { ring: { ...ring, ...(voters && { voters }) } }
   return { ...scenario.plan, ...rings, nodes, name: scenario.name, faults }
 }
@@ -89,7 +89,7 @@ function sizeOf({ plan, nodesLeast = plan.nodes }: Scenario, seed: number): numb
 }
 
 /** Makes the random choices for one timeline entry, deterministically from the seed. */
-class SeededChoices {
+class SeededRandomPicker {
   private readonly seed: number
   private readonly entry: number
   private readonly nodes: number
@@ -124,7 +124,7 @@ class SeededChoices {
 }
 
 /** Expands a timeline entry into one fault per repetition. */
-function faultsOf(entry: Entry, durationMs: number, choices: SeededChoices): Fault[] {
+function faultsOf(entry: Entry, durationMs: number, choices: SeededRandomPicker): Fault[] {
   const { fault, atMs, forMs, everyMs, untilMs = durationMs, each } = entry
   const turnsOf = (firstMs: number): number => {
     if (each !== undefined) return each.length

@@ -7,18 +7,18 @@ import {
   type MemberIndex,
 } from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
-import type { ObservedWorld } from './observed-world.js'
+import type { SafetyCheckAdapter } from './observed-world.js'
 
 /**
  * The SWIM engine used in a user's simulation. It reports its activity to the world's observers, so
  * that the same safety checks can run as in scenarios.
  */
-export class ObservedEngine extends SwimNode {
-  private readonly world: ObservedWorld
+export class InstrumentedSwimNode extends SwimNode {
+  private readonly world: SafetyCheckAdapter
   private readonly index: number
 
-  constructor(options: SwimNodeOptions, world: ObservedWorld, index: number) {
-    const outbox = new ObservedOutbox(options.outbox, world, index)
+  constructor(options: SwimNodeOptions, world: SafetyCheckAdapter, index: number) {
+    const outbox = new InstrumentedOutbox(options.outbox, world, index)
     super({ ...options, directory: world.directory, outbox })
     this.world = world
     this.index = index
@@ -56,12 +56,12 @@ export class ObservedEngine extends SwimNode {
 }
 
 /** Forwards an engine's output to the real outbox, and reports it to the world's observers. */
-class ObservedOutbox implements Outbox {
+class InstrumentedOutbox implements Outbox {
   private readonly outbox: Outbox
-  private readonly world: ObservedWorld
+  private readonly world: SafetyCheckAdapter
   private readonly index: number
 
-  constructor(outbox: Outbox, world: ObservedWorld, index: number) {
+  constructor(outbox: Outbox, world: SafetyCheckAdapter, index: number) {
     this.outbox = outbox
     this.world = world
     this.index = index

@@ -1,6 +1,6 @@
 import {
   ABSENT,
-  Directory,
+  MemberDirectory,
   NO_MEMBER,
   protocolOptions,
   stateOf,
@@ -25,11 +25,11 @@ interface RunningEngine {
  * Exposes the SWIM engines in a user's simulation to the safety checks. An engine is identified by
  * its node index, which is also its member index in every member table.
  */
-export abstract class ObservedWorld extends SimulationKernel implements CheckedWorld {
+export abstract class SafetyCheckAdapter extends SimulationKernel implements CheckedWorld {
   /** Always false, because the nodes of a user's simulation join one by one. */
   readonly startedTogether = false
   /** @internal */
-  readonly directory: Directory = new Directory(true)
+  readonly directory: MemberDirectory = new MemberDirectory(true)
   protected readonly addresses: AddressTable = new AddressTable(this.nodes)
   /** The member id of each node that has ever joined, by node index. */
   private readonly ids: (string | undefined)[] = []

@@ -1,5 +1,5 @@
 import {
-  OwnershipDriver,
+  OwnershipProtocolRunner,
   type Cluster,
   type OwnershipDriverFactory,
 } from '../../lib/cluster/index.js'
@@ -10,7 +10,7 @@ import {
   type CheckedMember,
   type Report,
 } from '../checks/rings/slot-ownership-check.js'
-import type { ObservedWorld } from './observed-world.js'
+import type { SafetyCheckAdapter } from './observed-world.js'
 import { RequestMonitor } from './request-monitor.js'
 
 /** Maximum number of rings listed for each member in an error message. */
@@ -21,12 +21,12 @@ const MAX_RINGS_SHOWN = 4
  * owner of each slot.
  */
 export class OwnershipMonitor {
-  private readonly world: ObservedWorld
+  private readonly world: SafetyCheckAdapter
   private readonly report: Report
   private readonly rings = new Map<string, MonitoredRing>()
   private readonly requests: RequestMonitor
 
-  constructor(world: ObservedWorld, report: Report) {
+  constructor(world: SafetyCheckAdapter, report: Report) {
     this.world = world
     this.report = report
     this.requests = new RequestMonitor(world)
@@ -77,12 +77,12 @@ export class OwnershipMonitor {
 
   private createDriver(
     index: number,
-    ...[surroundings, of]: ConstructorParameters<typeof OwnershipDriver>
-  ): OwnershipDriver {
+    ...[surroundings, of]: ConstructorParameters<typeof OwnershipProtocolRunner>
+  ): OwnershipProtocolRunner {
     const { settings } = of
     // The key includes the cluster name, because different clusters may use the same ring name.
     const wireName = `${this.world.clusterOf(index)} ${of.wireName}`
-    const actors = new Map<number, MonitoredOwnershipDriver>()
+    const actors = new Map<number, MonitoredOwnershipRunner>()
     const ring: MonitoredRing = this.rings.get(wireName) ?? {
       name: of.name,
       actors,
@@ -101,7 +101,7 @@ export class OwnershipMonitor {
     }
     this.rings.set(wireName, ring)
     const work = this.watched(surroundings.work, ring, () => part)
-    const part = new MonitoredOwnershipDriver({ ...surroundings, work }, of, index)
+    const part = new MonitoredOwnershipRunner({ ...surroundings, work }, of, index)
     ring.actors.set(index, part)
     return part
   }
@@ -154,7 +154,7 @@ export class OwnershipMonitor {
 
 interface MonitoredRing {
   readonly name: string
-  readonly actors: Map<number, MonitoredOwnershipDriver>
+  readonly actors: Map<number, MonitoredOwnershipRunner>
   readonly check: SlotOwnershipCheck
   /**
    * The slots that have had two owners at the same time, and when such a conflict was last
@@ -167,7 +167,7 @@ interface MonitoredRing {
  * An ownership driver that also lets the checks ask whether its member may currently act as a
  * slot's owner.
  */
-class MonitoredOwnershipDriver extends OwnershipDriver implements CheckedMember {
+class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements CheckedMember {
   readonly index: number
   readonly id: string
   /**
@@ -177,8 +177,8 @@ class MonitoredOwnershipDriver extends OwnershipDriver implements CheckedMember 
   private readonly clock: { now(): number }
 
   constructor(
-    surroundings: ConstructorParameters<typeof OwnershipDriver>[0],
-    of: ConstructorParameters<typeof OwnershipDriver>[1],
+    surroundings: ConstructorParameters<typeof OwnershipProtocolRunner>[0],
+    of: ConstructorParameters<typeof OwnershipProtocolRunner>[1],
     index: number,
   ) {
     super(surroundings, of)

@@ -1,8 +1,8 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import type { Endpoint } from '../../lib/core/index.js'
 import type { UserProcess } from './user-process.js'
-import type { Disk, UserProcessWorld } from './user-process-world.js'
-import { NEVER, type Store } from './store.js'
+import type { Disk, UserProcessManager } from './user-process-world.js'
+import { NEVER, type SimulatedDatabase } from './store.js'
 import { runIn, currentContext } from './process-context.js'
 import type { WebHandler } from './simulated-http.js'
 
@@ -17,10 +17,10 @@ import type { WebHandler } from './simulated-http.js'
 export class SimulatedNode {
   /** The node's index in the world, starting at 0. */
   readonly index: number
-  private readonly world: UserProcessWorld
+  private readonly world: UserProcessManager
 
   /** @internal Users obtain a node from `world.node`. */
-  constructor(index: number, world: UserProcessWorld) {
+  constructor(index: number, world: UserProcessManager) {
     this.index = index
     this.world = world
   }
@@ -63,7 +63,7 @@ export class SimulatedNode {
    * @example
    * await node.store.set('cart:ann', ['tea'])
    */
-  get store(): Store {
+  get store(): SimulatedDatabase {
     return this.world.storeOf(this.instance)
   }
 

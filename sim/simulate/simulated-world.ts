@@ -7,10 +7,10 @@ import * as Rules from '../network/rules.js'
 import type { Fault } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'
 import { FaultScheduler } from '../scenarios/fault-scheduler.js'
-import { UserProcessFaultTarget } from './user-process-fault-target.js'
+import { ProcessFaultInjector } from './user-process-fault-target.js'
 import { UserProcess } from './user-process.js'
 import { realMillisecond, nextEventLoopTurn } from './real-time.js'
-import { UserProcessWorld } from './user-process-world.js'
+import { UserProcessManager } from './user-process-world.js'
 import { checkNetwork, checkNode, checkRate } from './validate-options.js'
 import { DURATION_MS, SIMULATE_NAMES, type SimulateOptions } from './simulate-options.js'
 import { SimulatedNode } from './simulated-node.js'
@@ -52,7 +52,7 @@ function isPlanned({ kind, with: given }: Fault): boolean {
  * network in virtual time, and has methods to inject faults and to wait. Nodes are identified by
  * their index, starting at 0.
  */
-export class SimulatedWorld extends UserProcessWorld {
+export class SimulatedWorld extends UserProcessManager {
   private readonly options: SimulateOptions
   private readonly processes: SimulatedNode[] = []
   private readonly faults: FaultScheduler
@@ -74,7 +74,7 @@ export class SimulatedWorld extends UserProcessWorld {
     this.options = options
     if (options.checks !== false) this.checks = new SafetyCheckRunner(this, false, CHECKS)
     for (let i = 0; i < nodes; i++) this.processes.push(new SimulatedNode(i, this))
-    this.faults = new FaultScheduler(new UserProcessFaultTarget(this), (finish) =>
+    this.faults = new FaultScheduler(new ProcessFaultInjector(this), (finish) =>
       this.at(this.now + 30_000, finish),
     )
     const faults = simulationFaults(options, seed)

@@ -2,12 +2,12 @@ import type { GyreError } from '../../lib/base/error.js'
 import type {
   Cluster,
   ClusterRing,
-  OwnershipDriver,
+  OwnershipProtocolRunner,
   OwnershipDriverFactory,
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
-import type { ObservedWorld } from './observed-world.js'
+import type { SafetyCheckAdapter } from './observed-world.js'
 import type { UserProcess } from './user-process.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
@@ -20,7 +20,7 @@ const SLACK_MS = 1_000
 
 interface RingMember {
   readonly monitor: RingCallbackMonitor
-  readonly driver: OwnershipDriver
+  readonly driver: OwnershipProtocolRunner
   ring?: ClusterRing
 }
 
@@ -29,7 +29,7 @@ interface RingMember {
  * R24).
  */
 export class SlotChecks {
-  private readonly world: ObservedWorld
+  private readonly world: SafetyCheckAdapter
   private readonly report: Report
   private readonly ledgers = new Map<string, RingStateLedger>()
   /** The open rings of running processes. */
@@ -39,7 +39,7 @@ export class SlotChecks {
   /** Whether every change so far was planned and allowed a lossless handoff. */
   private isPlanned = true
 
-  constructor(world: ObservedWorld, report: Report) {
+  constructor(world: SafetyCheckAdapter, report: Report) {
     this.world = world
     this.report = report
   }

@@ -1,7 +1,7 @@
 import { GyreError } from '../../lib/base/error.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../lib/cluster/index.js'
 import { LeaseGrantTable } from '../../lib/ownership/index.js'
-import type { StoreTrouble } from '../world/store-trouble.js'
+import type { LeaseStoreFaults } from '../world/store-trouble.js'
 
 /** One-way latency between a process and the store, in milliseconds. */
 const LINK_MS = 1
@@ -26,7 +26,7 @@ export interface StoreClient {
 }
 
 /** The contents of the simulated database, which all processes share. */
-export class SharedStoreData {
+export class SimulatedDatabaseContents {
   readonly entries: Map<string, { readonly value: unknown; readonly token: bigint }> = new Map()
   readonly leases: Map<string, LeaseGrantTable> = new Map()
 }
@@ -47,14 +47,14 @@ export interface WriteOptions {
  * The `store` fault makes the database slow or unreachable. A call that gets no response fails
  * after 5 seconds, in which case a write may or may not have been applied.
  */
-export class Store {
+export class SimulatedDatabase {
   /** A lease store to pass as the `leases` option of a ring in `lease` mode. */
   readonly leases: LeaseStore = { acquire: (request) => this.call(() => this.lease(request)) }
   private readonly client: StoreClient
-  private readonly data: SharedStoreData
-  private readonly trouble: StoreTrouble
+  private readonly data: SimulatedDatabaseContents
+  private readonly trouble: LeaseStoreFaults
 
-  constructor(client: StoreClient, data: SharedStoreData, trouble: StoreTrouble) {
+  constructor(client: StoreClient, data: SimulatedDatabaseContents, trouble: LeaseStoreFaults) {
     this.client = client
     this.data = data
     this.trouble = trouble

@@ -2,9 +2,9 @@ import type { Network } from '../network/network.js'
 import type { FaultyWorld } from '../scenarios/fault-scheduler.js'
 import type { ResolvedFault } from '../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../scenarios/program-faults.js'
-import type { StoreTrouble } from '../world/store-trouble.js'
+import type { LeaseStoreFaults } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
-import type { UserProcessWorld } from './user-process-world.js'
+import type { UserProcessManager } from './user-process-world.js'
 
 /**
  * Delay before an exited process is restarted, as a supervisor would do, in virtual milliseconds.
@@ -12,10 +12,10 @@ import type { UserProcessWorld } from './user-process-world.js'
 const RESTART_MS = 5_000
 
 /** Applies the faults of a plan to the processes of a user's simulation. */
-export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
-  private readonly world: UserProcessWorld
+export class ProcessFaultInjector implements FaultyWorld, FaultablePrograms {
+  private readonly world: UserProcessManager
 
-  constructor(world: UserProcessWorld) {
+  constructor(world: UserProcessManager) {
     this.world = world
   }
 
@@ -31,7 +31,7 @@ export class UserProcessFaultTarget implements FaultyWorld, FaultablePrograms {
     return this.world.network
   }
 
-  get store(): StoreTrouble {
+  get store(): LeaseStoreFaults {
     return this.world.storeTrouble
   }
 

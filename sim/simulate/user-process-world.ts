@@ -9,17 +9,17 @@ import type { SafetyCheckRunner } from '../checks/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import { SimError } from '../plans/sim-error.js'
 import { SimulatedMachine } from '../world/simulated-machine.js'
-import { StoreTrouble } from '../world/store-trouble.js'
+import { LeaseStoreFaults } from '../world/store-trouble.js'
 import type { Memory } from '../world/world-options.js'
-import { ObservedWorld } from './observed-world.js'
+import { SafetyCheckAdapter } from './observed-world.js'
 import { UserProcess } from './user-process.js'
-import { SharedStoreData, Store } from './store.js'
+import { SimulatedDatabaseContents, SimulatedDatabase } from './store.js'
 import { runIn } from './process-context.js'
 import { injectIntoCluster, injectIntoRing } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
 import { CallbackFaultInjector } from './callback-fault-injector.js'
 import type { SlotChecks } from './slot-checks.js'
-import { ObservedEngine } from './observed-engine.js'
+import { InstrumentedSwimNode } from './observed-engine.js'
 import { OwnershipMonitor } from './ownership-monitor.js'
 
 const nothing = (): void => {}
@@ -44,9 +44,9 @@ export type Disk = Map<string, unknown>
 /**
  * Manages the processes of a user's simulation: starting them, joining, pausing and stopping them.
  */
-export abstract class UserProcessWorld extends ObservedWorld {
+export abstract class UserProcessManager extends SafetyCheckAdapter {
   /** @internal */
-  readonly storeTrouble: StoreTrouble = new StoreTrouble()
+  readonly storeTrouble: LeaseStoreFaults = new LeaseStoreFaults()
   /**
    * @internal One injector per node if the plan contains a `misbehave` fault. Otherwise the list is
    * empty.
@@ -57,7 +57,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
   protected checks: SafetyCheckRunner | undefined
   protected readonly instances: UserProcess[] = []
   private readonly profile: ProfileName | undefined
-  private readonly storeData = new SharedStoreData()
+  private readonly storeData = new SimulatedDatabaseContents()
   private readonly disks: Disk[] = []
   /** A copy of each node's disk from its most recent start, for restarts with a `stale` disk. */
   private readonly disksAtLastStart: ReadonlyMap<string, unknown>[] = []
@@ -108,7 +108,7 @@ export abstract class UserProcessWorld extends ObservedWorld {
     // The safety checks identify members by id, so they are disabled once an id becomes ambiguous.
     if (!isKnown) this.checks = undefined
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
-      return isKnown ? new ObservedEngine(engine, this, index) : new SwimNode(engine)
+      return isKnown ? new InstrumentedSwimNode(engine, this, index) : new SwimNode(engine)
     }
     const driverOf = this.rings.driverFactoryOf(index)
     const surroundings = {
@@ -245,8 +245,8 @@ export abstract class UserProcessWorld extends ObservedWorld {
   /**
    * @internal Returns a process instance's client for the shared store, creating it on first use.
    */
-  storeOf(instance: UserProcess): Store {
-    return (instance.store ??= new Store(instance, this.storeData, this.storeTrouble))
+  storeOf(instance: UserProcess): SimulatedDatabase {
+    return (instance.store ??= new SimulatedDatabase(instance, this.storeData, this.storeTrouble))
   }
 
   /** Returns the time on a node's monotonic clock, in milliseconds. */

@@ -13,7 +13,7 @@ import { EPOCH_SECONDS } from '../world/world-options.js'
 import { endpointAt, type AddressTable } from '../world/address-table.js'
 import type { SimulationKernel } from '../world/simulation-kernel.js'
 import { unreachableHost, type VirtualSocket, type SocketHost } from '../world/virtual-socket.js'
-import { NEVER, type Store } from './store.js'
+import { NEVER, type SimulatedDatabase } from './store.js'
 import { runIn, type ProcessContext } from './process-context.js'
 import { VirtualStream } from './virtual-stream.js'
 import { SimulatedHttp } from './simulated-http.js'
@@ -44,7 +44,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   /** The cluster that this process joined most recently. */
   cluster: Cluster | undefined
   /** This process's client for the simulated database. It is created on first use. */
-  store: Store | undefined
+  store: SimulatedDatabase | undefined
   private readonly fabric: SimulationKernel
   /** The current process instance of every node, by node index. */
   private readonly instances: readonly UserProcess[]

@@ -1,5 +1,5 @@
-import type { Directory, SwimNode, MemberIndex } from '../../lib/core/index.js'
-import type { EngineProcess } from './engine-process.js'
+import type { MemberDirectory, SwimNode, MemberIndex } from '../../lib/core/index.js'
+import type { SimulatedSwimProcess } from './engine-process.js'
 
 /** Smaller simulations do not prefetch, because their data already fits in the CPU cache. */
 export const MIN_NODES_FOR_PREFETCH = 2_000
@@ -19,14 +19,18 @@ const SOON_MS = 5
  * date, runs become slower but stay correct.
  */
 export class CachePrefetcher {
-  private readonly processes: readonly EngineProcess[]
+  private readonly processes: readonly SimulatedSwimProcess[]
   private readonly deadlines: Float64Array
-  private readonly directory: Directory
+  private readonly directory: MemberDirectory
   private readonly engines: SwimNode[] = []
   /** Accumulates all values that are read, so that the compiler cannot optimise the reads away. */
   private sum = 0
 
-  constructor(processes: readonly EngineProcess[], deadlines: Float64Array, directory: Directory) {
+  constructor(
+    processes: readonly SimulatedSwimProcess[],
+    deadlines: Float64Array,
+    directory: MemberDirectory,
+  ) {
     this.processes = processes
     this.deadlines = deadlines
     this.directory = directory

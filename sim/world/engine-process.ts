@@ -13,7 +13,7 @@ export interface SavedState {
 }
 
 /** One simulated process, with its protocol engine, its machine and its persisted state. */
-export class EngineProcess {
+export class SimulatedSwimProcess {
   engine: core.SwimNode | undefined
   /**
    * The machine on which the process runs. It stays undefined until a fault first affects the

@@ -1,5 +1,5 @@
 import type { Network } from '../network/network.js'
-import type { StoreTrouble } from './store-trouble.js'
+import type { LeaseStoreFaults } from './store-trouble.js'
 import type { Memory } from './world-options.js'
 
 /**
@@ -11,7 +11,7 @@ export interface Faultable {
   /** The current virtual time, in milliseconds since the start. */
   readonly now: number
   readonly network: Network
-  readonly store: StoreTrouble
+  readonly store: LeaseStoreFaults
   at(nowMs: number, action: () => void): void
   up(index: number): boolean
   /** Returns the running members through which a node can join. */

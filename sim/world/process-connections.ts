@@ -1,5 +1,5 @@
 import {
-  ConversationManager,
+  TcpExchangeManager,
   SyncInitiator,
   type Conversation,
   type Dialer,
@@ -16,7 +16,7 @@ import {
 } from '../../lib/core/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { draw } from '../network/draw.js'
-import type { EngineProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './engine-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 import {
   unreachableHost,
@@ -38,19 +38,19 @@ export class ProcessConnections implements SocketHost, Dialer {
   /** True if the host or a firewall refuses incoming connections. */
   refuses = false
   /** The conversations of the current process instance, created on first use. */
-  private current: ConversationManager | undefined
+  private current: TcpExchangeManager | undefined
   /**
    * The sockets that were open when the host crashed. Their peers are reset after the host
    * restarts.
    */
   private abandoned: VirtualSocket[] = []
-  private readonly process: EngineProcess
+  private readonly process: SimulatedSwimProcess
   private readonly processes: ProcessScheduler
   /** Returns the connections of another process, given its index. */
   private readonly hostOf: (index: number) => SocketHost
 
   constructor(
-    process: EngineProcess,
+    process: SimulatedSwimProcess,
     processes: ProcessScheduler,
     hostOf: (index: number) => SocketHost,
   ) {
@@ -63,9 +63,9 @@ export class ProcessConnections implements SocketHost, Dialer {
     return this.process.index
   }
 
-  get conversations(): ConversationManager {
+  get conversations(): TcpExchangeManager {
     const { process, processes } = this
-    return (this.current ??= new ConversationManager(
+    return (this.current ??= new TcpExchangeManager(
       { node: process.running, dialer: this },
       processes.protocol,
     ))
@@ -117,7 +117,7 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 
   accept(end: VirtualSocket): void {
-    end.listener = new ConversationSocket(this, end)
+    end.listener = new ExchangeSocketAdapter(this, end)
   }
 
   dial(to: Endpoint, initiator: Initiator): void {
@@ -134,7 +134,7 @@ export class ProcessConnections implements SocketHost, Dialer {
     }
     VirtualSocket.open(processes, this, other, initiator.connectTimeoutMs, {
       opened: (end) => {
-        const socket = new ConversationSocket(this, end)
+        const socket = new ExchangeSocketAdapter(this, end)
         end.listener = socket
         socket.open(initiator)
       },
@@ -205,7 +205,7 @@ export class ProcessConnections implements SocketHost, Dialer {
 }
 
 /** Connects a conversation (one exchange of protocol messages) to a virtual socket. */
-class ConversationSocket implements Connection, SocketListener {
+class ExchangeSocketAdapter implements Connection, SocketListener {
   private readonly connections: ProcessConnections
   private readonly end: VirtualSocket
   private conversation: Conversation | undefined

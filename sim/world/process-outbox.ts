@@ -1,5 +1,5 @@
 import * as core from '../../lib/core/index.js'
-import type { EngineProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './engine-process.js'
 import type { ProcessConnections } from './process-connections.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 
@@ -15,11 +15,11 @@ type OutboxWorld = Pick<ProcessScheduler, 'indexOf' | 'post' | 'noteChange'> & {
  * observers.
  */
 export class ProcessOutbox implements core.Outbox {
-  private readonly process: EngineProcess
+  private readonly process: SimulatedSwimProcess
   private readonly world: OutboxWorld
 
   /** @internal */
-  constructor(process: EngineProcess, world: OutboxWorld) {
+  constructor(process: SimulatedSwimProcess, world: OutboxWorld) {
     this.process = process
     this.world = world
   }

@@ -1,6 +1,6 @@
 import type { Runtime } from '../../lib/runtime/index.js'
 import { draw } from '../network/draw.js'
-import type { EngineProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './engine-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 import { EPOCH_SECONDS } from './world-options.js'
 
@@ -10,12 +10,12 @@ const EPOCH_MS = 1_767_225_600_000
 
 /** Provides the clock, timers and random numbers for the ring code of one process instance. */
 export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
-  private readonly process: EngineProcess
+  private readonly process: SimulatedSwimProcess
   private readonly processes: ProcessScheduler
   private readonly boot: number
   private drawn = 0
 
-  constructor(process: EngineProcess, processes: ProcessScheduler) {
+  constructor(process: SimulatedSwimProcess, processes: ProcessScheduler) {
     this.process = process
     this.processes = processes
     this.boot = process.boot

@@ -3,7 +3,7 @@ import { AddressTable } from './address-table.js'
 import { SimulationKernel, type KernelOptions } from './simulation-kernel.js'
 import { CachePrefetcher, MIN_NODES_FOR_PREFETCH } from './cache-prefetcher.js'
 import { SimulatedMachine } from './simulated-machine.js'
-import type { EngineProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './engine-process.js'
 import type { Datagram } from './observer.js'
 
 export interface ProcessSchedulerOptions extends KernelOptions {
@@ -20,11 +20,11 @@ export abstract class ProcessScheduler extends SimulationKernel {
   readonly protocol: core.ProtocolOptions
   /** Returns the name of the cluster to which a node belongs. */
   readonly clusterOf: (index: number) => string
-  protected readonly processes: EngineProcess[] = []
+  protected readonly processes: SimulatedSwimProcess[] = []
   /** @internal The indexes of all nodes. */
   readonly everyNode: readonly number[] = Array.from({ length: this.nodes }, (_, i) => i)
   /** All nodes share one id directory, so member index i refers to node i in every member table. */
-  protected readonly directory: core.Directory = new core.Directory(true)
+  protected readonly directory: core.MemberDirectory = new core.MemberDirectory(true)
   protected readonly addresses: AddressTable = new AddressTable(this.capacity)
   /** The machine of each node, or undefined if no fault has affected that machine yet. */
   private readonly machines: (SimulatedMachine | undefined)[] = Array(this.capacity).fill(undefined)
@@ -91,7 +91,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /** @internal */
-  process(index: number): EngineProcess {
+  process(index: number): SimulatedSwimProcess {
     return this.processes[index]
   }
 
@@ -168,7 +168,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /** @internal */
-  input(process: EngineProcess, length: number, run: (now: number) => number): void {
+  input(process: SimulatedSwimProcess, length: number, run: (now: number) => number): void {
     this.handle(process, length, () => {
       this.schedule(process.index, run(process.localMs(this.time)))
     })
@@ -189,7 +189,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     else this.tick(this.processes[index], now)
   }
 
-  private tick(process: EngineProcess, now: number): void {
+  private tick(process: SimulatedSwimProcess, now: number): void {
     for (const one of this.observers.ticking) one.ticking(process.index)
     this.schedule(process.index, process.running.tick(now))
     for (const one of this.observers.ticked) one.ticked(process.index)
@@ -226,7 +226,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
     }
   }
 
-  private receive(process: EngineProcess, datagram: Datagram): void {
+  private receive(process: SimulatedSwimProcess, datagram: Datagram): void {
     const { source, bytes, length, place } = datagram
     for (const one of this.observers.arriving) one.arriving(datagram)
     const from = this.addresses.sourceOf(source, this.processes[source].endpoint)
@@ -241,7 +241,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
    * Processes an input immediately, or queues it if the machine is busy. Returns false if the input
    * was dropped because the receive buffer is full.
    */
-  private handle(process: EngineProcess, length: number, run: () => void): boolean {
+  private handle(process: SimulatedSwimProcess, length: number, run: () => void): boolean {
     const { machine } = process
     if (machine?.isBusy(this.time)) return machine.defer(length, run)
     machine?.spend(this.time)

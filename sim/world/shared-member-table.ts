@@ -3,25 +3,25 @@ import {
   NO_MEMBER,
   NO_WORD,
   type AddressView,
-  type Directory,
+  type MemberDirectory,
   type Endpoint,
   type MemberTable,
   type MemberIndex,
   type Word,
 } from '../../lib/core/index.js'
-import type { SharedViewStore } from './shared-view-store.js'
+import type { MembershipViewStorage } from './shared-view-store.js'
 
 /** The member table of one engine, backed by the `SharedViewStore` that all engines share. */
 export class SharedMemberTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound: number
   size: number
-  private readonly views: SharedViewStore
-  private readonly directory: Directory
+  private readonly views: MembershipViewStorage
+  private readonly directory: MemberDirectory
   private readonly observer: number
   private readonly maxSize: number
 
-  constructor(views: SharedViewStore, observer: number, known: number, maxSize: number) {
+  constructor(views: MembershipViewStorage, observer: number, known: number, maxSize: number) {
     this.views = views
     this.directory = views.directory
     this.observer = observer

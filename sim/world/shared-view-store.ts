@@ -5,7 +5,7 @@ import {
   ViewHash,
   writeEndpoint,
   type AddressView,
-  type Directory,
+  type MemberDirectory,
   type Endpoint,
   type KnownView,
   type MemberIndex,
@@ -52,8 +52,8 @@ const NO_ADDRESS: Address = {
  * misses. The id directory never removes an id, so a simulation must not create an unbounded number
  * of ids.
  */
-export class SharedViewStore {
-  readonly directory: Directory
+export class MembershipViewStorage {
+  readonly directory: MemberDirectory
   private readonly nodes: number
   /** A flag for each observer whose table is in use. `active` is the number of such observers. */
   private readonly inUse: Uint8Array
@@ -82,7 +82,7 @@ export class SharedViewStore {
   private holders: Int32Array
   private absent: Int32Array
 
-  constructor(nodes: number, directory: Directory) {
+  constructor(nodes: number, directory: MemberDirectory) {
     this.nodes = nodes
     this.directory = directory
     this.inUse = new Uint8Array(nodes)

@@ -6,7 +6,7 @@ import { TimingWheel } from '../time/timing-wheel.js'
 import * as core from '../../lib/core/index.js'
 import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
-import { Truth } from './truth.js'
+import { GroundTruth } from './truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
 import { ObserverRegistry } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
@@ -62,7 +62,7 @@ export abstract class SimulationKernel {
   /** A hash of the membership changes only, without the datagrams that caused them. */
   readonly story: Trace = new Trace()
   readonly network: Network
-  readonly truth: Truth
+  readonly truth: GroundTruth
   readonly nodes: number
   /** The total number of processes, including the extra processes of a prelude. */
   readonly capacity: number
@@ -100,7 +100,7 @@ export abstract class SimulationKernel {
   constructor(options: KernelOptions) {
     this.nodes = options.nodes
     this.capacity = options.capacity ?? options.nodes
-    this.truth = new Truth(this.capacity, EPOCH_SECONDS)
+    this.truth = new GroundTruth(this.capacity, EPOCH_SECONDS)
     this.seed = options.seed
     this.sendBuffer = new DatagramBuffer(options.datagramBytes)
     this.receiveBuffer = new DatagramBuffer(options.datagramBytes)

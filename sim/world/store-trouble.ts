@@ -1,5 +1,5 @@
 /** Tracks the faults that delay or drop messages between the nodes and the lease store. */
-export class StoreTrouble {
+export class LeaseStoreFaults {
   /**
    * The active faults, each with the affected nodes and the extra delay. A delay of Infinity means
    * that messages are dropped.

@@ -5,7 +5,7 @@ const BLIND_US = 2_000_000
  * The ground truth about each process, against which the checks compare the members' views. Each
  * array is indexed by node.
  */
-export class Truth {
+export class GroundTruth {
   /** Holds 1 for each running process, and 0 otherwise. */
   readonly up: Uint8Array
   /** The number of times that each process has been started. */

@@ -1,18 +1,18 @@
-import type { CrashWatches } from '../../lib/conversations/index.js'
+import type { ConnectionCrashDetector } from '../../lib/conversations/index.js'
 import * as core from '../../lib/core/index.js'
 import { endpointAt, endpointOn } from './address-table.js'
 import { SECOND_CLUSTER, withoutExtras } from './extras.js'
 import type { Observer } from './observer.js'
 import type { FaultableEngines } from './faultable.js'
-import { EngineProcess } from './engine-process.js'
+import { SimulatedSwimProcess } from './engine-process.js'
 import { ProcessOutbox } from './process-outbox.js'
 import { ProcessConnections } from './process-connections.js'
 import { LEAVING } from './leaving.js'
-import { StoreTrouble } from './store-trouble.js'
+import { LeaseStoreFaults } from './store-trouble.js'
 import { ProcessScheduler } from './process-scheduler.js'
 import { MemberRecordCache } from './member-record-cache.js'
 import { SharedMemberTable } from './shared-member-table.js'
-import { SharedViewStore } from './shared-view-store.js'
+import { MembershipViewStorage } from './shared-view-store.js'
 import { EPOCH_SECONDS, type Memory, type WorldOptions } from './world-options.js'
 
 /**
@@ -46,11 +46,11 @@ export class World extends ProcessScheduler implements FaultableEngines {
    */
   beginning = false
   /** The faults on the links to the lease store, which matter only for a ring in mode `lease`. */
-  readonly store: StoreTrouble = new StoreTrouble()
+  readonly store: LeaseStoreFaults = new LeaseStoreFaults()
   /** The nodes that should become the ring's voters. See `elect`. */
   elected: readonly number[] = []
   private readonly options: WorldOptions
-  private readonly views: SharedViewStore
+  private readonly views: MembershipViewStorage
   /** The number of times that a process has restarted on a new port. */
   private portChanges = 0
   /** The connections of each process, created on first use. */
@@ -67,10 +67,10 @@ export class World extends ProcessScheduler implements FaultableEngines {
     }
     super({ ...options, seed, capacity, protocol, clusterOf, datagramBytes: protocol.mtuBytes })
     this.options = options
-    this.views = new SharedViewStore(this.nodes, this.directory)
+    this.views = new MembershipViewStorage(this.nodes, this.directory)
     for (let i = 0; i < capacity; i++) {
       this.directory.enterId(this.id(i))
-      this.processes.push(new EngineProcess(i, this.firstEndpoint(i)))
+      this.processes.push(new SimulatedSwimProcess(i, this.firstEndpoint(i)))
     }
     for (const observer of options.observers ?? []) this.observe(observer)
     if (this.nodes <= MAX_WATCHING_NODES) this.watchEachOther()
@@ -276,7 +276,11 @@ export class World extends ProcessScheduler implements FaultableEngines {
     return endpoint
   }
 
-  private create(process: EngineProcess, incarnation: number, shared?: core.KnownView): void {
+  private create(
+    process: SimulatedSwimProcess,
+    incarnation: number,
+    shared?: core.KnownView,
+  ): void {
     const { index, endpoint } = process
     const table =
       shared && new SharedMemberTable(this.views, index, this.nodes, this.protocol.membersMax)
@@ -308,7 +312,8 @@ export class World extends ProcessScheduler implements FaultableEngines {
    * killed process quickly.
    */
   private watchEachOther(): void {
-    const watches = (index: number): CrashWatches => this.streamsOf(index).conversations.watches
+    const watches = (index: number): ConnectionCrashDetector =>
+      this.streamsOf(index).conversations.watches
     this.observeAll({
       changed: (observer) => watches(observer).changed(this.clockOf(observer)),
       booted: (index) => watches(index).changed(this.clockOf(index)),
@@ -343,7 +348,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     for (const process of processes) this.schedule(process.index, process.running.start(0, false))
   }
 
-  private startDense(processes: readonly EngineProcess[]): void {
+  private startDense(processes: readonly SimulatedSwimProcess[]): void {
     for (const process of processes) this.create(process, EPOCH_SECONDS)
     const records = processes.map((process) => process.running.record)
     this.beginning = true
@@ -353,7 +358,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.beginning = false
   }
 
-  private startShared(processes: readonly EngineProcess[]): void {
+  private startShared(processes: readonly SimulatedSwimProcess[]): void {
     const word = core.wordOf(EPOCH_SECONDS, core.ALIVE)
     const known = this.views.begin(
       processes.map(({ endpoint }) => endpoint),

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { assert } from '../../lib/base/error.js'
-import type { NetworkDriver } from '../../lib/cluster/driver/network-driver.js'
-import type { RingGeneration } from '../../lib/cluster/rings/slots/ring-generation.js'
+import type { SwimNetworkAdapter } from '../../lib/cluster/driver/network-driver.js'
+import type { RingInstance } from '../../lib/cluster/rings/slots/ring-generation.js'
 import type { Cluster, ClusterRing } from '../../lib/index.js'
 import { componentsOf } from '../base/components.js'
 import { simulate } from '../../sim/index.js'
@@ -9,9 +9,9 @@ import { simulate } from '../../sim/index.js'
 // These tests cover bugs in gyre itself, by making an assertion fail in the protocol engine or in a
 // ring.
 
-const driverOf = (cluster: Cluster): NetworkDriver => componentsOf(cluster).driver
-const partOf = (ring: ClusterRing): RingGeneration['ownershipDriver'] => {
-  return (ring as unknown as { generation: RingGeneration }).generation.ownershipDriver
+const driverOf = (cluster: Cluster): SwimNetworkAdapter => componentsOf(cluster).driver
+const partOf = (ring: ClusterRing): RingInstance['ownershipDriver'] => {
+  return (ring as unknown as { generation: RingInstance }).generation.ownershipDriver
 }
 const fails = (): never => assert(false, 'a slot of the ring', 99) as never
 
@@ -124,7 +124,7 @@ t.test('an internal error while a ring switches to new options closes the ring',
     const ring = b.ring('jobs', { slots: 128, generation: 1 })
     const faults: string[] = []
     b.on('fault', ({ message }) => void faults.push(message))
-    const { generation } = ring as unknown as { generation: RingGeneration }
+    const { generation } = ring as unknown as { generation: RingInstance }
     generation.leave = fails
     await a.leave()
     await world.until(() => ring.closed, 10_000)

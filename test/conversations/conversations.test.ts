@@ -1,6 +1,6 @@
 import t from 'tap'
 import {
-  ConversationManager,
+  TcpExchangeManager,
   KeyChangeInitiator,
   SyncInitiator,
 } from '../../lib/conversations/index.js'
@@ -64,7 +64,7 @@ function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', '
   rig.node.streamReset = (_now, index, isFinished) => {
     return heard.push(isFinished ? [rig.node.table.id(index)] : rig.node.table.id(index))
   }
-  const conversations = new ConversationManager(
+  const conversations = new TcpExchangeManager(
     { node: rig.node, dialer },
     { ...PROFILES.lan, ...protocol },
   )

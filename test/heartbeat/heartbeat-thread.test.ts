@@ -2,8 +2,8 @@ import { crc32 } from 'node:zlib'
 import t from 'tap'
 import {
   ALIVE,
-  DenseTable,
-  Directory,
+  DenseMemberTable,
+  MemberDirectory,
   encodeAhead,
   incarnationOf,
   labelOf,
@@ -17,7 +17,7 @@ import {
 import { StallAnnouncer } from '../../lib/cluster/members/stall-announcer.js'
 import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
 import type { ThreadDatagram, BlockedStage } from '../../lib/heartbeat/thread-messages.js'
-import { SelfUpdateSelector } from '../../lib/heartbeat/self-update-selector.js'
+import { StallUpdateSelector } from '../../lib/heartbeat/self-update-selector.js'
 import { MainThreadWatchdog } from '../../lib/heartbeat/main-thread-watchdog.js'
 import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
 import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
@@ -114,7 +114,7 @@ t.test('in mixed mode, a plaintext ping receives a plaintext ack', async (t) => 
 })
 
 t.test('the thread refutes suspicions and announces a long stall', async (t) => {
-  const news = new SelfUpdateSelector()
+  const news = new StallUpdateSelector()
   const stage = (afterMs: number, from: number): BlockedStage => {
     const records = [from, from + 1].map((incarnation) => {
       return { incarnation, update: Uint8Array.of(incarnation) }
@@ -144,8 +144,8 @@ t.test('the responder detects a suspicion that is piggybacked on a ping', async 
   )
   const own = { cluster: 'gyre', endpoint: '10.0.0.1:7' as Endpoint, meta: new Uint8Array(0) }
   const seen = (id: string, word: number): number | undefined => {
-    const table = new DenseTable(1, new Directory())
-    const slot = (table as unknown as { directory: Directory }).directory.enterId(id)
+    const table = new DenseMemberTable(1, new MemberDirectory())
+    const slot = (table as unknown as { directory: MemberDirectory }).directory.enterId(id)
     table.add(slot)
     table.setWord(slot, word)
     const writer = new PacketWriter()

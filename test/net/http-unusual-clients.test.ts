@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { OwnerSearch } from '../../lib/adapters/http/owner-search.js'
 import { joinSockets } from '../../lib/adapters/http/upgrade-router.js'
-import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { LocalServiceHttpClient } from '../../lib/adapters/sidecar/service-client.js'
 import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
@@ -109,7 +109,9 @@ t.test('the connection remains usable after a large upload is rejected early', a
   })
   behind.listen(0, '127.0.0.1')
   await once(behind, 'listening')
-  const service = new ServiceClient(`http://127.0.0.1:${(behind.address() as AddressInfo).port}`)
+  const service = new LocalServiceHttpClient(
+    `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
+  )
   const front = createServer((...exchange) => void service.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')

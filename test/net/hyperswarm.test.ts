@@ -6,7 +6,11 @@ import {
   PeerConnection,
   newHyperswarm,
 } from '../../lib/adapters/hyperswarm/peer-connection.js'
-import { Swarm, type SwarmOptions, openSwarm } from '../../lib/adapters/hyperswarm/index.js'
+import {
+  HyperswarmAdapter,
+  type SwarmOptions,
+  openSwarm,
+} from '../../lib/adapters/hyperswarm/index.js'
 import { joinCluster, type Cluster, type ClusterOptions, type Stream } from '../../lib/index.js'
 import { frame } from '../../lib/transport/index.js'
 import { until } from './until.js'
@@ -21,11 +25,11 @@ interface Testnet {
 }
 
 /** Starts a private DHT on loopback, and returns a function that opens swarms on it. */
-async function testnet(t: Test): Promise<(options?: Partial<SwarmOptions>) => Swarm> {
+async function testnet(t: Test): Promise<(options?: Partial<SwarmOptions>) => HyperswarmAdapter> {
   const create = require('hyperdht/testnet.js') as (n: number, options: object) => Promise<Testnet>
   const Dht = require('hyperdht') as new (options: object) => unknown
   const net = await create(4, { host: '127.0.0.1' })
-  const swarms: Swarm[] = []
+  const swarms: HyperswarmAdapter[] = []
   t.teardown(async () => {
     await Promise.all(swarms.map((swarm) => swarm.close()))
     await net.destroy()
@@ -40,7 +44,11 @@ async function testnet(t: Test): Promise<(options?: Partial<SwarmOptions>) => Sw
 
 t.test('members with and without NAT find each other through a topic', async (t) => {
   const open = await testnet(t)
-  const join = async (id: string, swarm: Swarm, more: ClusterOptions = {}): Promise<Cluster> => {
+  const join = async (
+    id: string,
+    swarm: HyperswarmAdapter,
+    more: ClusterOptions = {},
+  ): Promise<Cluster> => {
     const { transport, seeds } = swarm
     const protocol = { mtuBytes: 1_000, reconnectMs: 1_000 }
     const cluster = await joinCluster({ id, transport, seeds: [seeds], protocol, ...more })
@@ -217,7 +225,7 @@ t.test('a swarm tracks its peers as mock connections open, are replaced and clos
     on: (_event, listener) => void connections.push(listener),
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm(fake, publicKey, true)
+  const swarm = new HyperswarmAdapter(fake, publicKey, true)
   const changes: number[] = []
   const end = swarm.seeds.watch!(() => changes.push(swarm.size))
   const { ends, fire, destroyed } = connected()
@@ -292,7 +300,7 @@ t.test('a swarm that is closed during a lookup starts no further lookups', async
     on: () => {},
     destroy: () => Promise.resolve(),
   }
-  const swarm = new Swarm(fake, new Uint8Array(32), true)
+  const swarm = new HyperswarmAdapter(fake, new Uint8Array(32), true)
   await until(() => refreshed === 1)
   await swarm.close()
   release()
@@ -309,7 +317,7 @@ t.test('a swarm that stays alone backs off, and then reports the cause', async (
     on: () => {},
     destroy: async () => {},
   }
-  const swarm = new Swarm(fake, new Uint8Array(32), true)
+  const swarm = new HyperswarmAdapter(fake, new Uint8Array(32), true)
   t.teardown(() => swarm.close())
   await until(() => lookups === 1)
   t.same(await swarm.seeds.find(), { endpoints: [], failures: [] })

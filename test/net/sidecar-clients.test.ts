@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { keySource } from '../../lib/cli/config.js'
 import { Sidecar, type ServiceSettings } from '../../lib/adapters/sidecar/index.js'
-import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { LocalServiceHttpClient } from '../../lib/adapters/sidecar/service-client.js'
 import { StickySessions } from '../../lib/adapters/sidecar/sticky-sessions.js'
 import { raw } from './raw.js'
 import { join } from './real-cluster.js'
@@ -217,7 +217,7 @@ t.test('a response that cannot be forwarded is reported and not retried', async 
   t.match(lines[0], /could not forward a response from the service: GET \/: /)
   // The same failure must also be handled by a client that has no error callback.
   const { port } = service.address() as AddressInfo
-  const alone = new ServiceClient(`http://127.0.0.1:${port}`)
+  const alone = new LocalServiceHttpClient(`http://127.0.0.1:${port}`)
   const front = createServer((...exchange) => void alone.answer(...exchange, undefined))
   front.listen(0, '127.0.0.1')
   await once(front, 'listening')

@@ -8,7 +8,7 @@ import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { SlotContext } from '../../lib/index.js'
-import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { LocalServiceHttpClient } from '../../lib/adapters/sidecar/service-client.js'
 import '../base/children.js'
 import { until } from './until.js'
 import { freePort } from './free-port.js'
@@ -202,7 +202,7 @@ t.test('a service can listen on a Unix socket', async (t) => {
   const behind = createHttp((asked, response) => response.end(`${asked.headers['gyre-slot']}`))
   behind.listen(path)
   await once(behind, 'listening')
-  const here = new ServiceClient(`unix:${path}`)
+  const here = new LocalServiceHttpClient(`unix:${path}`)
   t.same(await here.health('/', 1_000), { is: 'healthy' })
   t.equal(String(Buffer.from(await here.callSlotHook('/', { slot: 1, token: '2' }))), 'undefined')
   const own = { slot: 7, token: '1' } as SlotContext
@@ -227,7 +227,7 @@ t.test('a connection to a Unix socket with a full accept queue is retried', asyn
   const child = spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   await once(child.stdout, 'data')
-  const here = new ServiceClient(`unix:${path}`)
+  const here = new LocalServiceHttpClient(`unix:${path}`)
   t.teardown(() => here.close())
   child.kill('SIGSTOP')
   const asked = Array.from({ length: 8 }, () => here.callSlotHook('/', { slot: 1, token: '2' }))

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { AgentOnlyPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
+import { PrivatePathMatcher } from '../../lib/adapters/sidecar/agent-only-paths.js'
 import { Sidecar, type ServiceSettings } from '../../lib/adapters/sidecar/index.js'
 import { keySource } from '../../lib/cli/config.js'
 import { ROUTED } from './frameworks.js'
@@ -14,7 +14,7 @@ import { until } from './until.js'
 // Tests the protection of the paths through which an agent transfers slot state. A client that
 // could reach these paths could read, erase or forge the state of all users.
 
-const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'])
+const inner = new PrivatePathMatcher(['/slots/acquire', '/slots/release'])
 
 /**
  * Returns every request target that results from applying one or two transformations to

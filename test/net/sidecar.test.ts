@@ -14,7 +14,7 @@ import { run } from '../../lib/cli/dispatch.js'
 import { splitEndpoint, type Endpoint } from '../../lib/base/endpoint.js'
 import { keySource } from '../../lib/cli/config.js'
 import { EventScriptRunner } from '../../lib/cli/event-script-runner.js'
-import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { LocalServiceHttpClient } from '../../lib/adapters/sidecar/service-client.js'
 import '../base/children.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { echo } from './frameworks.js'
@@ -235,7 +235,7 @@ t.test('a configuration error is reported with its line and column', async (t) =
 })
 
 t.test('an unreachable service is unhealthy, and its clients get an error response', async (t) => {
-  const gone = new ServiceClient('http://127.0.0.1:1')
+  const gone = new LocalServiceHttpClient('http://127.0.0.1:1')
   t.same(await gone.health('/', 1_000), { is: 'unhealthy' })
   await t.rejects(gone.callSlotHook('/slots', { slot: 1, token: '2' }))
   // Slot hooks are not retried for a service that is known to be unhealthy and does not respond.
@@ -243,7 +243,7 @@ t.test('an unreachable service is unhealthy, and its clients get an error respon
   t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
   t.equal((await gone.callSlotHook('/slots', { slot: 1, token: '2' })).length, 0)
   const { port } = await service(t)
-  const here = new ServiceClient(`http://127.0.0.1:${port}`)
+  const here = new LocalServiceHttpClient(`http://127.0.0.1:${port}`)
   await t.rejects(here.callSlotHook('/missing', { slot: 1, token: '2' }), {
     message: /\/missing with status 404/,
   })
@@ -267,7 +267,7 @@ t.test(
   'a request whose client has disconnected finishes, so that it cannot block a handoff',
   async (t) => {
     const { port } = await service(t)
-    const here = new ServiceClient(`http://127.0.0.1:${port}`)
+    const here = new LocalServiceHttpClient(`http://127.0.0.1:${port}`)
     t.teardown(() => here.close())
     const ended = new Promise<string>((resolve) => {
       const front = createHttp(async (request, response) => {
@@ -331,7 +331,7 @@ t.test('a slot hook succeeds when the service temporarily accepts no connections
   const others = Array.from({ length: 4 }, () => connect(Number(port), '127.0.0.1'))
   t.teardown(() => others.map((one) => one.destroy()))
   await sleep(100)
-  const server = new ServiceClient(`http://127.0.0.1:${port}`)
+  const server = new LocalServiceHttpClient(`http://127.0.0.1:${port}`)
   t.teardown(() => server.close())
   t.same(await server.callSlotHook('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
 })

@@ -9,7 +9,7 @@ import { InboundConnectionLimiter } from '../../lib/transport/inbound-connection
 import { frame, FrameReader } from '../../lib/transport/frames.js'
 import {
   bindUdp,
-  Networks,
+  NetworkAllowlist,
   StreamRefused,
   StreamUnanswered,
   type Stream,
@@ -395,7 +395,7 @@ t.test('traffic from networks that are not allowed is dropped and counted', seve
   const one = await bound(t)
   const friend = await bound(t, parseEndpoint('127.0.0.2:0'))
   const stranger = await bound(t, parseEndpoint('127.0.0.3:0'))
-  one.admitOnly?.(new Networks(['127.0.0.2', 'fd00::/8']))
+  one.admitOnly?.(new NetworkAllowlist(['127.0.0.2', 'fd00::/8']))
   const heard: string[] = []
   one.start({
     datagram: (from) => void heard.push(from),

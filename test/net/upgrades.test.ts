@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { GyreError } from '../../lib/base/error.js'
 import { endUnread, endUpgraded, SERVICE_RESTART } from '../../lib/adapters/http/upgrade-router.js'
-import { ServiceClient } from '../../lib/adapters/sidecar/service-client.js'
+import { LocalServiceHttpClient } from '../../lib/adapters/sidecar/service-client.js'
 import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNode, type WebNode } from './web-nodes.js'
@@ -186,7 +186,7 @@ t.test('An upgrade request', async (t) => {
         Readable.from(all).pipe(response)
       }).listen(0, '127.0.0.1')
       await once(behind, 'listening')
-      const service = new ServiceClient(
+      const service = new LocalServiceHttpClient(
         `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
       )
       t.teardown(() => void [service.close(), behind.close()])

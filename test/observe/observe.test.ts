@@ -9,7 +9,7 @@ import type { ClusterEventStream } from '../../lib/adapters/observe/cluster-even
 import {
   exportMetrics,
   observe,
-  type Observer,
+  type AdminServer,
   type ObserveOptions,
 } from '../../lib/adapters/observe/index.js'
 import { readStatus } from '../../lib/cluster/diagnostics/status.js'
@@ -33,7 +33,7 @@ async function observed(
   t: Test,
   one: Cluster,
   options?: ObserveOptions,
-): Promise<Observer & { get(path: string, init?: RequestInit): Promise<Answer>; url: string }> {
+): Promise<AdminServer & { get(path: string, init?: RequestInit): Promise<Answer>; url: string }> {
   const observer = observe(one, options)
   t.teardown(() => observer.close())
   const url = await observer.listen()

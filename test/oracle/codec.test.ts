@@ -5,8 +5,8 @@ import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import * as core from '../../lib/core/index.js'
 import { PACKET, PacketReader } from '../../lib/core/packets/packet-reader.js'
 import { PacketWriter } from '../../lib/core/packets/packet-writer.js'
-import { Directory } from '../../lib/core/view/directory.js'
-import { DenseTable } from '../../lib/core/view/dense-table.js'
+import { MemberDirectory } from '../../lib/core/view/directory.js'
+import { DenseMemberTable } from '../../lib/core/view/dense-table.js'
 import { rounds } from '../base/rounds.js'
 import { alive, claim, endpointOfName, packet, Rig } from '../core/rig.js'
 
@@ -61,8 +61,8 @@ type AnyPacket = typeof anyPacket extends fc.Arbitrary<infer P> ? P : never
 /** Encodes a packet with the hand-written `PacketWriter`. */
 function write({ header, body, updates }: AnyPacket): Uint8Array {
   const writer = new PacketWriter(8_192)
-  const directory = new Directory()
-  const table = new DenseTable(100, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(100, directory)
   const { from, viewLow, viewHigh } = header
   writer.begin({ label: header.label | 0, from, mtuBytes: 8_192 }, viewLow | 0, viewHigh | 0)
   const { kind, sequence, target, budgetMs } = body
@@ -301,8 +301,8 @@ t.test('encoded updates stay small', async (t) => {
 
 t.test('an update that does not fit is omitted entirely', async (t) => {
   const writer = new PacketWriter()
-  const directory = new Directory()
-  const table = new DenseTable(10, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(10, directory)
   const indexes = ['one', 'two', 'three'].map((name) => directory.enterId(name))
   for (const index of indexes) table.add(index)
   for (const index of indexes) table.setWord(index, (5 << 2) | core.SUSPECT)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
 import { LeaseManager } from '../../lib/ownership/leases/lease-manager.js'
-import { TermClock } from '../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
 import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import { LeaseVoter } from '../../lib/ownership/leases/lease-voter.js'
 import type { Ask, Grant, RingMessage } from '../../lib/ownership/model/messages.js'
@@ -9,7 +9,7 @@ import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './he
 
 t.test('a handoff proceeds only after the voters have granted its term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
-  const clock = new TermClock('a', () => 1_000, 0)
+  const clock = new OwnershipTermGenerator('a', () => 1_000, 0)
   const options = ONE_VOTER
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
   const voterConfig = new VoterConfig(of)
@@ -25,7 +25,7 @@ t.test('a handoff proceeds only after the voters have granted its term', async (
 
 t.test('an owner that new voters deny immediately requests a higher term', async (t) => {
   const held = new Map([[1, { slot: 1, term: 5n }]])
-  const clock = new TermClock('a', () => 1_000, 0)
+  const clock = new OwnershipTermGenerator('a', () => 1_000, 0)
   const options = { ...ONE_VOTER, voters: ['v', 'w', 'x'] }
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
   const leases = new LeaseManager({
@@ -79,7 +79,7 @@ function voting(voters: readonly string[]) {
     persist: () => (disk.hasPendingWrite = true),
     hasPendingWrite: () => disk.hasPendingWrite,
   }
-  const clock = new TermClock('v', () => 1_000, 0)
+  const clock = new OwnershipTermGenerator('v', () => 1_000, 0)
   const parts = {
     id: 'v',
     claims: new ClaimTable(4),

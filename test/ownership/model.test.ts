@@ -7,7 +7,7 @@ import {
 } from '../../lib/ownership/index.js'
 import { ClaimGossipQueue, pages } from '../../lib/ownership/claims/claim-gossip-queue.js'
 import { LeaseQuorum } from '../../lib/ownership/leases/lease-quorum.js'
-import { TermClock } from '../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
 import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { OutgoingHandoffs } from '../../lib/ownership/handoff/outgoing-handoffs.js'
@@ -282,7 +282,7 @@ t.test('invalid messages are rejected and reported', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b')]))
-  const mine = new TermClock('b', () => 1_800_000_000_000, 0).mint()
+  const mine = new OwnershipTermGenerator('b', () => 1_800_000_000_000, 0).mint()
   const flip = {
     kind: 'flip',
     move: 1,
@@ -336,7 +336,7 @@ t.test('a handoff is accepted even if its claim arrives first', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b')]))
-  const term = new TermClock('b', () => 1_800_000_000_000, 0).mint()
+  const term = new OwnershipTermGenerator('b', () => 1_800_000_000_000, 0).mint()
   machine.receive(0, 'b', { kind: 'claims', claims: [{ holder: 'a', term, slots: [3] }] })
   const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 500, giver: 'b/1' } as const
   machine.prepared(0, 'b', 1)
@@ -352,7 +352,7 @@ t.test('a handoff that was meant for another member is ignored', async (t) => {
     wallMs: () => 1_800_000_000_000,
   }
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b'), enrolled('c')]))
-  const term = new TermClock('b', () => 1_800_000_000_000, 0).mint()
+  const term = new OwnershipTermGenerator('b', () => 1_800_000_000_000, 0).mint()
   machine.receive(0, 'b', { kind: 'claims', claims: [{ holder: 'c', term, slots: [3] }] })
   const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 500, giver: 'b/1' } as const
   machine.receive(0, 'b', { kind: 'flip', ...gift })

@@ -1,10 +1,10 @@
 import t from 'tap'
 import { termMs } from '../../lib/ownership/index.js'
-import { TermClock } from '../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
 
 t.test('terms increase regardless of the wall clock, and differ between members', async (t) => {
   let wallMs = 1_800_000_000_000
-  const [a, b] = ['a', 'b'].map((id) => new TermClock(id, () => wallMs, 0))
+  const [a, b] = ['a', 'b'].map((id) => new OwnershipTermGenerator(id, () => wallMs, 0))
   const first = a.mint()
   t.equal(termMs(first), wallMs)
   t.ok(a.mint() > first, 'in the same millisecond')
@@ -12,7 +12,10 @@ t.test('terms increase regardless of the wall clock, and differ between members'
   t.ok(a.mint() > first, 'a clock that was set back')
   b.observe(first)
   t.ok(b.mint() > first, 'heard of')
-  t.not(new TermClock('a', () => 1, 0).mint(), new TermClock('b', () => 1, 0).mint())
+  t.not(
+    new OwnershipTermGenerator('a', () => 1, 0).mint(),
+    new OwnershipTermGenerator('b', () => 1, 0).mint(),
+  )
   t.ok(first < 2n ** 63n)
 })
 
@@ -26,7 +29,7 @@ const START_MS = 1_800_000_000_000
 function termClock(id: string, { latestMs = 0, wrongMs = 0 } = {}) {
   let [now, setMs] = [0, wrongMs]
   const wallMs = (): number => START_MS + now + setMs
-  const clock = new TermClock(id, wallMs, now, latestMs)
+  const clock = new OwnershipTermGenerator(id, wallMs, now, latestMs)
   return {
     clock,
     /** Returns how far the next term is ahead of the true time. */

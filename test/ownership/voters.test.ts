@@ -2,7 +2,7 @@ import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
 import t from 'tap'
 import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
 import type { RingMessage, VoterMemory } from '../../lib/ownership/index.js'
-import { TermClock } from '../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
 import { rounds } from '../base/rounds.js'
 import { deaf } from './helpers.js'
 
@@ -33,7 +33,7 @@ class Meeting {
     const persist = (memory: VoterMemory): void => void this.memories.set(id, memory)
     const host = { ...deaf, send, sendAfterPersist: send, persist, random: () => this.now * 7_919 }
     const options = { voters: this.voters, takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-    const clock = new TermClock(id, () => 1e6 + this.now, 0)
+    const clock = new OwnershipTermGenerator(id, () => 1e6 + this.now, 0)
     const memory = this.memories.get(id)
     this.members.set(
       id,
@@ -181,7 +181,7 @@ t.test('lease renewals do not wait for a higher ceiling to be persisted', async 
     hasPendingWrite: () => hasPendingWrite,
   }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-  const clock = new TermClock('a', () => 1e6, 0)
+  const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts)
   t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
@@ -202,7 +202,7 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
   const sendAfterPersist = (_to: string, message: RingMessage): void => void kept.push(message)
   const host = { ...deaf, send: () => t.fail('not written'), sendAfterPersist }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
-  const clock = new TermClock('a', () => 1e6, 0)
+  const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts, memory)
   const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
@@ -225,7 +225,7 @@ class Storm {
   private now = 0
   private readonly ids = ['a', 'b', 'c', 'd', 'e']
   private readonly members = new Map<string, VoterConfig>()
-  private readonly clocks = new Map<string, TermClock>()
+  private readonly clocks = new Map<string, OwnershipTermGenerator>()
   private readonly disks = new Map<string, VoterMemory>()
   private readonly lives = new Map<string, number>()
   private due: { at: number; act: () => void }[] = []
@@ -284,7 +284,7 @@ class Storm {
     const random = (): number => this.below(2 ** 32)
     const host = { ...deaf, send, sendAfterPersist, persist, random }
     const options = { voters: ['a', 'b', 'c'], takeAfterMs: 50, intervalMs: STEP_MS }
-    const clock = new TermClock(id, () => 1e6 + this.now, this.now)
+    const clock = new OwnershipTermGenerator(id, () => 1e6 + this.now, this.now)
     this.clocks.set(id, clock)
     const parts = { id, claims: new ClaimTable(16), options, host, clock }
     this.members.set(id, new VoterConfig(parts, memory))

@@ -1,7 +1,13 @@
 import { gyre } from '#proto/gyre'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import type { StreamMessage } from '../../lib/conversations/index.js'
-import { incarnationOf, NOTES, STATE_NAMES, stateOf, type Journal } from '../../lib/core/index.js'
+import {
+  incarnationOf,
+  NOTES,
+  STATE_NAMES,
+  stateOf,
+  type ProtocolEventLog,
+} from '../../lib/core/index.js'
 import type { RingMessage } from '../../lib/ownership/index.js'
 import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
 import { componentsOf } from '../base/components.js'
@@ -131,7 +137,7 @@ class Writer {
   attend(cluster: Cluster): void {
     const { journal, node } = componentsOf(cluster).driver
     const note = journal.note.bind(journal)
-    const heard: Journal['note'] = (now, kind, slot, detail) => {
+    const heard: ProtocolEventLog['note'] = (now, kind, slot, detail) => {
       note(now, kind, slot, detail)
       const what = TOLD.get(NOTES[kind])
       if (what !== undefined) this.write(`${cluster.id}: ${node.table.id(slot)} ${what}`)

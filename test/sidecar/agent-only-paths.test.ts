@@ -1,9 +1,9 @@
 import t from 'tap'
-import { AgentOnlyPaths } from '../../lib/adapters/sidecar/agent-only-paths.js'
+import { PrivatePathMatcher } from '../../lib/adapters/sidecar/agent-only-paths.js'
 
 // Tests which client requests the agent rejects because their paths are reserved for it.
 
-const inner = new AgentOnlyPaths(['/slots/acquire', '/slots/release'], '/slots/healthz')
+const inner = new PrivatePathMatcher(['/slots/acquire', '/slots/release'], '/slots/healthz')
 
 t.test('a reserved path is recognised in every spelling that a framework may accept', async (t) => {
   const spelt = [
@@ -63,10 +63,10 @@ t.test('all other paths are allowed', async (t) => {
   ]
   for (const target of open) t.notOk(inner.has(target), target)
   t.notOk(
-    new AgentOnlyPaths([]).has('/slots/acquire'),
+    new PrivatePathMatcher([]).has('/slots/acquire'),
     'a service without state has no inner paths',
   )
-  const below = new AgentOnlyPaths(['/state?of=slots'], '/state/healthz')
+  const below = new PrivatePathMatcher(['/state?of=slots'], '/state/healthz')
   t.same(
     ['/state/healthz', '/state/healthz/', '/state', '/state?of=users'].map((path) =>
       below.has(path),
@@ -74,8 +74,11 @@ t.test('all other paths are allowed', async (t) => {
     [false, true, true, true],
     'a health path below an inner one is open, as it stands in the configuration',
   )
-  t.ok(new AgentOnlyPaths(['/state'], '/state').has('/state'), 'an inner path is no health path')
-  const root = new AgentOnlyPaths(['/'])
+  t.ok(
+    new PrivatePathMatcher(['/state'], '/state').has('/state'),
+    'an inner path is no health path',
+  )
+  const root = new PrivatePathMatcher(['/'])
   t.same(
     ['/', '//', '/x/..', '/users'].map((path) => root.has(path)),
     [true, true, true, false],

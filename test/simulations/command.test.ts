@@ -5,7 +5,7 @@ import t from 'tap'
 import { EMPTY_PLAN, run, WORKLOADS } from '../../sim/index.js'
 import { bench, benchExitCode, formatWorkload } from '../../sim/command/bench-command.js'
 import { ownershipLines } from '../../sim/command/explore-command.js'
-import { AveragingBenchmark } from '../../sim/runs/averaging-benchmark.js'
+import { EventQueueBenchmark } from '../../sim/runs/averaging-benchmark.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 
@@ -220,7 +220,7 @@ t.test('bench compares each workload with its limits', async (t) => {
   const short = { ...WORKLOADS[0], name: 'short', seconds: 20 }
   bench([short], { only: 'short', json: false }, terminal)
   t.match(out, [/virtual seconds per CPU second/, /averaging/])
-  t.ok(new AveragingBenchmark(100).run(2).speed > 0)
+  t.ok(new EventQueueBenchmark(100).run(2).speed > 0)
   // With two workloads, each one runs in its own process.
   const two = [WORKLOADS[1], { ...WORKLOADS[1] }]
   bench(two, { only: '1000', json: true }, terminal)

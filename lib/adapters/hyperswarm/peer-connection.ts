@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { Arrivals, FrameReader, type Stream, frame } from '../../transport/index.js'
+import { ReceiveQueue, FrameReader, type Stream, frame } from '../../transport/index.js'
 import { createRequire } from 'node:module'
 import { GyreError } from '../../base/error.js'
 
@@ -151,7 +151,7 @@ interface PeerStreamDeps {
 /** One of several streams that share a peer connection. */
 class MultiplexedStream implements Stream {
   private readonly deps: PeerStreamDeps
-  private readonly arrivals = new Arrivals()
+  private readonly arrivals = new ReceiveQueue()
   private ended = false
 
   constructor(deps: PeerStreamDeps) {

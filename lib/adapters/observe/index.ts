@@ -72,12 +72,12 @@ const MAX_CONNECTIONS = 512
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function observe(cluster: Cluster, options: ObserveOptions = {}): Observer {
-  return new Observer(cluster, options)
+export function observe(cluster: Cluster, options: ObserveOptions = {}): AdminServer {
+  return new AdminServer(cluster, options)
 }
 
 /** The admin server of one member. Create it with `observe`. */
-export class Observer {
+export class AdminServer {
   private readonly cluster: Cluster
   private readonly hosts: readonly string[]
   private readonly endpoints: StatusEndpoints

@@ -30,7 +30,7 @@ const INVISIBLE = /[\s\u0001-\u001f\u007f-\u009f]+/g
  * that might be shortened is therefore treated as reserved if it contains all segments of a
  * reserved path in order. Routes in the query string (`/?r=slots/acquire`) are not detected.
  */
-export class AgentOnlyPaths {
+export class PrivatePathMatcher {
   private readonly inner: readonly (readonly string[])[]
   private readonly publicPath: string | undefined
 

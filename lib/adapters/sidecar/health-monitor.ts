@@ -15,7 +15,7 @@ const REPORT_INTERVAL_MS = 60_000
  * refused connections count as failures immediately. An unresponsive service gets a long timeout,
  * because the check may just be queued behind other requests while all workers are busy.
  */
-export class HealthMonitor {
+export class ServiceHealthPoller {
   private readonly maxFailures: number
   private readonly report: (status: number | undefined) => void
 

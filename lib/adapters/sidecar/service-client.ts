@@ -79,7 +79,7 @@ class HttpStatusError extends Error {
 }
 
 /** HTTP client for the service that runs next to the agent. */
-export class ServiceClient {
+export class LocalServiceHttpClient {
   private readonly url: string
   /** Path of the service's Unix socket, or undefined if the service listens on TCP. */
   private readonly socketPath: string | undefined

@@ -2,7 +2,7 @@ import { GyreError } from '../../base/error.js'
 import { parseKey, type Keyring } from '../../encryption/index.js'
 import type { KeyChange } from '../../conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 
@@ -39,7 +39,7 @@ export interface KeyOptions {
 
 interface ClusterKeysDeps {
   readonly keyring: Keyring
-  readonly driver: Pick<NetworkDriver, 'askKeyChange'>
+  readonly driver: Pick<SwimNetworkAdapter, 'askKeyChange'>
   readonly roster: Pick<MemberRoster, 'all'>
   readonly runtime: Runtime
   readonly notifier: Pick<EventNotifier, 'log'>

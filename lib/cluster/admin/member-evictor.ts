@@ -1,5 +1,5 @@
 import { leaveText, PROOF_BYTES } from '../../core/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'
@@ -7,7 +7,7 @@ import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'
 interface MemberEvictorDeps {
   /** The name of the cluster. */
   readonly name: string
-  readonly driver: Pick<NetworkDriver, 'node' | 'loop'>
+  readonly driver: Pick<SwimNetworkAdapter, 'node' | 'loop'>
   readonly roster: Pick<MemberRoster, 'get' | 'all'>
   readonly identity: SigningIdentity | undefined
 }

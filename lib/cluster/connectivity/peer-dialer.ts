@@ -4,7 +4,7 @@ import type { Endpoint } from '../../core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import { type Stream, StreamRefused, type Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type PathAttempt, WAIT, racePaths } from './path-race.js'
@@ -41,7 +41,7 @@ interface PeerDialerDeps {
   readonly runtime: Runtime
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly driver: Pick<NetworkDriver, 'post'>
+  readonly driver: Pick<SwimNetworkAdapter, 'post'>
   /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
   readonly pingChannel: (id: string) => Promise<boolean>
 }

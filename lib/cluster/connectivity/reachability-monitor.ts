@@ -2,7 +2,7 @@ import type { Endpoint } from '../../core/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Links, PeerDialer, Reached } from './peer-dialer.js'
 import type { RelayServer } from './relay-server.js'
@@ -58,7 +58,7 @@ interface ReachabilityMonitorDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly driver: Pick<NetworkDriver, 'node'>
+  readonly driver: Pick<SwimNetworkAdapter, 'node'>
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
   readonly dialer: PeerDialer

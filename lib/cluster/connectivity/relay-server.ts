@@ -9,7 +9,7 @@ import { type Endpoint, endpointOf } from '../../core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
 import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type PathAttempt, racePaths } from './path-race.js'
 import { HEAD_START_MS, HOP_TIMEOUT_MS, type PeerDialer } from './peer-dialer.js'
@@ -37,7 +37,7 @@ interface RelayServerDeps {
   readonly runtime: Runtime
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive'>
   readonly transport: Pick<Transport, 'connect' | 'send'>
-  readonly driver: Pick<NetworkDriver, 'post' | 'serve'>
+  readonly driver: Pick<SwimNetworkAdapter, 'post' | 'serve'>
   readonly dialer: PeerDialer
   /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
   readonly pingChannel: (id: string) => Promise<boolean>

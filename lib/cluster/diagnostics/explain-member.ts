@@ -8,7 +8,7 @@ import {
   type StateName,
 } from '../../core/index.js'
 import type { Told } from '../../conversations/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 
 /** A failure detection event that concerns a member, as observed by this process. */
@@ -49,7 +49,7 @@ const BY_ACCUSER: readonly NoteName[] = ['suspected', 'confirmed', 'declared fau
 
 /** Builds the explanation of a member's state. `member` is undefined if the id is unknown. */
 export function explain(
-  { node, journal, loop }: Pick<NetworkDriver, 'node' | 'journal' | 'loop'>,
+  { node, journal, loop }: Pick<SwimNetworkAdapter, 'node' | 'journal' | 'loop'>,
   id: string,
   member: Member | undefined,
 ): Explanation {

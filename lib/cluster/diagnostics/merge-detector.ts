@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -31,7 +31,7 @@ interface Origin {
 interface MergeDetectorDeps {
   readonly id: string
   readonly node: Pick<SwimNode, 'genesis'>
-  readonly driver: Pick<NetworkDriver, 'onOtherCluster'>
+  readonly driver: Pick<SwimNetworkAdapter, 'onOtherCluster'>
   /** Returns whether the seeds point to other members. */
   readonly expectsOthers: () => boolean
   readonly runtime: Runtime

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import { isClockSkewed, type ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
@@ -53,7 +53,7 @@ const MAX_ENCRYPTED_SKEW_SECONDS = 43_200
 interface NetworkDiagnosisDeps {
   readonly id: string
   readonly runtime: Runtime
-  readonly driver: Pick<NetworkDriver, 'node'>
+  readonly driver: Pick<SwimNetworkAdapter, 'node'>
   readonly roster: Pick<MemberRoster, 'live' | 'since' | 'version'>
   readonly messenger: Pick<Messenger, 'detoured'>
   readonly dialer: Pick<

@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../core/index.js'
 import type { Runtime, EventNotifier } from '../../runtime/index.js'
 import { digestOf, type PacketDigest } from '../../wire/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 
 /** A datagram that a member has sent or received. */
 export interface SeenPacket extends PacketDigest {
@@ -22,7 +22,7 @@ export type PacketListener = (packet: SeenPacket) => unknown
 const MAX_PACKETS_PER_SECOND = 100
 
 interface PacketWatcherDeps {
-  readonly driver: NetworkDriver
+  readonly driver: SwimNetworkAdapter
   readonly runtime: Runtime
   readonly notifier: EventNotifier
 }

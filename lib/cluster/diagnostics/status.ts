@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import type { Counters, Endpoint, HistogramView, MemberIndex, StateName } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import { type Member, isLiveMember } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
@@ -117,7 +117,7 @@ const MAX_LISTED_DEPARTURES = 256
 interface StatusDeps {
   readonly name: string
   readonly runtime: Pick<Runtime, 'now' | 'wallMs'>
-  readonly driver: NetworkDriver
+  readonly driver: SwimNetworkAdapter
   readonly roster: MemberRoster
   readonly rings: RingRegistry
   readonly keys: { readonly used: string; readonly ids: readonly string[] } | undefined
@@ -182,7 +182,7 @@ export function statusOf(deps: StatusDeps): Omit<ClusterStatus, 'troubles'> {
 }
 
 function accusersOf(
-  driver: NetworkDriver,
+  driver: SwimNetworkAdapter,
   member: Member,
   memberIndex: MemberIndex,
 ): readonly string[] {
@@ -329,7 +329,7 @@ export interface ClusterMetrics {
 }
 
 export function metricsOf(
-  { node, journal, conversations }: Pick<NetworkDriver, 'node' | 'journal' | 'conversations'>,
+  { node, journal, conversations }: Pick<SwimNetworkAdapter, 'node' | 'journal' | 'conversations'>,
   counters: ClusterStats,
 ): ClusterMetrics {
   const { roundTripMs, lateMs, suspicionMs } = journal
@@ -363,7 +363,7 @@ export interface ClusterStats
 }
 
 export function statsOf(
-  { node, transport }: Pick<NetworkDriver, 'node' | 'transport'>,
+  { node, transport }: Pick<SwimNetworkAdapter, 'node' | 'transport'>,
   counters: MessageCounters,
 ): ClusterStats {
   const { liveCount: live, health } = node

@@ -13,7 +13,7 @@ const OFFSET_TOPIC = 'place'
 /** The request is retried because the sender may not have discovered this member yet. */
 const MAX_ATTEMPTS = 5
 const RETRY_DELAY_MS = 1_000
-interface BroadcastJoinOffsetsDeps {
+interface BroadcastStartPositionsDeps {
   readonly runtime: Runtime
   readonly messenger: Pick<Messenger, 'callInternal' | 'handlers'>
   readonly broadcasts: Pick<BroadcastBuffer, 'place'>
@@ -27,11 +27,11 @@ interface BroadcastJoinOffsetsDeps {
  * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
  * will never receive.
  */
-export class BroadcastJoinOffsets {
-  private readonly deps: BroadcastJoinOffsetsDeps
+export class BroadcastStartPositions {
+  private readonly deps: BroadcastStartPositionsDeps
   private readonly offsets = new Map<string, SequencePoint>()
 
-  constructor(deps: BroadcastJoinOffsetsDeps) {
+  constructor(deps: BroadcastStartPositionsDeps) {
     this.deps = deps
     deps.messenger.handlers.addInternal(OFFSET_TOPIC, (_body, from) => this.answer(from))
   }

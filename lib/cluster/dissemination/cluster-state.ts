@@ -75,8 +75,8 @@ export class ClusterState {
    * load.set(0.7)
    * for (const [member, value] of load.all()) console.log(member, value)
    */
-  entry<T>(key: string, codec: Codec<T> = json()): Entry<T> {
-    return new Entry(this, key, codec)
+  entry<T>(key: string, codec: Codec<T> = json()): SharedStateEntry<T> {
+    return new SharedStateEntry(this, key, codec)
   }
 
   private change(run: () => boolean): void {
@@ -91,7 +91,7 @@ export class ClusterState {
  * methods throw the same errors as those of `ClusterState`. A value that the codec cannot decode is
  * treated as missing.
  */
-export class Entry<T> {
+export class SharedStateEntry<T> {
   /** The shared state key that this view reads and writes. */
   readonly key: string
   private readonly state: ClusterState

@@ -23,7 +23,7 @@ import { type Arrival, BroadcastBuffer, type RetainedBroadcast } from './broadca
 import { StateGossipQueue } from './state-gossip-queue.js'
 import { SharedStateSync } from './shared-state-sync.js'
 import { OrderedDelivery } from './ordered-delivery.js'
-import { BroadcastJoinOffsets } from './broadcast-join-offsets.js'
+import { BroadcastStartPositions } from './broadcast-join-offsets.js'
 
 /** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000
@@ -74,7 +74,7 @@ export class GossipDisseminator {
   private readonly broadcasts: BroadcastBuffer
   private readonly tree: BroadcastTree
   private readonly orderedDelivery: OrderedDelivery
-  private readonly joinOffsets: BroadcastJoinOffsets
+  private readonly joinOffsets: BroadcastStartPositions
   private readonly rumours: StateGossipQueue
   private readonly stateSync: SharedStateSync
   /**
@@ -112,7 +112,7 @@ export class GossipDisseminator {
       deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
     }
     this.orderedDelivery = new OrderedDelivery({ runtime, handOn, ask, skipped })
-    this.joinOffsets = new BroadcastJoinOffsets({
+    this.joinOffsets = new BroadcastStartPositions({
       runtime,
       messenger,
       broadcasts: this.broadcasts,

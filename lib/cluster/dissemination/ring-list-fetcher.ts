@@ -1,5 +1,5 @@
 import { waitAtMost, sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { RingListCache } from '../members/ring-list-cache.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -18,7 +18,7 @@ interface RingListFetcherDeps {
   readonly messenger: Messenger
   readonly roster: MemberRoster
   readonly lists: RingListCache
-  readonly driver: Pick<NetworkDriver, 'loop'>
+  readonly driver: Pick<SwimNetworkAdapter, 'loop'>
   readonly notifier: EventNotifier
 }
 

@@ -1,12 +1,12 @@
 import { GyreError } from '../../base/error.js'
 import {
-  ConversationManager,
+  TcpExchangeManager,
   KeyChangeInitiator,
   SyncInitiator,
   type KeyChange,
 } from '../../conversations/index.js'
 import {
-  Journal,
+  ProtocolEventLog,
   NO_MEMBER,
   SKEW_SECONDS_MAX,
   SwimNode,
@@ -21,8 +21,8 @@ import {
 } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
-import { EngineLoop } from './engine-loop.js'
-import { StreamDriver } from './stream-driver.js'
+import { SwimEventLoop } from './engine-loop.js'
+import { TcpExchangeRunner } from './stream-driver.js'
 import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
 
 /** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */
@@ -56,7 +56,7 @@ export type EngineOf = (options: SwimNodeOptions) => SwimNode
 
 const newEngine: EngineOf = (options) => new SwimNode(options)
 
-interface NetworkDriverDeps {
+interface SwimNetworkAdapterDeps {
   readonly transport: Transport
   readonly runtime: Runtime
   readonly engineOf?: EngineOf
@@ -78,12 +78,12 @@ interface DriverOptions {
  * Connects the protocol engine to the network by sending the engine's output and passing it the
  * traffic that arrives.
  */
-export class NetworkDriver implements Outbox {
+export class SwimNetworkAdapter implements Outbox {
   readonly node: SwimNode
-  readonly loop: EngineLoop
-  readonly journal: Journal = new Journal(JOURNAL_CAPACITY)
+  readonly loop: SwimEventLoop
+  readonly journal: ProtocolEventLog = new ProtocolEventLog(JOURNAL_CAPACITY)
   readonly transport: Transport
-  readonly conversations: ConversationManager
+  readonly conversations: TcpExchangeManager
   /**
    * Called when a sync reveals a different cluster with the same name. The merge detector sets this
    * callback.
@@ -91,7 +91,7 @@ export class NetworkDriver implements Outbox {
   onOtherCluster!: (at: Endpoint, oldest: string) => void
   private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
     this.onOtherCluster(at, oldest)
-  private readonly lines: StreamDriver
+  private readonly lines: TcpExchangeRunner
   private acceptor!: StreamAcceptor
   private readonly runtime: Runtime
   private readonly protocol: ProtocolOptions
@@ -100,7 +100,7 @@ export class NetworkDriver implements Outbox {
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined
 
   constructor(
-    { transport, runtime, engineOf = newEngine }: NetworkDriverDeps,
+    { transport, runtime, engineOf = newEngine }: SwimNetworkAdapterDeps,
     options: DriverOptions,
   ) {
     const { protocol, past, ...own } = options
@@ -121,11 +121,11 @@ export class NetworkDriver implements Outbox {
     const settled = (): void => this.listener.settled()
     const ticked = (now: number): void => this.conversations.watches.tick(now)
     const failed = (error: unknown): void => this.listener.failed(error)
-    this.loop = new EngineLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
+    this.loop = new SwimEventLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)
-    this.lines = new StreamDriver({ loop: this.loop, transport, fromStandby })
+    this.lines = new TcpExchangeRunner({ loop: this.loop, transport, fromStandby })
     const { node, lines: dialer, metOtherCluster } = this
-    this.conversations = new ConversationManager(
+    this.conversations = new TcpExchangeManager(
       { node, dialer, onOtherCluster: metOtherCluster },
       protocol,
     )

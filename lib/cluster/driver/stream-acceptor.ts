@@ -1,7 +1,7 @@
 import {
   type ChangeKeys,
   type ChannelOpen,
-  type ConversationManager,
+  type TcpExchangeManager,
   type KeyChange,
   MESSAGE_TIMEOUT_MS,
   type PathMessage,
@@ -11,8 +11,8 @@ import {
 import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../encryption/index.js'
 import type { Stream } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { EngineLoop } from './engine-loop.js'
-import type { StreamDriver } from './stream-driver.js'
+import type { SwimEventLoop } from './engine-loop.js'
+import type { TcpExchangeRunner } from './stream-driver.js'
 
 /** The services that a member offers over TCP in addition to the membership protocol. */
 export interface StreamServices {
@@ -35,9 +35,9 @@ export interface StreamServices {
 }
 
 interface StreamAcceptorDeps {
-  readonly loop: EngineLoop
-  readonly lines: StreamDriver
-  readonly conversations: ConversationManager
+  readonly loop: SwimEventLoop
+  readonly lines: TcpExchangeRunner
+  readonly conversations: TcpExchangeManager
   readonly services: StreamServices
 }
 

@@ -14,7 +14,7 @@ import {
   type Transport,
 } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { EngineLoop } from './engine-loop.js'
+import type { SwimEventLoop } from './engine-loop.js'
 
 /**
  * Runs a callback with the engine's current time, and then reschedules the engine's next tick.
@@ -22,8 +22,8 @@ import type { EngineLoop } from './engine-loop.js'
  */
 type Input = (run: (now: number) => void) => void
 
-interface StreamDriverDeps {
-  readonly loop: EngineLoop
+interface TcpExchangeRunnerDeps {
+  readonly loop: SwimEventLoop
   readonly transport: Pick<Transport, 'connect'>
   /**
    * Requests a connection over a member's standby connection. Returns undefined if the member has
@@ -36,10 +36,10 @@ interface StreamDriverDeps {
  * Runs the protocol's request/response exchanges, such as syncs and TCP pings, over the connections
  * of a transport.
  */
-export class StreamDriver implements Dialer {
-  private readonly deps: StreamDriverDeps
+export class TcpExchangeRunner implements Dialer {
+  private readonly deps: TcpExchangeRunnerDeps
 
-  constructor(deps: StreamDriverDeps) {
+  constructor(deps: TcpExchangeRunnerDeps) {
     this.deps = deps
   }
 
@@ -69,7 +69,7 @@ export class StreamDriver implements Dialer {
 
   /** Runs the responding side of an exchange that a peer has started with the message `first`. */
   async answer(stream: Stream, answerer: Conversation, first: StreamMessage): Promise<void> {
-    const line = new StreamLine(stream)
+    const line = new ExchangeConnection(stream)
     this.input((now) => answerer.receive(now, first, line))
     await drive(line, answerer, this.input)
   }
@@ -92,13 +92,13 @@ export function open(
   opener: Initiator,
   input: Input,
 ): Promise<KeyRefusal | undefined> {
-  const line = new StreamLine(stream)
+  const line = new ExchangeConnection(stream)
   input((now) => opener.begin(now, line))
   return drive(line, opener, input)
 }
 
 async function drive(
-  line: StreamLine,
+  line: ExchangeConnection,
   conversation: Conversation,
   input: Input,
 ): Promise<KeyRefusal | undefined> {
@@ -114,7 +114,7 @@ async function drive(
   return refusal
 }
 
-class StreamLine implements Connection {
+class ExchangeConnection implements Connection {
   readonly stream: Stream
   closed = false
 

@@ -2,7 +2,7 @@ import { GyreError } from '../../base/error.js'
 import type { Endpoint } from '../../core/index.js'
 import { seedsOf, type Discovery, type Seed } from '../../discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { NetworkDriver } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/network-driver.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
 import { Backoff } from '../../base/backoff.js'
@@ -27,7 +27,7 @@ interface ClusterJoinerDeps {
   /** Whether the options name any seed or discovery source. */
   readonly hasSources: boolean
   readonly runtime: Runtime
-  readonly driver: Pick<NetworkDriver, 'node' | 'syncWith' | 'transport'>
+  readonly driver: Pick<SwimNetworkAdapter, 'node' | 'syncWith' | 'transport'>
   readonly roster: Pick<MemberRoster, 'live'>
   readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>

@@ -31,7 +31,7 @@ import {
   writeKeyring,
 } from '../../encryption/index.js'
 import { HeartbeatThread } from '../../heartbeat/index.js'
-import { Networks, type Transport } from '../../transport/index.js'
+import { NetworkAllowlist, type Transport } from '../../transport/index.js'
 import { type Discovery, type Seed, canBeStale, seedsOf } from '../../discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'
 
@@ -278,7 +278,7 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly traits: Traits
   /** The heartbeat thread, if the `thread` option is set. */
   readonly heartbeatThread: HeartbeatThread | undefined
-  readonly networks: Networks | undefined
+  readonly networks: NetworkAllowlist | undefined
   readonly logger: Logger
   readonly keyring: Keyring | undefined
   /** Whether this member accepts plaintext peers even though it has encryption keys. */
@@ -362,7 +362,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     traits,
     ...waiting,
     transport: options.transport,
-    networks: options.networks && new Networks(options.networks),
+    networks: options.networks && new NetworkAllowlist(options.networks),
     heartbeatThread: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,
     signal: options.signal,
     logger: adaptConsole(options.logger ?? defaultLogger),

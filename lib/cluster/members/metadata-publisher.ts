@@ -1,5 +1,5 @@
 import { checkOptionNames } from '../../base/option-validation.js'
-import type { EngineLoop } from '../driver/engine-loop.js'
+import type { SwimEventLoop } from '../driver/engine-loop.js'
 import type { RingListCache } from './ring-list-cache.js'
 import {
   type OwnTraitsChange,
@@ -12,7 +12,7 @@ import {
 
 /** Validates changes to this member's metadata and publishes them to the cluster. */
 export class MetadataPublisher {
-  private readonly loop: EngineLoop
+  private readonly loop: SwimEventLoop
   private readonly lists: RingListCache
   private readonly id: string
   private traits: Traits
@@ -22,7 +22,7 @@ export class MetadataPublisher {
    */
   private bytes: Uint8Array
 
-  constructor(id: string, traits: Traits, loop: EngineLoop, lists: RingListCache) {
+  constructor(id: string, traits: Traits, loop: SwimEventLoop, lists: RingListCache) {
     this.loop = loop
     this.lists = lists
     this.id = id

@@ -7,7 +7,7 @@ import {
   type Word,
 } from '../../core/index.js'
 import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
-import type { EngineLoop } from '../driver/engine-loop.js'
+import type { SwimEventLoop } from '../driver/engine-loop.js'
 import type { MetadataPublisher } from './metadata-publisher.js'
 
 /** The number of suspicions that the heartbeat thread can refute in each stage of a stall. */
@@ -15,7 +15,7 @@ const REFUTATIONS_PER_STAGE = 4
 
 interface StallAnnouncerDeps {
   readonly heartbeatThread: Pick<HeartbeatThread, 'setStages'>
-  readonly driver: { readonly node: SwimNode; readonly loop: Pick<EngineLoop, 'input'> }
+  readonly driver: { readonly node: SwimNode; readonly loop: Pick<SwimEventLoop, 'input'> }
   /** The name of the cluster. */
   readonly cluster: string
   readonly identity: Identity | undefined

@@ -20,7 +20,7 @@ import {
   configOf,
 } from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { ActiveRuns } from './slots/active-runs.js'
+import { InFlightWorkTracker } from './slots/active-runs.js'
 import {
   type ClusterRingOptions,
   RING_OPTION_NAMES,
@@ -57,7 +57,7 @@ export class RingRegistry {
   private closed = false
 
   constructor(deps: Omit<RingRegistryDeps, 'activeRuns'>) {
-    this.deps = { ...deps, activeRuns: new ActiveRuns(deps.runtime.random()) }
+    this.deps = { ...deps, activeRuns: new InFlightWorkTracker(deps.runtime.random()) }
   }
 
   /** The members that reject handoffs from this member. */

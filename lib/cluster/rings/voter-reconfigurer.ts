@@ -1,6 +1,6 @@
 import type { Runtime } from '../../runtime/index.js'
 import { type CallOptions, badOption } from '../messages/message.js'
-import { RingGeneration } from './slots/ring-generation.js'
+import { RingInstance } from './slots/ring-generation.js'
 import { checkVoters } from './options/ring-settings.js'
 import { waitForRing } from './wait-for-ring.js'
 
@@ -16,14 +16,14 @@ const MAX_VOTER_ID_BYTES = 400
  */
 export class VoterReconfigurer {
   private readonly ring: { readonly name: string; readonly closed: boolean }
-  private readonly currentGeneration: () => RingGeneration
+  private readonly currentGeneration: () => RingInstance
   private readonly runtime: Runtime
   /** Resolves once all previously requested changes have finished. */
   private last: Promise<unknown> = Promise.resolve()
 
   constructor(
     ring: { readonly name: string; readonly closed: boolean },
-    currentGeneration: () => RingGeneration,
+    currentGeneration: () => RingInstance,
     runtime: Runtime,
   ) {
     this.ring = ring

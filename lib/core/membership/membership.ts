@@ -11,16 +11,16 @@ import { FlapDamper } from '../suspicion/flap-damper.js'
 import { suspicionSpan, type SuspicionSpan } from '../suspicion/suspicion-timeout.js'
 import { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
 import type { Counters } from '../telemetry/counters.js'
-import { NOTE, type Journal } from '../telemetry/journal.js'
+import { NOTE, type ProtocolEventLog } from '../telemetry/journal.js'
 import type { Timers } from '../time/timers.js'
 import { WallClock } from '../time/wall-clock.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/directory.js'
 import { LiveMembers } from '../view/live-members.js'
 import type { MemberTable } from '../view/member-table.js'
 import * as W from '../view/status-word.js'
 import { ViewHash } from '../view/view-hash.js'
-import { OwnRecord, type InitialRecord } from './own-record.js'
-import type { Identity, SignedRecords } from './signed-records.js'
+import { LocalMemberRecord, type InitialRecord } from './own-record.js'
+import type { Identity, MemberSignatureVerifier } from './signed-records.js'
 import { SuspectNotifier } from './suspect-notifier.js'
 import { Tombstones } from './tombstones.js'
 
@@ -62,15 +62,15 @@ export interface InitialState extends InitialRecord {
 interface MembershipDeps {
   readonly options: ProtocolOptions
   readonly self: MemberIndex
-  readonly directory: Directory
+  readonly directory: MemberDirectory
   readonly table: MemberTable
-  readonly signatures: SignedRecords | undefined
+  readonly signatures: MemberSignatureVerifier | undefined
   readonly gossip: GossipScheduler
   readonly outbox: Outbox
   readonly counters: Counters
   readonly timers: Timers
   readonly rng: Rng
-  readonly journal: Journal | undefined
+  readonly journal: ProtocolEventLog | undefined
 }
 
 /**
@@ -86,7 +86,7 @@ interface MembershipDeps {
  */
 export class Membership {
   readonly self: MemberIndex
-  readonly own: OwnRecord
+  readonly own: LocalMemberRecord
   readonly liveMembers: LiveMembers
   readonly suspicions: SuspicionTracker
   readonly view: ViewHash = new ViewHash()
@@ -99,15 +99,15 @@ export class Membership {
   private spanMembers = 0
 
   private readonly options: ProtocolOptions
-  private readonly directory: Directory
+  private readonly directory: MemberDirectory
   private readonly table: MemberTable
   private readonly gossip: GossipScheduler
   private readonly outbox: Outbox
   private readonly counters: Counters
-  private readonly journal: Journal | undefined
+  private readonly journal: ProtocolEventLog | undefined
   readonly clock: WallClock
   /** Verifies signed member records. It is undefined if the cluster does not use signatures. */
-  private readonly signatures: SignedRecords | undefined
+  private readonly signatures: MemberSignatureVerifier | undefined
 
   constructor(deps: MembershipDeps, record: InitialState) {
     const { options, self, table, gossip, outbox, counters, timers, rng } = deps
@@ -136,7 +136,7 @@ export class Membership {
       gossip,
       rng,
     })
-    this.own = new OwnRecord({ self, table, view, gossip, outbox, counters, timers })
+    this.own = new LocalMemberRecord({ self, table, view, gossip, outbox, counters, timers })
     if (record.known === undefined) this.own.initialise(record)
     else {
       liveMembers.size = record.known.live - 1

@@ -3,8 +3,8 @@ import { assert } from '../../base/error.js'
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
 import type { UpdateView } from '../packets/packet-reader.js'
 import { PacketWriter } from '../packets/packet-writer.js'
-import { DenseTable } from '../view/dense-table.js'
-import { Directory, type MemberIndex } from '../view/directory.js'
+import { DenseMemberTable } from '../view/dense-table.js'
+import { MemberDirectory, type MemberIndex } from '../view/directory.js'
 import { setAddress, type MemberTable } from '../view/member-table.js'
 import {
   ALIVE,
@@ -58,7 +58,7 @@ interface MemberProofs {
  * must be signed by the member or by the operator. Accusations are unsigned, but must refer to an
  * incarnation that the member has signed.
  */
-export class SignedRecords {
+export class MemberSignatureVerifier {
   private readonly table: MemberTable
   private readonly cluster: string
   private readonly self: MemberIndex
@@ -257,12 +257,12 @@ export interface RecordAhead {
  */
 export function encodeAhead(record: RecordAhead): Uint8Array {
   const { cluster, id, endpoint, meta, incarnation, identity } = record
-  const directory = new Directory()
-  const table = new DenseTable(1, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(1, directory)
   const member = directory.enterId(id)
   table.add(member)
   if (identity !== undefined) {
-    table.proofs = new SignedRecords(table, member, identity, cluster)
+    table.proofs = new MemberSignatureVerifier(table, member, identity, cluster)
   }
   setAddress(table, member, incarnation, { endpoint, meta, degraded: true })
   table.setWord(member, wordOf(incarnation, ALIVE))

@@ -3,13 +3,13 @@ import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { Membership } from '../membership/membership.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
-import { ClosedWatches } from '../suspicion/closed-watches.js'
+import { ClosedConnectionTracker } from '../suspicion/closed-watches.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { Counters } from '../telemetry/counters.js'
 import type { ProbeView } from '../telemetry/engine-views.js'
-import { NOTE, type Journal } from '../telemetry/journal.js'
+import { NOTE, type ProtocolEventLog } from '../telemetry/journal.js'
 import { TIMER, type Timers } from '../time/timers.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ProbeOrder } from '../view/probe-order.js'
 import { ALIVE, incarnationOf, isLive, stateOf, SUSPECT } from '../view/status-word.js'
@@ -44,7 +44,7 @@ const INDIRECT = 2
 interface FailureDetectorDeps {
   readonly options: ProtocolOptions
   readonly self: MemberIndex
-  readonly directory: Directory
+  readonly directory: MemberDirectory
   readonly table: MemberTable
   readonly membership: Membership
   readonly gossip: GossipScheduler
@@ -53,7 +53,7 @@ interface FailureDetectorDeps {
   readonly counters: Counters
   readonly timers: Timers
   readonly rng: Rng
-  readonly journal: Journal | undefined
+  readonly journal: ProtocolEventLog | undefined
 }
 
 /**
@@ -100,7 +100,7 @@ export class FailureDetector implements ProbeView {
   /** The longest recent round-trip time, in units of 1/256 ms. */
   private maxRtt: number
   /** Created lazily, when a watch connection closes for the first time. */
-  private closedWatches: ClosedWatches | undefined
+  private closedWatches: ClosedConnectionTracker | undefined
   /**
    * For each member, the number of consecutive probes that succeeded only via a relay or TCP. If a
    * member index is reused, the new member inherits the count until its first probe.
@@ -131,7 +131,7 @@ export class FailureDetector implements ProbeView {
   private readonly outbox: Outbox
   private readonly counters: Counters
   private readonly rng: Rng
-  private readonly journal: Journal | undefined
+  private readonly journal: ProtocolEventLog | undefined
 
   constructor(deps: FailureDetectorDeps) {
     const { options, self, directory, table, rng } = deps
@@ -199,7 +199,7 @@ export class FailureDetector implements ProbeView {
     const word = this.table.word(member)
     if (!isLive(word) || this.options.watches === 0) return
     this.counters.resets++
-    this.closedWatches ??= new ClosedWatches()
+    this.closedWatches ??= new ClosedConnectionTracker()
     this.closedWatches.record(member, incarnationOf(word), isFinished)
     this.journal?.note(now, NOTE.streamEnded, member, 0)
     if (this.stage === IDLE) this.timers[TIMER.nextProbe] = now
@@ -345,7 +345,7 @@ export class FailureDetector implements ProbeView {
    * target if there is none.
    */
   private nextClosedWatch(): MemberIndex {
-    const closedWatches = this.closedWatches as ClosedWatches
+    const closedWatches = this.closedWatches as ClosedConnectionTracker
     while (closedWatches.waiting) {
       const member = closedWatches.next()
       if (this.table.has(member) && isLive(this.table.word(member))) return member

@@ -1,5 +1,5 @@
 import type { Rng } from '../../base/rng.js'
-import type { OwnRecord } from '../membership/own-record.js'
+import type { LocalMemberRecord } from '../membership/own-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { TIMER, type Timers } from '../time/timers.js'
@@ -12,7 +12,7 @@ const MAX_ATTEMPTS = 4
 
 interface IdConflictResolverDeps {
   readonly options: ProtocolOptions
-  readonly own: OwnRecord
+  readonly own: LocalMemberRecord
   readonly sender: PacketSender
   readonly outbox: Outbox
   readonly timers: Timers

@@ -1,4 +1,4 @@
-import type { OwnRecord } from '../membership/own-record.js'
+import type { LocalMemberRecord } from '../membership/own-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import { ALIVE } from '../view/status-word.js'
@@ -39,10 +39,15 @@ export class LagMonitor {
   private isRecurring = false
   private readonly options: ProtocolOptions
   private readonly detector: FailureDetector
-  private readonly own: OwnRecord
+  private readonly own: LocalMemberRecord
   private readonly timers: Timers
 
-  constructor(options: ProtocolOptions, timers: Timers, detector: FailureDetector, own: OwnRecord) {
+  constructor(
+    options: ProtocolOptions,
+    timers: Timers,
+    detector: FailureDetector,
+    own: LocalMemberRecord,
+  ) {
     this.options = options
     this.timers = timers
     this.detector = detector

@@ -1,5 +1,5 @@
 import type { WallClock } from '../time/wall-clock.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'
@@ -64,7 +64,7 @@ function keyOf(table: MemberTable, member: MemberIndex): number {
  * their lists differ while updates are spreading.
  */
 const MAX_CIRCLES = 4
-const circlesOf = new WeakMap<Directory, HashOrderedMembers[]>()
+const circlesOf = new WeakMap<MemberDirectory, HashOrderedMembers[]>()
 
 /**
  * Pairs up the members in each probe period, so that a single ping tests both partners. Members
@@ -150,7 +150,7 @@ export class ProbePairing {
 
 interface ProbePairingDeps {
   readonly table: MemberTable
-  readonly directory: Directory
+  readonly directory: MemberDirectory
   readonly self: MemberIndex
   readonly view: ViewHash
   readonly clock: WallClock

@@ -5,7 +5,7 @@ import type { MemberIndex } from '../view/directory.js'
  * crash, but is not proof, because firewalls and proxies close connections too. These members are
  * therefore probed immediately.
  */
-export class ClosedWatches {
+export class ClosedConnectionTracker {
   /**
    * Each member's incarnation when its connection closed, and whether the connection was closed
    * cleanly (FIN).

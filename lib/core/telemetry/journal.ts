@@ -60,7 +60,7 @@ const SIZE = 3
  * Records the last `capacity` protocol events in a circular buffer for `cluster.explain`, and
  * maintains histograms for metrics. An engine without a journal records neither.
  */
-export class Journal {
+export class ProtocolEventLog {
   /** Round-trip times of direct pings. */
   readonly roundTripMs: Histogram = new Histogram()
   /** The delay between each tick's scheduled time and its actual time. */

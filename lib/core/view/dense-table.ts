@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import { NO_MEMBER, type Directory, type MemberIndex } from './directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from './directory.js'
 import { NO_WORD, type AddressView, type MemberTable } from './member-table.js'
 import type { Word } from './status-word.js'
 
@@ -10,7 +10,7 @@ const NO_META = new Uint8Array(0)
  * The default `MemberTable`. It stores each field in a typed array indexed by member, which takes
  * 27 bytes per member.
  */
-export class DenseTable implements MemberTable {
+export class DenseMemberTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound = 0
   size = 0
@@ -23,10 +23,10 @@ export class DenseTable implements MemberTable {
   private readonly degradedMembers = new Set<MemberIndex>()
   /** The metadata of each member that has any. */
   private readonly metas = new Map<MemberIndex, Uint8Array>()
-  private readonly directory: Directory
+  private readonly directory: MemberDirectory
   private readonly sizeMax: number
 
-  constructor(sizeMax: number, directory: Directory) {
+  constructor(sizeMax: number, directory: MemberDirectory) {
     this.sizeMax = sizeMax
     this.directory = directory
   }

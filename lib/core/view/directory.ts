@@ -42,7 +42,7 @@ const TEXT_BYTES = 4 * (CELL - TEXT)
  * All engines in a simulation share one directory. A shared directory never removes a member,
  * because another engine may still refer to it.
  */
-export class Directory {
+export class MemberDirectory {
   /** All indexes in use are below this value. Some indexes below it may be free. */
   bound = 0
   readonly shared: boolean

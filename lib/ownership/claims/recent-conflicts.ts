@@ -6,7 +6,7 @@ import type { Conflict, HeldSlot, SlotWork } from '../model/host.js'
 const CONTESTED_INTERVALS = 25
 
 /** Tracks the slots for which two members have recently made conflicting claims. */
-export class RecentConflicts {
+export class ClaimConflictTracker {
   private readonly until = new Map<number, number>()
   private readonly held: ReadonlyMap<number, HeldSlot>
   private readonly work: SlotWork

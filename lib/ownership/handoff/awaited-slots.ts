@@ -7,7 +7,7 @@ const WAIT_INTERVALS = 10
  * member waits before it takes the slot by itself. The wait also lets the real owner outbid a false claim.
  * Other claims that arrive in the first sync belong to an earlier process with this id, and need no wait.
  */
-export class AwaitedSlots {
+export class PendingHandoffSlots {
   private readonly until = new Map<number, number>()
   /** Slots whose handoff to this process has been announced. */
   private readonly announced = new Set<number>()

@@ -1,5 +1,5 @@
 import type { Grant, RingMessage, RunId, VoterVote, VotersUpdate } from './messages.js'
-import type { Term, TermClock } from './term.js'
+import type { Term, OwnershipTermGenerator } from './term.js'
 import type { ClaimTable } from './claim-table.js'
 import type { OwnershipOptions, VoterMemory } from './voters.js'
 
@@ -172,7 +172,7 @@ export interface OwnershipContext {
   readonly options: OwnershipOptions
   /** Each slot's owner, as far as this member knows. */
   readonly claims: ClaimTable
-  readonly clock: TermClock
+  readonly clock: OwnershipTermGenerator
   /** The slots that this member owns, with their terms. Only `OwnedSlots` modifies this map. */
   readonly held: ReadonlyMap<number, HeldSlot>
   readonly host: OwnershipHost

@@ -39,7 +39,7 @@ const MAX_TERM_MS = 2 ** 43
  *     generated  wall clock at startup + monotonic time since, at most an hour ahead of any peer
  *     accepted   up to a day ahead of the highest time that the wall clock has shown
  */
-export class TermClock {
+export class OwnershipTermGenerator {
   private lastMs: number
   private readonly earlierMs: number
   private readonly mark: bigint

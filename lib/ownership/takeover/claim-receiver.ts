@@ -1,18 +1,18 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
-import type { AwaitedSlots } from '../handoff/awaited-slots.js'
+import type { PendingHandoffSlots } from '../handoff/awaited-slots.js'
 import type { OwnedSlots } from '../handoff/owned-slots.js'
 import type { Claim } from '../model/claim-table.js'
 import type { OwnershipContext } from '../model/host.js'
 import type { Term } from '../model/term.js'
 import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
-import type { RecentConflicts } from '../claims/recent-conflicts.js'
+import type { ClaimConflictTracker } from '../claims/recent-conflicts.js'
 import type { PlacementReconciler } from './placement-reconciler.js'
 
 interface ClaimReceiverDeps extends Pick<
   OwnershipContext,
   'id' | 'claims' | 'clock' | 'held' | 'view'
 > {
-  readonly conflicts: RecentConflicts
+  readonly conflicts: ClaimConflictTracker
   /**
    * The policy for defending slots after a partition. It is undefined in modes with leases, where
    * the lease decides.
@@ -20,7 +20,7 @@ interface ClaimReceiverDeps extends Pick<
   readonly healPolicy: PartitionHealPolicy | undefined
   readonly claimSync: ClaimSync
   readonly ownedSlots: OwnedSlots
-  readonly awaited: AwaitedSlots
+  readonly awaited: PendingHandoffSlots
   readonly reconciler: PlacementReconciler
 }
 

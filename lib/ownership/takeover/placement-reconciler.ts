@@ -1,7 +1,7 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { HandoffReceiver } from '../handoff/handoff-receiver.js'
 import type { OutgoingHandoffs } from '../handoff/outgoing-handoffs.js'
-import type { AwaitedSlots } from '../handoff/awaited-slots.js'
+import type { PendingHandoffSlots } from '../handoff/awaited-slots.js'
 import type { OwnedSlots } from '../handoff/owned-slots.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
 import type { Reason, OwnershipContext } from '../model/host.js'
@@ -29,7 +29,7 @@ interface ReconcilerDeps extends Pick<
   readonly outgoing: Pick<OutgoingHandoffs, 'plan' | 'cancelPlan'>
   readonly takeoverPolicy: TakeoverPolicy
   readonly quorum: Pick<TakeoverQuorum, 'allows'>
-  readonly awaited: AwaitedSlots
+  readonly awaited: PendingHandoffSlots
   readonly leases: LeaseManager | undefined
   readonly receiver: Pick<HandoffReceiver, 'takeSender'>
 }

@@ -1,6 +1,6 @@
 import type { OwnershipHost } from '../model/host.js'
 import type { Proposal, Vote } from '../model/messages.js'
-import { NO_TERM, type Term, type TermClock } from '../model/term.js'
+import { NO_TERM, type Term, type OwnershipTermGenerator } from '../model/term.js'
 import { type Voters, isMajority } from '../model/voters.js'
 
 export const NO_VOTE: Vote = { ballot: NO_TERM, next: [] }
@@ -23,7 +23,7 @@ const BALLOT_TIMEOUT_INTERVALS = [8, 24] as const
  * choice.
  */
 export class PaxosProposer {
-  private readonly clock: TermClock
+  private readonly clock: OwnershipTermGenerator
   private readonly host: OwnershipHost
   private ballot: Term = NO_TERM
   private votes = new Set<string>()
@@ -32,7 +32,7 @@ export class PaxosProposer {
   private choice: readonly string[] | undefined
   private endsAt = -Infinity
 
-  constructor(clock: TermClock, host: OwnershipHost) {
+  constructor(clock: OwnershipTermGenerator, host: OwnershipHost) {
     this.clock = clock
     this.host = host
   }

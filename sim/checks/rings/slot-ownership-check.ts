@@ -8,7 +8,7 @@ import {
 import type { Ring } from '../../../lib/ring/index.js'
 import type { CheckedWorld } from '../check.js'
 import { ConnectivityTracker } from '../connectivity-tracker.js'
-import { DisturbanceTracker } from '../disturbance-tracker.js'
+import { NodePairHealthTracker } from '../disturbance-tracker.js'
 import { canOwn } from './can-own.js'
 
 /**
@@ -145,7 +145,7 @@ export class SlotOwnershipCheck {
   private readonly conflictReportedAt: Float64Array
   private readonly supersededAt: Float64Array
   /** Tracks which pairs of nodes have been disturbed by faults. Undefined in large simulations. */
-  private disturbances: DisturbanceTracker | undefined
+  private disturbances: NodePairHealthTracker | undefined
   /** Tracks how long the cluster has been fully connected. Undefined in large simulations. */
   private connectivity: ConnectivityTracker | undefined
 
@@ -178,7 +178,7 @@ export class SlotOwnershipCheck {
   private trackPairs(): void {
     const { world } = this.checkedRing
     if (world.nodes > MAX_TRACKED_NODES) return
-    this.disturbances = new DisturbanceTracker(world)
+    this.disturbances = new NodePairHealthTracker(world)
     this.connectivity = new ConnectivityTracker(world)
     world.observe(this.disturbances)
     world.observe(this.connectivity)

@@ -1,5 +1,5 @@
 import {
-  OwnershipDriver,
+  OwnershipProtocolRunner,
   type RingSettings,
   type OwnershipDriverHost,
 } from '../../../lib/cluster/index.js'
@@ -20,7 +20,7 @@ import type {
 import type { Ring } from '../../../lib/ring/index.js'
 import { decodeUserPacket } from '../../../lib/wire/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
-import type { EngineProcess } from '../engine-process.js'
+import type { SimulatedSwimProcess } from '../engine-process.js'
 import { ProcessRuntime } from '../process-runtime.js'
 import type { World } from '../world.js'
 import { isLeaving } from '../leaving.js'
@@ -73,9 +73,9 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   readonly latestTermMs = 0
   readonly protocol: core.ProtocolOptions
   readonly runtime: ProcessRuntime
-  private readonly ownershipDriver: OwnershipDriver
+  private readonly ownershipDriver: OwnershipProtocolRunner
   private readonly deps: RingMemberDeps
-  private readonly process: EngineProcess
+  private readonly process: SimulatedSwimProcess
   private refreshing = false
   private readonly disk: VoterDisk
   private readonly writer: VoterDiskWriter
@@ -92,7 +92,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     this.runtime = new ProcessRuntime(this.process, world)
     this.disk = deps.disks[index]
     this.writer = new VoterDiskWriter(this.disk, this.runtime)
-    this.ownershipDriver = new OwnershipDriver(this, {
+    this.ownershipDriver = new OwnershipProtocolRunner(this, {
       name: RING_NAME,
       wireName: RING_NAME,
       settings,

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { SequencePoint } from '../../../lib/cluster/dissemination/ordered-delivery.js'
-import { BroadcastJoinOffsets } from '../../../lib/cluster/dissemination/broadcast-join-offsets.js'
+import { BroadcastStartPositions } from '../../../lib/cluster/dissemination/broadcast-join-offsets.js'
 import type { Runtime } from '../../../lib/runtime/index.js'
 
 t.test(
@@ -12,7 +12,7 @@ t.test(
     const asked: string[] = []
     const entered: SequencePoint[] = []
     const answers: (() => Uint8Array)[] = []
-    const places = new BroadcastJoinOffsets({
+    const places = new BroadcastStartPositions({
       runtime: {
         after: (_ms: number, then: () => void) => (queueMicrotask(then), () => {}),
       } as Runtime,

@@ -1,6 +1,6 @@
 import { type Endpoint, parseEndpoint } from '../../../lib/base/endpoint.js'
 import { GyreError } from '../../../lib/base/error.js'
-import type { NetworkDriver } from '../../../lib/cluster/driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../../../lib/cluster/driver/network-driver.js'
 import { ClusterJoiner } from '../../../lib/cluster/joining/cluster-joiner.js'
 import type { MemberRoster } from '../../../lib/cluster/members/member-roster.js'
 import type { Discovery } from '../../../lib/discovery/index.js'
@@ -33,7 +33,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
     discovery,
     given: { find: async () => ({ endpoints: given, failures: [] }) },
     driver: {
-      transport: {} as NetworkDriver['transport'],
+      transport: {} as SwimNetworkAdapter['transport'],
       node: {
         get liveCount() {
           return state.alone ? 1 : 2
@@ -46,7 +46,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
         tried.push(endpoint)
         return answers(endpoint)
       },
-    } as unknown as NetworkDriver,
+    } as unknown as SwimNetworkAdapter,
     roster: {
       live: () => state.known.map((endpoint) => ({ endpoint })),
     } as unknown as MemberRoster,

@@ -1,4 +1,4 @@
-import type { RingGeneration } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
 import type { ClusterRing, SlotContext, Share } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
@@ -322,7 +322,7 @@ t.test('the owner of a contested slot has the confidence "contested"', async (t)
 
 t.test('a ring message about a slot that does not exist is counted and dropped', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
-    const { ownershipDriver } = (rings[0] as unknown as { generation: RingGeneration }).generation
+    const { ownershipDriver } = (rings[0] as unknown as { generation: RingInstance }).generation
     const owned = [...rings[1].owned]
     ownershipDriver.send('node-1', { kind: 'prepare', move: 1, slots: [64] })
     await world.until(() => clusters[1].stats.messagesMalformed === 1, 1_000)

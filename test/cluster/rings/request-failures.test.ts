@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ClusterRing, GyreError } from '../../../lib/index.js'
 import { errorOfReply } from '../../../lib/cluster/messages/remote-error.js'
-import type { RingGeneration } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
 import { type SimulatedNode, simulate } from '../../../sim/index.js'
 import { NOTHING, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'
@@ -175,7 +175,7 @@ t.test('an internal error while serving a request is reported', async (t) => {
     const faults: string[] = []
     clusters[1].on('fault', ({ message }) => void faults.push(message))
     rings[1].handle('do', () => {})
-    const { runner } = (rings[1] as unknown as { generation: RingGeneration }).generation.ownSlots
+    const { runner } = (rings[1] as unknown as { generation: RingInstance }).generation.ownSlots
     runner.serve = () => Promise.reject(new TypeError('a bug'))
     const [key] = keysOf(rings[0], 'node-1', 1)
     t.equal(await outcomeOf(rings[0].forward('do', key, NOTHING)), 'HANDLER_FAILED')

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { ClusterRing, ClusterRingOptions } from '../../../lib/index.js'
-import type { RingGeneration } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { NOTHING, gate, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'
@@ -146,7 +146,7 @@ t.test(
       cluster.on('fault', ({ message }) => void faults.push(message))
       ring.handle('do', () => {})
       const { opened, open } = gate()
-      const { ownSlots } = (ring as unknown as { generation: RingGeneration }).generation
+      const { ownSlots } = (ring as unknown as { generation: RingInstance }).generation
       void ownSlots.of([ring.slotOf('ann')])[0].runs.open(opened)
       const nested = (): Promise<void> => ring.run('ann', () => {})
       const waiting = upTo(4_097).map((i) => ring.run('ann', nested, { exclusive: i < 2 }))
@@ -163,7 +163,7 @@ t.test('requests wait at most a second for a handoff that does not arrive', asyn
   await withRings(2, {}, async (world, _clusters, rings) => {
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slot = rings[0].slotOf(key)
-    const { runner } = (rings[0] as unknown as { generation: RingGeneration }).generation.ownSlots
+    const { runner } = (rings[0] as unknown as { generation: RingInstance }).generation.ownSlots
     runner.expect([slot])
     const startedAt = world.now
     const calls = upTo(2).map(() => outcomeOf(runner.serveLocal(slot, () => {}, {})))

@@ -1,4 +1,4 @@
-import { PlacementFollower } from '../../../lib/cluster/rings/driver/placement-follower.js'
+import { PlacementUpdater } from '../../../lib/cluster/rings/driver/placement-follower.js'
 import { votersAsText } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { GyreError } from '../../../lib/base/error.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'
@@ -218,7 +218,7 @@ t.test('the placement of a large ring is computed in several steps', async (t) =
       soon: (callback: () => void) => void waiting.push(callback),
     }
     let followed = 0
-    const following = new PlacementFollower({
+    const following = new PlacementUpdater({
       ring: plain,
       ringMembers,
       runtime,

@@ -2,7 +2,7 @@ import t from 'tap'
 import type { GyreError } from '../../../lib/base/error.js'
 import { StaleTokenError } from '../../../lib/adapters/guards.js'
 import type { ClusterRingOptions, SlotContext } from '../../../lib/index.js'
-import { TermClock, termMs } from '../../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator, termMs } from '../../../lib/ownership/model/term.js'
 import { withRings } from './with-rings.js'
 
 // Tests fencing tokens after a clock was wrong.
@@ -42,9 +42,9 @@ for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS
 t.test('terms stay above those of an earlier process that was up to a day ahead', async (t) => {
   const now = 1_800_000_000_000
   const later = now + 10 * MINUTE_MS
-  t.equal(termMs(new TermClock('a', () => now, 0, later).mint()), later + 1)
-  t.equal(termMs(new TermClock('a', () => now, 0).mint()), now)
-  const wrong = new TermClock('a', () => now, 0, 2 * now)
+  t.equal(termMs(new OwnershipTermGenerator('a', () => now, 0, later).mint()), later + 1)
+  t.equal(termMs(new OwnershipTermGenerator('a', () => now, 0).mint()), now)
+  const wrong = new OwnershipTermGenerator('a', () => now, 0, 2 * now)
   t.equal(
     termMs(wrong.mint()),
     now + 22 * 60 * MINUTE_MS + 1,

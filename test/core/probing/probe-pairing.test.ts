@@ -1,7 +1,7 @@
 import { Rng } from '../../../lib/base/rng.js'
 import { WallClock } from '../../../lib/core/time/wall-clock.js'
-import { Directory, type MemberIndex } from '../../../lib/core/view/directory.js'
-import { DenseTable } from '../../../lib/core/view/dense-table.js'
+import { MemberDirectory, type MemberIndex } from '../../../lib/core/view/directory.js'
+import { DenseMemberTable } from '../../../lib/core/view/dense-table.js'
 import { ProbePairing } from '../../../lib/core/probing/probe-pairing.js'
 import { ProbeOrder } from '../../../lib/core/view/probe-order.js'
 import { ViewHash } from '../../../lib/core/view/view-hash.js'
@@ -19,8 +19,8 @@ t.test(
      * different order.
      */
     const pairingOf = (n: number, self: number) => {
-      const directory = new Directory()
-      const table = new DenseTable(100, directory)
+      const directory = new MemberDirectory()
+      const table = new DenseMemberTable(100, directory)
       for (let i = 0; i < n; i++) {
         const member = directory.enterId(`m-${(i + self) % n}`)
         table.add(member)
@@ -71,8 +71,8 @@ t.test(
 t.test(
   'a preferred member is returned once per pass, and all other members are still visited',
   async (t) => {
-    const directory = new Directory()
-    const table = new DenseTable(1_000, directory)
+    const directory = new MemberDirectory()
+    const table = new DenseMemberTable(1_000, directory)
     for (let i = 0; i < 100; i++) {
       table.add(directory.enterId(`m-${i}`))
       table.setWord(asIndex(i), W.wordOf(5, W.ALIVE))

@@ -1,5 +1,5 @@
 import { hash32 } from '../../../lib/base/hash.js'
-import type { EngineLoop } from '../../../lib/cluster/driver/engine-loop.js'
+import type { SwimEventLoop } from '../../../lib/cluster/driver/engine-loop.js'
 import {
   explain,
   decodeExplanation,
@@ -9,7 +9,7 @@ import {
 import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
 import * as core from '../../../lib/core/index.js'
 import { Histogram } from '../../../lib/core/telemetry/histogram.js'
-import { Journal } from '../../../lib/core/telemetry/journal.js'
+import { ProtocolEventLog } from '../../../lib/core/telemetry/journal.js'
 import type { MemberIndex } from '../../../lib/core/view/directory.js'
 import * as W from '../../../lib/core/view/status-word.js'
 import { alive, claim, Rig } from '../rig.js'
@@ -24,12 +24,12 @@ const asIndex = (n: number): MemberIndex => n as MemberIndex
 t.test(
   'an explanation lists the recorded events, and names the members involved if they are known',
   async (t) => {
-    const journal = new core.Journal(1_000)
+    const journal = new core.ProtocolEventLog(1_000)
     const rig = new Rig({ journal }).start('b', 'c', 'd')
     const seenBy = (now: number) => ({
       node: rig.node,
       journal,
-      loop: { now: () => now } as EngineLoop,
+      loop: { now: () => now } as SwimEventLoop,
     })
     const c = rig.node.table.findId('c')
     journal.note(0, 2, c, rig.node.table.findId('d'))
@@ -65,7 +65,7 @@ t.test('a histogram has buckets at powers of two', async (t) => {
 })
 
 t.test('a journal retains the most recent events', async (t) => {
-  const journal = new Journal(4)
+  const journal = new ProtocolEventLog(4)
   for (let i = 0; i < 6; i++) journal.note(i, 0, asIndex(i % 2), i)
   t.same(
     journal.about(asIndex(1)).map(({ at, what, detail }) => [at, what, detail]),
@@ -74,7 +74,7 @@ t.test('a journal retains the most recent events', async (t) => {
       [5, 'probed', 5],
     ],
   )
-  const all = new Journal(99)
+  const all = new ProtocolEventLog(99)
   const states: W.State[] = [
     W.ALIVE,
     W.SUSPECT,

@@ -2,9 +2,9 @@ import { readEndpoint } from '../../../lib/base/endpoint.js'
 import { Rng } from '../../../lib/base/rng.js'
 import { RumourQueue } from '../../../lib/core/gossip/rumour-queue.js'
 import { labelOf } from '../../../lib/core/packets/wire-constants.js'
-import { Directory, NO_MEMBER, type MemberIndex } from '../../../lib/core/view/directory.js'
+import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/core/view/directory.js'
 import { LiveMembers } from '../../../lib/core/view/live-members.js'
-import { DenseTable } from '../../../lib/core/view/dense-table.js'
+import { DenseMemberTable } from '../../../lib/core/view/dense-table.js'
 import { Permutation } from '../../../lib/core/view/permutation.js'
 import { ProbeOrder } from '../../../lib/core/view/probe-order.js'
 import { bucketHashes, ViewHash } from '../../../lib/core/view/view-hash.js'
@@ -71,8 +71,8 @@ t.test('the random number generator is uniform and covers its whole range', asyn
 })
 
 t.test('the probe order visits each live member once per pass', async (t) => {
-  const directory = new Directory()
-  const table = new DenseTable(100, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(100, directory)
   const enter = (from: number, to: number): void => {
     for (let i = from; i < to; i++) {
       table.add(directory.enterId(`m-${i}`))
@@ -102,8 +102,8 @@ t.test(
   async (t) => {
     const places: number[] = []
     for (let seed = 0; seed < 2_000; seed++) {
-      const directory = new Directory()
-      const table = new DenseTable(100, directory)
+      const directory = new MemberDirectory()
+      const table = new DenseMemberTable(100, directory)
       const enter = (count: number): void => {
         for (let i = 0; i < count; i++) {
           table.add(directory.enterId(`m-${directory.bound}`))
@@ -133,8 +133,8 @@ t.test(
 t.test(
   'a sample contains distinct members, omits the excluded member, and is uniform',
   async (t) => {
-    const directory = new Directory()
-    const table = new DenseTable(10_000, directory)
+    const directory = new MemberDirectory()
+    const table = new DenseMemberTable(10_000, directory)
     const living = new LiveMembers(table, asIndex(7))
     const rng = new Rng(9)
     t.equal(living.sample(3, rng), 0, 'nobody to draw')
@@ -217,7 +217,7 @@ t.test(
 t.test(
   'the directory finds ids by their bytes after it has grown and after removals',
   async (t) => {
-    const directory = new Directory()
+    const directory = new MemberDirectory()
     const ids = Array.from({ length: 500 }, (_, i) => {
       // Generate short ids, non-ASCII ids, and ids that differ only after their first 20 bytes.
       return ['é-', 'a-long-way-to-go-before-', 'node-'][Math.min(2, i % 7)] + i
@@ -256,7 +256,7 @@ t.test('ids with the same hash are distinguished', async (t) => {
     ['a-long-way-to-go-before-159021', 'a-long-way-to-go-before-279006'],
   ]
   for (const [one, other] of pairs) {
-    const directory = new Directory()
+    const directory = new MemberDirectory()
     const index = directory.enterId(one)
     t.equal(directory.findId(other), NO_MEMBER)
     t.equal(directory.hash(directory.enterId(other)), directory.hash(index), 'they do collide')
@@ -266,8 +266,8 @@ t.test('ids with the same hash are distinguished', async (t) => {
 })
 
 t.test('a shared directory never removes a member', async (t) => {
-  const directory = new Directory(true)
-  const [one, other] = [new DenseTable(10, directory), new DenseTable(10, directory)]
+  const directory = new MemberDirectory(true)
+  const [one, other] = [new DenseMemberTable(10, directory), new DenseMemberTable(10, directory)]
   const a = directory.enterId('a')
   one.add(a)
   other.add(a)
@@ -278,8 +278,8 @@ t.test('a shared directory never removes a member', async (t) => {
 })
 
 t.test('the table stores endpoints and copies of metadata', async (t) => {
-  const directory = new Directory()
-  const table = new DenseTable(2, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(2, directory)
   const a = directory.enterId('a')
   table.add(a)
   const bytes = Uint8Array.of(...endpointBytes(5), 1, 2, 3)
@@ -328,8 +328,8 @@ t.test('the membership hash is independent of order and ignores tombstones', asy
 })
 
 t.test('the bucket hashes add up to the membership hash', async (t) => {
-  const directory = new Directory()
-  const table = new DenseTable(1_000, directory)
+  const directory = new MemberDirectory()
+  const table = new DenseMemberTable(1_000, directory)
   const view = new ViewHash()
   for (let i = 0; i < 300; i++) {
     const one = directory.enterId(`m-${i}`)
@@ -354,7 +354,7 @@ t.test('clusters with different names have different labels', async (t) => {
 })
 
 t.test('cached endpoint strings are never mixed up between members', async (t) => {
-  const directory = new Directory()
+  const directory = new MemberDirectory()
   const index = directory.enterId('a')
   const bytes = new Uint8Array(18)
   for (let i = 0; i < 3_000; i++) {

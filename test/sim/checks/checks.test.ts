@@ -5,7 +5,7 @@ import {
   LIVENESS,
   SAFETY,
   type CheckContext,
-  SituationTracker,
+  SituationCoverageTracker,
 } from '../../../sim/checks/index.js'
 import { DatagramDecoder } from '../../../sim/checks/datagram-decoder.js'
 import { EMPTY_PLAN, type Plan, run, World } from '../../../sim/index.js'
@@ -163,7 +163,7 @@ t.test('S16 detects a merge rule that depends on the order of updates', async (t
 })
 
 t.test('a leave during a suspicion is recorded as a situation', async (t) => {
-  const sometimes = new SituationTracker(new World({ nodes: 2 }))
+  const sometimes = new SituationCoverageTracker(new World({ nodes: 2 }))
   sometimes.changed(0, 1, SUSPECT, LEFT)
   t.ok(sometimes.met.has('leave races suspicion'))
 })

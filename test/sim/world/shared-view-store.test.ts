@@ -1,14 +1,14 @@
-import { Directory, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
+import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
 import { endpointAt } from '../../../sim/world/address-table.js'
 import { SharedMemberTable } from '../../../sim/world/shared-member-table.js'
-import { SharedViewStore } from '../../../sim/world/shared-view-store.js'
+import { MembershipViewStorage } from '../../../sim/world/shared-view-store.js'
 import t from 'tap'
 
 t.test('shared member tables behave like separate tables', async (t) => {
-  const directory = new Directory(true)
+  const directory = new MemberDirectory(true)
   const endpoints = [0, 1, 2].map(endpointAt)
   for (const id of ['a', 'b', 'c']) directory.enterId(id)
-  const views = new SharedViewStore(3, directory)
+  const views = new MembershipViewStorage(3, directory)
   views.begin(endpoints, 40)
   const tables = [0, 1, 2].map((observer) => new SharedMemberTable(views, observer, 3, 4))
   const [one, two, three] = tables

@@ -18,7 +18,7 @@ import { Ring, type Move } from '../../../ring/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 import { encodeUserPacket } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import { PlacementFollower } from './placement-follower.js'
+import { PlacementUpdater } from './placement-follower.js'
 import { roleOf } from './message-roles.js'
 import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 
@@ -81,7 +81,7 @@ export interface OwnershipDriverHost {
   failed(error: unknown): void
 }
 
-export interface OwnershipDriverOptions {
+export interface OwnershipProtocolRunnerOptions {
   readonly name: string
   /** The name that identifies the ring in datagrams. */
   readonly wireName: string
@@ -93,18 +93,18 @@ export interface OwnershipDriverOptions {
  * driver.
  */
 export type OwnershipDriverFactory = (
-  ...of: ConstructorParameters<typeof OwnershipDriver>
-) => OwnershipDriver
+  ...of: ConstructorParameters<typeof OwnershipProtocolRunner>
+) => OwnershipProtocolRunner
 
 /**
  * Connects the state machine of lib/ownership to a clock, a timer and the network. Call `follow`
  * with each new member list. The driver then updates the placement, and the state machine moves
  * slots to match it.
  */
-export class OwnershipDriver implements OwnershipHost {
+export class OwnershipProtocolRunner implements OwnershipHost {
   readonly ring: Ring
   readonly ringMembers: RingMembers
-  readonly follower: PlacementFollower
+  readonly follower: PlacementUpdater
   readonly ownership: OwnershipProtocol
   private readonly host: OwnershipDriverHost
   /** The name that identifies the ring in datagrams. */
@@ -114,7 +114,7 @@ export class OwnershipDriver implements OwnershipHost {
   private tickAt = Infinity
   private closed = false
 
-  constructor(host: OwnershipDriverHost, of: OwnershipDriverOptions) {
+  constructor(host: OwnershipDriverHost, of: OwnershipProtocolRunnerOptions) {
     const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = host
     const { voterMemory } = host
     const { name, wireName, settings } = of
@@ -152,7 +152,7 @@ export class OwnershipDriver implements OwnershipHost {
       })
     }
     const { ringMembers } = this
-    this.follower = new PlacementFollower({
+    this.follower = new PlacementUpdater({
       ring,
       ringMembers,
       runtime,

@@ -2,7 +2,7 @@ import { RingMembers, type Participant } from '../../../ownership/index.js'
 import { Ring, diff, type Assignment, type Move } from '../../../ring/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 
-interface PlacementFollowerDeps {
+interface PlacementUpdaterDeps {
   readonly ring: Ring
   readonly ringMembers: RingMembers
   readonly runtime: Pick<Runtime, 'after' | 'soon'>
@@ -18,15 +18,15 @@ interface PlacementFollowerDeps {
  * applied together, and the computation is split into steps so that it does not block the event
  * loop.
  */
-export class PlacementFollower {
-  private readonly deps: PlacementFollowerDeps
+export class PlacementUpdater {
+  private readonly deps: PlacementUpdaterDeps
   private batchMs: number
   private last: Assignment
   private change: Generator<void, void> | undefined
   private next: readonly Participant[] | undefined
   private cancel: () => void = () => {}
 
-  constructor(deps: PlacementFollowerDeps) {
+  constructor(deps: PlacementUpdaterDeps) {
     const { batchMs } = deps
     this.deps = deps
     this.batchMs = batchMs

@@ -15,17 +15,17 @@ import {
   checkWait,
   copyBytes,
 } from '../../messages/message.js'
-import type { RingGeneration } from '../slots/ring-generation.js'
+import type { RingInstance } from '../slots/ring-generation.js'
 import type { RingDeps } from '../slots/ring-deps.js'
 import { withEnclosingRuns, enclosingRunIds } from '../slots/active-runs.js'
 import type { KeyLocks } from '../slots/key-locks.js'
-import { RequestSequencer, type RequestTicket } from './request-sequencer.js'
+import { RequestSequencer, type RequestQueueEntry } from './request-sequencer.js'
 import {
   type HedgedRequest,
   ROUTE_OPTION_SPECS,
   type RouteHandler,
   type RouteOptions,
-  ServedRoute,
+  LocalRouteHandler,
 } from './served-route.js'
 import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-retry-policy.js'
 
@@ -67,7 +67,7 @@ interface RequestRouterDeps extends Pick<
 > {
   readonly locks: KeyLocks
   /** Returns the ring's current generation, which is replaced when the ring's options change. */
-  readonly currentGeneration: () => RingGeneration
+  readonly currentGeneration: () => RingInstance
   /** Name of the ring. */
   readonly name: string
 }
@@ -80,7 +80,7 @@ export class RequestRouter {
   private readonly deps: RequestRouterDeps
   private readonly name: string
   private readonly topicPrefix: string
-  private readonly routes = new Map<string, ServedRoute>()
+  private readonly routes = new Map<string, LocalRouteHandler>()
   /** Functions that unregister the route handlers. */
   private readonly stops = new Set<() => void>()
   private readonly order: RequestSequencer
@@ -103,7 +103,7 @@ export class RequestRouter {
    */
   handler(name: string, handler: RouteHandler<HedgedRequest>, options: RouteOptions): () => void {
     checkOptionNames(ROUTE_OPTION_SPECS, options, name)
-    const route = new ServedRoute(handler, options, this.deps.locks, this.deps.notifier)
+    const route = new LocalRouteHandler(handler, options, this.deps.locks, this.deps.notifier)
     const { handlers } = this.deps.messenger
     const stop = handlers.add(this.topic(name), (message) => this.serve(route, message))
     this.routes.set(name, route)
@@ -194,7 +194,7 @@ export class RequestRouter {
   private attempt(
     to: string,
     request: OutboundRequest,
-    ticket: RequestTicket,
+    ticket: RequestQueueEntry,
   ): Promise<envelope.ForwardReply> {
     request.failure = undefined
     const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
@@ -264,7 +264,7 @@ export class RequestRouter {
   }
 
   /** Serves a request that another member has forwarded to us. */
-  private async serve(route: ServedRoute, message: Message): Promise<Uint8Array> {
+  private async serve(route: LocalRouteHandler, message: Message): Promise<Uint8Array> {
     const request = envelope.decodeForwarded(message.body)
     if (request === undefined) {
       this.deps.messenger.counters.messagesMalformed++

@@ -8,13 +8,13 @@ import type { Runtime } from '../../../runtime/index.js'
 const MAX_OVERTAKE_WAIT_MS = 1_000
 
 /** The place of an unfinished request among this member's requests for the same key. */
-export class RequestTicket {
+export class RequestQueueEntry {
   /** The member that has the request. Undefined before the first attempt and between attempts. */
   target: string | undefined = undefined
   /** Whether the request waits because of its own route, which is full or has no handler. */
   isHeldByRoute = false
-  previous: RequestTicket | undefined = undefined
-  next: RequestTicket | undefined = undefined
+  previous: RequestQueueEntry | undefined = undefined
+  next: RequestQueueEntry | undefined = undefined
   /** An upper bound on the number of earlier unfinished requests for the key. */
   position = 0
   /** When the request started to wait for one that is in flight to a different member. */
@@ -40,16 +40,16 @@ export class RequestTicket {
 export class RequestSequencer {
   private readonly runtime: Runtime
   /** The newest unfinished request for each key hash. Keys that collide are merely ordered together. */
-  private readonly newest = new IntegerMap<RequestTicket>()
+  private readonly newest = new IntegerMap<RequestQueueEntry>()
   /** Requests that wait because their key has a full window. At most one for each key and route. */
-  private readonly throttled = new Set<RequestTicket>()
+  private readonly throttled = new Set<RequestQueueEntry>()
 
   constructor(runtime: Runtime) {
     this.runtime = runtime
   }
 
-  enter(keyHash: number, route: string): RequestTicket {
-    const ticket = new RequestTicket(keyHash >>> 0, route)
+  enter(keyHash: number, route: string): RequestQueueEntry {
+    const ticket = new RequestQueueEntry(keyHash >>> 0, route)
     const previous = this.newest.get(ticket.hash)
     if (previous !== undefined) {
       ticket.previous = previous
@@ -66,7 +66,7 @@ export class RequestSequencer {
    * requests of one key and route are in flight, because an owner that rejected some of them as busy could
    * accept later ones first.
    */
-  admit(ticket: RequestTicket, target: string, window: number): boolean {
+  admit(ticket: RequestQueueEntry, target: string, window: number): boolean {
     if (ticket.previous !== undefined && this.mustWait(ticket, target, window)) return false
     ticket.target = target
     ticket.isHeldByRoute = false
@@ -76,7 +76,7 @@ export class RequestSequencer {
   }
 
   /** Records that an attempt has failed, and that the request will be retried. */
-  retry(ticket: RequestTicket): void {
+  retry(ticket: RequestQueueEntry): void {
     ticket.target = undefined
   }
 
@@ -84,7 +84,7 @@ export class RequestSequencer {
    * Waits for `ms` milliseconds, or until an earlier request has made progress. If the previous request has
    * just been sent, resolves with its target, which may be more recent than what gossip has delivered.
    */
-  pause(ticket: RequestTicket, ms: number): Promise<string | undefined> {
+  pause(ticket: RequestQueueEntry, ms: number): Promise<string | undefined> {
     return new Promise((resolve) => {
       const wake = (hint?: string): void => {
         cancel()
@@ -98,7 +98,7 @@ export class RequestSequencer {
   }
 
   /** Removes a request that has finished or has been overtaken. A second call does nothing. */
-  leave(ticket: RequestTicket): void {
+  leave(ticket: RequestQueueEntry): void {
     const { hash, previous, next } = ticket
     ticket.previous = ticket.next = undefined
     if (previous !== undefined) previous.next = next
@@ -112,7 +112,7 @@ export class RequestSequencer {
     for (const waiting of this.throttled) if (waiting.hash === hash) waiting.wake?.()
   }
 
-  private mustWait(ticket: RequestTicket, target: string, window: number): boolean {
+  private mustWait(ticket: RequestQueueEntry, target: string, window: number): boolean {
     for (let earlier = ticket.previous; earlier !== undefined;) {
       const { previous } = earlier
       if (earlier.target === target) return this.isThrottled(ticket, window)
@@ -130,7 +130,7 @@ export class RequestSequencer {
     return false
   }
 
-  private isThrottled(ticket: RequestTicket, window: number): boolean {
+  private isThrottled(ticket: RequestQueueEntry, window: number): boolean {
     if (ticket.position < window) return false
     let [all, ofRoute] = [0, 0]
     for (let earlier = ticket.previous; earlier !== undefined; earlier = earlier.previous) {

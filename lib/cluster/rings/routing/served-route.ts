@@ -16,7 +16,7 @@ interface RouteCall {
 }
 
 /** A route that this member handles. At most `inFlightMax` calls of its handler run at a time. */
-export class ServedRoute {
+export class LocalRouteHandler {
   readonly options: Required<RouteOptions>
   /** How many requests for one key an idle owner accepts without rejecting any as busy. */
   readonly window: number

@@ -31,7 +31,7 @@ export function runInside<T>(name: string, work: () => T): T {
  * Tracks the calls of user code (runs) that are in progress on this member, so that nested runs can
  * be recognised.
  */
-export class ActiveRuns {
+export class InFlightWorkTracker {
   /** The caller of each run, or true if the run has no deadline and cannot be cancelled. */
   private readonly active = new IntegerMap<Abortable | true>()
   /** The prefix of this member's run ids. */

@@ -5,7 +5,7 @@ import {
   type Abortable,
   type Runtime,
 } from '../../../runtime/index.js'
-import type { SlotRunGate } from './slot-run-gate.js'
+import type { SlotAdmissionGate } from './slot-run-gate.js'
 
 /**
  * Describes a slot that this member owns. It is passed to runs, workers, route handlers and hooks.
@@ -59,7 +59,7 @@ interface OwnedSlotDeps {
   readonly runtime: Pick<Runtime, 'now'>
   readonly slot: number
   readonly term: Term
-  readonly runs: SlotRunGate
+  readonly runs: SlotAdmissionGate
   readonly before: OwnedSlot | undefined
 }
 
@@ -72,7 +72,7 @@ export class OwnedSlot implements SlotContext {
   readonly slot: number
   /** The current term, which can increase while this member owns the slot. */
   term: Term
-  readonly runs: SlotRunGate
+  readonly runs: SlotAdmissionGate
   /** Whether the `release` event has been emitted for a planned handoff or shutdown. */
   isReleaseAnnounced = false
   /** Whether this member has lost or released the slot. */

@@ -5,8 +5,8 @@ import { type EachSlot, SlotWorkers } from './slot-workers.js'
 import { OwnedSlot } from './owned-slot.js'
 import { type Invalidation, shareOf } from './ring-events.js'
 import type { RingDeps } from './ring-deps.js'
-import { SlotRunGate } from './slot-run-gate.js'
-import { SlotRunner } from './slot-runner.js'
+import { SlotAdmissionGate } from './slot-run-gate.js'
+import { SlotTaskExecutor } from './slot-runner.js'
 import type { StateTransferHooks } from './state-hook-runner.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
 import type { StateTransfer } from './state-transfer.js'
@@ -33,14 +33,21 @@ export class OwnedSlots {
   private readonly lapsed = new Map<number, OwnedSlot>()
   private readonly drainMs: number
   readonly workers: SlotWorkers
-  readonly runner: SlotRunner
+  readonly runner: SlotTaskExecutor
 
   constructor(deps: OwnedSlotsDeps) {
     const { id, name, drainMs, notifier, ownership, runtime } = deps
     this.deps = deps
     this.drainMs = drainMs
     this.workers = new SlotWorkers({ name, drainMs, notifier, runtime })
-    this.runner = new SlotRunner({ id, name, notifier, ownership, runtime, owned: this.owned })
+    this.runner = new SlotTaskExecutor({
+      id,
+      name,
+      notifier,
+      ownership,
+      runtime,
+      owned: this.owned,
+    })
   }
 
   get size(): number {
@@ -100,7 +107,7 @@ export class OwnedSlots {
     const owns = slots.map((slot) => {
       const before = this.owned.get(slot)
       assert(reason === 'kept' || before === undefined, 'a slot that was not ours', slot)
-      const runs = before?.runs ?? new SlotRunGate(runtime, activeRuns)
+      const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)
       const own = new OwnedSlot({ ownership, runtime, slot, term, runs, before })
       this.owned.set(slot, own)
       this.lapsed.delete(slot)

@@ -1,11 +1,11 @@
 import type { ProtocolOptions, SwimNode } from '../../../core/index.js'
 import type { EventNotifier, Runtime } from '../../../runtime/index.js'
-import type { NetworkDriver } from '../../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../../driver/network-driver.js'
 import type { MemberRoster } from '../../members/member-roster.js'
 import type { OwnershipDriverFactory } from '../driver/ownership-driver.js'
 import type { Messenger } from '../../messages/messenger.js'
 import type { ClusterEventLogger } from '../../members/cluster-event-logger.js'
-import type { ActiveRuns } from './active-runs.js'
+import type { InFlightWorkTracker } from './active-runs.js'
 import type { VoterStateStore } from '../../joining/voter-state-store.js'
 
 /** The services and settings of a cluster that its rings depend on. */
@@ -36,11 +36,11 @@ export interface RingDeps {
   readonly runtime: Runtime
   readonly roster: MemberRoster
   readonly messenger: Messenger
-  readonly driver: Pick<NetworkDriver, 'post'>
+  readonly driver: Pick<SwimNetworkAdapter, 'post'>
   readonly notifier: EventNotifier
   readonly operatorLog: ClusterEventLogger
   readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly voterMemories: VoterStateStore
   /** The runs in progress in all rings of this member. */
-  readonly activeRuns: ActiveRuns
+  readonly activeRuns: InFlightWorkTracker
 }

@@ -12,8 +12,8 @@ import type { Ring } from '../../../ring/index.js'
 import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
 import { OwnedSlots } from './owned-slots.js'
 import {
-  type OwnershipDriverOptions,
-  OwnershipDriver,
+  type OwnershipProtocolRunnerOptions,
+  OwnershipProtocolRunner,
   type OwnershipDriverHost,
 } from '../driver/ownership-driver.js'
 import type { RingSettings } from '../options/ring-settings.js'
@@ -29,7 +29,7 @@ import { type RingChange, withJsonSupport } from './ring-events.js'
 import type { RingDeps } from './ring-deps.js'
 
 export interface GenerationOptions
-  extends OwnershipDriverOptions, Pick<OwnershipDriverHost, 'failed' | 'votersChanged'> {
+  extends OwnershipProtocolRunnerOptions, Pick<OwnershipDriverHost, 'failed' | 'votersChanged'> {
   /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly moveCounter: SlotMoveCounter
@@ -61,11 +61,11 @@ const HURRY_AFTER = 0.6
  * The ownership protocol calls the `SlotWork` methods of this class, which emit events and stop
  * runs and workers before slots move.
  */
-export class RingGeneration implements SlotWork {
+export class RingInstance implements SlotWork {
   readonly settings: RingSettings
   readonly ring: Ring
   readonly ringMembers: RingMembers
-  readonly ownershipDriver: OwnershipDriver
+  readonly ownershipDriver: OwnershipProtocolRunner
   readonly ownership: OwnershipProtocol
   readonly ownSlots: OwnedSlots
   readonly ownerLookup: OwnerLookup
@@ -85,7 +85,7 @@ export class RingGeneration implements SlotWork {
     const { name, wireName, settings, latestTermMs, emitter, failed, votersChanged } = options
     const { id, incarnation, protocol, activeRuns, node, notifier } = deps
     const { driver, messenger, roster, runtime, voterMemories } = deps
-    const { ownershipDriverOf = (...of) => new OwnershipDriver(...of) } = deps
+    const { ownershipDriverOf = (...of) => new OwnershipProtocolRunner(...of) } = deps
     this.deps = deps
     this.emitter = emitter
     this.moveCounter = options.moveCounter

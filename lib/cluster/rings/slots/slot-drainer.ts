@@ -7,7 +7,7 @@ import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
-import { OutgoingTransfer, type StateSender } from './state-sender.js'
+import { OutgoingStateTransfer, type StateSender } from './state-sender.js'
 import type { StateTransfer } from './state-transfer.js'
 
 /**
@@ -163,7 +163,9 @@ export class SlotDrainer {
     for (;;) {
       await runs.opened()
       const sends = to !== undefined && states.hasHooks
-      const transfer = sends ? new OutgoingTransfer({ slot, to, isWanted, hooksDueAt }) : undefined
+      const transfer = sends
+        ? new OutgoingStateTransfer({ slot, to, isWanted, hooksDueAt })
+        : undefined
       if (transfer !== undefined) await sender.reserve(transfer)
       const giveBack = transfer && (await this.sending.take())
       const isLast = isStuck || attemptsMs.length === 0 || runtime.now() >= sender.hurriesAt
@@ -187,7 +189,7 @@ export class SlotDrainer {
   /** Blocks all further runs, whose changes would be missing from the state, and sends the state. */
   private async freezeAndSend(
     own: OwnedSlot,
-    transfer: OutgoingTransfer | undefined,
+    transfer: OutgoingStateTransfer | undefined,
   ): Promise<void> {
     own.runs.pack()
     this.reportRuns(own)

@@ -1,6 +1,6 @@
 import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
-import { type ActiveRuns, runInside } from './active-runs.js'
+import { type InFlightWorkTracker, runInside } from './active-runs.js'
 
 /**
  * How long the first attempt to drain a slot blocks new runs. The time doubles with each attempt.
@@ -15,9 +15,9 @@ const PARK_MS = 20
  * another member, because blocking it could deadlock. Once the slot's state is being serialised,
  * nested runs are blocked too, because their changes would be lost.
  */
-export class SlotRunGate {
+export class SlotAdmissionGate {
   private readonly runtime: Runtime
-  private readonly activeRuns: ActiveRuns
+  private readonly activeRuns: InFlightWorkTracker
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
@@ -26,7 +26,7 @@ export class SlotRunGate {
   private isEnded = false
   private waiting: (() => void)[] = []
 
-  constructor(runtime: Runtime, activeRuns: ActiveRuns) {
+  constructor(runtime: Runtime, activeRuns: InFlightWorkTracker) {
     this.runtime = runtime
     this.activeRuns = activeRuns
   }

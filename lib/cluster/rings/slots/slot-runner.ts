@@ -4,7 +4,7 @@ import type { OwnershipProtocol } from '../../../ownership/index.js'
 import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { abortedError, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
-import type { SlotRunGate } from './slot-run-gate.js'
+import type { SlotAdmissionGate } from './slot-run-gate.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
 import type { RingDeps } from './ring-deps.js'
 import { SlotWaitQueues } from './slot-wait-queues.js'
@@ -43,7 +43,7 @@ type Work<T> = (own: SlotContext) => T | Promise<T>
 /** A `leaf` starts no other runs. A `request` was forwarded, and its caller retries it if it is rejected. */
 type Kind = 'run' | 'leaf' | 'request'
 
-interface SlotRunnerDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
+interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
   readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
   readonly owned: ReadonlyMap<number, OwnedSlot>
@@ -55,25 +55,25 @@ interface SlotRunnerDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
  * Runs users' work for the slots that this member owns. Exclusive work first waits for its key's lock. All
  * work then waits until its slot is open. Work leaves either queue when its caller gives up.
  */
-export class SlotRunner {
-  private readonly deps: SlotRunnerDeps
+export class SlotTaskExecutor {
+  private readonly deps: SlotTaskExecutorDeps
   private readonly name: string
   private readonly queues = new SlotWaitQueues()
   /** The slots whose queues are flushed at their next change. */
-  private readonly watched = new Set<SlotRunGate>()
+  private readonly watched = new Set<SlotAdmissionGate>()
   /** Slots that are being handed off to this member, each with the timer of the requests that wait for it. */
   private readonly expected = new Map<number, (() => void) | undefined>()
   /** The ring's locks, once an exclusive run has used them. */
   private locks: KeyLocks | undefined
   /** The deadlines of the unfinished runs that have a timeout or an abort signal. */
-  private readonly limits = new Set<RunDeadline>()
+  private readonly limits = new Set<TaskDeadline>()
   /**
    * The reason why the ring was closed, for error messages. It is set if another process has taken
    * this member's id.
    */
   private closed: string | undefined
 
-  constructor(deps: SlotRunnerDeps) {
+  constructor(deps: SlotTaskExecutorDeps) {
     const { name } = deps
     this.deps = deps
     this.name = name
@@ -146,7 +146,7 @@ export class SlotRunner {
     lock: LockRequest | undefined,
   ): Promise<T> {
     const { name: ring, notifier, runtime } = this.deps
-    const limit = new RunDeadline({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
+    const limit = new TaskDeadline({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
     const begun = (own: SlotContext): T | Promise<T> => {
       limit.hasStarted = true
       return work(own)
@@ -279,7 +279,7 @@ export class SlotRunner {
   }
 }
 
-interface RunDeadlineDeps
+interface TaskDeadlineDeps
   extends Pick<RingDeps, 'runtime' | 'notifier'>, Pick<RunOptions, 'timeoutMs' | 'signal'> {
   readonly ring: string
   readonly slot: number
@@ -291,7 +291,7 @@ interface RunDeadlineDeps
  * Limits how long a caller waits for a run, using a timeout or an abort signal. The run's own
  * signal is aborted when the caller stops waiting.
  */
-class RunDeadline implements Abortable {
+class TaskDeadline implements Abortable {
   /** Whether the user's work has started. */
   hasStarted = false
   private readonly control = new LazyAbortSignal()
@@ -299,9 +299,9 @@ class RunDeadline implements Abortable {
   readonly expired: Promise<never>
   private giveUp!: (error: GyreError) => void
   private readonly stopTimer: () => void
-  private readonly deps: RunDeadlineDeps
+  private readonly deps: TaskDeadlineDeps
 
-  constructor(deps: RunDeadlineDeps) {
+  constructor(deps: TaskDeadlineDeps) {
     const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = deps
     this.deps = deps
     this.expired = new Promise((_, reject) => (this.giveUp = reject))

@@ -29,7 +29,7 @@ export const STATE_EXPIRY_POLL_MS = 250
  * A handoff that is called off ends with `cancel` instead of the flip. Members of earlier releases know only
  * the parts, and answer every notice with `NO_HANDLER`.
  */
-export class StateProtocol {
+export class StateTransferProtocol {
   readonly partTopic: string
   readonly noticeTopic: string
   private readonly runtime: Runtime

@@ -6,7 +6,7 @@ import {
   MAX_SLOT_STATE_BYTES,
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,
-  type StateProtocol,
+  type StateTransferProtocol,
 } from './state-protocol.js'
 
 /**
@@ -41,7 +41,7 @@ export interface ReceivedState {
 }
 
 interface StateReceiverDeps extends Pick<RingDeps, 'runtime' | 'roster'> {
-  readonly protocol: StateProtocol
+  readonly protocol: StateTransferProtocol
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
   readonly drainMs: number

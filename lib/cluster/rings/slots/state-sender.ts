@@ -8,7 +8,7 @@ import {
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,
   STATE_RETRY_MS,
-  type StateProtocol,
+  type StateTransferProtocol,
   isUnhandled,
 } from './state-protocol.js'
 
@@ -24,7 +24,7 @@ const MAX_RESERVATIONS_IN_FLIGHT = 16
 const CUT_OFF_MS = 1_000
 
 /** An attempt to move the state of a slot to another member. */
-export class OutgoingTransfer {
+export class OutgoingStateTransfer {
   readonly slot: number
   readonly to: string
   /** Returns false once the handoff has been cancelled. */
@@ -39,7 +39,7 @@ export class OutgoingTransfer {
   /** The last error of a call. */
   cause: unknown
 
-  constructor(of: Pick<OutgoingTransfer, 'slot' | 'to' | 'isWanted' | 'hooksDueAt'>) {
+  constructor(of: Pick<OutgoingStateTransfer, 'slot' | 'to' | 'isWanted' | 'hooksDueAt'>) {
     this.slot = of.slot
     this.to = of.to
     this.isWanted = of.isWanted
@@ -48,7 +48,7 @@ export class OutgoingTransfer {
 }
 
 interface StateSenderDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'roster'> {
-  readonly protocol: StateProtocol
+  readonly protocol: StateTransferProtocol
   readonly faults: SlotFaultReporter
   readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
 }
@@ -63,7 +63,10 @@ export class StateSender {
   /** The members with which reservations are pending. An entry is removed with its last reservation. */
   private readonly reserving = new Map<string, { readonly turns: Semaphore; users: number }>()
   /** The transfers of slots that have moved, until their receipt arrives. */
-  private readonly unconfirmed = new Map<number, { transfer: OutgoingTransfer; dueAt: number }>()
+  private readonly unconfirmed = new Map<
+    number,
+    { transfer: OutgoingStateTransfer; dueAt: number }
+  >()
   private readonly expiry: CoalescingTimer
   private transfers = 0
 
@@ -82,7 +85,7 @@ export class StateSender {
    * Waits until the receiver has capacity for the slot. Also returns if the handoff is called off, if the
    * receiver takes no reservations, or if it has been unreachable for `drainMs`.
    */
-  async reserve(transfer: OutgoingTransfer): Promise<void> {
+  async reserve(transfer: OutgoingStateTransfer): Promise<void> {
     const queue = this.reserving.get(transfer.to) ?? {
       turns: new Semaphore(MAX_RESERVATIONS_IN_FLIGHT),
       users: 0,
@@ -99,7 +102,7 @@ export class StateSender {
    * Sends the packed state, and resolves with whether the receiver has all of it. A slow transfer may take
    * any time, but a transfer without progress is given up.
    */
-  async send(transfer: OutgoingTransfer): Promise<boolean> {
+  async send(transfer: OutgoingStateTransfer): Promise<boolean> {
     if (transfer.state === undefined && !transfer.expectsReceipt) return true
     const { runtime } = this.deps
     const progress = { bytes: 0, at: runtime.now() }
@@ -122,12 +125,12 @@ export class StateSender {
   }
 
   /** Tells the receiver to free the reservation and the bytes of a transfer. */
-  cancel({ to, slot, number }: OutgoingTransfer): void {
+  cancel({ to, slot, number }: OutgoingStateTransfer): void {
     void this.deps.protocol.deliver(to, { kind: NOTICE.cancel, slots: [slot], transfer: number })
   }
 
   /** Keeps the state of a slot that has just moved, until the receipt arrives. */
-  retain(transfer: OutgoingTransfer): void {
+  retain(transfer: OutgoingStateTransfer): void {
     if (!transfer.expectsReceipt || transfer.state === undefined) return
     // If the lease expired during the handoff, the new owner must win a new lease before it owns the slot.
     const dueAt = this.deps.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
@@ -153,12 +156,12 @@ export class StateSender {
     this.unconfirmed.clear()
   }
 
-  private retainedFor(member: string, slots: readonly number[]): OutgoingTransfer[] {
+  private retainedFor(member: string, slots: readonly number[]): OutgoingStateTransfer[] {
     const transfers = [...new Set(slots)].map((slot) => this.unconfirmed.get(slot)?.transfer)
-    return transfers.filter((one): one is OutgoingTransfer => one?.to === member)
+    return transfers.filter((one): one is OutgoingStateTransfer => one?.to === member)
   }
 
-  private async awaitGrant(transfer: OutgoingTransfer, startedAt: number): Promise<void> {
+  private async awaitGrant(transfer: OutgoingStateTransfer, startedAt: number): Promise<void> {
     const { runtime, protocol } = this.deps
     let lastReplyAt = startedAt
     while (transfer.isWanted() && this.timeLeft(Infinity) > 0) {
@@ -184,7 +187,7 @@ export class StateSender {
 
   /** Sends all parts once, in order. Resolves with whether the receiver has kept all of them. */
   private async sendParts(
-    transfer: OutgoingTransfer,
+    transfer: OutgoingStateTransfer,
     timeoutMs: number,
     isWanted: () => boolean,
     onKept?: (bytes: number) => void,

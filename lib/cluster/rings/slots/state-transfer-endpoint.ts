@@ -5,10 +5,10 @@ import {
   decodeStateNotice,
   encodeSlotStateReply,
 } from '../../../wire/index.js'
-import type { OwnershipDriverOptions } from '../driver/ownership-driver.js'
+import type { OwnershipProtocolRunnerOptions } from '../driver/ownership-driver.js'
 import type { RingDeps } from './ring-deps.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
-import { StateProtocol } from './state-protocol.js'
+import { StateTransferProtocol } from './state-protocol.js'
 import { StateReceiver } from './state-receiver.js'
 import { StateSender } from './state-sender.js'
 
@@ -17,7 +17,7 @@ interface StateTransferEndpointDeps extends Pick<RingDeps, 'runtime' | 'messenge
   /** Whether the ring's claims name this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
   readonly wireName: string
-  readonly settings: OwnershipDriverOptions['settings']
+  readonly settings: OwnershipProtocolRunnerOptions['settings']
 }
 
 /** Validates the incoming calls of `StateProtocol`, and passes them to the sender or the receiver. */
@@ -25,7 +25,7 @@ export class StateTransferEndpoint {
   readonly sender: StateSender
   readonly receiver: StateReceiver
   private readonly deps: StateTransferEndpointDeps
-  private readonly protocol: StateProtocol
+  private readonly protocol: StateTransferProtocol
   private readonly slots: number
   private readonly removeNoticeHandler: () => void
   /**
@@ -37,7 +37,7 @@ export class StateTransferEndpoint {
   constructor(deps: StateTransferEndpointDeps) {
     const { runtime, messenger, roster, faults, isClaimed, wireName, settings } = deps
     const { drainMs } = settings
-    const protocol = new StateProtocol(runtime, messenger, roster, wireName)
+    const protocol = new StateTransferProtocol(runtime, messenger, roster, wireName)
     this.deps = deps
     this.protocol = protocol
     this.slots = settings.ring.slots

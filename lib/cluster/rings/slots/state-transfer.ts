@@ -11,7 +11,7 @@ import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import type { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import type { ReceivedState } from './state-receiver.js'
 import { STATE_RETRY_MS } from './state-protocol.js'
-import type { OutgoingTransfer } from './state-sender.js'
+import type { OutgoingStateTransfer } from './state-sender.js'
 
 /**
  * Tracks the state of one slot on this member. The record lasts from the acquisition until the slot
@@ -26,7 +26,7 @@ interface Custody {
   /** The result of `release`, until the slot moves or the state is restored. */
   packed?: { readonly state: Uint8Array | undefined } | undefined
   /** The transfer of the current handoff. It has delivered the state unless there is a `failure`. */
-  transfer?: OutgoingTransfer | undefined
+  transfer?: OutgoingStateTransfer | undefined
   /** The reason why the state could not be packed or delivered. */
   failure?: { readonly why: string; readonly cause: unknown } | undefined
   /** The overdue hook call that caused the last `acquire` to be skipped. */
@@ -209,7 +209,7 @@ export class StateTransfer {
    * Serialises the state of a drained slot and sends it to the next owner. A failure is reported
    * later, by `release`.
    */
-  async send(own: OwnedSlot, transfer: OutgoingTransfer): Promise<void> {
+  async send(own: OwnedSlot, transfer: OutgoingStateTransfer): Promise<void> {
     const custody = this.custody.get(own.slot)
     // The hooks were registered during this handoff, so the handoff will be restarted.
     if (custody === undefined) return this.deps.exchange.sender.cancel(transfer)
