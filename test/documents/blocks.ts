@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 /** A piece of JavaScript or TypeScript that a document shows. */
 export interface Block {
-  /** `docs/guides/guide.md:8`: the document, and the line on which the block begins. */
+  /** The document and the line on which the block starts, such as `docs/guides/http.md:8`. */
   readonly where: string
   readonly code: string
   readonly isTyped: boolean

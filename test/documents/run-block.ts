@@ -17,20 +17,23 @@ const AFTERWARDS_MS = rounds(10_000, 2_000)
 
 const nothing = (): void => {}
 const bytes = Buffer.from('tea')
+const untilAborted = (signal: AbortSignal): Promise<unknown> => {
+  return new Promise((resolve) => signal.addEventListener('abort', resolve))
+}
 
 /** The reader's own code and data, by the names that blocks have for them. Add those of a new block here. */
 const READERS: Readonly<Record<string, unknown>> = {
-  answer: () => bytes,
-  balance: nothing,
   book: () => ({ paid: true }),
   bytes,
   everythingIsDone: () => true,
-  lead: (signal: AbortSignal) => new Promise((end) => signal.addEventListener('abort', end)),
+  free: nothing,
+  lead: untilAborted,
+  loadProfile: (id: string) => ({ id }),
   oldLock: (_name: string, work: () => unknown) => work(),
-  pack: () => bytes,
-  quote: () => bytes,
+  processNextJob: (_slot: number, signal: AbortSignal) => untilAborted(signal),
+  save: nothing,
   show: nothing,
-  unpack: nothing,
+
   work: nothing,
   writeReport: nothing,
 }

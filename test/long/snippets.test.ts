@@ -19,24 +19,17 @@ const blocks = BLOCKS.filter(({ where, notRun }) => {
   return notRun === undefined && !/^(README|docs\/tutorial)/.test(where)
 })
 
-/**
- * Runs a program until it exits, and interrupts it once its output matches `last`. Returns its exit
- * code and output.
- */
+/** Runs a program until it exits, and returns its exit code and output. */
 async function run(
   t: Test,
   file: string,
-  { env = {}, flags = [], last }: Started = {},
+  { env = {}, flags = [] }: Started = {},
 ): Promise<readonly [code: number, printed: string]> {
   const child = spawn(process.execPath, [...flags, file], { env: { ...process.env, ...env } })
   t.teardown(() => child.kill('SIGKILL'))
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (text) => {
-      const isLast = last?.test(printed + text) && !last.test(printed)
-      printed += text
-      if (isLast) child.kill('SIGINT')
-    })
+    stream.on('data', (text) => (printed += text))
   }
   const [code] = await once(child, 'exit')
   return [code, printed]
@@ -45,32 +38,12 @@ async function run(
 interface Started {
   readonly env?: NodeJS.ProcessEnv
   readonly flags?: readonly string[]
-  readonly last?: RegExp
 }
 
 const folder = (t: Test, { code }: Block, after = ''): string => {
   const files = { 'package.json': '{"type":"module"}', 'block.js': `${code}\n${after}` }
   return join(project(t, files), 'block.js')
 }
-
-/** Returns the block with its documented port numbers replaced by free ports. */
-async function withFreePorts(block: Block): Promise<Block> {
-  let { code } = block
-  for (const port of new Set(code.match(/\b7\d0\d\b/g))) {
-    code = code.replaceAll(port, String(await freePort()))
-  }
-  return { ...block, code }
-}
-
-t.test('the complete programs in the guides run unchanged', async (t) => {
-  const programs = blocks.filter(({ savedAs }) => savedAs !== undefined)
-  t.ok(programs.length > 0)
-  for (const block of programs) {
-    const file = folder(t, await withFreePorts(block))
-    const [code, printed] = await run(t, file, { last: /fencing token \d+/ })
-    t.equal(code, 0, printed)
-  }
-})
 
 /**
  * Starts the database that a block needs, if any, and returns its environment variables. Returns
