@@ -62,7 +62,7 @@ function ringOptions(node: SimulatedNode, mode: Mode): ClusterRingOptions {
 /** A service that counts requests per slot in memory, and uses every kind of callback. */
 async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
   // Members that open an `available` ring before they have all met can take the same slot, as in a
-  // partition. The first start therefore waits for all members, as docs/guides/ownership.md advises.
+  // partition. The first start therefore waits for all members, as docs/guides/state-transfer.md advises.
   const minMembers = node.disk.has('started') ? 1 : NODES
   node.disk.set('started', true)
   const cluster = await node.join({ leaveMs: LEAVE_MS, minMembers })

@@ -9,11 +9,9 @@ import { noPostgres, startPostgres } from '../net/postgres.js'
 
 // Starts the examples from an installed package, using the commands in the documentation.
 
-const [, section] = /^## Examples$([^]*?)^## /m.exec(
-  `${readFileSync('docs/guides/guide.md', 'utf8')}\n## `,
-)!
-const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(section)!
-const commands = [...section.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
+const page = readFileSync('docs/guides/examples.md', 'utf8')
+const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(page)!
+const commands = [...page.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
 
 /**
  * Installs gyre and the packages that the documentation lists into a new project. Returns gyre's

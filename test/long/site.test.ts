@@ -24,7 +24,7 @@ const TYPES: Readonly<Record<string, string>> = {
 const PAGES = [
   '',
   'README',
-  'docs/guides/guide',
+  'docs/guides/requests',
   'docs/operations/runbooks',
   'docs/reference/configuration',
   'api/',

@@ -123,7 +123,7 @@ t.test(
     await client.query('create table jobs (id int, result text, token bigint)')
     await client.query('insert into jobs values (7, null, 0)')
     const [, statement] = /`(update jobs set [^`]*)`/.exec(
-      readFileSync('docs/guides/ownership.md', 'utf8'),
+      readFileSync('docs/guides/fencing.md', 'utf8'),
     ) as unknown as [string, string]
     const write = (token: string) => client.query(statement, [7, token, `by ${token}`])
     const written = [await write('5'), await write('9'), await write('5')]

@@ -98,10 +98,7 @@ class Member {
 
   constructor(t: Test, driver: string, env: NodeJS.ProcessEnv, name: string = driver) {
     this.name = name
-    const guarded = recipe(
-      'docs/guides/ownership.md',
-      driver === 'pg' ? 'sqlGuard()' : 'redisGuard(',
-    )
+    const guarded = recipe('docs/guides/fencing.md', driver === 'pg' ? 'sqlGuard()' : 'redisGuard(')
     // Split the code into the part that creates the guard once and the part that runs for each
     // write.
     const [, once, each] = /^([^]*?)(const client = [^]*|await guard[^]*)$/.exec(

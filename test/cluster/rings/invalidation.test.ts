@@ -14,7 +14,7 @@ function recipeOf(file: string): string {
   return ts.transpileModule(code, { compilerOptions }).outputText
 }
 
-const RECIPE = recipeOf('docs/guides/ownership.md')
+const RECIPE = recipeOf('docs/guides/fencing.md')
 
 type Cart = readonly string[]
 type Change = (key: string, own: SlotContext, edit: (cart: Cart) => Cart) => Promise<Cart>

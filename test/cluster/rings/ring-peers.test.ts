@@ -83,6 +83,6 @@ t.test(
   async (t) => {
     const source = readFileSync('lib/cluster/rings/ring-peers.ts', 'utf8')
     const [, example] = /^ \* (function [^]*?^ \* }\n)/m.exec(source) ?? []
-    t.match(readFileSync('docs/guides/guide.md', 'utf8'), example.replaceAll(/^ \* /gm, ''))
+    t.match(readFileSync('docs/guides/adapters.md', 'utf8'), example.replaceAll(/^ \* /gm, ''))
   },
 )
