@@ -1,5 +1,5 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
-import './cluster/rings/state-protocol.test.js'
+import './cluster/rings/state-transfer-protocol.test.js'
 import './cluster/rings/many-rings.test.js'
 import './cluster/rings/late-handoffs.test.js'
 import './cluster/rings/leases.test.js'

@@ -1,6 +1,6 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
 import './sim/histories.test.js'
-import './sim/world/shared-view-store.test.js'
+import './sim/world/membership-view-storage.test.js'
 import './sim/simulate/callback-faults.test.js'
 import './sim/network.test.js'
 import './sim/plants.test.js'

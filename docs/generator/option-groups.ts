@@ -3,7 +3,7 @@ import type { ChoiceOptionSpec, NumberOptionSpec } from '../../lib/base/option-v
 import { JOIN_ROWS } from '../../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../../lib/cluster/messages/message.js'
 import { RING_OPTION_SPECS } from '../../lib/cluster/rings/options/ring-settings.js'
-import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/served-route.js'
+import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/local-route-handler.js'
 import { EXPERIMENTS } from '../../lib/core/options/experiment-options.js'
 import { OPERATION, type OptionRow } from '../../lib/core/options/protocol-options.js'
 import { PLACEMENT_ROWS } from '../../lib/ring/index.js'

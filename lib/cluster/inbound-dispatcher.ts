@@ -10,7 +10,7 @@ import type { EventNotifier, LogFields, LogLevel, Runtime } from '../runtime/ind
 import type { Stream } from '../transport/index.js'
 import type { ChannelOpen, KeyChange, PathMessage, Told } from '../conversations/index.js'
 import { decodePosted, decodeUserPacket } from '../wire/index.js'
-import type { SwimNetworkAdapter, DriverListener } from './driver/network-driver.js'
+import type { SwimNetworkAdapter, DriverListener } from './driver/swim-network-adapter.js'
 import type { ShutdownCoordinator } from './shutdown-coordinator.js'
 import { isLiveMember } from './members/member.js'
 import type { StallAnnouncer } from './members/stall-announcer.js'

@@ -8,7 +8,7 @@ import {
   sleep,
   waitUntil,
 } from '../runtime/index.js'
-import type { SwimNetworkAdapter } from './driver/network-driver.js'
+import type { SwimNetworkAdapter } from './driver/swim-network-adapter.js'
 import type { ClusterJoiner } from './joining/cluster-joiner.js'
 import type { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
 import type { SnapshotFile } from './joining/snapshot-file.js'
@@ -18,7 +18,7 @@ import type { Messenger } from './messages/messenger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
 import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
-import type { SwimEventLoop } from './driver/engine-loop.js'
+import type { SwimEventLoop } from './driver/swim-event-loop.js'
 
 /**
  * The timeouts during a graceful leave for finishing in-flight calls and for flushing outgoing

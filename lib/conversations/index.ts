@@ -9,7 +9,7 @@ export {
   type Connection,
   type Initiator,
 } from './conversation.js'
-export { TcpExchangeManager } from './conversation-manager.js'
+export { TcpExchangeManager } from './tcp-exchange-manager.js'
 export { KeyChangeInitiator, type ChangeKeys } from './key-change.js'
 export type {
   Call,
@@ -22,4 +22,4 @@ export type {
 } from './messages.js'
 export type { DialBack, PathMessage, RelayOpen, Reverse, Reversed, Standby } from './messages.js'
 export { SyncInitiator } from './sync.js'
-export type { ConnectionCrashDetector } from './crash-watches.js'
+export type { ConnectionCrashDetector } from './connection-crash-detector.js'

@@ -24,7 +24,7 @@ export {
   NOTES,
   type Note,
   type NoteName,
-} from './telemetry/journal.js'
+} from './telemetry/protocol-event-log.js'
 export { SwimNode } from './swim-node.js'
 export type { SwimNodeOptions } from './swim-node.js'
 export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
@@ -43,13 +43,13 @@ export {
   type PacketKind,
 } from './packets/packet-reader.js'
 export { PacketWriter, type PacketHeader } from './packets/packet-writer.js'
-export type { Identity } from './membership/signed-records.js'
+export type { Identity } from './membership/member-signature-verifier.js'
 export {
   encodeAhead,
   leaveText,
   PROOF_BYTES,
   type RecordAhead,
-} from './membership/signed-records.js'
+} from './membership/member-signature-verifier.js'
 export { Rng } from '../base/rng.js'
 export type {
   MemberRecord,
@@ -72,12 +72,12 @@ export {
   type MemberIndex,
   /** @deprecated Use `MemberIndex`. */
   type MemberIndex as TableSlot,
-} from './view/directory.js'
+} from './view/member-directory.js'
 export {
   DenseMemberTable,
   /** @deprecated Use `DenseMemberTable`. */
   DenseMemberTable as DenseTable,
-} from './view/dense-table.js'
+} from './view/dense-member-table.js'
 export { NO_WORD, type AddressView, type MemberTable } from './view/member-table.js'
 export { ViewHash } from './view/view-hash.js'
 export { SKEW_SECONDS_MAX } from './view/status-word.js'
@@ -99,6 +99,6 @@ export {
   type StateName,
   type Word,
 } from './view/status-word.js'
-export type { KnownEndpoint } from './view/directory.js'
+export type { KnownEndpoint } from './view/member-directory.js'
 export type { UpdateView } from './packets/packet-reader.js'
 export type { SuspicionSpan } from './suspicion/suspicion-timeout.js'

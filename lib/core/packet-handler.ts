@@ -10,7 +10,7 @@ import type { PacketSender } from './probing/packet-sender.js'
 import type { ProbeRelay } from './probing/probe-relay.js'
 import { ViewComparator } from './sync/view-comparator.js'
 import type { Counters } from './telemetry/counters.js'
-import { NO_MEMBER, type MemberIndex } from './view/directory.js'
+import { NO_MEMBER, type MemberIndex } from './view/member-directory.js'
 import type { MemberTable } from './view/member-table.js'
 import { isLive } from './view/status-word.js'
 

@@ -8,7 +8,7 @@ import type {
   ThreadReport,
   ThreadOptions,
 } from './thread-messages.js'
-import { StallUpdateSelector } from './self-update-selector.js'
+import { StallUpdateSelector } from './stall-update-selector.js'
 import { MainThreadWatchdog } from './main-thread-watchdog.js'
 
 // Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every

@@ -1,6 +1,6 @@
 import { hash32String } from '../base/hash.js'
 import type { Ring, RingMember } from '../ring/index.js'
-import { QuorumMemberSet } from './quorum-baseline.js'
+import { QuorumMemberSet } from './quorum-member-set.js'
 import type { RingView } from './model/host.js'
 
 /** A cluster member together with its participation in one ring. */

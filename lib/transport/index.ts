@@ -8,12 +8,12 @@ export {
   ReceiveQueue,
   /** @deprecated Use `ReceiveQueue`. */
   ReceiveQueue as Arrivals,
-} from './arrivals.js'
+} from './receive-queue.js'
 export {
   NetworkAllowlist,
   /** @deprecated Use `NetworkAllowlist`. */
   NetworkAllowlist as Networks,
-} from './networks.js'
+} from './network-allowlist.js'
 export { noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
 export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'

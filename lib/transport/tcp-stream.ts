@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Socket } from 'node:net'
 import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './frames.js'
-import { ReceiveQueue } from './arrivals.js'
+import { ReceiveQueue } from './receive-queue.js'
 import type { Stream } from './transport.js'
 
 /**

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../base/endpoint.js'
-import type { NetworkAllowlist } from './networks.js'
+import type { NetworkAllowlist } from './network-allowlist.js'
 
 /**
  * Carries datagrams and connections between members. The default transport uses UDP and TCP, and

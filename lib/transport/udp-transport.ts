@@ -7,7 +7,7 @@ import { GyreError } from '../base/error.js'
 import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
 import { InboundConnectionLimiter } from './inbound-connection-limiter.js'
 import { TcpStream } from './tcp-stream.js'
-import type { NetworkAllowlist } from './networks.js'
+import type { NetworkAllowlist } from './network-allowlist.js'
 import {
   type Receiver,
   type Stream,

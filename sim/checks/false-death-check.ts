@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Check } from './check.js'
-import { AFTERMATH_MS, NodePairHealthTracker } from './disturbance-tracker.js'
+import { AFTERMATH_MS, NodePairHealthTracker } from './node-pair-health-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
 
 export const falseDeathCheck: Check = {

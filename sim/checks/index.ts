@@ -9,4 +9,4 @@ export {
 export { SafetyCheckRunner } from './safety-check-runner.js'
 export { CHECK_DESCRIPTIONS } from './descriptions.js'
 export { SAFETY } from './safety.js'
-export { SITUATIONS, SituationCoverageTracker } from './situation-tracker.js'
+export { SITUATIONS, SituationCoverageTracker } from './situation-coverage-tracker.js'

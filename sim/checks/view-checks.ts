@@ -1,7 +1,7 @@
 import * as core from '../../lib/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
-import { NetworkDelayTracker } from './delay-tracker.js'
+import { NetworkDelayTracker } from './network-delay-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
 
 // Safety checks that run on every change in a node's membership view. A status word is a member's

@@ -8,7 +8,7 @@ import {
 import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
-import { ModelCheckingEnvironment } from './model-environment.js'
+import { ModelCheckingEnvironment } from './model-checking-environment.js'
 
 /**
  * The number of fault-free time steps after which `a` owns the slot and is about to hand it off to

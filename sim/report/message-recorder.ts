@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
-import { type MeasuredWorld } from '../runs/measures.js'
+import { type MeasuredWorld } from '../runs/run-measurements.js'
 import { RunEventRecorder } from './run-event-recorder.js'
 
 /**

@@ -1,6 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import type { Observer } from '../world/observer.js'
-import { isGone, type MeasuredWorld } from '../runs/measures.js'
+import { isGone, type MeasuredWorld } from '../runs/run-measurements.js'
 
 /** The time span in which a fault was active. */
 export interface FaultSpan {

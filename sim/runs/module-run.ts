@@ -9,7 +9,7 @@ import type { Simulation } from '../simulate/simulation.js'
 import { USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 import { simulationFaults } from '../simulate/simulation-faults.js'
 import { virtualGlobals } from '../simulate/virtual-globals.js'
-import { RunMeasurements } from './measures.js'
+import { RunMeasurements } from './run-measurements.js'
 import type { Outcome } from './outcome.js'
 import type { RunOptions } from './run.js'
 

@@ -1,7 +1,7 @@
 import type { Violation } from '../checks/index.js'
 import { formatFigure } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
-import type { RunMeasurements } from './measures.js'
+import type { RunMeasurements } from './run-measurements.js'
 import { encodeToken } from './token.js'
 
 /**

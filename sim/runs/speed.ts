@@ -1,6 +1,6 @@
 import { World } from '../world/world.js'
 import { SafetyCheckRunner } from '../checks/index.js'
-import { cpuSeconds, EventQueueBenchmark } from './averaging-benchmark.js'
+import { cpuSeconds, EventQueueBenchmark } from './event-queue-benchmark.js'
 
 /** A benchmark workload for the simulator, with limits on its speed and memory use. */
 export interface Workload {

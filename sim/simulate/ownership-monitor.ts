@@ -10,7 +10,7 @@ import {
   type CheckedMember,
   type Report,
 } from '../checks/rings/slot-ownership-check.js'
-import type { SafetyCheckAdapter } from './observed-world.js'
+import type { SafetyCheckAdapter } from './safety-check-adapter.js'
 import { RequestMonitor } from './request-monitor.js'
 
 /** Maximum number of rings listed for each member in an error message. */

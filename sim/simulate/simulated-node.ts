@@ -1,8 +1,8 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import type { Endpoint } from '../../lib/core/index.js'
 import type { UserProcess } from './user-process.js'
-import type { Disk, UserProcessManager } from './user-process-world.js'
-import { NEVER, type SimulatedDatabase } from './store.js'
+import type { Disk, UserProcessManager } from './user-process-manager.js'
+import { NEVER, type SimulatedDatabase } from './simulated-database.js'
 import { runIn, currentContext } from './process-context.js'
 import type { WebHandler } from './simulated-http.js'
 

@@ -7,7 +7,7 @@ import type {
 } from '../../lib/cluster/index.js'
 import type { SlotWork } from '../../lib/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
-import type { SafetyCheckAdapter } from './observed-world.js'
+import type { SafetyCheckAdapter } from './safety-check-adapter.js'
 import type { UserProcess } from './user-process.js'
 import { TRUSTED_LISTENERS } from './faulty-callbacks.js'
 import { intercept } from './interception.js'

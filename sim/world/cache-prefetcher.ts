@@ -1,5 +1,5 @@
 import type { MemberDirectory, SwimNode, MemberIndex } from '../../lib/core/index.js'
-import type { SimulatedSwimProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 
 /** Smaller simulations do not prefetch, because their data already fits in the CPU cache. */
 export const MIN_NODES_FOR_PREFETCH = 2_000

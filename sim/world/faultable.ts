@@ -1,5 +1,5 @@
 import type { Network } from '../network/network.js'
-import type { LeaseStoreFaults } from './store-trouble.js'
+import type { LeaseStoreFaults } from './lease-store-faults.js'
 import type { Memory } from './world-options.js'
 
 /**

@@ -16,7 +16,7 @@ import {
 } from '../../lib/core/index.js'
 import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { draw } from '../network/draw.js'
-import type { SimulatedSwimProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 import {
   unreachableHost,

@@ -1,5 +1,5 @@
 import * as core from '../../lib/core/index.js'
-import type { SimulatedSwimProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessConnections } from './process-connections.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 

@@ -1,6 +1,6 @@
 import type { Runtime } from '../../lib/runtime/index.js'
 import { draw } from '../network/draw.js'
-import type { SimulatedSwimProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'
 import { EPOCH_SECONDS } from './world-options.js'
 

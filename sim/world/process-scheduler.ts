@@ -3,7 +3,7 @@ import { AddressTable } from './address-table.js'
 import { SimulationKernel, type KernelOptions } from './simulation-kernel.js'
 import { CachePrefetcher, MIN_NODES_FOR_PREFETCH } from './cache-prefetcher.js'
 import { SimulatedMachine } from './simulated-machine.js'
-import type { SimulatedSwimProcess } from './engine-process.js'
+import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { Datagram } from './observer.js'
 
 export interface ProcessSchedulerOptions extends KernelOptions {

@@ -9,7 +9,7 @@ import {
   type MemberIndex,
   type Word,
 } from '../../lib/core/index.js'
-import type { MembershipViewStorage } from './shared-view-store.js'
+import type { MembershipViewStorage } from './membership-view-storage.js'
 
 /** The member table of one engine, backed by the `SharedViewStore` that all engines share. */
 export class SharedMemberTable implements MemberTable {

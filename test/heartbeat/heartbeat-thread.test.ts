@@ -17,7 +17,7 @@ import {
 import { StallAnnouncer } from '../../lib/cluster/members/stall-announcer.js'
 import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
 import type { ThreadDatagram, BlockedStage } from '../../lib/heartbeat/thread-messages.js'
-import { StallUpdateSelector } from '../../lib/heartbeat/self-update-selector.js'
+import { StallUpdateSelector } from '../../lib/heartbeat/stall-update-selector.js'
 import { MainThreadWatchdog } from '../../lib/heartbeat/main-thread-watchdog.js'
 import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
 import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'

@@ -5,7 +5,7 @@ import t from 'tap'
 import { EMPTY_PLAN, run, WORKLOADS } from '../../sim/index.js'
 import { bench, benchExitCode, formatWorkload } from '../../sim/command/bench-command.js'
 import { ownershipLines } from '../../sim/command/explore-command.js'
-import { EventQueueBenchmark } from '../../sim/runs/averaging-benchmark.js'
+import { EventQueueBenchmark } from '../../sim/runs/event-queue-benchmark.js'
 import { call } from './terminal.js'
 import '../base/children.js'
 

@@ -3,7 +3,7 @@ import { ABSENT, FAULTY, LEFT } from '../../lib/core/index.js'
 import { planOf, PRELUDES, readScenario, run, scenario, shippedScenarios } from '../../sim/index.js'
 import { findInjectedBug } from '../../sim/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../sim/runs/outcome.js'
-import type { MeasuredWorld } from '../../sim/runs/measures.js'
+import type { MeasuredWorld } from '../../sim/runs/run-measurements.js'
 import { World } from '../../sim/world/world.js'
 import { call } from './terminal.js'
 

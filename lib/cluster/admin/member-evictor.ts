@@ -1,5 +1,5 @@
 import { leaveText, PROOF_BYTES } from '../../core/index.js'
-import type { SwimNetworkAdapter } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'

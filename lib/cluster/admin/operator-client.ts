@@ -15,7 +15,7 @@ import { Keyring, EncryptedTransport, parseKey, readRefusal } from '../../encryp
 import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import { open } from '../driver/stream-driver.js'
+import { open } from '../driver/tcp-exchange-runner.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 import { type Explanation, decodeExplanation } from '../diagnostics/explain-member.js'
 import { type ClusterStatus, readStatus } from '../diagnostics/status.js'

@@ -8,7 +8,7 @@ import {
   type StateName,
 } from '../../core/index.js'
 import type { Told } from '../../conversations/index.js'
-import type { SwimNetworkAdapter } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { Member } from '../members/member.js'
 
 /** A failure detection event that concerns a member, as observed by this process. */

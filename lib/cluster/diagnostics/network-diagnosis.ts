@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { type Endpoint, splitEndpoint } from '../../core/index.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
-import type { SwimNetworkAdapter } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import { isClockSkewed, type ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'

@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../core/index.js'
 import type { Runtime, EventNotifier } from '../../runtime/index.js'
 import { digestOf, type PacketDigest } from '../../wire/index.js'
-import type { SwimNetworkAdapter } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 
 /** A datagram that a member has sent or received. */
 export interface SeenPacket extends PacketDigest {

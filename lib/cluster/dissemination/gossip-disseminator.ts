@@ -23,7 +23,7 @@ import { type Arrival, BroadcastBuffer, type RetainedBroadcast } from './broadca
 import { StateGossipQueue } from './state-gossip-queue.js'
 import { SharedStateSync } from './shared-state-sync.js'
 import { OrderedDelivery } from './ordered-delivery.js'
-import { BroadcastStartPositions } from './broadcast-join-offsets.js'
+import { BroadcastStartPositions } from './broadcast-start-positions.js'
 
 /** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000

@@ -1,5 +1,5 @@
 import { waitAtMost, sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
-import type { SwimNetworkAdapter } from '../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { RingListCache } from '../members/ring-list-cache.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'

@@ -11,8 +11,8 @@ import {
 import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../encryption/index.js'
 import type { Stream } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { SwimEventLoop } from './engine-loop.js'
-import type { TcpExchangeRunner } from './stream-driver.js'
+import type { SwimEventLoop } from './swim-event-loop.js'
+import type { TcpExchangeRunner } from './tcp-exchange-runner.js'
 
 /** The services that a member offers over TCP in addition to the membership protocol. */
 export interface StreamServices {

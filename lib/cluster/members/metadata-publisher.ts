@@ -1,5 +1,5 @@
 import { checkOptionNames } from '../../base/option-validation.js'
-import type { SwimEventLoop } from '../driver/engine-loop.js'
+import type { SwimEventLoop } from '../driver/swim-event-loop.js'
 import type { RingListCache } from './ring-list-cache.js'
 import {
   type OwnTraitsChange,

@@ -7,7 +7,7 @@ import {
   type Word,
 } from '../../core/index.js'
 import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
-import type { SwimEventLoop } from '../driver/engine-loop.js'
+import type { SwimEventLoop } from '../driver/swim-event-loop.js'
 import type { MetadataPublisher } from './metadata-publisher.js'
 
 /** The number of suspicions that the heartbeat thread can refute in each stage of a stall. */

@@ -20,7 +20,7 @@ import {
   configOf,
 } from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
-import { InFlightWorkTracker } from './slots/active-runs.js'
+import { InFlightWorkTracker } from './slots/in-flight-work-tracker.js'
 import {
   type ClusterRingOptions,
   RING_OPTION_NAMES,

@@ -1,6 +1,6 @@
 import type { Runtime } from '../../runtime/index.js'
 import { type CallOptions, badOption } from '../messages/message.js'
-import { RingInstance } from './slots/ring-generation.js'
+import { RingInstance } from './slots/ring-instance.js'
 import { checkVoters } from './options/ring-settings.js'
 import { waitForRing } from './wait-for-ring.js'
 

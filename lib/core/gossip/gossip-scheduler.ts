@@ -2,7 +2,7 @@ import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
 import { MAX_UPDATES } from '../packets/wire-constants.js'
 import { TIMER, type Timers } from '../time/timers.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { NO_RUMOUR, rumourBudget, RumourQueue, type Rumour } from './rumour-queue.js'
 

@@ -1,8 +1,8 @@
 import { badOption, GyreError } from '../../base/error.js'
 import { utf8Length } from '../../base/utf8.js'
-import { MAX_ID_BYTES } from '../view/directory.js'
+import { MAX_ID_BYTES } from '../view/member-directory.js'
 import { MAX_META_BYTES } from '../view/member-table.js'
-import { PROOF_BYTES } from './signed-records.js'
+import { PROOF_BYTES } from './member-signature-verifier.js'
 
 /**
  * Checks that a member id is 1 to 128 bytes of valid UTF-8.

@@ -3,7 +3,7 @@ import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { evidenceOf, indicatesProcessExit } from '../suspicion/evidence.js'
 import type { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import type { LiveMembers } from '../view/live-members.js'
 import type { MemberTable } from '../view/member-table.js'
 

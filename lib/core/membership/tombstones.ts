@@ -1,6 +1,6 @@
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { FAULTY, outranks, stateOf, type Word } from '../view/status-word.js'
 

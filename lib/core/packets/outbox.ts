@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import type { Standing } from '../view/status-word.js'
 
 /**

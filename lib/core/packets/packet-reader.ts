@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, isValidEndpoint } from '../../base/endpoint.js'
 import { utf8Valid } from '../../base/utf8.js'
-import { MAX_ID_BYTES } from '../view/directory.js'
+import { MAX_ID_BYTES } from '../view/member-directory.js'
 import { MAX_META_BYTES } from '../view/member-table.js'
 import { ALIVE, stateOf } from '../view/status-word.js'
 import { FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'

@@ -1,5 +1,5 @@
 import { utf8Length, utf8Write } from '../../base/utf8.js'
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, FAULTY, LEFT, stateOf, SUSPECT } from '../view/status-word.js'
 import { EVIDENCE_BITS, FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'

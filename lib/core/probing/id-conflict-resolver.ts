@@ -1,5 +1,5 @@
 import type { Rng } from '../../base/rng.js'
-import type { LocalMemberRecord } from '../membership/own-record.js'
+import type { LocalMemberRecord } from '../membership/local-member-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { TIMER, type Timers } from '../time/timers.js'

@@ -1,4 +1,4 @@
-import type { LocalMemberRecord } from '../membership/own-record.js'
+import type { LocalMemberRecord } from '../membership/local-member-record.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import { ALIVE } from '../view/status-word.js'

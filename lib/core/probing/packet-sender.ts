@@ -5,7 +5,7 @@ import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
 import type { Counters } from '../telemetry/counters.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, incarnationOf, stateOf } from '../view/status-word.js'
 

@@ -1,5 +1,5 @@
 import type { WallClock } from '../time/wall-clock.js'
-import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'

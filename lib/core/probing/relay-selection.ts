@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 
 /**
  * Tracks the members that were asked to ping the current probe's target, and which of them have

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 
 /** Maximum number of concurrent relayed probes. Additional ping-reqs are counted and dropped. */
 const MAX_RELAYED_PROBES = 128

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import type { SuspicionSpan } from './suspicion-timeout.js'
 
 /**

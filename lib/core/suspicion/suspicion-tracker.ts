@@ -1,7 +1,7 @@
 import type { SuspicionView } from '../telemetry/engine-views.js'
 import { DEADLINE, DeadlineHeap, PAYLOAD } from '../time/deadline-heap.js'
 import { TIMER, type Timers } from '../time/timers.js'
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import { MemberHashMap } from '../view/member-hash-map.js'
 import { EVIDENCE, evidenceOf, indicatesProcessExit, isSameAccuser } from './evidence.js'
 import { suspicionTimeoutMs, type SuspicionSpan } from './suspicion-timeout.js'

@@ -6,12 +6,12 @@ import {
   type Membership,
   type UpdateSource,
 } from '../membership/membership.js'
-import { PROOF_BYTES } from '../membership/signed-records.js'
+import { PROOF_BYTES } from '../membership/member-signature-verifier.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import { emptyUpdate, isValidUpdate, type UpdateView } from '../packets/packet-reader.js'
 import type { WireVersions } from '../packets/wire-constants.js'
 import type { Counters } from '../telemetry/counters.js'
-import { MAX_ID_BYTES, type MemberIndex } from '../view/directory.js'
+import { MAX_ID_BYTES, type MemberIndex } from '../view/member-directory.js'
 import { MAX_META_BYTES, type MemberTable } from '../view/member-table.js'
 import { FAULTY, incarnationOf, isLive, stateOf, wordOf, type Word } from '../view/status-word.js'
 import { bucketHashes, bucketOf, BUCKETS } from '../view/view-hash.js'

@@ -1,6 +1,6 @@
 import { rumourBudget } from '../gossip/rumour-queue.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import { NO_MEMBER, type MemberIndex } from '../view/directory.js'
+import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 
 /** An active suspicion. Times are in milliseconds on the engine's clock. */
 export interface SuspicionView {

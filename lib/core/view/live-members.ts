@@ -1,5 +1,5 @@
 import type { Rng } from '../../base/rng.js'
-import { NO_MEMBER, type MemberIndex } from './directory.js'
+import { NO_MEMBER, type MemberIndex } from './member-directory.js'
 import type { MemberTable } from './member-table.js'
 import { isLive } from './status-word.js'
 

@@ -1,5 +1,5 @@
 import { ENDPOINT_BYTES_MAX, writeEndpoint, type Endpoint } from '../../base/endpoint.js'
-import type { MemberIndex } from './directory.js'
+import type { MemberIndex } from './member-directory.js'
 import type { State, Word } from './status-word.js'
 
 export const MAX_META_BYTES = 1_024

@@ -1,11 +1,11 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
-import type { PendingHandoffSlots } from '../handoff/awaited-slots.js'
+import type { PendingHandoffSlots } from '../handoff/pending-handoff-slots.js'
 import type { OwnedSlots } from '../handoff/owned-slots.js'
 import type { Claim } from '../model/claim-table.js'
 import type { OwnershipContext } from '../model/host.js'
 import type { Term } from '../model/term.js'
 import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
-import type { ClaimConflictTracker } from '../claims/recent-conflicts.js'
+import type { ClaimConflictTracker } from '../claims/claim-conflict-tracker.js'
 import type { PlacementReconciler } from './placement-reconciler.js'
 
 interface ClaimReceiverDeps extends Pick<

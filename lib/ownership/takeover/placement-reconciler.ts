@@ -1,7 +1,7 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { HandoffReceiver } from '../handoff/handoff-receiver.js'
 import type { OutgoingHandoffs } from '../handoff/outgoing-handoffs.js'
-import type { PendingHandoffSlots } from '../handoff/awaited-slots.js'
+import type { PendingHandoffSlots } from '../handoff/pending-handoff-slots.js'
 import type { OwnedSlots } from '../handoff/owned-slots.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
 import type { Reason, OwnershipContext } from '../model/host.js'

@@ -8,7 +8,7 @@ import {
 import type { Ring } from '../../../lib/ring/index.js'
 import type { CheckedWorld } from '../check.js'
 import { ConnectivityTracker } from '../connectivity-tracker.js'
-import { NodePairHealthTracker } from '../disturbance-tracker.js'
+import { NodePairHealthTracker } from '../node-pair-health-tracker.js'
 import { canOwn } from './can-own.js'
 
 /**

@@ -20,7 +20,7 @@ import type {
 import type { Ring } from '../../../lib/ring/index.js'
 import { decodeUserPacket } from '../../../lib/wire/index.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
-import type { SimulatedSwimProcess } from '../engine-process.js'
+import type { SimulatedSwimProcess } from '../simulated-swim-process.js'
 import { ProcessRuntime } from '../process-runtime.js'
 import type { World } from '../world.js'
 import { isLeaving } from '../leaving.js'

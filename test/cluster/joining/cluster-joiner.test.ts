@@ -1,6 +1,6 @@
 import { type Endpoint, parseEndpoint } from '../../../lib/base/endpoint.js'
 import { GyreError } from '../../../lib/base/error.js'
-import type { SwimNetworkAdapter } from '../../../lib/cluster/driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../../../lib/cluster/driver/swim-network-adapter.js'
 import { ClusterJoiner } from '../../../lib/cluster/joining/cluster-joiner.js'
 import type { MemberRoster } from '../../../lib/cluster/members/member-roster.js'
 import type { Discovery } from '../../../lib/discovery/index.js'

@@ -1,4 +1,4 @@
-import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-instance.js'
 import type { ClusterRing, SlotContext, Share } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ClusterRing, GyreError } from '../../../lib/index.js'
 import { errorOfReply } from '../../../lib/cluster/messages/remote-error.js'
-import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-instance.js'
 import { type SimulatedNode, simulate } from '../../../sim/index.js'
 import { NOTHING, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'

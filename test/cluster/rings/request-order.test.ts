@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { ClusterRing, ClusterRingOptions } from '../../../lib/index.js'
-import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-instance.js'
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { NOTHING, gate, keysOf, outcomeOf } from './requests.js'
 import { withRings } from './with-rings.js'

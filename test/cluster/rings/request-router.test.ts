@@ -7,7 +7,7 @@ import type {
   RouteHandler,
   RouteOptions,
 } from '../../../lib/index.js'
-import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-generation.js'
+import type { RingInstance } from '../../../lib/cluster/rings/slots/ring-instance.js'
 import {
   decodeForwarded,
   decodeForwardReply,

@@ -1,4 +1,4 @@
-import { PlacementUpdater } from '../../../lib/cluster/rings/driver/placement-follower.js'
+import { PlacementUpdater } from '../../../lib/cluster/rings/driver/placement-updater.js'
 import { votersAsText } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { GyreError } from '../../../lib/base/error.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'

@@ -1,7 +1,7 @@
 import { rumourBudget, RumourQueue } from '../../../lib/core/gossip/rumour-queue.js'
 import * as core from '../../../lib/core/index.js'
 import { PROFILES } from '../../../lib/core/options/protocol-options.js'
-import type { MemberIndex } from '../../../lib/core/view/directory.js'
+import type { MemberIndex } from '../../../lib/core/view/member-directory.js'
 import { accuser, alive, claim, Rig, type Sent } from '../rig.js'
 import fc from 'fast-check'
 import t from 'tap'

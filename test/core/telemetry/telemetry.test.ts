@@ -1,5 +1,5 @@
 import { hash32 } from '../../../lib/base/hash.js'
-import type { SwimEventLoop } from '../../../lib/cluster/driver/engine-loop.js'
+import type { SwimEventLoop } from '../../../lib/cluster/driver/swim-event-loop.js'
 import {
   explain,
   decodeExplanation,
@@ -9,8 +9,8 @@ import {
 import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
 import * as core from '../../../lib/core/index.js'
 import { Histogram } from '../../../lib/core/telemetry/histogram.js'
-import { ProtocolEventLog } from '../../../lib/core/telemetry/journal.js'
-import type { MemberIndex } from '../../../lib/core/view/directory.js'
+import { ProtocolEventLog } from '../../../lib/core/telemetry/protocol-event-log.js'
+import type { MemberIndex } from '../../../lib/core/view/member-directory.js'
 import * as W from '../../../lib/core/view/status-word.js'
 import { alive, claim, Rig } from '../rig.js'
 import t from 'tap'

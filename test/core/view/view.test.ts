@@ -2,9 +2,13 @@ import { readEndpoint } from '../../../lib/base/endpoint.js'
 import { Rng } from '../../../lib/base/rng.js'
 import { RumourQueue } from '../../../lib/core/gossip/rumour-queue.js'
 import { labelOf } from '../../../lib/core/packets/wire-constants.js'
-import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/core/view/directory.js'
+import {
+  MemberDirectory,
+  NO_MEMBER,
+  type MemberIndex,
+} from '../../../lib/core/view/member-directory.js'
 import { LiveMembers } from '../../../lib/core/view/live-members.js'
-import { DenseMemberTable } from '../../../lib/core/view/dense-table.js'
+import { DenseMemberTable } from '../../../lib/core/view/dense-member-table.js'
 import { Permutation } from '../../../lib/core/view/permutation.js'
 import { ProbeOrder } from '../../../lib/core/view/probe-order.js'
 import { bucketHashes, ViewHash } from '../../../lib/core/view/view-hash.js'

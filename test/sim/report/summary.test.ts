@@ -6,7 +6,7 @@ import { prepareOutputs, type OutputFiles } from '../../../sim/report/outputs.js
 import { RunEventRecorder, type FalseDeath } from '../../../sim/report/run-event-recorder.js'
 import { summaryOf } from '../../../sim/report/summary.js'
 import { ruleOf } from '../../../sim/runs/failures.js'
-import type { MeasuredWorld } from '../../../sim/runs/measures.js'
+import type { MeasuredWorld } from '../../../sim/runs/run-measurements.js'
 
 /** Runs a plan and returns its prose summary. */
 function told(plan: Partial<Plan>): string {

@@ -15,9 +15,9 @@ import {
   checkWait,
   copyBytes,
 } from '../../messages/message.js'
-import type { RingInstance } from '../slots/ring-generation.js'
+import type { RingInstance } from '../slots/ring-instance.js'
 import type { RingDeps } from '../slots/ring-deps.js'
-import { withEnclosingRuns, enclosingRunIds } from '../slots/active-runs.js'
+import { withEnclosingRuns, enclosingRunIds } from '../slots/in-flight-work-tracker.js'
 import type { KeyLocks } from '../slots/key-locks.js'
 import { RequestSequencer, type RequestQueueEntry } from './request-sequencer.js'
 import {
@@ -26,7 +26,7 @@ import {
   type RouteHandler,
   type RouteOptions,
   LocalRouteHandler,
-} from './served-route.js'
+} from './local-route-handler.js'
 import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-retry-policy.js'
 
 /** The interval at which a hedged request checks whether its owner has become suspect. */

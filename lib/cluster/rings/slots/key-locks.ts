@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import type { RingKey } from '../../../ring/index.js'
 import type { Abortable } from '../../../runtime/index.js'
-import { enclosingRunIds } from './active-runs.js'
+import { enclosingRunIds } from './in-flight-work-tracker.js'
 import type { RingDeps } from './ring-deps.js'
 
 /** Maximum number of characters of a key that an error message shows. */

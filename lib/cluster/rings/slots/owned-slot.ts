@@ -5,7 +5,7 @@ import {
   type Abortable,
   type Runtime,
 } from '../../../runtime/index.js'
-import type { SlotAdmissionGate } from './slot-run-gate.js'
+import type { SlotAdmissionGate } from './slot-admission-gate.js'
 
 /**
  * Describes a slot that this member owns. It is passed to runs, workers, route handlers and hooks.

@@ -1,11 +1,11 @@
 import type { ProtocolOptions, SwimNode } from '../../../core/index.js'
 import type { EventNotifier, Runtime } from '../../../runtime/index.js'
-import type { SwimNetworkAdapter } from '../../driver/network-driver.js'
+import type { SwimNetworkAdapter } from '../../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../../members/member-roster.js'
-import type { OwnershipDriverFactory } from '../driver/ownership-driver.js'
+import type { OwnershipDriverFactory } from '../driver/ownership-protocol-runner.js'
 import type { Messenger } from '../../messages/messenger.js'
 import type { ClusterEventLogger } from '../../members/cluster-event-logger.js'
-import type { InFlightWorkTracker } from './active-runs.js'
+import type { InFlightWorkTracker } from './in-flight-work-tracker.js'
 import type { VoterStateStore } from '../../joining/voter-state-store.js'
 
 /** The services and settings of a cluster that its rings depend on. */

@@ -4,7 +4,7 @@ import { TimedHookRunner, type HookResult } from './timed-hook-runner.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
 import type { Semaphore } from './semaphore.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
-import { MAX_SLOT_STATE_BYTES } from './state-protocol.js'
+import { MAX_SLOT_STATE_BYTES } from './state-transfer-protocol.js'
 import { Backoff } from '../../../base/backoff.js'
 
 /**

@@ -7,7 +7,7 @@ import {
   STATE_CALL_MS,
   STATE_EXPIRY_POLL_MS,
   type StateTransferProtocol,
-} from './state-protocol.js'
+} from './state-transfer-protocol.js'
 
 /**
  * Maximum number of slots whose state is restored concurrently. The same limit applies to

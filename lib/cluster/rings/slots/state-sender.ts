@@ -10,7 +10,7 @@ import {
   STATE_RETRY_MS,
   type StateTransferProtocol,
   isUnhandled,
-} from './state-protocol.js'
+} from './state-transfer-protocol.js'
 
 const PART_BYTES = 1_024 * 1_024
 /** Maximum number of state chunks that a ring has in flight, across all slots. */

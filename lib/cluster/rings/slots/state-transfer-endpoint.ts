@@ -5,10 +5,10 @@ import {
   decodeStateNotice,
   encodeSlotStateReply,
 } from '../../../wire/index.js'
-import type { OwnershipProtocolRunnerOptions } from '../driver/ownership-driver.js'
+import type { OwnershipProtocolRunnerOptions } from '../driver/ownership-protocol-runner.js'
 import type { RingDeps } from './ring-deps.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
-import { StateTransferProtocol } from './state-protocol.js'
+import { StateTransferProtocol } from './state-transfer-protocol.js'
 import { StateReceiver } from './state-receiver.js'
 import { StateSender } from './state-sender.js'
 

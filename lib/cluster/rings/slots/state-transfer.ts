@@ -10,7 +10,7 @@ import type { OwnedSlot } from './owned-slot.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import type { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import type { ReceivedState } from './state-receiver.js'
-import { STATE_RETRY_MS } from './state-protocol.js'
+import { STATE_RETRY_MS } from './state-transfer-protocol.js'
 import type { OutgoingStateTransfer } from './state-sender.js'
 
 /**

@@ -14,7 +14,7 @@ import {
   type Transport,
 } from '../../transport/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import type { SwimEventLoop } from './engine-loop.js'
+import type { SwimEventLoop } from './swim-event-loop.js'
 
 /**
  * Runs a callback with the engine's current time, and then reschedules the engine's next tick.

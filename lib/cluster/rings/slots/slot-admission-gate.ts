@@ -1,6 +1,6 @@
 import { IntegerMap } from '../../../base/integer-map.js'
 import { type Abortable, waitAtMost, type Runtime } from '../../../runtime/index.js'
-import { type InFlightWorkTracker, runInside } from './active-runs.js'
+import { type InFlightWorkTracker, runInside } from './in-flight-work-tracker.js'
 
 /**
  * How long the first attempt to drain a slot blocks new runs. The time doubles with each attempt.

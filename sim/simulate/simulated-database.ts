@@ -1,7 +1,7 @@
 import { GyreError } from '../../lib/base/error.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../lib/cluster/index.js'
 import { LeaseGrantTable } from '../../lib/ownership/index.js'
-import type { LeaseStoreFaults } from '../world/store-trouble.js'
+import type { LeaseStoreFaults } from '../world/lease-store-faults.js'
 
 /** One-way latency between a process and the store, in milliseconds. */
 const LINK_MS = 1

@@ -1,7 +1,7 @@
 import { gyre } from '#proto/gyre'
 import { type Endpoint, parseEndpoint } from '../../../lib/base/endpoint.js'
 import { GyreError } from '../../../lib/base/error.js'
-import { SwimNetworkAdapter } from '../../../lib/cluster/driver/network-driver.js'
+import { SwimNetworkAdapter } from '../../../lib/cluster/driver/swim-network-adapter.js'
 import { sayGoodbye } from '../../../lib/cluster/shutdown-coordinator.js'
 import { PROFILES } from '../../../lib/core/index.js'
 import type { Runtime } from '../../../lib/runtime/runtime.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PrivatePathMatcher } from '../../lib/adapters/sidecar/agent-only-paths.js'
+import { PrivatePathMatcher } from '../../lib/adapters/sidecar/private-path-matcher.js'
 
 // Tests which client requests the agent rejects because their paths are reserved for it.
 

@@ -1,7 +1,7 @@
 import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
 import { endpointAt } from '../../../sim/world/address-table.js'
 import { SharedMemberTable } from '../../../sim/world/shared-member-table.js'
-import { MembershipViewStorage } from '../../../sim/world/shared-view-store.js'
+import { MembershipViewStorage } from '../../../sim/world/membership-view-storage.js'
 import t from 'tap'
 
 t.test('shared member tables behave like separate tables', async (t) => {

@@ -1,6 +1,6 @@
 import { ENDPOINT_BYTES_MAX, type Endpoint } from '../../base/endpoint.js'
 import { assert } from '../../base/error.js'
-import { NO_MEMBER, type MemberDirectory, type MemberIndex } from './directory.js'
+import { NO_MEMBER, type MemberDirectory, type MemberIndex } from './member-directory.js'
 import { NO_WORD, type AddressView, type MemberTable } from './member-table.js'
 import type { Word } from './status-word.js'
 

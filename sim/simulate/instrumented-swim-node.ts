@@ -7,7 +7,7 @@ import {
   type MemberIndex,
 } from '../../lib/core/index.js'
 import type { Datagram } from '../world/observer.js'
-import type { SafetyCheckAdapter } from './observed-world.js'
+import type { SafetyCheckAdapter } from './safety-check-adapter.js'
 
 /**
  * The SWIM engine used in a user's simulation. It reports its activity to the world's observers, so

@@ -15,7 +15,7 @@ import {
   type OwnershipProtocolRunnerOptions,
   OwnershipProtocolRunner,
   type OwnershipDriverHost,
-} from '../driver/ownership-driver.js'
+} from '../driver/ownership-protocol-runner.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import type { SlotMoveCounter } from './ring-status.js'
 import { OwnerLookup } from './owner-lookup.js'

@@ -18,7 +18,7 @@ import { Ring, type Move } from '../../../ring/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 import { encodeUserPacket } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
-import { PlacementUpdater } from './placement-follower.js'
+import { PlacementUpdater } from './placement-updater.js'
 import { roleOf } from './message-roles.js'
 import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 

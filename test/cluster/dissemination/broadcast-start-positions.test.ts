@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { SequencePoint } from '../../../lib/cluster/dissemination/ordered-delivery.js'
-import { BroadcastStartPositions } from '../../../lib/cluster/dissemination/broadcast-join-offsets.js'
+import { BroadcastStartPositions } from '../../../lib/cluster/dissemination/broadcast-start-positions.js'
 import type { Runtime } from '../../../lib/runtime/index.js'
 
 t.test(

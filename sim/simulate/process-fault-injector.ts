@@ -2,9 +2,9 @@ import type { Network } from '../network/network.js'
 import type { FaultyWorld } from '../scenarios/fault-scheduler.js'
 import type { ResolvedFault } from '../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../scenarios/program-faults.js'
-import type { LeaseStoreFaults } from '../world/store-trouble.js'
+import type { LeaseStoreFaults } from '../world/lease-store-faults.js'
 import type { Memory } from '../world/world-options.js'
-import type { UserProcessManager } from './user-process-world.js'
+import type { UserProcessManager } from './user-process-manager.js'
 
 /**
  * Delay before an exited process is restarted, as a supervisor would do, in virtual milliseconds.

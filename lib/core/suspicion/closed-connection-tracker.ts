@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 
 /**
  * Tracks members whose idle watch connection has closed unexpectedly. This strongly suggests a

@@ -3,8 +3,8 @@ import { assert } from '../../base/error.js'
 import { utf8Bytes, utf8Length, utf8Write } from '../../base/utf8.js'
 import type { UpdateView } from '../packets/packet-reader.js'
 import { PacketWriter } from '../packets/packet-writer.js'
-import { DenseMemberTable } from '../view/dense-table.js'
-import { MemberDirectory, type MemberIndex } from '../view/directory.js'
+import { DenseMemberTable } from '../view/dense-member-table.js'
+import { MemberDirectory, type MemberIndex } from '../view/member-directory.js'
 import { setAddress, type MemberTable } from '../view/member-table.js'
 import {
   ALIVE,

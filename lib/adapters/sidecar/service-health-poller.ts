@@ -1,4 +1,4 @@
-import type { Health } from './service-client.js'
+import type { Health } from './local-service-http-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const DEFAULT_MAX_FAILURES = 3

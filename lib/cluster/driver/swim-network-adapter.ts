@@ -21,8 +21,8 @@ import {
 } from '../../core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../transport/index.js'
-import { SwimEventLoop } from './engine-loop.js'
-import { TcpExchangeRunner } from './stream-driver.js'
+import { SwimEventLoop } from './swim-event-loop.js'
+import { TcpExchangeRunner } from './tcp-exchange-runner.js'
 import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
 
 /** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */

@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../view/directory.js'
+import type { MemberIndex } from '../view/member-directory.js'
 import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/status-word.js'
 import type { SuspicionView } from './engine-views.js'
 import { Histogram } from './histogram.js'
