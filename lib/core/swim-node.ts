@@ -632,12 +632,12 @@ export interface SwimNodeOptions {
   /**
    * Assigns a `MemberIndex` to each member id. Several engines in one process may share a
    * directory.
-   * @default a new `Directory`
+   * @default a new `MemberDirectory`
    */
   readonly directory?: MemberDirectory | undefined
   /**
    * Stores the member records. It must use the same directory as the engine.
-   * @default a new `DenseTable`
+   * @default a new `DenseMemberTable`
    */
   readonly table?: MemberTable | undefined
   /**

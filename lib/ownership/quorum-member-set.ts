@@ -1,4 +1,4 @@
-/** The fields of a member that `QuorumBaseline` reads. */
+/** The fields of a member that `QuorumMemberSet` reads. */
 interface BaselineMember {
   readonly state: 'alive' | 'suspect' | 'faulty' | 'left'
   readonly part: 'in' | 'leaving' | 'out'

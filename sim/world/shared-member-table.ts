@@ -11,7 +11,7 @@ import {
 } from '../../lib/core/index.js'
 import type { MembershipViewStorage } from './membership-view-storage.js'
 
-/** The member table of one engine, backed by the `SharedViewStore` that all engines share. */
+/** The member table of one engine, backed by the `MembershipViewStorage` that all engines share. */
 export class SharedMemberTable implements MemberTable {
   proofs: MemberTable['proofs']
   bound: number

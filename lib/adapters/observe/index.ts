@@ -299,3 +299,8 @@ function sendAs(response: ServerResponse, status: number, type: string, text: st
 }
 
 const EVENTS = 'text/event-stream'
+
+export {
+  /** @deprecated Use `AdminServer`. */
+  AdminServer as Observer,
+}

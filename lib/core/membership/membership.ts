@@ -314,7 +314,7 @@ export class Membership {
 
   /**
    * Changes the state and incarnation of another member, and updates everything that depends on
-   * them. Changes to this member's own state go through `OwnRecord` instead.
+   * them. Changes to this member's own state go through `LocalMemberRecord` instead.
    */
   private transition(
     now: number,

@@ -3,7 +3,7 @@ import { ALIVE, FAULTY, LEFT, SUSPECT, type State } from '../view/status-word.js
 import type { SuspicionView } from './engine-views.js'
 import { Histogram } from './histogram.js'
 
-/** The names of the event types that a `Journal` records, indexed by event code. */
+/** The names of the event types that a `ProtocolEventLog` records, indexed by event code. */
 export const NOTES = [
   'probed',
   'answered',

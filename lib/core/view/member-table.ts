@@ -22,7 +22,7 @@ export interface AddressView {
 
 /**
  * Stores one node's record of each member, indexed by `MemberIndex`. Only `Membership` and
- * `OwnRecord` may change a member's state. Production uses `DenseTable`, while the simulator has an
+ * `LocalMemberRecord` may change a member's state. Production uses `DenseMemberTable`, while the simulator has an
  * implementation in which nodes share identical records.
  */
 export interface MemberTable {

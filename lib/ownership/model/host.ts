@@ -17,7 +17,7 @@ export interface RingView {
   readonly alone: boolean
   /**
    * The members that are counted when deciding whether this member is in a minority. See
-   * `QuorumBaseline`.
+   * `QuorumMemberSet`.
    */
   readonly baseline: ReadonlySet<string>
   /** Whether this member sees less than half of the baseline. */

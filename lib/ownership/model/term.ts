@@ -5,7 +5,7 @@ import { hash32String } from '../../base/hash.js'
  * The fencing token of one acquisition of a slot. It is a 63-bit integer, and each later
  * acquisition has a higher term.
  *
- *     bits 62…20  milliseconds since 1970 on the member's `TermClock`, above every term that it has seen
+ *     bits 62…20  milliseconds since 1970 on the member's `OwnershipTermGenerator`, above every term that it has seen
  *     bits 19…0   the low bits of a hash of the member id, which break ties between members
  *
  * This is a hybrid logical clock (Kulkarni et al., OPODIS 2014) without the counter. A member

@@ -30,7 +30,7 @@ const FIRST_WAIT_INTERVALS = 5
 const GRACE_INTERVALS = 20
 
 /**
- * The environment that an `OwnershipDriver` runs in. It is implemented by the cluster and by the
+ * The environment that an `OwnershipProtocolRunner` runs in. It is implemented by the cluster and by the
  * simulator.
  */
 export interface OwnershipDriverHost {

@@ -47,7 +47,7 @@ interface StateReceiverDeps extends Pick<RingDeps, 'runtime' | 'roster'> {
   readonly drainMs: number
 }
 
-/** The new owner's side of `StateProtocol`. It holds each state until the slot arrives. */
+/** The new owner's side of `StateTransferProtocol`. It holds each state until the slot arrives. */
 export class StateReceiver {
   /** Limits the concurrent calls of the hooks that open a slot. */
   readonly unpacking: Semaphore = new Semaphore(MAX_UNPACKING)

@@ -53,7 +53,7 @@ interface StateSenderDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'rost
   readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
 }
 
-/** The old owner's side of `StateProtocol`. It keeps each state until the new owner has confirmed it. */
+/** The old owner's side of `StateTransferProtocol`. It keeps each state until the new owner has confirmed it. */
 export class StateSender {
   /** From this time on, transfers do not wait for capacity, because `leaveMs` is running out. */
   hurriesAt: number = Infinity

@@ -20,7 +20,7 @@ interface StateTransferEndpointDeps extends Pick<RingDeps, 'runtime' | 'messenge
   readonly settings: OwnershipProtocolRunnerOptions['settings']
 }
 
-/** Validates the incoming calls of `StateProtocol`, and passes them to the sender or the receiver. */
+/** Validates the incoming calls of `StateTransferProtocol`, and passes them to the sender or the receiver. */
 export class StateTransferEndpoint {
   readonly sender: StateSender
   readonly receiver: StateReceiver
