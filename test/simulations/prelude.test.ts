@@ -57,7 +57,10 @@ t.test('a prelude can be specified by name or by counts', async (t) => {
   t.same(planOf(built, 1).prelude, PRELUDES.short)
   t.notOk('prelude' in planOf(readScenario('nodes: 3', 'x.yaml'), 1))
   t.throws(() => readScenario('prelude: old', 'x.yaml'), /expected one of short, long/)
-  t.throws(() => readScenario('prelude: { replacements: 1, reuses: 2 }', 'x.yaml'), /0…1, got 2/)
+  t.throws(
+    () => readScenario('prelude: { replacements: 1, reuses: 2 }', 'x.yaml'),
+    /from 0 to 1, got 2/,
+  )
 })
 
 t.test('a replay token repeats the prelude', async (t) => {
@@ -75,7 +78,7 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   const { out } = await call(['run', 'kill-of-two', '--prelude', 'short', '--json'])
   t.same(JSON.parse(out[0]).plan.prelude, PRELUDES.short)
   const rejected = [
-    ['crash', 'old', /--prelude: expected short or long, got 'old'/],
+    ['crash', 'old', /--prelude: expected short or long, got "old"/],
     ['jobs.sim.js', 'long', /--prelude is for scenarios/],
     ['negative-controls', 'long', /does not accept --prelude/],
   ] as const

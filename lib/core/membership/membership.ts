@@ -79,7 +79,7 @@ interface MembershipDeps {
  * Updates from gossip, syncs and our own probes all go through `transition`, which is the only
  * method that changes the state of another known member:
  *
- *    merge ─┬─ about ourselves ──► OwnRecord
+ *    merge ─┬─ about ourselves ──► LocalMemberRecord
  *           ├─ unknown member ───► addUnknown
  *           └─ newer state ──┬───► transition ──► view hash, live count, suspicions,
  *    accuse, declareFaulty ──┘                    rumours, Outbox.changed
