@@ -1,13 +1,15 @@
-// The least that passing requests on can cost with Node: node bench/bare-proxy.js LISTEN SERVICE, two ports.
+// A minimal HTTP proxy, which shows the lowest possible cost of proxying a request in Node.js.
+//
+//     node bench/bare-proxy.js LISTEN_PORT SERVICE_PORT
 import { createServer } from 'node:http'
 import { Agent } from 'undici'
 
-const [, , listen, service] = process.argv
+const [, , listenPort, servicePort] = process.argv
 const agent = new Agent()
 createServer((request, response) => {
   const { url: path, method, rawHeaders: headers } = request
   agent.dispatch(
-    { origin: `http://127.0.0.1:${service}`, path, method, headers, body: null },
+    { origin: `http://127.0.0.1:${servicePort}`, path, method, headers, body: null },
     {
       onRequestStart() {},
       onResponseStart: (_controller, status, fields) => void response.writeHead(status, fields),
@@ -16,4 +18,4 @@ createServer((request, response) => {
       onResponseError: () => void response.destroy(),
     },
   )
-}).listen(Number(listen), '127.0.0.1')
+}).listen(Number(listenPort), '127.0.0.1')

@@ -1,4 +1,5 @@
-// A member that counts the broadcasts of another one; the first one sends them, as fast as they are taken.
+// A member process for the `broadcast` benchmark. It counts the broadcasts that it receives. On
+// request, it also sends broadcasts as fast as the cluster accepts them.
 import { joinCluster } from 'gyre'
 
 const [id, ...seeds] = process.argv.slice(2)

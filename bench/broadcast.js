@@ -1,18 +1,19 @@
-// One of several processes sends broadcasts as fast as they are taken: how many reach all the others.
+// Measures broadcast throughput. One process sends broadcasts as fast as the cluster accepts them,
+// and every process counts the broadcasts that it receives.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { sleep, table } from './report.js'
+import { formatNumber, sleep, table } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./broadcast-member.js', import.meta.url))
 
 /** @param {{ nodes?: number, seconds?: number }} sizes */
 export async function benchBroadcast({ nodes = 8, seconds = 5 } = {}) {
   const children = []
-  const ask = async (child, message) => {
+  const request = async (child, message) => {
     child.send(message)
-    const [answer] = await once(child, 'message')
-    return answer
+    const [response] = await once(child, 'message')
+    return response
   }
   try {
     const seeds = []
@@ -23,40 +24,43 @@ export async function benchBroadcast({ nodes = 8, seconds = 5 } = {}) {
       if (i === 0) seeds.push(endpoint)
     }
     await sleep(2_000)
-    const figures = []
+    const results = []
     for (const size of [100, 1_000, 8_192]) {
-      const before = await Promise.all(children.map((child) => ask(child, {})))
+      const before = await Promise.all(children.map((child) => request(child, {})))
       const started = performance.now()
-      const { sent } = await ask(children[0], { send: size, seconds })
-      let got = []
+      const { sent } = await request(children[0], { send: size, seconds })
+      let received = []
       do {
         await sleep(20)
-        const now = await Promise.all(children.map((child) => ask(child, {})))
-        got = now.map(({ count }, i) => count - before[i].count)
-      } while (Math.min(...got) < sent && performance.now() < started + seconds * 1_000 + 30_000)
+        const now = await Promise.all(children.map((child) => request(child, {})))
+        received = now.map(({ count }, i) => count - before[i].count)
+      } while (
+        Math.min(...received) < sent &&
+        performance.now() < started + seconds * 1_000 + 30_000
+      )
       const elapsed = (performance.now() - started) / 1_000
-      figures.push({
+      results.push({
         size,
         sent,
-        least: Math.min(...got),
-        most: Math.max(...got),
+        least: Math.min(...received),
+        most: Math.max(...received),
         aSecond: sent / elapsed,
       })
     }
-    return figures
+    return results
   } finally {
     for (const child of children) child.kill('SIGKILL')
   }
 }
 
-export function describeBroadcast(figures) {
-  const rows = figures.map(({ size, sent, least, most, aSecond }) => [
-    `${size} bytes`,
-    aSecond.toFixed(0),
-    ((aSecond * size) / 1e6).toFixed(1),
+export function describeBroadcast(results) {
+  const rows = results.map(({ size, sent, least, most, aSecond }) => [
+    formatNumber(size),
+    formatNumber(aSecond),
+    formatNumber((aSecond * size) / 1e6, 1),
     `${sent - least}`,
     `${most - sent}`,
   ])
-  const head = ['', 'a second', 'MB a second', 'missed', 'handled twice']
-  return table('broadcasts of one process to seven others', [head, ...rows])
+  const head = ['Size (bytes)', 'Broadcasts/s', 'MB/s', 'Lost', 'Delivered twice']
+  return table('Broadcasts from one process', [head, ...rows])
 }

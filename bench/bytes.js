@@ -1,24 +1,26 @@
-// What the protocol's bytes are spent on, in virtual time, profile `lan`:
+// Breaks down the membership protocol's traffic by packet type, in a simulated cluster with the
+// `lan` profile.
+//
 //     node --import=./test/typescript.mjs bench/bytes.js
 import { PacketReader } from '../lib/core/packets/packet-reader.js'
 import { World } from '../sim/index.js'
-import { table } from './report.js'
+import { printTables, table } from './report.js'
 
 const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack']
 const SECONDS = 60
 
-/** Bytes that each member sends a second, by what they are for. */
-function spent(nodes, crashes) {
+/** Returns the bytes per second that each member sends, for each packet type and in total. */
+function measureTraffic(nodes, crashes) {
   const reader = new PacketReader()
-  const bytes = { heads: 0, updates: 0 }
+  const bytes = { updates: 0 }
   for (const kind of KINDS) bytes[kind] = 0
-  let counting = false
+  let isCounting = false
   const world = new World({
     nodes,
     observers: [
       {
         sent(datagram) {
-          if (!counting) return
+          if (!isCounting) return
           reader.read(datagram.bytes, datagram.length)
           let updates = 0
           for (let i = 0; i < reader.updateCount; i++) {
@@ -32,19 +34,24 @@ function spent(nodes, crashes) {
     ],
   })
   world.run(5_000)
-  counting = true
+  isCounting = true
   for (let i = 0; i < crashes; i++) world.at(world.now + i * 5_000, () => world.crash(i))
   world.run(SECONDS * 1_000)
-  const each = (value) => (value / nodes / SECONDS).toFixed(1)
-  const all = KINDS.reduce((sum, kind) => sum + bytes[kind], bytes.updates)
-  return [...KINDS.map((kind) => each(bytes[kind])), each(bytes.updates), each(all)]
+  const perMemberSecond = (value) => (value / nodes / SECONDS).toFixed(1)
+  const total = KINDS.reduce((sum, kind) => sum + bytes[kind], bytes.updates)
+  return [
+    ...KINDS.map((kind) => perMemberSecond(bytes[kind])),
+    perMemberSecond(bytes.updates),
+    perMemberSecond(total),
+  ]
 }
 
-const rows = [
-  ['n = 32, quiet', ...spent(32, 0)],
-  ['n = 32, a crash', ...spent(32, 1)],
-  ['n = 1,000, quiet', ...spent(1_000, 0)],
-  ['n = 1,000, 10 crashes', ...spent(1_000, 10)],
-]
-const title = `bytes sent a second by each member, over ${SECONDS} s`
-console.log(table(title, [['', ...KINDS, 'news', 'all'], ...rows]).join('\n'))
+printTables(
+  table(`Bytes sent per second by each member, averaged over ${SECONDS} s`, [
+    ['Scenario', ...KINDS, 'membership updates', 'total'],
+    ['32 members, idle', ...measureTraffic(32, 0)],
+    ['32 members, 1 crash', ...measureTraffic(32, 1)],
+    ['1,000 members, idle', ...measureTraffic(1_000, 0)],
+    ['1,000 members, 10 crashes', ...measureTraffic(1_000, 10)],
+  ]),
+)

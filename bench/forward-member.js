@@ -1,4 +1,4 @@
-// One member of the bench `forward`: it owns all slots, and answers with what it was asked.
+// The gyre server process for the `forward` benchmark. It owns all slots and echoes each request.
 import { joinCluster } from 'gyre'
 
 const cluster = await joinCluster({ id: 'owner', roles: ['owner'], profile: 'local' })

@@ -1,28 +1,36 @@
-// The other side of the bench `forward` for peers that know no owners: `socket`, `zeromq`, `grpc` or `nats PORT` answers with what
-// it is asked. `connectTo` is the asker's side, in the benchmark's own process.
+// Echo servers and clients for the transports that the `forward` benchmark compares gyre with. When
+// this file is run with the arguments `socket`, `zeromq`, `grpc` or `nats PORT`, it starts a
+// server. The benchmark process creates the matching client with `connectTo`.
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 
-/** Calls `each` with every message of a socket: 4 bytes of length, then the body. */
-function readMessages(socket, each) {
-  let pieces = []
+/**
+ * Calls `onMessage` for each message that arrives on the socket. A message consists of a 4-byte
+ * length followed by the body.
+ */
+function readMessages(socket, onMessage) {
+  let chunks = []
   let missing = 0
-  socket.on('data', (piece) => {
-    pieces.push(piece)
-    missing -= piece.length
-    // A long message is put together once.
+  socket.on('data', (chunk) => {
+    chunks.push(chunk)
+    missing -= chunk.length
+    // Wait for the whole message, so that the chunks of a large message are concatenated only once.
     if (missing > 0) return
-    const held = pieces.length === 1 ? piece : Buffer.concat(pieces)
-    const endOf = (at) => at + 4 + (held.length - at < 4 ? 0 : held.readUInt32BE(at))
-    let at = 0
-    for (; endOf(at) <= held.length; at = endOf(at)) each(held.subarray(at, endOf(at)))
-    pieces = at === held.length ? [] : [held.subarray(at)]
-    missing = endOf(at) - held.length
+    const buffer = chunks.length === 1 ? chunk : Buffer.concat(chunks)
+    const endOf = (offset) =>
+      offset + 4 + (buffer.length - offset < 4 ? 0 : buffer.readUInt32BE(offset))
+    let offset = 0
+    for (; endOf(offset) <= buffer.length; offset = endOf(offset))
+      onMessage(buffer.subarray(offset, endOf(offset)))
+    chunks = offset === buffer.length ? [] : [buffer.subarray(offset)]
+    missing = endOf(offset) - buffer.length
   })
 }
 
-/** Writes what is sent in one turn of the event loop together. */
-function writer(socket) {
+/**
+ * Returns a send function that combines the messages of one event loop iteration into one write.
+ */
+function createBatchWriter(socket) {
   let waiting = []
   const write = () => {
     socket.write(waiting.length === 1 ? waiting[0] : Buffer.concat(waiting))
@@ -33,106 +41,108 @@ function writer(socket) {
   }
 }
 
-const grpcOf = async () => {
+const loadGrpc = async () => {
   const grpc = (await import('./peers/grpc.js')).default
-  const same = (bytes) => bytes
+  const identity = (bytes) => bytes
   const method = {
     path: '/bench/echo',
     requestStream: false,
     responseStream: false,
-    requestSerialize: same,
-    requestDeserialize: same,
-    responseSerialize: same,
-    responseDeserialize: same,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   }
   return { grpc, service: { echo: method } }
 }
 
-const zeromqOf = async () => (await import('./peers/zeromq.js')).default
+const loadZeromq = async () => (await import('./peers/zeromq.js')).default
 
-const natsOf = async () => (await import('./peers/nats.js')).default
+const loadNats = async () => (await import('./peers/nats.js')).default
 
-/** Asks with bytes, and resolves with the answer. */
-const askers = {
+/** Client factories by transport. `send` sends a request and resolves with the response. */
+const clients = {
   async socket(port) {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true })
     await once(socket, 'connect')
-    const send = writer(socket)
+    const write = createBatchWriter(socket)
     const waiting = []
     let first = 0
-    // Answers come in the order of the requests.
+    // Responses arrive in the same order as the requests.
     readMessages(socket, (message) => {
       const resolve = waiting[first]
       waiting[first++] = undefined
       if (first === waiting.length) first = waiting.length = 0
       resolve(message.subarray(4))
     })
-    const ask = (body) => {
+    const send = (body) => {
       const message = Buffer.allocUnsafe(4 + body.length)
       message.writeUInt32BE(body.length)
       message.set(body, 4)
-      send(message)
+      write(message)
       return new Promise((resolve) => waiting.push(resolve))
     }
-    return { ask, close: () => socket.destroy() }
+    return { send, close: () => socket.destroy() }
   },
   async grpc(port) {
-    const { grpc, service } = await grpcOf()
+    const { grpc, service } = await loadGrpc()
     const Client = grpc.makeGenericClientConstructor(service, 'bench')
     const client = new Client(`127.0.0.1:${port}`, grpc.credentials.createInsecure())
-    const ask = (body) => {
+    const send = (body) => {
       return new Promise((resolve, reject) => {
-        client.echo(body, (error, answer) => (error ? reject(error) : resolve(answer)))
+        client.echo(body, (error, response) => (error ? reject(error) : resolve(response)))
       })
     }
-    return { ask, close: () => client.close() }
+    return { send, close: () => client.close() }
   },
   async zeromq(port) {
-    const { Dealer } = await zeromqOf()
+    const { Dealer } = await loadZeromq()
     const socket = new Dealer({ sendHighWaterMark: 0, receiveHighWaterMark: 0 })
     socket.connect(`tcp://127.0.0.1:${port}`)
     const waiting = new Map()
     const read = async () => {
-      for await (const [id, answer] of socket) {
+      for await (const [id, response] of socket) {
         const number = id.readUInt32BE()
-        waiting.get(number)(answer)
+        waiting.get(number)(response)
         waiting.delete(number)
       }
     }
     void read()
-    // Only one message may be on its way into the socket at a time.
+    // ZeroMQ allows only one pending `send` call per socket, so the calls are chained.
     let sent = Promise.resolve()
-    let asked = 0
-    const ask = (body) => {
+    let lastId = 0
+    const send = (body) => {
       const id = Buffer.allocUnsafe(4)
-      const number = ++asked
+      const number = ++lastId
       id.writeUInt32BE(number)
       sent = sent.then(() => socket.send([id, body]))
       return new Promise((resolve) => waiting.set(number, resolve))
     }
-    return { ask, close: () => socket.close() }
+    return { send, close: () => socket.close() }
   },
   async nats(port) {
-    const nats = await natsOf()
+    const nats = await loadNats()
     const client = await nats.connect({ port })
-    const ask = async (body) => (await client.request('echo', body, { timeout: 60_000 })).data
-    return { ask, close: () => client.close() }
+    const send = async (body) => (await client.request('echo', body, { timeout: 60_000 })).data
+    return { send, close: () => client.close() }
   },
 }
 
-export const connectTo = (kind, port) => askers[kind](port)
+export const connectTo = (kind, port) => clients[kind](port)
 
-/** Answers requests, and resolves with the port to ask on. */
-const answerers = {
+/** Server factories by transport. Each starts an echo server and resolves with its port. */
+const servers = {
   async socket() {
-    const server = createServer({ noDelay: true }, (socket) => readMessages(socket, writer(socket)))
+    const server = createServer({ noDelay: true }, (socket) =>
+      readMessages(socket, createBatchWriter(socket)),
+    )
     await once(server.listen(0, '127.0.0.1'), 'listening')
     return server.address().port
   },
   async grpc() {
-    const { grpc, service } = await grpcOf()
+    const { grpc, service } = await loadGrpc()
     const server = new grpc.Server()
-    server.addService(service, { echo: ({ request }, answer) => answer(null, request) })
+    server.addService(service, { echo: ({ request }, respond) => respond(null, request) })
     return new Promise((resolve, reject) => {
       const credentials = grpc.ServerCredentials.createInsecure()
       server.bindAsync('127.0.0.1:0', credentials, (error, port) => {
@@ -142,17 +152,17 @@ const answerers = {
     })
   },
   async zeromq() {
-    const { Router } = await zeromqOf()
+    const { Router } = await loadZeromq()
     const socket = new Router({ sendHighWaterMark: 0, receiveHighWaterMark: 0 })
     await socket.bind('tcp://127.0.0.1:*')
-    const answer = async () => {
+    const serve = async () => {
       for await (const message of socket) await socket.send(message)
     }
-    void answer()
-    return Number(socket.lastEndpoint.split(':').at(-1))
+    void serve()
+    return Number(socket.lastEndpoint.split(':').offset(-1))
   },
   async nats(port) {
-    const nats = await natsOf()
+    const nats = await loadNats()
     const client = await nats.connect({ port })
     client.subscribe('echo', { callback: (_, message) => message.respond(message.data) })
     await client.flush()
@@ -162,5 +172,5 @@ const answerers = {
 
 if (process.argv[1] === import.meta.filename) {
   const [kind, port] = process.argv.slice(2)
-  process.send({ port: await answerers[kind](Number(port)) })
+  process.send({ port: await servers[kind](Number(port)) })
 }

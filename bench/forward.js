@@ -1,39 +1,40 @@
-// Requests between two processes on loopback, 100 bytes each way: forwarded to the owner of a key, and called over
-// others, which know no owners. A plain socket shows what there is to win.
+// Measures requests between two processes on loopback, with 100 bytes in each direction. gyre
+// forwards each request to the owner of a key, whereas the other libraries have no concept of
+// ownership. A plain TCP socket provides the baseline.
 import { joinCluster } from 'gyre'
 import { ServiceBroker } from 'moleculer'
 import { execFileSync, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { connectTo } from './forward-peer.js'
-import { cpuSeconds, freePort, median, percentile, sleep, table } from './report.js'
+import { cpuSeconds, formatNumber, freePort, median, percentile, sleep, table } from './report.js'
 
-const PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
+const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
 
-/** By name: how it is measured, and whether it can be here. */
-const KINDS = {
-  gyre: { of: forwarding, isHere: () => true },
-  moleculer: { of: calling, isHere: () => true },
-  zeromq: { of: (sizes) => asking('zeromq', sizes), isHere: () => PEERS },
-  grpc: { of: (sizes) => asking('grpc', sizes), isHere: () => PEERS },
+/** The systems to measure, each with a check of whether it is installed. */
+const SYSTEMS = {
+  gyre: { measure: measureGyre, isInstalled: () => true },
+  moleculer: { measure: measureMoleculer, isInstalled: () => true },
+  zeromq: { measure: (sizes) => measureTransport('zeromq', sizes), isInstalled: () => HAS_PEERS },
+  grpc: { measure: (sizes) => measureTransport('grpc', sizes), isInstalled: () => HAS_PEERS },
   nats: {
-    of: (sizes) => withNatsServer((port) => asking('nats', sizes, port)),
-    isHere: () => PEERS && hasNatsServer(),
+    measure: (sizes) => withNatsServer((port) => measureTransport('nats', sizes, port)),
+    isInstalled: () => HAS_PEERS && hasNatsServer(),
   },
-  socket: { of: (sizes) => asking('socket', sizes), isHere: () => true },
+  socket: { measure: (sizes) => measureTransport('socket', sizes), isInstalled: () => true },
 }
 
 /**
- * `only`: names of those to measure.
- * @param {{ seconds?: number, atOnce?: number, singles?: number, steady?: number, burst?: number, larges?: number,
- *   only?: string[] }} sizes
+ * Measures the systems that are named in `only`, or all installed systems by default.
+ * @param {{ seconds?: number, concurrency?: number, sequentialRequests?: number, steadyRate?: number,
+ *   burst?: number, largeRequests?: number, only?: string[] }} sizes
  */
 export async function benchForward(sizes = {}) {
-  const figures = {}
-  for (const name of sizes.only ?? Object.keys(KINDS)) {
-    if (KINDS[name].isHere()) figures[name] = await KINDS[name].of(sizes)
+  const results = {}
+  for (const name of sizes.only ?? Object.keys(SYSTEMS)) {
+    if (SYSTEMS[name].isInstalled()) results[name] = await SYSTEMS[name].measure(sizes)
   }
-  return figures
+  return results
 }
 
 function hasNatsServer() {
@@ -56,162 +57,175 @@ async function withNatsServer(work) {
   }
 }
 
-/** The same over something that only carries bytes. */
-async function asking(kind, sizes, port = 0) {
+/** Measures a transport that only carries bytes to a fixed address. */
+async function measureTransport(kind, sizes, port = 0) {
   const child = fork(new URL('forward-peer.js', import.meta.url), [kind, port], {
     stdio: 'inherit',
   })
-  const [{ port: at }] = await once(child, 'message')
-  const { ask, close } = await connectTo(kind, at)
+  const [{ port: serverPort }] = await once(child, 'message')
+  const { send, close } = await connectTo(kind, serverPort)
   const body = Buffer.alloc(100)
   const large = Buffer.alloc(LARGE_BYTES)
-  // A rate that it does not reach would only measure how its queue grows.
-  const figures = await load(() => ask(body), { ...sizes, steady: 0 })
-  if (kind === 'socket') figures.cpuMsPerMb = await loadLarge(() => ask(large), sizes)
+  // Skip the fixed-rate test. If a transport cannot sustain the rate, the test would only measure
+  // the growth of its queue.
+  const results = await measureLoad(() => send(body), { ...sizes, steadyRate: 0 })
+  if (kind === 'socket') results.cpuMsPerMb = await measureLargeBodies(() => send(large), sizes)
   await close()
   child.kill('SIGKILL')
   await once(child, 'exit')
-  return figures
+  return results
 }
 
-async function forwarding(sizes) {
+async function measureGyre(sizes) {
   const child = fork(new URL('forward-member.js', import.meta.url), { stdio: 'inherit' })
   const [{ endpoint }] = await once(child, 'message')
-  const cluster = await joinCluster({ id: 'asker', seeds: [endpoint], profile: 'local' })
+  const cluster = await joinCluster({ id: 'client', seeds: [endpoint], profile: 'local' })
   const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
   ring.handle('echo', () => undefined, { idempotent: true })
   const body = Buffer.alloc(100)
   while (ring.owner('x')?.member.id !== 'owner') await sleep(20)
-  const wait = { timeoutMs: 60_000 }
-  const figures = await load((i) => ring.forward('echo', `key-${i}`, body, wait), sizes)
+  const options = { timeoutMs: 60_000 }
+  const results = await measureLoad((i) => ring.forward('echo', `key-${i}`, body, options), sizes)
   const large = Buffer.alloc(LARGE_BYTES)
-  figures.cpuMsPerMb = await loadLarge((i) => ring.forward('echo', `key-${i}`, large, wait), sizes)
+  results.cpuMsPerMb = await measureLargeBodies(
+    (i) => ring.forward('echo', `key-${i}`, large, options),
+    sizes,
+  )
   await cluster.leave()
   child.kill()
   await once(child, 'exit')
-  return figures
+  return results
 }
 
-async function calling(sizes) {
+async function measureMoleculer(sizes) {
   const child = fork(new URL('moleculer-member.js', import.meta.url), { stdio: 'inherit' })
   const [{ options }] = await once(child, 'message')
   const broker = new ServiceBroker(options)
   await broker.start()
   await broker.waitForServices('bench', 10_000)
   const text = 'x'.repeat(100)
-  const figures = await load((i) => broker.call('bench.echo', { key: `key-${i}`, text }), sizes)
+  const results = await measureLoad(
+    (i) => broker.call('bench.echo', { key: `key-${i}`, text }),
+    sizes,
+  )
   await broker.stop()
   child.kill()
   await once(child, 'exit')
-  return figures
+  return results
 }
 
 const LARGE_BYTES = 1_000_000
 
-async function load(ask, sizes) {
-  const { seconds = 4, atOnce = 128, singles = 20_000, steady = 30_000, burst = 10_000 } = sizes
-  let answered = 0
-  const many = async (forSeconds, count = Infinity) => {
-    const until = performance.now() + 1_000 * forSeconds
+async function measureLoad(send, sizes) {
+  const {
+    seconds = 4,
+    concurrency = 128,
+    sequentialRequests = 20_000,
+    steadyRate = 30_000,
+    burst = 10_000,
+  } = sizes
+  let requestCount = 0
+  const runClients = async (forSeconds, count = Infinity) => {
+    const deadline = performance.now() + 1_000 * forSeconds
     const client = async () => {
-      while (performance.now() < until && answered < count) await ask(answered++)
+      while (performance.now() < deadline && requestCount < count) await send(requestCount++)
     }
-    await Promise.all(Array.from({ length: atOnce }, client))
+    await Promise.all(Array.from({ length: concurrency }, client))
   }
-  // Until the code is compiled.
-  await many(2 * seconds, 50_000)
-  const alone = []
-  const aloneUntil = performance.now() + 1_000 * seconds
-  while (alone.length < singles && performance.now() < aloneUntil) {
-    alone.push(await timed(ask, alone.length))
+  // Warm up, so that the JIT compiler has optimised the code before the measurement starts.
+  await runClients(2 * seconds, 50_000)
+  const latencies = []
+  const sequentialDeadline = performance.now() + 1_000 * seconds
+  while (latencies.length < sequentialRequests && performance.now() < sequentialDeadline) {
+    latencies.push(await timeRequest(send, latencies.length))
   }
-  answered = 0
+  requestCount = 0
   const [startedAt, cpu] = [performance.now(), cpuSeconds()]
-  await many(seconds)
-  const perSecond = (1_000 * answered) / (performance.now() - startedAt)
-  const perCpuSecond = answered / (cpuSeconds() - cpu)
+  await runClients(seconds)
+  const perSecond = (1_000 * requestCount) / (performance.now() - startedAt)
+  const perCpuSecond = requestCount / (cpuSeconds() - cpu)
   const bursts = []
   const rounds = burst > 0 ? BURSTS : 0
   for (let round = 0; round < rounds; round++) {
     const before = cpuSeconds()
-    await Promise.all(Array.from({ length: burst }, (_, i) => ask(i)))
+    await Promise.all(Array.from({ length: burst }, (_, i) => send(i)))
     bursts.push((1e6 * (cpuSeconds() - before)) / burst)
   }
-  const figures = {
+  const results = {
     perSecond,
     perCpuSecond,
     burstCpuMicros: burst > 0 ? median(bursts) : undefined,
-    p50Ms: median(alone),
-    p99Ms: percentile(alone, 0.99),
+    p50Ms: median(latencies),
+    p99Ms: percentile(latencies, 0.99),
   }
-  if (steady === 0) return figures
-  const times = await atRate(ask, steady, seconds)
-  return { ...figures, steadyP50Ms: median(times), steadyP99Ms: percentile(times, 0.99) }
+  if (steadyRate === 0) return results
+  const times = await measureAtFixedRate(send, steadyRate, seconds)
+  return { ...results, steadyP50Ms: median(times), steadyP99Ms: percentile(times, 0.99) }
 }
 
-/** Rounds of many requests at once, of which the median counts. */
+/** Number of bursts of concurrent requests. The median is reported. */
 const BURSTS = 7
 
-/** Milliseconds of CPU for each megabyte that is sent and comes back. */
-async function loadLarge(ask, { larges = 100 }) {
-  if (larges === 0) return undefined
+/** Returns the CPU time in milliseconds per megabyte that is sent and echoed back. */
+async function measureLargeBodies(send, { largeRequests = 100 }) {
+  if (largeRequests === 0) return undefined
   const rounds = []
   for (let round = 0; round < 5; round++) {
     const before = cpuSeconds()
-    for (let i = 0; i < larges; i += 4) await Promise.all([0, 1, 2, 3].map((j) => ask(i + j)))
-    rounds.push((1_000 * (cpuSeconds() - before)) / larges / (LARGE_BYTES / 1e6))
+    for (let i = 0; i < largeRequests; i += 4)
+      await Promise.all([0, 1, 2, 3].map((j) => send(i + j)))
+    rounds.push((1_000 * (cpuSeconds() - before)) / largeRequests / (LARGE_BYTES / 1e6))
   }
   return median(rounds)
 }
 
-/** What requests take that are made at a steady rate, whether earlier ones were answered or not. */
-async function atRate(ask, perSecond, seconds) {
+/**
+ * Sends requests at a fixed rate, without waiting for earlier responses, and returns their
+ * latencies in milliseconds.
+ */
+async function measureAtFixedRate(send, perSecond, seconds) {
   const times = []
   const startedAt = performance.now()
-  const one = async (i) => void times.push(await timed(ask, i))
-  let made = 0
+  const sendOne = async (i) => void times.push(await timeRequest(send, i))
+  let sent = 0
   for (; performance.now() - startedAt < 1_000 * seconds; await sleep(1)) {
     const due = (perSecond * (performance.now() - startedAt)) / 1_000
-    for (; made < due; made++) void one(made)
+    for (; sent < due; sent++) void sendOne(sent)
   }
-  while (times.length < made) await sleep(1)
+  while (times.length < sent) await sleep(1)
   return times
 }
 
-async function timed(ask, i) {
+async function timeRequest(send, i) {
   const before = performance.now()
-  await ask(i)
+  await send(i)
   return performance.now() - before
 }
 
-/** By name: its title, and what it does differently. */
-const TITLES = {
-  gyre: ['gyre', 'finds the owner of a key, and sends bytes'],
-  moleculer: ['moleculer 0.14', 'chooses any node that has the service, and sends JSON'],
-  zeromq: ['zeromq 6', 'knows one address'],
-  grpc: ['grpc-js 1', 'knows one address, and speaks HTTP/2 with any language'],
-  nats: ['nats 2', 'passes all through a server'],
-  socket: ['plain socket', 'the floor: one address, answers in order, no time-outs'],
+const LABELS = {
+  gyre: 'gyre',
+  moleculer: 'Moleculer',
+  zeromq: 'ZeroMQ',
+  grpc: 'gRPC',
+  nats: 'NATS',
+  socket: 'Plain socket',
 }
 
-export function describeForward(figures) {
-  const kinds = Object.keys(TITLES).filter((kind) => kind in figures)
-  const row = (name, of, digits) => {
-    const cells = kinds.map((kind) => of(figures[kind])?.toFixed(digits) ?? '–')
-    return cells.every((cell) => cell === '–') ? [] : [[name, ...cells]]
-  }
-  return [
-    ...table('requests between two processes, loopback, 100 bytes each way', [
-      ['', ...kinds.map((kind) => TITLES[kind][0])],
-      ...row('a second, 128 at a time', ({ perSecond }) => perSecond, 0),
-      ...row('a CPU second of the asker', ({ perCpuSecond }) => perCpuSecond, 0),
-      ...row('10,000 at once, CPU µs each', ({ burstCpuMicros }) => burstCpuMicros, 1),
-      ...row('one by itself, p50 ms', ({ p50Ms }) => p50Ms, 3),
-      ...row('one by itself, p99 ms', ({ p99Ms }) => p99Ms, 3),
-      ...row('at 30,000 a second, p50 ms', ({ steadyP50Ms }) => steadyP50Ms, 3),
-      ...row('at 30,000 a second, p99 ms', ({ steadyP99Ms }) => steadyP99Ms, 3),
-      ...row('bodies of 1 MB, CPU ms a MB', ({ cpuMsPerMb }) => cpuMsPerMb, 1),
-    ]),
-    ...kinds.map((kind) => `  ${TITLES[kind].join(': ')}`),
+export function describeForward(results) {
+  const names = Object.keys(LABELS).filter((name) => name in results)
+  const row = (label, field, digits) => [
+    label,
+    ...names.map((name) => formatNumber(results[name][field], digits)),
   ]
+  return table('Requests between two processes', [
+    ['Measurement', ...names.map((name) => LABELS[name])],
+    row('Requests/s with 128 in flight', 'perSecond'),
+    row('Requests per CPU second of the client', 'perCpuSecond'),
+    row('Client CPU per request in a burst of 10,000 (µs)', 'burstCpuMicros', 1),
+    row('Latency of sequential requests, median (ms)', 'p50Ms', 3),
+    row('Latency of sequential requests, p99 (ms)', 'p99Ms', 3),
+    row('Latency at 30,000 requests/s, median (ms)', 'steadyP50Ms', 3),
+    row('Latency at 30,000 requests/s, p99 (ms)', 'steadyP99Ms', 3),
+    row('Client CPU per request with a 1 MB body (ms)', 'cpuMsPerMb', 1),
+  ])
 }

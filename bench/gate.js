@@ -1,74 +1,80 @@
-// How gyre compares with other packages in the same run, so that a slow machine does not matter. Ends with 1
-// if it has become much slower than it was:
+// Checks for performance regressions, and exits with code 1 if it finds one. Each check is a ratio
+// of two measurements from the same run, so the speed of the machine does not affect the result.
+//
 //     npm run bench:gate
 import { Ring } from 'gyre/ring'
 import { benchForward } from './forward.js'
-import { cpuSeconds, table } from './report.js'
+import { cpuSeconds, printTables, table } from './report.js'
 import { benchRing } from './ring.js'
 import { benchStart } from './start.js'
 
 /**
- * By name: the ratio, and the least that passes, well below what was measured: one build had 1.3 to 3 times the
- * look-ups within minutes on shared cores. So the best of some rounds counts: code that
- * has become slower is so in each.
+ * The ratios to check, and the minimum that each must reach. The minimums are well below the
+ * typical values, because results on shared cores vary widely: one build measured lookup ratios
+ * from 1.3 to 3 within minutes. The best of several rounds is used, since a real regression is slow
+ * in every round.
  */
 const RATIOS = {
-  'requests a CPU second: gyre to moleculer': { least: 1.6, of: forwarding },
-  'CPU for bodies of 1 MB: a plain socket to gyre': { least: 0.5, of: largeBodies },
-  "CPU of a start: Node alone to one with import 'gyre'": { least: 0.4, of: loading },
-  'CPU a request, 128 at once to 10,000 at once': { least: 0.2, of: inFlight },
-  'first computation of a ring: equal weights to unequal ones': { least: 0.35, of: weights },
-  'look-ups a CPU second: gyre to consistent-hash': { least: 1, of: lookUps },
+  'Requests per CPU second: gyre / Moleculer': { minimum: 1.6, measure: forwardingRatio },
+  'CPU for 1 MB bodies: plain socket / gyre': { minimum: 0.5, measure: largeBodyRatio },
+  'Start-up CPU: Node.js alone / with gyre imported': { minimum: 0.4, measure: startupRatio },
+  'CPU per request: 128 in flight / 10,000 in flight': { minimum: 0.2, measure: burstRatio },
+  'Initial ring computation: equal weights / unequal weights': {
+    minimum: 0.35,
+    measure: weightRatio,
+  },
+  'Lookups per CPU second: gyre / consistent-hash': { minimum: 1, measure: lookupRatio },
 }
 const ROUNDS = 4
 
-/** Only the load with 128 at once: the rest takes time. */
-const SHORT = { seconds: 1, singles: 100, steady: 0, burst: 0, larges: 0 }
+/** Sizes that limit the `forward` benchmark to its throughput test, to save time. */
+const SHORT = { seconds: 1, sequentialRequests: 100, steadyRate: 0, burst: 0, largeRequests: 0 }
 
-async function forwarding() {
+async function forwardingRatio() {
   const { gyre, moleculer } = await benchForward({ ...SHORT, only: ['gyre', 'moleculer'] })
   return gyre.perCpuSecond / moleculer.perCpuSecond
 }
 
-/** A request must cost hardly more the more of them are under way. */
-async function inFlight() {
+/** Checks that the CPU cost of a request stays roughly constant as more requests are in flight. */
+async function burstRatio() {
   const { gyre } = await benchForward({ ...SHORT, burst: 10_000, only: ['gyre'] })
   return 1e6 / gyre.perCpuSecond / gyre.burstCpuMicros
 }
 
-async function largeBodies() {
-  const sizes = { ...SHORT, seconds: 0.1, larges: 40, only: ['gyre', 'socket'] }
+async function largeBodyRatio() {
+  const sizes = { ...SHORT, seconds: 0.1, largeRequests: 40, only: ['gyre', 'socket'] }
   const { gyre, socket } = await benchForward(sizes)
   return socket.cpuMsPerMb / gyre.cpuMsPerMb
 }
 
-async function loading() {
+async function startupRatio() {
   const { bare, loaded } = await benchStart({ rounds: 3, agents: 0 })
   return bare.cpuMs / loaded.cpuMs
 }
 
-function weights() {
-  const first = (weightOf) => {
+function weightRatio() {
+  const computeSeconds = (weightOf) => {
     const members = Array.from({ length: 300 }, (_, i) => ({ id: `m-${i}`, weight: weightOf(i) }))
     const ring = new Ring({ slots: 16_384 })
     const before = cpuSeconds()
     ring.update(members)
     return cpuSeconds() - before
   }
-  return first(() => 1) / first((i) => 1 + (i % 5))
+  return computeSeconds(() => 1) / computeSeconds((i) => 1 + (i % 5))
 }
 
-function lookUps() {
+function lookupRatio() {
   const { lookups, consistentHash } = benchRing({ rounds: 3, large: false })
   return lookups.middle / consistentHash.middle
 }
 
-const rows = [['', 'now', 'at least']]
-for (const [name, { least, of }] of Object.entries(RATIOS)) {
+const rows = [['Ratio', 'Measured', 'Minimum']]
+for (const [name, { minimum, measure }] of Object.entries(RATIOS)) {
   const ratios = []
-  while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= least)) ratios.push(await of())
+  while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= minimum))
+    ratios.push(await measure())
   const ratio = Math.max(...ratios)
-  if (ratio < least) process.exitCode = 1
-  rows.push([name, ratio.toFixed(2), least.toFixed(2)])
+  if (ratio < minimum) process.exitCode = 1
+  rows.push([name, ratio.toFixed(2), minimum.toFixed(2)])
 }
-console.log(table('speed beside others', rows).join('\n'))
+printTables(table('Performance regression checks', rows))

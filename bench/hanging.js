@@ -1,5 +1,5 @@
-// Members whose event loop stands still for 5 of every 8 seconds, with and without a thread that answers for them: how
-// often others call them dead, and how many slots they lose.
+// Measures how often members with a blocked event loop are declared faulty, and how many slots they
+// lose, with and without the heartbeat thread. Each such member blocks for 5 of every 8 seconds.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -7,22 +7,22 @@ import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
 import { sleep, table, waitUntil } from './report.js'
 
-const RINGS = ['--ring', 'patient:256', '--ring', 'quick:256']
+const RING_FLAGS = ['--ring', 'patient:256', '--ring', 'quick:256']
 const MEMBER = fileURLToPath(new URL('./hanging-member.js', import.meta.url))
 
 /** @param {{ nodes?: number, hanging?: number, seconds?: number, profile?: string }} sizes */
 export async function benchHanging(sizes = {}) {
   const { nodes = 40, hanging = 8, seconds = 60, profile = 'lan' } = sizes
-  const figures = []
+  const results = []
   for (const thread of [false, true]) {
     const agents = []
     const children = []
     try {
-      agents.push(new AgentProcess('agent-0', undefined, profile, ...RINGS))
+      agents.push(new AgentProcess('agent-0', undefined, profile, ...RING_FLAGS))
       await waitUntil(() => agents[0].endpoint !== undefined)
       const { endpoint } = agents[0]
       for (let i = 1; i < nodes; i++) {
-        agents.push(new AgentProcess(`agent-${i}`, endpoint, profile, ...RINGS))
+        agents.push(new AgentProcess(`agent-${i}`, endpoint, profile, ...RING_FLAGS))
       }
       for (let i = 0; i < hanging; i++) {
         const args = [MEMBER, `hangs-${i}`, endpoint, profile, String(thread)]
@@ -39,12 +39,12 @@ export async function benchHanging(sizes = {}) {
       const verdicts = agents.flatMap(({ events }) => {
         return events.filter(({ state }) => state === 'faulty').map(({ member }) => member)
       })
-      const ofHanging = verdicts.filter((member) => member.startsWith('hangs'))
-      figures.push({
+      const hangingVerdicts = verdicts.filter((member) => member.startsWith('hangs'))
+      results.push({
         thread,
-        verdicts: ofHanging.length,
-        dead: new Set(ofHanging).size,
-        others: verdicts.length - ofHanging.length,
+        verdicts: hangingVerdicts.length,
+        dead: new Set(hangingVerdicts).size,
+        others: verdicts.length - hangingVerdicts.length,
         lost,
       })
     } finally {
@@ -53,21 +53,21 @@ export async function benchHanging(sizes = {}) {
       await Promise.all(agents.map((agent) => agent.exited))
     }
   }
-  return figures
+  return results
 }
 
-export function describeHanging(figures) {
-  const rows = figures.map(({ thread, dead, verdicts, others, lost }) => {
+export function describeHanging(results) {
+  const rows = results.map(({ thread, dead, verdicts, others, lost }) => {
     const counts = [dead, verdicts, others, lost.patient, lost.quick]
-    return [thread ? 'thread: true' : 'without', ...counts.map(String)]
+    return [thread ? 'thread: true' : 'thread: false', ...counts.map(String)]
   })
   const head = [
-    '',
-    'declared dead',
-    'by members, in all',
-    'verdicts on others',
-    'slots lost: patient',
-    'quick',
+    'Option',
+    'Blocked members declared faulty',
+    'Reports of those verdicts',
+    'Reports about healthy members',
+    'Slots lost (hangMs 8 s)',
+    'Slots lost (hangMs 2 s)',
   ]
-  return table('members that stand still for 5 of every 8 seconds', [head, ...rows])
+  return table('Members that block for 5 of every 8 seconds', [head, ...rows])
 }

@@ -1,45 +1,49 @@
-// How the figures have changed: a table over all files in bench/results, one column each.
-//     npm run bench -- --json > bench/results/2026-12-21.json && npm run bench:history
-// Ratios to other packages, measured in the same run, do not depend on how fast the machine was that day.
-import { readdirSync, readFileSync } from 'node:fs'
-import { table } from './report.js'
+// Shows how the main results have changed over time, with one column for each run in bench/results.
+//
+//     npm run bench:history
+//
+// Where possible, a metric is a ratio to another package in the same run, so that it does not depend on
+// the speed of the machine on that day.
+import { printTables, table } from './report.js'
+import { readRuns } from './results.js'
 
-/** By what they are: how to read them from the results, and their digits. */
-const FIGURES = {
-  'kill −9 known to all of 32, median ms': [({ agents }) => agents.killMedianMs, 0],
-  'healthy members declared dead': [({ agents }) => agents.falseFaulty, 0],
-  'idle: % of a core': [({ agents }) => agents.idleCpuPercent, 2],
-  // Until December 2026 without the headers of IP and UDP, and without streams.
-  'idle: bytes sent a second': [
+/** For each metric, a function that reads it from a run, and the number of decimal places to print. */
+const METRICS = {
+  'Crash detected by every survivor, median (ms)': [({ agents }) => agents.killMedianMs, 0],
+  'Healthy members declared faulty': [({ agents }) => agents.falseFaulty, 0],
+  'Idle CPU (% of a core)': [({ agents }) => agents.idleCpuPercent, 2],
+  // The oldest run has only `idleBytesPerSecond`, which excludes packet headers and TCP traffic.
+  'Idle traffic (bytes/s)': [
     ({ agents }) => agents.idleIpBytesPerSecond ?? agents.idleBytesPerSecond,
     0,
   ],
-  'look-ups, ÷ consistent-hash': [
+  'Lookups per second: gyre / consistent-hash': [
     ({ ring }) => ring.lookups.middle / ring.consistentHash.middle,
     1,
   ],
-  'a join at 65,536 slots, ms': [({ ring }) => ring.joinMs, 1],
-  'requests a CPU second, ÷ Moleculer': [
+  'Adding a member to a ring of 65,536 slots (ms)': [({ ring }) => ring.joinMs, 1],
+  'Requests per CPU second: gyre / Moleculer': [
     ({ forward }) => forward.gyre.perCpuSecond / forward.moleculer.perCpuSecond,
     2,
   ],
-  'HTTP hop, ÷ http-proxy-3': [({ http }) => http[0].hopMs / http[0].proxyHopMs, 2],
-  'virtual seconds a CPU second, 1,000 nodes': [
+  'Added HTTP latency: gyre / http-proxy-3': [({ http }) => http[0].hopMs / http[0].proxyHopMs, 2],
+  'Simulated seconds per CPU second, 1,000 members': [
     ({ simulator }) => simulator.find(({ nodes }) => nodes === 1_000).rate,
     0,
   ],
 }
 
-const folder = new URL('./results/', import.meta.url)
-const files = readdirSync(folder).filter((name) => name.endsWith('.json'))
-/** A file may have only some benchmarks: the others have the figures of before. */
-let latest = {}
-const results = files.toSorted().map((name) => {
-  latest = { ...latest, ...JSON.parse(readFileSync(new URL(name, folder), 'utf8')) }
-  return latest
+const runs = readRuns()
+const rows = Object.entries(METRICS).map(([label, [read, digits]]) => {
+  const cell = (run) => {
+    try {
+      return read(run).toFixed(digits)
+    } catch {
+      // The run does not include the benchmark that this metric belongs to.
+      return '–'
+    }
+  }
+  return [label].concat(runs.map(cell))
 })
-const rows = Object.entries(FIGURES).map(([name, [of, digits]]) => {
-  return [name].concat(results.map((result) => of(result).toFixed(digits)))
-})
-const head = ['', ...files.toSorted().map((name) => name.replace('.json', ''))]
-console.log(table('gyre over time', [head, ...rows]).join('\n'))
+const head = ['Metric', ...runs.map(({ environment }) => environment.date)]
+printTables(table('Benchmark history', [head, ...rows]))

@@ -1,4 +1,5 @@
-// A member that tells, when asked, how much CPU time it has used and how much it has sent.
+// A member process for the `hostile` benchmark. It reports its CPU time whenever the parent process
+// sends it a message.
 import { joinCluster } from 'gyre'
 
 const keys = process.argv[2] === '' ? undefined : process.argv[2]

@@ -1,34 +1,35 @@
-// Real `gyre agent` processes on hosts of their own, which are network namespaces on one bridge: how soon a killed
-// process and an unplugged host are known to all. Needs root and iproute2. Where `npm run released` has built the
-// first release, its hosts are unplugged in the same run.
+// Measures how quickly a killed process or a disconnected host is detected when each `gyre agent`
+// runs on its own host. The hosts are network namespaces on one bridge, so this benchmark needs
+// root and iproute2. If `npm run released` has built the first release, the disconnection test also
+// runs against that release.
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { CLI_PATH } from './agent-process.js'
 import { MemberProcess } from './member-process.js'
 import { ProcessCluster } from './process-cluster.js'
-import { median, percentile, table } from './report.js'
+import { formatNumber, median, percentile, table } from './report.js'
 
 const RELEASE = '3a62dcc'
-const RELEASED_MAIN = `.released/${RELEASE}/dist/lib/cli/main.js`
+const RELEASED_CLI_PATH = `.released/${RELEASE}/dist/lib/cli/main.js`
 
-/** Runs commands of `ip`, in a namespace if one is named. */
+/** Runs a batch of `ip` commands, optionally inside a network namespace. */
 function ip(commands, namespace) {
   const flags = namespace === undefined ? [] : ['-n', namespace]
   execFileSync('ip', [...flags, '-force', '-batch', '-'], { input: commands.join('\n') })
 }
 
-let networks = 0
+let networkCount = 0
 
-/** Hosts on one bridge, each of which runs at most one agent. */
-class Network {
-  #hub = `gyre-bench-${process.pid}-${++networks}`
+/** A set of network namespaces that are connected by a bridge. Each runs at most one agent. */
+class BridgedHosts {
+  #bridgeNamespace = `gyre-bench-${process.pid}-${++networkCount}`
   #hosts
-  #main
+  #cliPath
 
-  constructor(count, main) {
-    this.#main = main
+  constructor(count, cliPath) {
+    this.#cliPath = cliPath
     this.#hosts = Array.from({ length: count }, (_, i) => ({
-      name: `${this.#hub}-${i}`,
+      name: `${this.#bridgeNamespace}-${i}`,
       port: `port${i}`,
       address: `10.0.0.${i + 1}`,
       mac: `02:00:00:00:00:${(i + 1).toString(16).padStart(2, '0')}`,
@@ -38,32 +39,33 @@ class Network {
 
   build() {
     ip(this.#names.map((name) => `netns add ${name}`))
-    const wires = this.#hosts.flatMap(({ name, port, mac }) => [
+    const links = this.#hosts.flatMap(({ name, port, mac }) => [
       `link add ${port} type veth peer name wire address ${mac} netns ${name}`,
       `link set ${port} master hub up`,
     ])
-    ip(['link add hub up type bridge', ...wires], this.#hub)
-    // All namespaces share one table of 1,024 learnt neighbours, which 33 hosts would fill.
+    ip(['link add hub up type bridge', ...links], this.#bridgeNamespace)
+    // Use static ARP entries, because all namespaces share one table of 1,024 dynamic entries,
+    // which 33 hosts would overflow.
     const neighbours = this.#hosts.map(({ address, mac }) => {
       return `neigh add ${address} lladdr ${mac} dev wire nud permanent`
     })
     for (const { name, address } of this.#hosts) {
-      const own = ['link set lo up', `address add ${address}/24 dev wire`, 'link set wire up']
-      ip([...own, ...neighbours], name)
+      const setup = ['link set lo up', `address add ${address}/24 dev wire`, 'link set wire up']
+      ip([...setup, ...neighbours], name)
     }
   }
 
   get #names() {
-    return [this.#hub, ...this.#hosts.map(({ name }) => name)]
+    return [this.#bridgeNamespace, ...this.#hosts.map(({ name }) => name)]
   }
 
   start = (id, seed) => {
     const isFree = ({ agent }) => agent === undefined || agent.child.signalCode !== null
     const host = this.#hosts.find(isFree)
-    ip([`link set ${host.port} master hub`], this.#hub)
+    ip([`link set ${host.port} master hub`], this.#bridgeNamespace)
     const flags = ['--id', id, '--bind', `${host.address}:7946`, ...(seed ? ['--seed', seed] : [])]
-    const program = [process.execPath, this.#main, 'agent', '--json', ...flags]
-    // Each would warn that it has no key.
+    const program = [process.execPath, this.#cliPath, 'agent', '--json', ...flags]
+    // Discard stderr, because every agent warns that it has no encryption key.
     return (host.agent = new MemberProcess(
       id,
       'ip',
@@ -72,10 +74,12 @@ class Network {
     ))
   }
 
-  /** From now on nothing reaches the agent's host, and nothing leaves it. */
+  /**
+   * Detaches the agent's host from the bridge, which drops all of its traffic in both directions.
+   */
   unplug = (agent) => {
     const { port } = this.#hosts.find((host) => host.agent === agent)
-    ip([`link set ${port} nomaster`], this.#hub)
+    ip([`link set ${port} nomaster`], this.#bridgeNamespace)
   }
 
   remove() {
@@ -83,9 +87,12 @@ class Network {
   }
 }
 
-/** Has `work` do something to a cluster of `nodes` hosts. It resolves with lists of times, by name. */
-async function onHosts(nodes, main, work) {
-  const network = new Network(nodes, main)
+/**
+ * Starts a cluster of `nodes` hosts and summarises the detection times that `work` returns. `work`
+ * must resolve with an object that maps each label to a list of times.
+ */
+async function measureOnHosts(nodes, cliPath, work) {
+  const network = new BridgedHosts(nodes, cliPath)
   const cluster = new ProcessCluster(network.start)
   try {
     network.build()
@@ -105,47 +112,51 @@ async function onHosts(nodes, main, work) {
 }
 
 /**
- * @param {{ nodes?: number, earlyKills?: number, kills?: number, pairs?: number, most?: number,
- *   masses?: number, few?: number, unplugs?: number }} sizes
+ * @param {{ nodes?: number, earlyKills?: number, kills?: number, pairs?: number, massNodes?: number,
+ *   massKills?: number, unplugNodes?: number, unplugs?: number }} sizes
  */
 export async function benchHosts(sizes = {}) {
   const { nodes = 32, earlyKills = 40, kills = 100, pairs = 10 } = sizes
-  const { most = 63, masses = 3, few = 16, unplugs = 30 } = sizes
-  if (process.getuid?.() !== 0) throw new Error('only root may make network namespaces')
-  const killed = await onHosts(nodes, CLI_PATH, async (cluster) => ({
-    [`1 of ${nodes} killed, in the first minute`]: await cluster.measureDetection({
+  const { massNodes = 63, massKills = 3, unplugNodes = 16, unplugs = 30 } = sizes
+  if (process.getuid?.() !== 0)
+    throw new Error('cannot create network namespaces; run this benchmark as root')
+  const killed = await measureOnHosts(nodes, CLI_PATH, async (cluster) => ({
+    [`1 of ${nodes} processes killed, in a new cluster`]: await cluster.measureDetection({
       rounds: earlyKills,
     }),
-    [`1 of ${nodes} killed, later`]: await cluster.measureDetection({ rounds: kills }),
+    [`1 of ${nodes} processes killed`]: await cluster.measureDetection({ rounds: kills }),
   }))
-  const ofTwo = await onHosts(2, CLI_PATH, async (cluster) => ({
-    '1 of 2 killed': await cluster.measureDetection({ rounds: pairs }),
+  const pairKilled = await measureOnHosts(2, CLI_PATH, async (cluster) => ({
+    '1 of 2 processes killed': await cluster.measureDetection({ rounds: pairs }),
   }))
-  const ofMany = await onHosts(most, CLI_PATH, async (cluster) => ({
-    // So many starts on few cores make all members slow to accuse, for some seconds.
-    [`${most - 3} of ${most} killed`]: await cluster.measureDetection({
-      rounds: masses,
-      count: most - 3,
-      restMs: 100 * most,
+  const massKilled = await measureOnHosts(massNodes, CLI_PATH, async (cluster) => ({
+    // Wait between rounds, because starting this many processes on a few cores slows down failure
+    // detection for several seconds.
+    [`${massNodes - 3} of ${massNodes} processes killed`]: await cluster.measureDetection({
+      rounds: massKills,
+      count: massNodes - 3,
+      restMs: 100 * massNodes,
     }),
   }))
-  const unplug = (title, main) => {
-    return onHosts(few, main, async (cluster, network) => ({
+  const unplug = (title, cliPath) => {
+    return measureOnHosts(unplugNodes, cliPath, async (cluster, network) => ({
       [title]: await cluster.measureDetection({ rounds: unplugs, remove: network.unplug }),
     }))
   }
   const unplugged = await Promise.all([
-    unplug(`1 of ${few} unplugged`, CLI_PATH),
-    existsSync(RELEASED_MAIN) ? unplug(`  the same with ${RELEASE}`, RELEASED_MAIN) : [],
+    unplug(`1 of ${unplugNodes} hosts disconnected`, CLI_PATH),
+    existsSync(RELEASED_CLI_PATH)
+      ? unplug(`1 of ${unplugNodes} hosts disconnected, first release`, RELEASED_CLI_PATH)
+      : [],
   ])
-  return [...killed, ...ofTwo, ...ofMany, ...unplugged.flat()]
+  return [...killed, ...pairKilled, ...massKilled, ...unplugged.flat()]
 }
 
 export function describeHosts(rows) {
-  return table('hosts of their own: known to the last survivor after', [
-    ['', 'p50 ms', 'p99 ms', 'rounds', 'healthy declared dead'],
+  return table('Time until every survivor has detected the failure', [
+    ['Failure', 'Median (ms)', 'p99 (ms)', 'Trials', 'Healthy members declared faulty'],
     ...rows.map(({ name, p50Ms, p99Ms, rounds, falseFaulty }) => {
-      return [name, ...[p50Ms, p99Ms, rounds, falseFaulty].map((figure) => figure.toFixed(0))]
+      return [name, ...[p50Ms, p99Ms, rounds, falseFaulty].map((value) => formatNumber(value))]
     }),
   ])
 }

@@ -1,34 +1,36 @@
-// What it costs to pass an HTTP request on to its owner, beside a plain proxy: one run, by turns.
+// Measures the latency that forwarding an HTTP request to its owner adds, compared with a plain
+// proxy. The requests alternate between the routes, so that all routes see the same machine load.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { Agent, request } from 'node:http'
-import { median, table } from './report.js'
+import { formatNumber, median, table } from './report.js'
 
-/** Rounds that are not counted. */
-const WARM_UP = 200
-const KINDS = [
+/** Number of initial rounds that are excluded from the results. */
+const WARM_UP_ROUNDS = 200
+const REQUESTS = [
   ['GET', 0],
   ['POST', 1_024],
   ['POST', 102_400],
 ]
 
-function ask(agent, address, method, body) {
+function sendRequest(agent, address, method, body) {
   const [host, port] = address.split(':')
   return new Promise((resolve, reject) => {
-    const out = request({ host, port, method, path: '/x', agent }, (answer) => {
-      answer.resume().on('end', () => resolve(answer.statusCode))
+    const outgoing = request({ host, port, method, path: '/x', agent }, (response) => {
+      response.resume().on('end', () => resolve(response.statusCode))
     })
-    out.on('error', reject).end(body)
+    outgoing.on('error', reject).end(body)
   })
 }
 
-/** Asks each address once; resolves with the milliseconds that each has taken. */
-async function byTurns(ways, once) {
+/** Sends one request over each route, and resolves with the latencies in milliseconds. */
+async function timeEachRoute(routes, send) {
   const times = []
-  for (const [way, address] of Object.entries(ways)) {
+  for (const [route, address] of Object.entries(routes)) {
     const before = performance.now()
-    const status = await once(address)
-    if (status !== 200) throw new Error(`${way}: answered with ${status}`)
+    const status = await send(address)
+    if (status !== 200)
+      throw new Error(`the request over route "${route}" failed with status ${status}`)
     times.push(performance.now() - before)
   }
   return times
@@ -43,19 +45,23 @@ export async function benchHttp({ count = 2_000 } = {}) {
     return (await once(child, 'message'))[0]
   }
   const owner = await start('owner')
-  const passer = await start('passer', owner.endpoint)
+  const forwarder = await start('forwarder', owner.endpoint)
   const proxy = await start('proxy', owner.address)
   const agent = new Agent({ keepAlive: true })
-  const ways = { direct: owner.address, gyre: passer.address, proxy: proxy.address }
+  const routes = { direct: owner.address, gyre: forwarder.address, proxy: proxy.address }
   const rows = []
-  for (const [method, length] of KINDS) {
+  for (const [method, length] of REQUESTS) {
     const body = length === 0 ? undefined : Buffer.alloc(length)
     const rounds = []
-    for (let i = 0; i < count + WARM_UP; i++) {
-      rounds.push(await byTurns(ways, (address) => ask(agent, address, method, body)))
+    for (let i = 0; i < count + WARM_UP_ROUNDS; i++) {
+      rounds.push(
+        await timeEachRoute(routes, (address) => sendRequest(agent, address, method, body)),
+      )
     }
-    const times = rounds.slice(WARM_UP)
-    const [direct, gyre, plain] = [0, 1, 2].map((way) => median(times.map((round) => round[way])))
+    const times = rounds.slice(WARM_UP_ROUNDS)
+    const [direct, gyre, plain] = [0, 1, 2].map((route) =>
+      median(times.map((round) => round[route])),
+    )
     const [hopMs, proxyHopMs] = [gyre - direct, plain - direct]
     rows.push({ method, length, directMs: direct, gyreMs: gyre, proxyMs: plain, hopMs, proxyHopMs })
   }
@@ -68,19 +74,17 @@ export async function benchHttp({ count = 2_000 } = {}) {
 }
 
 export function describeHttp(rows) {
-  const ms = (value) => value.toFixed(2)
-  const lines = table('HTTP through a member that is not the owner, p50 ms; loopback', [
-    ['request', 'direct', 'gyre/http', 'http-proxy-3', 'hop ÷ hop'],
-    ...rows.map((row) => [
-      `${row.method} ${row.length} B`,
-      ms(row.directMs),
-      ms(row.gyreMs),
-      ms(row.proxyMs),
-      (row.hopMs / row.proxyHopMs).toFixed(2),
+  return table('Median latency of an HTTP request', [
+    [
+      'Request',
+      'Direct (ms)',
+      'Through gyre (ms)',
+      'Through http-proxy-3 (ms)',
+      'Added latency, gyre / proxy',
+    ],
+    ...rows.map(({ method, length, directMs, gyreMs, proxyMs, hopMs, proxyHopMs }) => [
+      length === 0 ? method : `${method}, ${length / 1_024} KiB`,
+      ...[directMs, gyreMs, proxyMs, hopMs / proxyHopMs].map((value) => formatNumber(value, 2)),
     ]),
   ])
-  return [
-    ...lines,
-    '  http-proxy-3 knows one address; gyre finds the owner, which tells that it has taken a POST.',
-  ]
 }

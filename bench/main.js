@@ -6,6 +6,7 @@
 // and the table in README.md. `--tiny` uses sizes that only show whether a benchmark runs.
 import { parseArgs } from 'node:util'
 import { BENCHMARKS } from './benchmarks.js'
+import { printTables } from './report.js'
 import { describeEnvironment, saveRun } from './results.js'
 
 const DEFAULT_BENCHMARKS = [
@@ -14,7 +15,7 @@ const DEFAULT_BENCHMARKS = [
   'forward',
   'start',
   'http',
-  'seal',
+  'encryption',
   'simulator',
   'agents',
   'stopped',
@@ -40,7 +41,7 @@ const run = { environment: describeEnvironment() }
 for (const name of names) {
   const { measure, describe, tiny } = BENCHMARKS[name]
   run[name] = await measure(values.tiny ? tiny : {})
-  if (!values.json) console.log(describe(run[name]).join('\n'))
+  if (!values.json) printTables(describe(run[name]))
 }
 if (values.json) console.log(JSON.stringify(run))
 if (values.save) console.error(`saved to ${await saveRun(run)}; run "npm run docs" to publish it`)

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 
 const MAIN = fileURLToPath(new URL('../dist/lib/cli/main.js', import.meta.url))
-/** Below the range from which Linux picks the ports of outgoing connections. */
+/** First port to bind. It is below the ephemeral range that Linux uses for outgoing connections. */
 const FIRST_PORT = 26_000
 const STABLE_SECONDS = 10
 

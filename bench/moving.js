@@ -1,22 +1,23 @@
-// What requests feel while slots move all the time: members join, leave and change their weights, and every
-// slot has a loop whose start and end take time. Counts loops that run on two members at once.
+// Measures request latency and failures during continuous rebalancing, while members join, leave
+// and change their weights. Every slot has a worker, and handoffs are deliberately slow. The
+// benchmark also counts the times that the worker of one slot runs on two members at once.
 import { joinCluster } from 'gyre'
-import { percentile, sleep, table } from './report.js'
+import { formatNumber, percentile, sleep, table } from './report.js'
 
 const SLOTS = 128
 const random = (from, to) => from + (to - from) * Math.random()
 
-/** Members of one process, on real sockets. */
-class Members {
+/** A cluster whose members all run in this process and communicate over real sockets. */
+class ChurningCluster {
   running = new Set()
   doubles = 0
   conflicts = 0
   all = []
-  made = 0
+  nextId = 0
 
   async join() {
     const seeds = this.all.slice(0, 2).map(({ self }) => self.endpoint)
-    const cluster = await joinCluster({ id: `m${this.made++}`, seeds })
+    const cluster = await joinCluster({ id: `m${this.nextId++}`, seeds })
     const ring = cluster.ring('bench', { slots: SLOTS })
     ring.on('conflict', () => void this.conflicts++)
     ring.on('prepare', () => sleep(random(0, 20)))
@@ -33,14 +34,17 @@ class Members {
     this.all.push(cluster)
   }
 
-  /** Joins, leaves or weighs, at random; the first two members stay. Returns how often. */
-  async change(until) {
+  /**
+   * Adds, removes or reweights a random member repeatedly until the deadline, and returns the
+   * number of changes. The first two members never leave, because they send the requests.
+   */
+  async churn(deadline) {
     let changes = 0
-    for (; Date.now() < until; changes++) {
+    for (; Date.now() < deadline; changes++) {
       await sleep(random(300, 1_500))
-      const what = Math.random()
-      if (what < 0.25 && this.all.length < 6) await this.join()
-      else if (what < 0.5 && this.all.length > 3) await this.all.pop().leave()
+      const choice = Math.random()
+      if (choice < 0.25 && this.all.length < 6) await this.join()
+      else if (choice < 0.5 && this.all.length > 3) await this.all.pop().leave()
       else {
         const one = this.all[Math.floor(random(0, this.all.length))]
         one.setTraits({ weight: random(0.5, 2.5) })
@@ -49,11 +53,11 @@ class Members {
     return changes
   }
 
-  async ask(from, until) {
+  async sendRequests(from, deadline) {
     const ring = from.ring('bench')
     const times = []
     let failed = 0
-    while (Date.now() < until) {
+    while (Date.now() < deadline) {
       const before = performance.now()
       await ring.forward('echo', `key ${Math.random()}`, Buffer.from('x')).catch(() => failed++)
       times.push(performance.now() - before)
@@ -64,22 +68,22 @@ class Members {
 }
 
 export async function benchMoving({ seconds = 45 } = {}) {
-  const members = new Members()
+  const members = new ChurningCluster()
   for (let i = 0; i < 3; i++) await members.join()
   await Promise.all(members.all.map((cluster) => cluster.ring('bench').settled()))
-  const until = Date.now() + 1_000 * seconds
-  const [changes, ...asked] = await Promise.all([
-    members.change(until),
-    ...members.all.slice(0, 2).map((from) => members.ask(from, until)),
+  const deadline = Date.now() + 1_000 * seconds
+  const [changes, ...clients] = await Promise.all([
+    members.churn(deadline),
+    ...members.all.slice(0, 2).map((from) => members.sendRequests(from, deadline)),
   ])
   await Promise.all(members.all.map((cluster) => cluster.leave()))
-  const times = asked.flatMap((one) => one.times)
+  const times = clients.flatMap((one) => one.times)
   const { doubles, conflicts } = members
   return {
     seconds,
     changes,
     requests: times.length,
-    failed: asked.reduce((sum, one) => sum + one.failed, 0),
+    failed: clients.reduce((sum, one) => sum + one.failed, 0),
     p50Ms: percentile(times, 0.5),
     p99Ms: percentile(times, 0.99),
     doubles,
@@ -87,14 +91,15 @@ export async function benchMoving({ seconds = 45 } = {}) {
   }
 }
 
-export function describeMoving(figures) {
-  const { seconds, changes, requests, failed, p50Ms, p99Ms, doubles, conflicts } = figures
-  return table(`${changes} joins, leaves and new weights in ${seconds} s`, [
-    ['requests', String(requests)],
-    ['  failed', String(failed)],
-    ['  p50 ms', p50Ms.toFixed(2)],
-    ['  p99 ms', p99Ms.toFixed(2)],
-    ['loops on two members at once', String(doubles)],
-    ['conflicts', String(conflicts)],
+export function describeMoving(results) {
+  const { seconds, changes, requests, failed, p50Ms, p99Ms, doubles, conflicts } = results
+  return table(`${changes} joins, leaves and weight changes in ${seconds} s`, [
+    ['Measurement', 'Result'],
+    ['Requests', formatNumber(requests)],
+    ['Failed requests', String(failed)],
+    ['Latency, median (ms)', p50Ms.toFixed(2)],
+    ['Latency, p99 (ms)', p99Ms.toFixed(2)],
+    ['Workers that ran on two members at once', String(doubles)],
+    ['Ownership conflicts', String(conflicts)],
   ])
 }

@@ -1,6 +1,5 @@
-// How smoothly the page of `gyre/observe` shows a large cluster, in Chromium:
-//     npm run bench -- page
-// A server answers as a member of 1,000 would, with a ring of 65,536 slots of which some move each second.
+// Measures the frame rate of the status page in Chromium while it shows a large cluster. A mock
+// admin server reports 1,000 members and a ring of 65,536 slots, some of which move every second.
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { chromium } from 'playwright-core'
@@ -8,11 +7,14 @@ import { joinCluster } from '../dist/lib/index.js'
 import { median, sleep, table } from './report.js'
 
 const PAGE = new URL('../dist/lib/adapters/observe/page.html', import.meta.url)
-/** A frame that comes later than this is seen as a stutter. */
-const LATE_MS = 50
+/** Interval between two frames above which a user notices a stutter. */
+const STUTTER_MS = 50
 
-/** What a member would tell of so many others; each call tells of other owners. */
-async function tellerOf(members, slots) {
+/**
+ * Creates mock admin API responses for a large cluster. Each call of `status` moves some slots to
+ * other owners.
+ */
+async function createMockApi(members, slots) {
   const cluster = await joinCluster({ id: 'm0', bind: '127.0.0.1:0' })
   const ring = cluster.ring('jobs', { slots: 64 })
   await ring.settled()
@@ -21,15 +23,15 @@ async function tellerOf(members, slots) {
   const [self] = status.members
   const ids = Array.from({ length: members }, (_, i) => `m${i}`)
   const owners = Array.from({ length: slots }, (_, i) => i % members)
-  let told = 0
+  let calls = 0
   return {
     status: () => {
-      told++
-      for (let i = 0; i < slots / 64; i++) owners[(i * 64 + told) % slots] = (i + told) % members
+      calls++
+      for (let i = 0; i < slots / 64; i++) owners[(i * 64 + calls) % slots] = (i + calls) % members
       const owned = Array.from({ length: members }, () => 0)
       for (const owner of owners) owned[owner]++
       const all = ids.map((id, i) => {
-        return { ...self, id, isSelf: i === 0, state: (i + told) % 50 === 0 ? 'suspect' : 'alive' }
+        return { ...self, id, isSelf: i === 0, state: (i + calls) % 50 === 0 ? 'suspect' : 'alive' }
       })
       const shares = ids.map((id, i) => ({ id, owned: owned[i], due: slots / members }))
       const [first] = status.rings
@@ -41,11 +43,11 @@ async function tellerOf(members, slots) {
 }
 
 export async function benchPage({ members = 1_000, slots = 65_536, seconds = 20 } = {}) {
-  const teller = await tellerOf(members, slots)
+  const api = await createMockApi(members, slots)
   const server = createServer((request, response) => {
-    const answers = { '/status': teller.status, '/rings/jobs': teller.map }
-    const answer = { ...answers, '/agreement': teller.agreement }[request.url]
-    if (answer !== undefined) return response.end(JSON.stringify(answer()))
+    const routes = { '/status': api.status, '/rings/jobs': api.map }
+    const respond = { ...routes, '/agreement': api.agreement }[request.url]
+    if (respond !== undefined) return response.end(JSON.stringify(respond()))
     if (request.url !== '/') return response.writeHead(404).end()
     return response.writeHead(200, { 'content-type': 'text/html' }).end(readFileSync(PAGE))
   })
@@ -81,7 +83,7 @@ export async function benchPage({ members = 1_000, slots = 65_536, seconds = 20 
       p50: median(gaps),
       p99: sorted[Math.floor(0.99 * sorted.length)],
       longest: sorted.at(-1),
-      late: gaps.filter((gap) => gap > LATE_MS).length / seconds,
+      late: gaps.filter((gap) => gap > STUTTER_MS).length / seconds,
     }
   } finally {
     await browser.close()
@@ -92,8 +94,14 @@ export async function benchPage({ members = 1_000, slots = 65_536, seconds = 20 
 
 export function describePage({ members, slots, frames, p50, p99, longest, late }) {
   const ms = [p50, p99, longest].map((one) => one.toFixed(0))
-  return table(`the page with ${members} members and ${slots} slots, which change each second`, [
-    ['frames a second', 'ms between two: p50', 'p99', 'longest', `over ${LATE_MS} ms, a second`],
+  return table(`Status page with ${members} members and ${slots} slots`, [
+    [
+      'Frames/s',
+      'Median frame (ms)',
+      'p99 frame (ms)',
+      'Longest frame (ms)',
+      `Frames over ${STUTTER_MS} ms per second`,
+    ],
     [frames.toFixed(0), ...ms, late.toFixed(1)],
   ])
 }

@@ -1,8 +1,8 @@
-// Small things that every benchmark needs: statistics, and tables for a terminal.
+// Helpers that the benchmarks share for waiting, statistics and printing tables.
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** A port that was free a moment ago. */
+/** Returns a TCP port that was free when this function checked it. */
 export async function freePort() {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -13,17 +13,17 @@ export async function freePort() {
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 
-export function percentile(values, part) {
+export function percentile(values, fraction) {
   const sorted = [...values].sort((a, b) => a - b)
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))]
+  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))]
 }
 
 export function median(values) {
   return percentile(values, 0.5)
 }
 
-/** Lines of a table; the first row is its head, the first column its names. */
-export function table(title, rows) {
+/** Formats a table as aligned lines of text for a terminal. */
+function formatTable({ title, rows }) {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
   const line = (row) => {
     const cells = row.map((cell, i) =>
@@ -34,7 +34,19 @@ export function table(title, rows) {
   return ['', title, ...rows.map(line)]
 }
 
-/** Seconds of CPU that this process has used. */
+/**
+ * Creates a table whose first row is the header and whose first column holds the row labels. The
+ * table is returned in a list, because a benchmark reports its results as a list of tables.
+ */
+export function table(title, rows) {
+  return [{ title, rows }]
+}
+
+export function printTables(tables) {
+  console.log(tables.flatMap(formatTable).join('\n'))
+}
+
+/** Returns the CPU time that this process has used, in seconds. */
 export function cpuSeconds() {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6

@@ -1,16 +1,19 @@
-// What a message in a datagram costs its sender and receiver, with and without an open ring. Rings
-// follow the members, but a mere message should not make them look at the members again. In virtual
-// time, so that only code is measured.
+// Measures the CPU cost of a datagram for its sender and receiver, with and without an open ring. A
+// ring is recomputed when the membership changes, but an ordinary message must not trigger that
+// work. The benchmark runs in the simulator, so the results include only gyre's code and no I/O.
 import { simulate } from 'gyre/sim'
-import { cpuSeconds, median, table } from './report.js'
+import { cpuSeconds, formatNumber, median, table } from './report.js'
 
-/** CPU microseconds a datagram, from one member to another of `nodes`. */
-async function perDatagram(nodes, slots, count, rounds) {
+/**
+ * Returns the CPU time in microseconds to send and receive one datagram in a cluster of `nodes`
+ * members.
+ */
+async function measureDatagram(nodes, slots, count, rounds) {
   const body = Buffer.alloc(64)
   return simulate({ nodes, limitMs: 1e9 }, async (world) => {
     const clusters = await world.joinAll()
     await world.until(() => clusters.every(({ members }) => members.length === nodes), 120_000)
-    const rings = slots > 0 ? clusters.map((one) => one.ring('bench', { slots })) : []
+    const rings = slots > 0 ? clusters.map((cluster) => cluster.ring('bench', { slots })) : []
     await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 120_000 })))
     const [from, to] = clusters
     let received = 0
@@ -19,9 +22,9 @@ async function perDatagram(nodes, slots, count, rounds) {
     for (let round = 0; round <= rounds; round++) {
       const before = cpuSeconds()
       for (let i = 0; i < count; i++) await from.send(to.id, 'bench', body)
-      const wanted = (round + 1) * count
-      await world.until(() => received >= wanted, 60_000)
-      // The first round only warms up.
+      const expected = (round + 1) * count
+      await world.until(() => received >= expected, 60_000)
+      // The first round is a warm-up and is not recorded.
       if (round > 0) times.push(((cpuSeconds() - before) * 1e6) / count)
     }
     return median(times)
@@ -37,18 +40,18 @@ export async function benchRingRefresh({
 } = {}) {
   const rows = []
   for (const nodes of sizes) {
-    const without = await perDatagram(nodes, 0, count, rounds)
-    const withRing = await perDatagram(nodes, slots, count, rounds)
+    const without = await measureDatagram(nodes, 0, count, rounds)
+    const withRing = await measureDatagram(nodes, slots, count, rounds)
     rows.push({ nodes, slots, without, withRing, times: withRing / without })
   }
   return { rows }
 }
 
 export function describeRingRefresh({ rows }) {
-  return table('a datagram, CPU µs, sender and receiver together', [
-    ['', 'no ring', 'with a ring', 'times'],
+  return table('CPU time to send and receive one datagram', [
+    ['Cluster', 'Without a ring (µs)', 'With a ring (µs)', 'Ratio'],
     ...rows.map(({ nodes, slots, without, withRing, times }) => [
-      `${nodes} members, ${slots} slots`,
+      `${nodes} members, ${formatNumber(slots)} slots`,
       without.toFixed(0),
       withRing.toFixed(0),
       times.toFixed(2),

@@ -1,33 +1,40 @@
-// Look-ups and updates of the ring, beside npm's hashring (its cache off) and consistent-hash, in
-// one run. Figures are per second of CPU.
+// Measures key lookups and membership updates of the hash ring. Lookups are compared with the npm
+// packages hashring (with its cache disabled) and consistent-hash. All rates are per second of CPU
+// time.
 import ConsistentHash from 'consistent-hash'
 import { createRequire } from 'node:module'
 import { Ring } from 'gyre/ring'
-import { cpuSeconds, median, table } from './report.js'
+import { cpuSeconds, formatNumber, median, table } from './report.js'
 
 const HashRing = createRequire(import.meta.url)('hashring')
 
-/** Distinct short keys, as services have them: 6–8 characters. */
+/** Returns distinct keys of 6 to 8 characters, which is typical for a service. */
 function shortKeys(count) {
   return Array.from({ length: count }, (_, i) => `user:${i.toString(36)}`)
 }
 
-/** Flat, as keys are that came over a network: V8 would keep those of a template as joined pieces. */
+/**
+ * Returns keys of 25 characters as flat strings, like keys that arrive from the network. V8 would
+ * otherwise store the result of the template literal as a rope of substrings.
+ */
 function longKeys(count) {
   return Array.from({ length: count }, (_, i) => {
     return Buffer.from(`tenant-17/session-${String(i).padStart(7, '0')}`).toString('latin1')
   })
 }
 
-/** Look-ups per CPU second: best and median of several rounds, since the machine is shared. */
-function rate(owner, keys, rounds, passes) {
+/**
+ * Measures lookups per CPU second. Returns the best and the median (`middle`) of several rounds,
+ * because other programs may disturb a single round.
+ */
+function measureLookups(owner, keys, rounds, passes) {
   const rates = []
   for (let round = 0; round < rounds; round++) {
     const before = cpuSeconds()
     let found = 0
     for (let pass = 0; pass < passes; pass++) found += lookUpAll(owner, keys)
     rates.push(found / (cpuSeconds() - before))
-    if (found !== keys.length * passes) throw new Error('every key has an owner')
+    if (found !== keys.length * passes) throw new Error('a lookup returned no owner')
   }
   return { best: Math.max(...rates), middle: median(rates) }
 }
@@ -45,32 +52,32 @@ export function benchRing(sizes = {}) {
   const ring = new Ring()
   ring.update(names.map((id) => ({ id })))
   const hashring = new HashRing(names)
-  // A maximum size of 0 makes it throw, so its cache is replaced by one that keeps nothing.
+  // hashring throws if its cache size is 0, so replace the cache with one that stores nothing.
   hashring.cache = { get: () => undefined, set: () => {} }
   const consistent = new ConsistentHash()
   for (const name of names) consistent.add(name)
   const [short, long] = [shortKeys(count), longKeys(count)]
   const scale = Math.max(1, Math.round(2_000_000 / count))
   const owners = {
-    gyre: { look: (key) => ring.owner(key), passes: scale },
-    hashring: { look: (key) => hashring.get(key), passes: Math.max(1, scale >> 5) },
-    consistentHash: { look: (key) => consistent.get(key), passes: Math.max(1, scale >> 2) },
+    gyre: { lookUp: (key) => ring.owner(key), passes: scale },
+    hashring: { lookUp: (key) => hashring.get(key), passes: Math.max(1, scale >> 5) },
+    consistentHash: { lookUp: (key) => consistent.get(key), passes: Math.max(1, scale >> 2) },
   }
-  const of = ({ look, passes }, keys) => rate(look, keys, rounds, passes)
-  const figures = {
-    lookups: of(owners.gyre, short),
-    hashring: of(owners.hashring, short),
-    consistentHash: of(owners.consistentHash, short),
-    lookups25: of(owners.gyre, long),
-    hashring25: of(owners.hashring, long),
-    consistentHash25: of(owners.consistentHash, long),
+  const measure = ({ lookUp, passes }, keys) => measureLookups(lookUp, keys, rounds, passes)
+  const results = {
+    lookups: measure(owners.gyre, short),
+    hashring: measure(owners.hashring, short),
+    consistentHash: measure(owners.consistentHash, short),
+    lookups25: measure(owners.gyre, long),
+    hashring25: measure(owners.hashring, long),
+    consistentHash25: measure(owners.consistentHash, long),
   }
   return large
-    ? { ...figures, ...benchChange(1_000, 65_536), unequal: benchUnequal(1_000, 65_536) }
-    : figures
+    ? { ...results, ...benchChange(1_000, 65_536), unequal: benchUnequal(1_000, 65_536) }
+    : results
 }
 
-/** One join and one leave in a large ring, in CPU milliseconds. */
+/** Measures the CPU time in milliseconds to add a member to a large ring and to remove it. */
 function benchChange(members, slots) {
   const names = Array.from({ length: members }, (_, i) => ({ id: `member-${i}` }))
   const ring = new Ring({ slots })
@@ -85,39 +92,46 @@ function benchChange(members, slots) {
     joins.push(timed(() => ring.update([...names, { id: `joiner-${i}` }])))
     leaves.push(timed(() => ring.update(names)))
   }
-  // The same change in slices, as a cluster makes it: how long the longest one blocks the event loop.
+  // A cluster applies an update incrementally. Measure how long the longest step blocks the event
+  // loop.
   let sliceMs = 0
   for (let i = 0; i < 5; i++) {
     const members = i % 2 === 0 ? [...names, { id: 'sliced' }] : names
     const change = ring.updating(members)
-    for (let over = false; !over;) {
+    for (let isDone = false; !isDone;) {
       const before = cpuSeconds()
-      over = change.next().done === true
+      isDone = change.next().done === true
       sliceMs = Math.max(sliceMs, 1_000 * (cpuSeconds() - before))
     }
   }
   return { joinMs: median(joins), leaveMs: median(leaves), sliceMs, ringBytes: bytesOf(ring) }
 }
 
-/** Members of five weights, three owners a slot: the first computation, and one more member, in CPU milliseconds. */
+/**
+ * Measures the CPU time in milliseconds to compute a ring with five different weights and three
+ * replicas per slot, and to add one member to that ring.
+ */
 function benchUnequal(members, slots) {
-  const weighed = Array.from({ length: members }, (_, i) => ({ id: `m-${i}`, weight: 1 + (i % 5) }))
+  const weighted = Array.from({ length: members }, (_, i) => ({
+    id: `m-${i}`,
+    weight: 1 + (i % 5),
+  }))
   const ring = new Ring({ slots, replicas: 3 })
   const timed = (list) => {
     const before = cpuSeconds()
     ring.update(list)
     return 1_000 * (cpuSeconds() - before)
   }
-  const firstMs = timed(weighed)
+  const firstMs = timed(weighted)
   const joins = []
   for (let i = 0; i < 9; i++) {
-    joins.push(timed([...weighed, { id: `joiner-${i}` }]))
-    ring.update(weighed)
+    joins.push(timed([...weighted, { id: `joiner-${i}` }]))
+    ring.update(weighted)
   }
   return { firstMs, joinMs: median(joins) }
 }
 
-/** What the typed arrays of a ring take, those of its ranking included. */
+/** Returns the total size in bytes of all typed arrays that are reachable from `value`. */
 function bytesOf(value, seen = new Set()) {
   if (typeof value !== 'object' || value === null || seen.has(value)) return 0
   seen.add(value)
@@ -125,40 +139,30 @@ function bytesOf(value, seen = new Set()) {
   return Object.values(value).reduce((sum, part) => sum + bytesOf(part, seen), 0)
 }
 
-export function describeRing(figures) {
-  const m = (value) => `${(value / 1e6).toFixed(2)} M/s`
-  const { joinMs, leaveMs, sliceMs, ringBytes, unequal } = figures
-  const row = (name, { middle, best }, gyre) => {
-    const times = gyre === undefined ? '' : `${(gyre.middle / middle).toFixed(1)} ×`
-    return [name, m(middle), m(best), times]
-  }
-  const { lookups, hashring, consistentHash, lookups25, hashring25, consistentHash25 } = figures
-  const rows = [
-    ['', 'median', 'best', 'gyre is'],
-    row('gyre, keys of 6–8 characters', lookups),
-    row('npm hashring 3.2, cache off', hashring, lookups),
-    row('npm consistent-hash 1.2', consistentHash, lookups),
-    row('gyre, keys of 25 characters', lookups25),
+export function describeRing(results) {
+  const { joinMs, leaveMs, sliceMs, ringBytes, unequal } = results
+  const row = (label, field) => [
+    label,
+    ...[results[field], results[`${field}25`]].map(({ middle }) => formatNumber(middle / 1e6, 1)),
   ]
-  // Older results have no others at this length.
-  if (hashring25 !== undefined) {
-    rows.push(row('npm hashring 3.2, cache off', hashring25, lookups25))
-    rows.push(row('npm consistent-hash 1.2', consistentHash25, lookups25))
-  }
-  const lines = table('ring look-ups: owner of a string key, 10 members, one core', rows)
-  if (joinMs === undefined) return lines
-  const change = `${joinMs.toFixed(1)} ms a join, ${leaveMs.toFixed(1)} ms a leave`
-  const slices = `the longest slice ${sliceMs.toFixed(1)} ms, ${Math.round(ringBytes / 1_024)} KiB`
-  lines.push(`  change at n = 1,000, 65,536 slots: ${change}, ${slices}`)
-  if (unequal !== undefined) {
-    const first = `first computation ${Math.round(unequal.firstMs)} ms`
-    lines.push(
-      `  with five weights and 3 replicas: ${first}, ${unequal.joinMs.toFixed(1)} ms a join`,
-    )
-  }
-  return [
-    ...lines,
-    '  The others search the next of many points for each key. gyre reads the owner of its slot from a table, which',
-    '  costs the time of a join above, and bounds what a member owns.',
-  ]
+  const lookups = table('Millions of lookups per CPU second, with 10 members', [
+    ['Library', 'Keys of 6 to 8 characters', 'Keys of 25 characters'],
+    row('gyre', 'lookups'),
+    row('consistent-hash', 'consistentHash'),
+    row('hashring, cache disabled', 'hashring'),
+  ])
+  if (joinMs === undefined) return lookups
+  const updates = table('Updating a ring of 1,000 members and 65,536 slots', [
+    ['Measurement', 'gyre'],
+    ['Adding a member (ms of CPU)', formatNumber(joinMs, 1)],
+    ['Removing a member (ms of CPU)', formatNumber(leaveMs, 1)],
+    ['Longest step of an incremental update (ms of CPU)', formatNumber(sliceMs, 1)],
+    ['Memory (KiB)', formatNumber(ringBytes / 1_024)],
+    [
+      'Initial computation with 5 weights and 3 replicas (ms of CPU)',
+      formatNumber(unequal.firstMs),
+    ],
+    ['Adding a member with 5 weights and 3 replicas (ms of CPU)', formatNumber(unequal.joinMs, 1)],
+  ])
+  return [...lookups, ...updates]
 }

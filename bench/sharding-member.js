@@ -1,16 +1,16 @@
-// One process of the bench `sharding`: `gyre` or `effect`, with the options of that library as JSON. Each key has one
-// owner, which counts in memory.
+// A member process for the `sharding` benchmark. The arguments are the library (`gyre` or `effect`)
+// and its options as JSON. The owner of each key keeps a counter for that key in memory.
 import { joinCluster } from 'gyre'
 
 const [library, json] = process.argv.slice(2)
 const options = JSON.parse(json)
 
-/** The service with gyre, as in README.md. */
-async function startGyre({ id, port, seeds, options: ofRing }) {
+/** Starts the counter service with gyre. */
+async function startGyre({ id, port, seeds, options: ringOptions }) {
   const cluster = await joinCluster({ id, bind: `127.0.0.1:${port}`, seeds })
   process.once('SIGTERM', () => void cluster.leave().then(() => process.exit()))
   const sums = new Map()
-  const ring = cluster.ring('counters', ofRing)
+  const ring = cluster.ring('counters', ringOptions)
   ring.carry({
     release: ({ slot }) => Buffer.from(JSON.stringify([...sums.get(slot)])),
     acquire: ({ slot }, state) => {
@@ -19,26 +19,26 @@ async function startGyre({ id, port, seeds, options: ofRing }) {
   })
   const [add, where] = [ring.route('add'), ring.route('where')]
   add.handle(({ key, body, own }) => {
-    const ofSlot = sums.get(own.slot)
-    const sum = (ofSlot.get(key) ?? 0) + body
-    ofSlot.set(key, sum)
+    const slotSums = sums.get(own.slot)
+    const sum = (slotSums.get(key) ?? 0) + body
+    slotSums.set(key, sum)
     return sum
   })
   where.handle(() => process.pid)
-  const waits = { timeoutMs: 60_000, idempotent: true }
+  const forwardOptions = { timeoutMs: 60_000, idempotent: true }
   return {
-    add: (key) => add.forward(key, 1, waits),
-    where: (key) => where.forward(key, null, waits),
+    add: (key) => add.forward(key, 1, forwardOptions),
+    where: (key) => where.forward(key, null, forwardOptions),
   }
 }
 
 const start = library === 'gyre' ? startGyre : (await import('./peers/counter.js')).start
 const { add, where } = await start(options)
 
-const work = {
+const commands = {
   add: ({ key }) => add(key),
   where: ({ keys }) => Promise.all(keys.map(where)),
-  /** Messages a second to these keys, one after another to each. */
+  /** Runs one sequential client per key, and returns the total number of requests per second. */
   async load({ keys, seconds }) {
     const startedAt = performance.now()
     let done = 0
@@ -49,8 +49,8 @@ const work = {
     return (1_000 * done) / (performance.now() - startedAt)
   },
 }
-process.on('message', async ({ id, does, ...given }) => {
-  process.send({ id, answer: await work[does](given) })
+process.on('message', async ({ id, command, ...args }) => {
+  process.send({ id, result: await commands[command](args) })
 })
 await where('any key')
 process.send({ ready: true })

@@ -1,58 +1,67 @@
-// One owner for each key: gyre beside @effect/cluster with PostgreSQL, which is what a TypeScript team would take else.
-// Three processes each, the same small service, on loopback.
+// Compares gyre with @effect/cluster on PostgreSQL, the closest alternative for assigning one owner
+// to each key in TypeScript. Both run the same small counter service in three processes on
+// loopback.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { noPostgres, startPostgres } from '../test/net/postgres.js'
-import { freePort, median, sleep, table } from './report.js'
+import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const MEMBER = new URL('./sharding-member.js', import.meta.url)
-/** Whether the peer is installed: `npm ci --prefix bench/peers`. */
-const hasPeer = existsSync(new URL('./peers/node_modules', import.meta.url))
-/** Keys whose owners tell whether all members agree; and enough to keep one of them busy. */
-const FEW = Array.from({ length: 24 }, (_, i) => `user ${i}`)
-const MANY = Array.from({ length: 300 }, (_, i) => `user ${i}`)
-/** Settings of the peer for a quick failover: by default it looks for dead processes once a minute. */
-const QUICK = { runnerHealthCheckInterval: 1_000, refreshAssignmentsInterval: 500 }
+/** Whether @effect/cluster has been installed with `npm ci --prefix bench/peers`. */
+const hasEffect = existsSync(new URL('./peers/node_modules', import.meta.url))
+/** Keys that are used to check whether all members agree on the owners. */
+const PROBE_KEYS = Array.from({ length: 24 }, (_, i) => `user ${i}`)
+/** Keys from which the throughput test picks up to 128 that belong to one member. */
+const LOAD_KEYS = Array.from({ length: 300 }, (_, i) => `user ${i}`)
+/**
+ * Settings that speed up the failover of @effect/cluster, which by default checks for dead
+ * processes only once a minute.
+ */
+const FAST_FAILOVER = { runnerHealthCheckInterval: 1_000, refreshAssignmentsInterval: 500 }
 
-class Member {
+class CounterProcess {
   calls = new Map()
 
   constructor(library, options) {
     this.startedAt = performance.now()
     this.child = fork(MEMBER, [library, JSON.stringify(options)], {
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       execArgv: [],
     })
-    this.gone = once(this.child, 'exit')
-    /** Milliseconds from its start until an owner has answered it. */
+    this.exited = once(this.child, 'exit')
+    /**
+     * Resolves with the time in milliseconds from the start of the process to its first response.
+     */
     this.ready = new Promise((resolve, reject) => {
-      void this.gone.then(([code]) => reject(new Error(`a process of ${library} ended: ${code}`)))
-      this.child.on('message', ({ ready, id, answer }) => {
+      void this.exited.then(([code]) =>
+        reject(new Error(`a ${library} process exited with code ${code}`)),
+      )
+      this.child.on('message', ({ ready, id, result }) => {
         if (ready) resolve(performance.now() - this.startedAt)
-        else this.calls.get(id)(answer)
+        else this.calls.get(id)(result)
       })
     })
   }
 
-  ask(does, given) {
+  call(command, args) {
     const id = this.calls.size
-    this.child.send({ id, does, ...given })
+    this.child.send({ id, command, ...args })
     return new Promise((resolve) => this.calls.set(id, resolve))
   }
 
-  /** Which of the keys this member owns, as `asker` sees it. */
-  async owned(asker, keys) {
-    const owners = await asker.ask('where', { keys })
+  /** Returns the keys that this member owns according to `observer`. */
+  async ownedKeys(observer, keys) {
+    const owners = await observer.call('where', { keys })
     return keys.filter((_, i) => owners[i] === this.child.pid)
   }
 
-  end(signal) {
+  stop(signal) {
     this.child.kill(signal)
-    return this.gone
+    return this.exited
   }
 
-  /** Milliseconds of processor time that it has used. */
+  /** CPU time that the process has used, in milliseconds. */
   get cpuMs() {
     const fields = readFileSync(`/proc/${this.child.pid}/stat`, 'utf8')
       .split(') ')
@@ -67,10 +76,12 @@ class Member {
   }
 }
 
-/** Waits until each member owns keys, and all name the same owners. */
-async function settled(members) {
+/** Waits until every member owns some keys and all members agree on the owners. */
+async function waitForAgreement(members) {
   for (;;) {
-    const views = await Promise.all(members.map((member) => member.ask('where', { keys: FEW })))
+    const views = await Promise.all(
+      members.map((member) => member.call('where', { keys: PROBE_KEYS })),
+    )
     const [first] = views
     const isSame = views.every((view) => view.join() === first.join())
     if (isSame && new Set(first).size === members.length) return
@@ -78,23 +89,27 @@ async function settled(members) {
   }
 }
 
-/** Has three members work. `optionsOf(i)`: the options of member i. */
+/**
+ * Starts three members and calls `work` with them. `optionsOf(i)` returns the options of member
+ * `i`.
+ */
 async function withMembers(library, optionsOf, work) {
   const members = []
-  const start = (i) => (members[i] = new Member(library, optionsOf(i)))
+  const start = (i) => (members[i] = new CounterProcess(library, optionsOf(i)))
   try {
-    // The peer's first process creates its tables: several at once fail.
+    // Start the first @effect/cluster process alone, because it creates the database tables and
+    // concurrent attempts to do so fail.
     if (library === 'effect') await start(0).ready
     await Promise.all([0, 1, 2].map((i) => (members[i] ?? start(i)).ready))
-    await settled(members)
+    await waitForAgreement(members)
     return await work(members, start)
   } finally {
-    await Promise.all(members.map((member) => member.end('SIGKILL')))
+    await Promise.all(members.map((member) => member.stop('SIGKILL')))
   }
 }
 
-/** Idle members, then busy ones, then some that join. */
-function working(library, optionsOf, { joins, seconds, idleSeconds }) {
+/** Measures the idle cost, the throughput and the start-up time of additional members. */
+function measureSteadyState(library, optionsOf, { joins, seconds, idleSeconds }) {
   return withMembers(library, optionsOf, async (members) => {
     await sleep(200 * idleSeconds)
     const [from, before] = [performance.now(), members.map(({ cpuMs }) => cpuMs)]
@@ -104,66 +119,70 @@ function working(library, optionsOf, { joins, seconds, idleSeconds }) {
       members.map(({ cpuMs }, i) => (100 * (cpuMs - before[i])) / elapsed),
     )
     const residentMb = median(members.map((member) => member.residentMb))
-    const keys = (await members[1].owned(members[0], MANY)).slice(0, 128)
-    await members[0].ask('load', { keys, seconds })
-    const perSecond = await members[0].ask('load', { keys, seconds })
+    const keys = (await members[1].ownedKeys(members[0], LOAD_KEYS)).slice(0, 128)
+    await members[0].call('load', { keys, seconds })
+    const perSecond = await members[0].call('load', { keys, seconds })
     const joinMs = []
     while (joinMs.length < joins) {
-      const joiner = new Member(library, optionsOf(3 + joinMs.length))
+      const joiner = new CounterProcess(library, optionsOf(3 + joinMs.length))
       joinMs.push(await joiner.ready)
-      await joiner.end('SIGTERM')
+      await joiner.stop('SIGTERM')
     }
     return { idleCpuPercent, residentMb, perSecond, joinMs }
   })
 }
 
-/** Milliseconds from the end of an owner until another process has an answer for its key. */
-function dying(library, optionsOf, kills) {
+/**
+ * Kills the owner of a key repeatedly. Returns the time in milliseconds from each kill until
+ * another process receives a response for that key.
+ */
+function measureFailover(library, optionsOf, kills) {
   return withMembers(library, optionsOf, async (members, start) => {
     const all = []
     for (;;) {
-      const [victim, asker] = [members[all.length % 3], members[(all.length + 1) % 3]]
-      // At any phase of its timers, and once keys have stopped moving to the member that came back.
+      const [victim, client] = [members[all.length % 3], members[(all.length + 1) % 3]]
+      // Wait until keys have stopped moving to the restarted member. The random delay makes the
+      // kill independent of the phase of any timer.
       await sleep(1_000 + 1_000 * Math.random())
-      const [key] = await victim.owned(asker, FEW)
+      const [key] = await victim.ownedKeys(client, PROBE_KEYS)
       const from = performance.now()
-      await victim.end('SIGKILL')
-      await asker.ask('add', { key })
+      await victim.stop('SIGKILL')
+      await client.call('add', { key })
       all.push(performance.now() - from)
       if (all.length === kills) return all
       await start((all.length - 1) % 3).ready
-      await settled(members)
+      await waitForAgreement(members)
     }
   })
 }
 
-async function ofGyre({ kills, joins, seconds, idleSeconds }) {
+async function measureGyre({ kills, joins, seconds, idleSeconds }) {
   const ports = await freePorts(3 + joins)
   const seeds = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`)
   const optionsWith = (options) => (i) => ({ id: `c${i}`, port: ports[i], seeds, options })
   const majority = optionsWith({ mode: 'majority', voters: ['c0', 'c1', 'c2'] })
   return {
-    ...(await working('gyre', optionsWith({}), { joins, seconds, idleSeconds })),
-    killMs: await dying('gyre', optionsWith({}), kills),
-    majorityKillMs: await dying('gyre', majority, kills),
+    ...(await measureSteadyState('gyre', optionsWith({}), { joins, seconds, idleSeconds })),
+    killMs: await measureFailover('gyre', optionsWith({}), kills),
+    majorityKillMs: await measureFailover('gyre', majority, kills),
   }
 }
 
-async function ofEffect({ kills, joins, seconds, idleSeconds }) {
+async function measureEffect({ kills, joins, seconds, idleSeconds }) {
   const [one, other] = [await startPostgres(), await startPostgres()]
   try {
     const optionsWith = async (database, settings) => {
       const ports = await freePorts(3 + joins)
       return (i) => ({ port: ports[i], database, settings })
     }
-    const usual = await optionsWith(one.url)
-    const figures = await working('effect', usual, { joins, seconds, idleSeconds })
-    // Mostly they wait, so both do at the same time.
+    const defaults = await optionsWith(one.url)
+    const results = await measureSteadyState('effect', defaults, { joins, seconds, idleSeconds })
+    // Both configurations run concurrently, because they spend most of their time waiting.
     const [killMs, quickKillMs] = await Promise.all([
-      dying('effect', usual, 1),
-      dying('effect', await optionsWith(other.url, QUICK), kills),
+      measureFailover('effect', defaults, 1),
+      measureFailover('effect', await optionsWith(other.url, FAST_FAILOVER), kills),
     ])
-    return { ...figures, killMs, quickKillMs }
+    return { ...results, killMs, quickKillMs }
   } finally {
     await Promise.all([one.stop(), other.stop()])
   }
@@ -176,57 +195,59 @@ async function freePorts(count) {
 }
 
 /**
- * `only`: names of those to measure.
+ * Measures the libraries that are named in `only`, or both by default.
  * @param {{ kills?: number, joins?: number, seconds?: number, idleSeconds?: number, only?: string[] }} sizes
  */
 export async function benchSharding(sizes = {}) {
   const { only = ['gyre', 'effect'] } = sizes
   const all = { kills: 4, joins: 3, seconds: 2, idleSeconds: 10, ...sizes }
-  const figures = {}
-  if (only.includes('gyre')) figures.gyre = await ofGyre(all)
-  const canRun = hasPeer && noPostgres === undefined
-  if (canRun && only.includes('effect')) figures.effect = await ofEffect(all)
-  return figures
+  const results = {}
+  if (only.includes('gyre')) results.gyre = await measureGyre(all)
+  const canRun = hasEffect && noPostgres === undefined
+  if (canRun && only.includes('effect')) results.effect = await measureEffect(all)
+  return results
 }
 
-/** Shortest and longest, in seconds: a failover may need a lock to expire, or not. */
-export function span(list) {
-  const [least, most] = [Math.min(...list), Math.max(...list)].map((ms) => (ms / 1_000).toFixed(1))
-  return least === most ? least : `${least}–${most}`
+/**
+ * Formats the range of some durations in seconds. A median would be misleading, because only some
+ * failovers have to wait for a lock to expire.
+ */
+export function formatRange(list) {
+  const [min, max] = [Math.min(...list), Math.max(...list)].map((ms) => (ms / 1_000).toFixed(1))
+  return min === max ? min : `${min}–${max}`
 }
 
-/** `isBusy`: other programs had most of the processors meanwhile. */
-export function describeSharding({ gyre, effect, isBusy }) {
-  const seconds = (list) => (median(list) / 1_000).toFixed(2)
-  const whole = (figure) => Math.round(figure).toLocaleString('en')
-  const row = (name, ours, theirs) => [name, ours, ...(effect ? [theirs(effect)] : [])]
-  const same = (name, of) => row(name, of(gyre), of)
-  const lines = table('one owner for each key, three processes, loopback', [
-    row('', 'gyre', () => '@effect/cluster 0.60, PostgreSQL'),
-    row('kill −9 of an owner: next answer, s', span(gyre.killMs), () => ''),
-    row(
-      'the same, at most one owner at any time, s',
-      span(gyre.majorityKillMs),
-      ({ killMs, quickKillMs }) => `${span(killMs)}; quick settings ${span(quickKillMs)}`,
-    ),
-    same('messages a second to another process', ({ perSecond }) => whole(perSecond)),
-    same('start of a process to its first answer, s', ({ joinMs }) => seconds(joinMs)),
-    same('idle CPU, % of a core', ({ idleCpuPercent }) => idleCpuPercent.toFixed(2)),
-    row(
-      'memory, MB',
-      whole(gyre.residentMb),
-      (peer) => `${whole(peer.residentMb)}, and PostgreSQL`,
-    ),
-  ])
-  const note = [
-    '  At most one owner: gyre in mode majority, which names three voters; the peer needs no names, but PostgreSQL.',
-    "  Where the peer is better: its messages, schedules and workflows outlive all processes; gyre's do not.",
-    '  Its callers wait through a failover unasked; those of gyre with `idempotent`. Idle is just after the start.',
+export function describeSharding({ gyre, effect }) {
+  const failover = (label, times) => [label, formatRange(times), String(times.length)]
+  const failovers = [
+    ['Configuration', 'Time to the next response (s)', 'Trials'],
+    failover('gyre, `available` mode (default)', gyre.killMs),
+    failover('gyre, `majority` mode', gyre.majorityKillMs),
   ]
-  if (isBusy) {
-    note.push('  Other programs kept the processors busy meanwhile: compare the columns only.')
+  const systems = { 'gyre, `available` mode': gyre }
+  if (effect !== undefined) {
+    failovers.push(
+      failover('@effect/cluster, default settings', effect.killMs),
+      failover('@effect/cluster, tuned for fast failover', effect.quickKillMs),
+    )
+    systems['@effect/cluster'] = effect
   }
-  if (effect === undefined)
-    note.push('  Beside the peer: npm ci --prefix bench/peers, and PostgreSQL.')
-  return [...lines, ...note]
+  const row = (label, read, digits) => [
+    label,
+    ...Object.values(systems).map((system) => formatNumber(read(system), digits)),
+  ]
+  return [
+    ...table('Failover after the owner of a key is killed', failovers),
+    ...table('Throughput and resource use', [
+      ['Measurement', ...Object.keys(systems)],
+      row('Requests/s to another process', ({ perSecond }) => perSecond),
+      row('Process start to first response, median (s)', ({ joinMs }) => median(joinMs) / 1_000, 2),
+      row(
+        'Idle CPU shortly after the start (% of a core)',
+        ({ idleCpuPercent }) => idleCpuPercent,
+        2,
+      ),
+      row('Resident memory per process, excluding PostgreSQL (MB)', ({ residentMb }) => residentMb),
+    ]),
+  ]
 }

@@ -1,44 +1,35 @@
-// What `gyre agent` costs in front of a service in Python: requests a second and their latency, straight to the
-// service, by way of an agent, and by way of a program that only passes requests on; in turn, in one run. Half of the
-// agent's time goes into the two messages more that each request takes.
+// Measures the overhead of running `gyre agent` as a sidecar in front of a Python service. The
+// rounds alternate between direct requests, requests through the agent, and requests through a
+// minimal proxy. About half of the agent's time is spent on the two additional messages that any
+// proxied request needs.
 import { execFile, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
-import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { median, sleep, table } from './report.js'
+import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const run = promisify(execFile)
 
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address()
-  server.close()
-  return port
-}
-
-const units = { us: 0.001, ms: 1, s: 1_000 }
+const MS_PER_UNIT = { us: 0.001, ms: 1, s: 1_000 }
 
 /**
- * Requests of a number of clients at a time, for a while. They are made by wrk, which takes little of the processor:
- * it is to be there for the service and the agent.
+ * Sends requests from concurrent clients for the given time. The load comes from wrk, which uses
+ * little CPU time and so leaves the cores to the service and the agent.
  */
-async function load(port, { seconds, clients }) {
+async function runLoad(port, { seconds, clients }) {
   const flags = ['--latency', '-t1', `-c${clients}`, `-d${seconds}s`, '-H', 'x-user: ada']
   const { stdout } = await run('wrk', [...flags, `http://127.0.0.1:${port}/count`])
   if (/Non-2xx|Socket errors/.test(stdout)) throw new Error(stdout)
   const [, time, unit] = /50% +([\d.]+)(\w+)/.exec(stdout)
   const [, aSecond] = /Requests\/sec: +([\d.]+)/.exec(stdout)
-  return { aSecond: Number(aSecond), p50Ms: Number(time) * units[unit] }
+  return { aSecond: Number(aSecond), p50Ms: Number(time) * MS_PER_UNIT[unit] }
 }
 
-async function answering(port) {
-  for (let tries = 0; tries < 200; tries++) {
-    const answer = await fetch(`http://127.0.0.1:${port}/count`).catch(() => undefined)
-    if (answer?.ok) return
+async function waitUntilServing(port) {
+  for (let attempt = 0; attempt < 200; attempt++) {
+    const response = await fetch(`http://127.0.0.1:${port}/count`).catch(() => undefined)
+    if (response?.ok) return
     await sleep(50)
   }
 }
@@ -46,15 +37,16 @@ async function answering(port) {
 /** @param {{ seconds?: number, rounds?: number }} sizes */
 export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
   await run('wrk', ['--version']).catch(({ code }) => {
-    // Its version comes with exit code 1.
-    if (code === 'ENOENT') throw new Error('expected wrk, as in `apt-get install wrk`')
+    // Ignore other errors, because `wrk --version` exits with code 1.
+    if (code === 'ENOENT')
+      throw new Error('wrk is not installed; install it with "apt-get install wrk"')
   })
   const folder = mkdtempSync(join(tmpdir(), 'gyre-sidecar-'))
-  const [port, bare] = [await freePort(), await freePort()]
+  const [port, proxyPort] = [await freePort(), await freePort()]
   const path = join(folder, 'service.sock')
-  const service = spawn('python3', ['bench/counter-at-both.py', `${port}`, path])
-  /** An agent in front of the service at `url`, and where it listens. */
-  const agentOf = async (name, url) => {
+  const service = spawn('python3', ['bench/counter-service.py', `${port}`, path])
+  /** Starts an agent in front of the service at `url`. Returns the process and its port. */
+  const startAgent = async (name, url) => {
     const listen = await freePort()
     const config = readFileSync('examples/sidecar/gyre.yaml', 'utf8')
       .replace(/^(id|bind|seed): .*/gm, '')
@@ -65,36 +57,37 @@ export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
     return { child: spawn(process.execPath, args), listen }
   }
   const agents = [
-    await agentOf('port.yaml', `http://127.0.0.1:${port}`),
-    await agentOf('socket.yaml', `unix:${path}`),
+    await startAgent('port.yaml', `http://127.0.0.1:${port}`),
+    await startAgent('socket.yaml', `unix:${path}`),
   ]
-  const proxy = spawn(process.execPath, ['bench/bare-proxy.js', `${bare}`, `${port}`])
+  const proxy = spawn(process.execPath, ['bench/bare-proxy.js', `${proxyPort}`, `${port}`])
   try {
-    for (const { listen } of agents) await answering(listen)
-    const figures = []
+    for (const { listen } of agents) await waitUntilServing(listen)
+    const results = []
     for (const clients of [1, 8, 32]) {
       const [direct, routed, bySocket, passed] = [[], [], [], []]
       for (let round = 0; round < rounds; round++) {
-        direct.push(await load(port, { seconds, clients }))
-        routed.push(await load(agents[0].listen, { seconds, clients }))
-        passed.push(await load(bare, { seconds, clients }))
-        bySocket.push(await load(agents[1].listen, { seconds, clients }))
+        direct.push(await runLoad(port, { seconds, clients }))
+        routed.push(await runLoad(agents[0].listen, { seconds, clients }))
+        passed.push(await runLoad(proxyPort, { seconds, clients }))
+        bySocket.push(await runLoad(agents[1].listen, { seconds, clients }))
       }
-      const of = (runs) => ({
+      const summarise = (runs) => ({
         aSecond: median(runs.map((run) => run.aSecond)),
         p50Ms: median(runs.map((run) => run.p50Ms)),
       })
-      figures.push({
+      results.push({
         clients,
-        direct: of(direct),
-        routed: of(routed),
-        bySocket: of(bySocket),
-        passed: of(passed),
-        // Of neighbours in time: the machine's speed changes from one round to the next.
+        direct: summarise(direct),
+        routed: summarise(routed),
+        bySocket: summarise(bySocket),
+        passed: summarise(passed),
+        // Compare measurements from the same round, because the machine's speed varies between
+        // rounds.
         ofBare: median(routed.map((run, i) => run.aSecond / passed[i].aSecond)),
       })
     }
-    return figures
+    return results
   } finally {
     for (const { child } of agents) child.kill()
     proxy.kill()
@@ -103,23 +96,23 @@ export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
   }
 }
 
-export function describeSidecar(figures) {
-  const rows = figures.map(({ clients, direct, routed, bySocket, passed, ofBare }) => [
-    `${clients}`,
-    direct.aSecond.toFixed(0),
-    routed.aSecond.toFixed(0),
-    (routed.aSecond / direct.aSecond).toFixed(2),
-    (bySocket.aSecond / direct.aSecond).toFixed(2),
-    (passed.aSecond / direct.aSecond).toFixed(2),
-    ofBare.toFixed(2),
-    direct.p50Ms.toFixed(2),
-    routed.p50Ms.toFixed(2),
-    bySocket.p50Ms.toFixed(2),
-  ])
-  const ratios = ['by port', 'by Unix socket', 'bare proxy', 'agent ÷ bare']
-  const head = ['clients', 'direct /s', 'agent /s', ...ratios, 'direct ms', 'by port', 'by socket']
+export function describeSidecar(results) {
+  const head = [
+    'Clients',
+    'Direct',
+    'Agent, TCP to the service',
+    'Agent, Unix socket to the service',
+    'Minimal proxy',
+  ]
+  const cells = ({ clients, direct, routed, bySocket, passed }, field, digits) => [
+    String(clients),
+    ...[direct, routed, bySocket, passed].map((route) => formatNumber(route[field], digits)),
+  ]
   return [
-    ...table('a service in Python, straight and behind an agent', [head, ...rows]),
-    '  The bare proxy is the floor: Node and undici, without owners, forwarding headers, back pressure or a second try.',
+    ...table('Requests per second', [
+      [...head, 'Agent (TCP) / minimal proxy'],
+      ...results.map((row) => cells(row, 'aSecond').concat(formatNumber(row.ofBare, 2))),
+    ]),
+    ...table('Median latency (ms)', [head, ...results.map((row) => cells(row, 'p50Ms', 2))]),
   ]
 }

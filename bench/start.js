@@ -1,19 +1,20 @@
-// What it costs a process to load gyre, and an agent to be there, beside a Node that does nothing.
+// Measures the CPU time and memory needed to import gyre and to start an agent, compared with an
+// empty Node.js process.
 import { execFileSync } from 'node:child_process'
 import { AgentProcess } from './agent-process.js'
 import { median, sleep, table, waitUntil } from './report.js'
 
-const TELL = `
+const PRINT_USAGE = `
 const { user, system } = process.cpuUsage()
 console.log(JSON.stringify({ cpuMs: (user + system) / 1e3, residentMb: process.memoryUsage.rss() / 2 ** 20 }))`
 
-/** Processor time and memory of a new process, from its start until it has run `code`. */
-function costOf(code) {
-  const flags = ['--input-type=module', '-e', `${code}\n${TELL}`]
+/** Returns the CPU time and memory that a new process has used after running `code`. */
+function measureProcess(code) {
+  const flags = ['--input-type=module', '-e', `${code}\n${PRINT_USAGE}`]
   return JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))
 }
 
-async function freshAgentMb() {
+async function measureAgentMemory() {
   const agent = new AgentProcess('fresh', undefined, 'lan')
   try {
     await waitUntil(() => agent.endpoint !== undefined)
@@ -27,26 +28,29 @@ async function freshAgentMb() {
 
 /** @param {{ rounds?: number, agents?: number }} sizes */
 export async function benchStart({ rounds = 21, agents = 5 } = {}) {
-  const pairs = Array.from({ length: rounds }, () => [costOf(''), costOf(`import 'gyre'`)])
-  const [bare, loaded] = [0, 1].map((at) => ({
-    cpuMs: median(pairs.map((pair) => pair[at].cpuMs)),
-    residentMb: median(pairs.map((pair) => pair[at].residentMb)),
+  const pairs = Array.from({ length: rounds }, () => [
+    measureProcess(''),
+    measureProcess(`import 'gyre'`),
+  ])
+  const [bare, loaded] = [0, 1].map((i) => ({
+    cpuMs: median(pairs.map((pair) => pair[i].cpuMs)),
+    residentMb: median(pairs.map((pair) => pair[i].residentMb)),
   }))
   const sizes = []
-  while (sizes.length < agents) sizes.push(await freshAgentMb())
+  while (sizes.length < agents) sizes.push(await measureAgentMemory())
   return { bare, loaded, agentMb: median(sizes) }
 }
 
 export function describeStart({ bare, loaded, agentMb }) {
   const row = (name, { cpuMs, residentMb }) => [
     name,
-    cpuMs?.toFixed(0) ?? '',
-    residentMb?.toFixed(1) ?? '',
+    cpuMs?.toFixed(0) ?? '–',
+    residentMb?.toFixed(1) ?? '–',
   ]
-  return table('a new process, median', [
-    ['', 'CPU ms', 'resident MB'],
-    row('Node alone: the floor', bare),
-    row("with import 'gyre'", loaded),
-    row('gyre agent, alone', { residentMb: agentMb }),
+  return table('Median cost of a new process', [
+    ['Process', 'CPU (ms)', 'Resident memory (MB)'],
+    row('Node.js alone', bare),
+    row('Node.js with gyre imported', loaded),
+    row('`gyre agent` without peers', { residentMb: agentMb }),
   ])
 }

@@ -1,16 +1,17 @@
-// A member with 60 KiB of state, all of it rewritten every few seconds if wanted. Twice a second it
-// prints of how many members it has the whole state, and at once each change of a member's state.
+// A member process for the `state` benchmark. It publishes 60 KiB of shared state and optionally
+// rewrites all of it at an interval. It prints every membership event, and twice a second it prints
+// the number of members whose state it has received completely.
 import { joinCluster } from 'gyre'
 
 const [id, seed, everyMs] = process.argv.slice(2)
 const ENTRIES = 60
 const seeds = seed ? [seed] : []
 const cluster = await joinCluster({ id, seeds, profile: 'lan' })
-const say = (event) => {
+const print = (event) => {
   const t = performance.timeOrigin + performance.now()
   console.log(JSON.stringify({ t, id, ...event }))
 }
-say({ event: 'ready', endpoint: cluster.self.endpoint })
+print({ event: 'ready', endpoint: cluster.self.endpoint })
 let version = 0
 const write = () => {
   version++
@@ -21,9 +22,9 @@ const write = () => {
 write()
 if (Number(everyMs) > 0) setInterval(write, Number(everyMs))
 cluster.on('member', (member, was) => {
-  say({ event: 'member', member: member.id, state: member.state, was })
+  print({ event: 'member', member: member.id, state: member.state, was })
 })
 setInterval(() => {
-  const whole = cluster.members.filter((one) => cluster.state.of(one.id).size === ENTRIES)
-  say({ event: 'state', whole: whole.length, ...process.memoryUsage() })
+  const complete = cluster.members.filter((member) => cluster.state.of(member.id).size === ENTRIES)
+  print({ event: 'state', complete: complete.length, ...process.memoryUsage() })
 }, 500)

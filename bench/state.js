@@ -1,28 +1,22 @@
-// Real processes that each hold 60 KiB of state, with and without rewriting all of it every few
-// seconds: does that disturb detection?
-import { spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
+// Measures whether replicating shared state slows down failure detection. Each process publishes 60
+// KiB of state, which it either leaves unchanged or rewrites every few seconds.
 import { fileURLToPath } from 'node:url'
-import { median, percentile, sleep, table, waitUntil } from './report.js'
+import { MemberProcess } from './member-process.js'
+import { formatNumber, median, percentile, sleep, table, waitUntil } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./state-member.js', import.meta.url))
 
-class Member {
-  events = []
-  whole = 0
+/** A member process that also reports how many members' states it has received completely. */
+class StateMemberProcess extends MemberProcess {
+  complete = 0
 
   constructor(id, seed, everyMs) {
-    this.id = id
-    const args = [MEMBER, id, seed ?? '', String(everyMs)]
-    this.child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-    this.exited = new Promise((resolve) => this.child.once('close', resolve))
-    createInterface({ input: this.child.stdout }).on('line', (line) => this.hear(JSON.parse(line)))
+    super(id, process.execPath, [MEMBER, id, seed ?? '', String(everyMs)])
   }
 
-  hear(event) {
-    if (event.event === 'ready') this.endpoint = event.endpoint
-    if (event.event === 'state') this.whole = event.whole
-    if (event.event === 'member') this.events.push(event)
+  record(event) {
+    if (event.event === 'state') this.complete = event.complete
+    super.record(event)
   }
 }
 
@@ -33,25 +27,25 @@ export async function benchState(sizes = {}) {
   const dead = new Set()
   try {
     const started = performance.now()
-    members.push(new Member('m0', undefined, everyMs))
+    members.push(new StateMemberProcess('m0', undefined, everyMs))
     await waitUntil(() => members[0].endpoint !== undefined)
     while (members.length < nodes) {
-      members.push(new Member(`m${members.length}`, members[0].endpoint, everyMs))
+      members.push(new StateMemberProcess(`m${members.length}`, members[0].endpoint, everyMs))
     }
-    await waitUntil(() => members.every(({ whole }) => whole === nodes), 120_000)
+    await waitUntil(() => members.every(({ complete }) => complete === nodes), 120_000)
     const spreadMs = performance.now() - started
-    const missing = members.filter(({ whole }) => whole < nodes).length
+    const missing = members.filter(({ complete }) => complete < nodes).length
     const times = []
     for (let i = 0; i < kills; i++) {
       await sleep(pauseMs)
       const victim = members.pop()
       dead.add(victim.id)
-      const at = performance.timeOrigin + performance.now()
+      const killedAt = performance.timeOrigin + performance.now()
       victim.child.kill('SIGKILL')
-      const saw = ({ events }) =>
+      const findVerdict = ({ events }) =>
         events.find(({ member, state }) => member === victim.id && state === 'faulty')
-      await waitUntil(() => members.every(saw), 20_000)
-      times.push(...members.map((member) => (saw(member)?.t ?? Infinity) - at))
+      await waitUntil(() => members.every(findVerdict), 20_000)
+      times.push(...members.map((member) => (findVerdict(member)?.t ?? Infinity) - killedAt))
     }
     const events = members.flatMap((member) => member.events)
     const falseFaulty = events.filter(
@@ -72,15 +66,16 @@ export async function benchState(sizes = {}) {
   }
 }
 
-/** One column for each run. */
 export function describeState(runs) {
-  const row = (name, cell) => [name, ...runs.map((figures) => cell(figures))]
-  return table(`${runs[0].nodes} processes with 60 KiB of state each`, [
-    row('all of it rewritten every', ({ everyMs }) => (everyMs > 0 ? `${everyMs} ms` : 'never')),
-    row('all have all, ms after the first start', ({ spreadMs }) => spreadMs.toFixed(0)),
-    row('members that have not all', ({ missing }) => String(missing)),
-    row('kill −9 known to all, median ms', ({ killMedianMs }) => killMedianMs.toFixed(0)),
-    row('  p99', ({ killP99Ms }) => killP99Ms.toFixed(0)),
-    row('healthy members declared dead', ({ falseFaulty }) => String(falseFaulty)),
+  const row = (label, field) => [label, ...runs.map((run) => formatNumber(run[field]))]
+  const heading = ({ everyMs }) =>
+    everyMs > 0 ? `Rewritten every ${everyMs / 1_000} s` : 'Written once'
+  return table(`${runs[0].nodes} processes with 60 KiB of shared state each`, [
+    ['Measurement', ...runs.map(heading)],
+    row('First process start until all state is replicated (ms)', 'spreadMs'),
+    row('Members with incomplete state', 'missing'),
+    row('Crash detected by a survivor, median (ms)', 'killMedianMs'),
+    row('Crash detected by a survivor, p99 (ms)', 'killP99Ms'),
+    row('Healthy members declared faulty', 'falseFaulty'),
   ])
 }

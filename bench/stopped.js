@@ -1,11 +1,12 @@
-// Real processes that do not run for a while: some are stopped (SIGSTOP) for a part of every few
-// seconds, one blocks its own event loop. A member that runs must never be declared dead.
+// Checks that paused processes do not cause false verdicts. Some members are repeatedly paused with
+// SIGSTOP, and one member blocks its own event loop. A member that keeps running must never be
+// declared faulty.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
 import { sleep, table, waitUntil } from './report.js'
 
-const BUSY = fileURLToPath(new URL('./busy-member.js', import.meta.url))
+const BUSY_MEMBER = fileURLToPath(new URL('./busy-member.js', import.meta.url))
 
 /**
  * @param {{ nodes?: number, stopped?: number, stopMs?: number, everyMs?: number, seconds?: number,
@@ -24,17 +25,18 @@ export async function benchStopped(sizes = {}) {
       agents.push(new AgentProcess(`agent-${i}`, first.endpoint, profile))
     const ids = agents.map(({ id }) => id)
     await waitUntil(() => agents.every((agent) => agent.seesAlive(ids)), 60_000)
-    busy = spawn(process.execPath, [BUSY, first.endpoint, profile], {
+    busy = spawn(process.execPath, [BUSY_MEMBER, first.endpoint, profile], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
-    let said = ''
-    busy.stdout.on('data', (piece) => (said += piece))
+    let output = ''
+    busy.stdout.on('data', (chunk) => (output += chunk))
     await waitUntil(() => agents.every((agent) => agent.states.get('busy') === 'alive'))
-    // At first no other process is stopped: so the busy one has no good reason to accuse any.
+    // No process is paused during this first phase, so any suspicion that the busy member raises is
+    // false.
     await sleep((seconds / 2) * 1_000)
     busy.kill('SIGTERM')
     await new Promise((resolve) => busy.once('close', resolve))
-    const busyCalledFaulty = deathsIn(agents).filter(([, member]) => member === 'busy').length
+    const busyCalledFaulty = listVerdicts(agents).filter(([, member]) => member === 'busy').length
     const victims = agents.slice(1, 1 + stopped)
     for (const agent of agents) agent.events.length = 0
     const end = performance.now() + seconds * 1_000
@@ -45,18 +47,18 @@ export async function benchStopped(sizes = {}) {
       await sleep(everyMs - stopMs)
     }
     await sleep(1_000)
-    const names = new Set(victims.map(({ id }) => id))
-    const deaths = deathsIn(agents)
-    const ofRunning = deaths.filter(([, member]) => !names.has(member))
+    const victimIds = new Set(victims.map(({ id }) => id))
+    const allVerdicts = listVerdicts(agents)
+    const runningVerdicts = allVerdicts.filter(([, member]) => !victimIds.has(member))
     return {
       nodes,
       stopped,
       seconds,
-      runningCalledFaulty: ofRunning.length,
-      byRunning: ofRunning.filter(([id]) => !names.has(id)).length,
-      stoppedCalledFaulty: deaths.filter(([, member]) => names.has(member)).length,
+      runningCalledFaulty: runningVerdicts.length,
+      byRunning: runningVerdicts.filter(([id]) => !victimIds.has(id)).length,
+      stoppedCalledFaulty: allVerdicts.filter(([, member]) => victimIds.has(member)).length,
       busyCalledFaulty,
-      ...JSON.parse(said),
+      ...JSON.parse(output),
     }
   } finally {
     busy?.kill('SIGKILL')
@@ -65,22 +67,25 @@ export async function benchStopped(sizes = {}) {
   }
 }
 
-/** Each verdict, as ids: the member that declared another one faulty, and that one. */
-function deathsIn(agents) {
+/**
+ * Returns each faulty verdict as a pair of ids: the member that reported it and the member that it
+ * concerns.
+ */
+function listVerdicts(agents) {
   return agents.flatMap(({ id, events }) => {
     return events.filter(({ state }) => state === 'faulty').map(({ member }) => [id, member])
   })
 }
 
-export function describeStopped(figures) {
-  const { nodes, stopped, seconds, runningCalledFaulty, busyCalledFaulty } = figures
-  const { stoppedCalledFaulty, accusations, verdicts } = figures
-  return table(`${nodes} processes, ${stopped} of them stopped now and then, ${seconds} s`, [
-    ['', 'gyre', 'bound'],
-    ['running ones declared dead', String(runningCalledFaulty), '0'],
-    ['stopped ones declared dead', String(stoppedCalledFaulty), ''],
-    ['one with a blocked event loop: declared dead', String(busyCalledFaulty), '0'],
-    ['… accuses others', String(accusations), '0'],
-    ['… declares others dead', String(verdicts), '0'],
+export function describeStopped(results) {
+  const { nodes, stopped, seconds, runningCalledFaulty, busyCalledFaulty } = results
+  const { stoppedCalledFaulty, accusations, verdicts } = results
+  return table(`${nodes} processes, of which ${stopped} are paused repeatedly for ${seconds} s`, [
+    ['Event', 'Count'],
+    ['A running member is declared faulty', String(runningCalledFaulty)],
+    ['A paused member is declared faulty', String(stoppedCalledFaulty)],
+    ['The member with a blocked event loop is declared faulty', String(busyCalledFaulty)],
+    ['The member with a blocked event loop suspects another member', String(accusations)],
+    ['The member with a blocked event loop declares another member faulty', String(verdicts)],
   ])
 }

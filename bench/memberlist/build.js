@@ -6,7 +6,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
-/** The path of the program, in a folder of its own, and memberlist's version; undefined: they are not installed. */
+/**
+ * Builds the program in a new temporary folder. Resolves with the program's path and the version of
+ * memberlist, or with undefined if Go or memberlist is not installed.
+ */
 export async function buildMemberlist() {
   const run = promisify(execFile)
   const program = join(mkdtempSync(join(tmpdir(), 'gyre-memberlist-')), 'memberlist')

@@ -1,5 +1,5 @@
-// One member of HashiCorp's memberlist with its defaults for a LAN. It tells what it sees as
-// `gyre agent --json` does, so that both are measured by the same program.
+// Runs one member of HashiCorp's memberlist with the default LAN configuration. It prints
+// membership events in the format of `gyre agent --json`, so that the same code can measure both.
 package main
 
 import (
@@ -16,18 +16,18 @@ import (
 
 type events struct{}
 
-func (events) NotifyJoin(node *memberlist.Node)   { tell(node, "alive") }
+func (events) NotifyJoin(node *memberlist.Node)   { report(node, "alive") }
 func (events) NotifyUpdate(node *memberlist.Node) {}
-func (events) NotifyLeave(node *memberlist.Node)  { tell(node, "faulty") }
+func (events) NotifyLeave(node *memberlist.Node)  { report(node, "faulty") }
 
-func tell(node *memberlist.Node, state string) {
+func report(node *memberlist.Node, state string) {
 	line, _ := json.Marshal(map[string]any{
 		"event": "member", "member": node.Name, "state": state, "t": float64(time.Now().UnixMicro()) / 1000,
 	})
 	fmt.Println(string(line))
 }
 
-// Arguments: the member's name, its port, and where to find another one.
+// The arguments are the member's name, its port and, optionally, the address of a seed.
 func main() {
 	port, _ := strconv.Atoi(os.Args[2])
 	config := memberlist.DefaultLANConfig()

@@ -1,5 +1,6 @@
-// The service of the bench `sharding` with @effect/cluster, as its documentation builds one: each key is an entity that
-// counts, and PostgreSQL has the runners and their locks.
+// The counter service of the `sharding` benchmark, built with @effect/cluster as its documentation
+// recommends. Each key is an entity that holds a counter, and PostgreSQL stores the runners and
+// their locks.
 import { ClusterSchema, Entity, RunnerAddress } from '@effect/cluster'
 import { NodeClusterSocket, NodeRuntime } from '@effect/platform-node'
 import { Rpc } from '@effect/rpc'
@@ -21,7 +22,10 @@ const CounterLive = Counter.toLayer(
   }),
 )
 
-/** Resolves with functions that ask the owner of a key: `add` counts there, `where` tells its process. */
+/**
+ * Starts a runner, and resolves with functions that call the owner of a key. `add` increments the
+ * key's counter, and `where` returns the owner's process id.
+ */
 export function start({ port, database, settings }) {
   const runner = NodeClusterSocket.layer({
     shardingConfig: {

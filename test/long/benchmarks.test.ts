@@ -57,7 +57,7 @@ t.test('the benchmarks run with --tiny', async (t) => {
   t.match(moved, { failed: 0, doubles: 0, conflicts: 0 })
   for (const { sent, least, most } of broadcast) t.same([least, most], [sent, sent])
   t.match(manyRings.rows, [{ rings: 2, idleMs: Number }])
-  t.match(lines.stdout, /npm hashring[^]*virtual s a CPU s[^]*declared dead +0\n/)
+  t.match(lines.stdout, /hashring[^]*Simulated seconds per CPU second[^]*declared faulty +0\n/)
 })
 
 t.test('the soak benchmark passes while members crash and restart', async (t) => {

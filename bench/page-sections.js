@@ -1,0 +1,143 @@
+/**
+ * The sections of the benchmarks page, in order, by benchmark name. `method` explains what is measured
+ * with the default sizes, and `peers` lists the npm packages whose versions the section names. A
+ * section appears on the page only if bench/results contains a run of its benchmark.
+ */
+export const SECTIONS = {
+  agents: {
+    heading: 'Crash detection and idle cost',
+    method: `Each system runs as a cluster of separate processes on loopback, with its default LAN settings and without a ring.
+The systems run at the same time in separate network namespaces. A trial kills a random process with SIGKILL, measures the time
+until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster. Idle cost is measured in a second, undisturbed cluster.
+
+gyre detects a killed process quickly because the operating system closes the process's connections. A lost host provides no such
+evidence and takes longer to detect, as the next section shows.
+
+The comparison needs the Debian packages \`golang-go\` and \`golang-github-hashicorp-memberlist-dev\` for memberlist, and \`serf\` for
+Serf. A system has a column only if it was measured in the run that is shown.`,
+  },
+  hosts: {
+    heading: 'Failures on separate hosts',
+    method: `Each agent runs in its own network namespace, and a bridge connects the namespaces. A trial either kills processes with
+SIGKILL or disconnects a host from the bridge, which silently drops the host's packets. This benchmark must run as root.`,
+  },
+  sharding: {
+    heading: 'Failover',
+    peers: ['@effect/cluster'],
+    method: `Three processes on loopback run a small counter service in which every key has one owner. A trial kills the owner of a key
+with SIGKILL and measures how long another process waits for the next response for that key. The table shows the range of all trials.
+
+Compare @effect/cluster with gyre's \`majority\` mode, because both allow at most one owner at a time. gyre's default \`available\` mode
+fails over faster but allows two owners during a network partition. @effect/cluster requires PostgreSQL, and in return it can persist
+messages, schedules and workflows, which gyre cannot. Its callers wait through a failover by default, whereas gyre's callers must set
+\`idempotent\`. To include @effect/cluster, install PostgreSQL and run \`npm ci --prefix bench/peers\`.`,
+  },
+  stopped: {
+    heading: 'Paused processes',
+    method: `This benchmark counts false verdicts. First, one member blocks its event loop for 2 of every 5 seconds. Then several
+other members are paused with SIGSTOP for 3 of every 6 seconds. A paused member may be declared faulty, but every other count should be zero.`,
+  },
+  hanging: {
+    heading: 'Blocked event loops',
+    method: `Eight members block their event loops for 5 of every 8 seconds, beside 40 healthy agents. The benchmark runs for a minute
+without the heartbeat thread and for a minute with it.`,
+  },
+  heal: {
+    heading: 'Recovery from partitions',
+    method:
+      'The simulator partitions a cluster and then restores the network, with a different seed for each run.',
+  },
+  gone: {
+    heading: 'Simulated crashes',
+    method:
+      'The simulator crashes one host or kills one process, with a different seed for each run.',
+  },
+  mass: {
+    heading: 'Simulated mass failures',
+    method:
+      'The simulator crashes many members at the same time, with a different seed for each run.',
+  },
+  forward: {
+    heading: 'Request throughput and latency',
+    peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
+    method: `One process sends requests of 100 bytes to another process on loopback, which echoes them. Throughput comes from a single
+trial of 4 seconds after a warm-up, and sequential latency from up to 20,000 requests.
+
+The libraries do different amounts of work. gyre looks up the owner of a key in a ring in \`available\` mode and sends bytes. Moleculer
+picks any node that offers the service and sends JSON. ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a
+server. The plain socket is a baseline with no routing and no timeouts. To include ZeroMQ, gRPC and NATS, run
+\`npm ci --prefix bench/peers\` and install \`nats-server\`.`,
+  },
+  http: {
+    heading: 'HTTP forwarding',
+    peers: ['http-proxy-3'],
+    method: `A client sends 2,000 requests of each kind over three routes on loopback: directly to the owner, through another member
+that uses \`gyre/http\` with a ring in \`available\` mode, and through a plain proxy with a fixed target. The last column divides the
+latency that gyre adds by the latency that the proxy adds.`,
+  },
+  sidecar: {
+    heading: 'Sidecar overhead',
+    method: `The load generator \`wrk\` calls a Python service directly, through \`gyre agent\`, and through a minimal Node.js proxy. The agent's
+ring is in \`available\` mode. The minimal proxy is a baseline with no ownership, forwarding headers, backpressure or retries. Each result is the median of 11 trials of one second.`,
+  },
+  moving: {
+    heading: 'Requests during rebalancing',
+    method: `Two members send requests while other members join and leave and weights change at random. The ring is in \`available\` mode.`,
+  },
+  broadcast: {
+    heading: 'Broadcast throughput',
+    method: `One of eight processes sends broadcasts as fast as the cluster accepts them, in one trial of 5 seconds for each size. The
+measured time includes delivery to every member.`,
+  },
+  state: {
+    heading: 'Shared state',
+    method: `Every process publishes close to the maximum amount of shared state, and six processes are then killed one after another.
+The detection times are taken over all survivors of all six kills.`,
+  },
+  states: {
+    heading: 'Shared state in large clusters',
+    method: `The simulator crashes members before, during and after the replication of a large amount of shared state.`,
+  },
+  ring: {
+    heading: 'Ring lookups and updates',
+    peers: ['consistent-hash', 'hashring'],
+    method: `Each library finds the owners of 10,000 string keys on one core, and the result is the median of 7 trials. The other
+libraries search a sorted list of points for every key. gyre reads the owner from a precomputed table, which makes lookups faster but
+costs time whenever the membership changes.`,
+  },
+  'ring-refresh': {
+    heading: 'Message cost with an open ring',
+    method: `An open ring should not make ordinary messages more expensive. This benchmark sends 2,000 datagrams between two simulated
+members, and reports the median of 5 trials.`,
+  },
+  'many-rings': {
+    heading: 'Many rings',
+    method:
+      'Simulated members open many rings, wait until every slot has an owner, and then stay idle for a minute.',
+  },
+  start: {
+    heading: 'Start-up cost',
+    method: `The first two rows are the medians of 21 new processes each. The last row is the median of 5 agents, measured half a
+second after they are ready.`,
+  },
+  encryption: {
+    heading: 'Encryption',
+    method:
+      'One process encrypts and then decrypts 20,000 datagrams of each size. Each result is the median of 7 trials.',
+  },
+  hostile: {
+    heading: 'Unsolicited datagrams',
+    method: `A socket that does not belong to the cluster sends 40,000 datagrams of each kind to a member. If a member returns less than
+one byte per byte received, it cannot be used to amplify traffic.`,
+  },
+  page: {
+    heading: 'Status page rendering',
+    method:
+      'Chromium displays the status page of a large mock cluster, whose slots move every second, for 20 seconds.',
+  },
+  simulator: {
+    heading: 'Simulator speed',
+    method: `The simulator runs the real protocol code with all safety checks enabled, in one trial for each cluster size. A speed of 60
+means that a simulated minute takes one second of CPU time.`,
+  },
+}
