@@ -10,8 +10,8 @@ import type { MemberRoster } from '../members/member-roster.js'
 const MAX_ATTEMPTS = 4
 const RESPONSE_TIMEOUT_MS = 5_000
 /**
- * The delay between attempts and before old keys are removed. It gives this member time to learn
- * about members that have just joined.
+ * The delay between attempts, and before old keys are removed. The delay gives this member time to
+ * discover members that have just joined.
  */
 const RETRY_DELAY_MS = 1_000
 /** Maximum number of members that are contacted concurrently. */
@@ -19,8 +19,8 @@ const MAX_CONCURRENCY = 16
 /** A key change that makes no progress for this long is treated as abandoned. */
 const CHANGE_TIMEOUT_MS = 30_000
 /**
- * One step of a key change on a member: install a key, encrypt with it, remove all other keys, or
- * remove that key.
+ * One step of a key change on a member. The steps install a key (`install`), start encrypting with
+ * it (`use`), remove all other keys (`only`), or remove the key itself (`remove`).
  */
 type Step = 'install' | 'use' | 'only' | 'remove'
 
@@ -52,8 +52,8 @@ interface ClusterKeysDeps {
 export class ClusterKeys {
   private readonly deps: ClusterKeysDeps
   /**
-   * The key that the cluster is switching to, and the time until which changes to any other key are
-   * rejected.
+   * The id of the key that the cluster is switching to. Requests to switch to any other key are
+   * rejected until the time `until`.
    */
   private changing: { readonly id: string; readonly until: number } | undefined
 

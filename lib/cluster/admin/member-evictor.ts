@@ -66,9 +66,9 @@ export class MemberEvictor {
 }
 
 /**
- * Returns a signer for a forced departure. With identities, peers accept a departure only if the
- * member itself or the operator has signed it. `given` is either the operator's secret key or the
- * operator's signature of `text`.
+ * Returns a function that signs the forced removal of a member. In a cluster that uses signed
+ * identities, peers accept a departure only if the departing member or the operator has signed it.
+ * `given` is either the operator's secret key or the operator's signature of `text`.
  */
 function operatorSigner(
   id: string,

@@ -147,12 +147,13 @@ async function openDatagramTransport(
   return client.keys.length === 0 ? new CheckedTransport(bound) : bound
 }
 
-/** How long a member has to dial back and report the result. */
+/** How long to wait for a member to connect back to this client and report the result. */
 const DIAL_BACK_TIMEOUT_MS = 5_000
 
 /**
- * Asks a member to dial back to this host on the port of `bind`, which must be free. Returns
- * undefined if the member does not respond or is too old to support the request.
+ * Asks a member to connect back to this host, to test whether the host is reachable. The test uses
+ * the port in `bind`, which must be free. Returns undefined if the member does not respond or runs
+ * a release that does not support the request.
  */
 export async function askDialBack(
   member: Endpoint,
@@ -228,7 +229,8 @@ export async function askPing(
   const transport = await openDatagramTransport(member, client)
   const reader = new PacketReader()
   const answered = new Promise<void>((resolve) => {
-    // The same callback serves both transport events, but only datagrams are expected.
+    // This callback is registered for both incoming datagrams and incoming connections, but only
+    // datagrams are expected.
     const heard = (_from: unknown, said: Uint8Array = NOTHING): void => {
       if (reader.read(said, said.length) && reader.kind === PACKET.ack) resolve()
     }

@@ -2,19 +2,22 @@ import { GyreError } from '../../base/error.js'
 import { type Runtime, waitAtMost } from '../../runtime/index.js'
 import type { Stream } from '../../transport/index.js'
 
-/** A connection attempt that has started, and how long it runs before the next one starts. */
+/** A connection attempt in progress, and the time to wait before starting the next attempt. */
 export type PathAttempt = readonly [opening: Promise<Stream>, headStartMs: number]
 
 /**
- * A value that is yielded instead of an attempt to hold back further attempts until one in flight
- * has finished.
+ * An iterator of connection attempts yields this value to postpone further attempts until a running
+ * attempt has finished.
  */
 export const WAIT = 'wait'
 
 /**
- * Resolves with the connection of the first attempt that succeeds, and closes those of the others.
- * The next attempt is requested when the previous one has failed or has had its head start.
- * Rejects with the first error if all attempts fail, and immediately if the member itself refuses.
+ * Races connection attempts against each other. Resolves with the first connection that opens, and
+ * closes any that open later. Each attempt starts when the previous attempt has failed or has used
+ * up its head start.
+ *
+ * Rejects with the first error if all attempts fail. Rejects immediately if the target member is
+ * reached but refuses the connection.
  */
 export async function racePaths(
   runtime: Runtime,

@@ -19,16 +19,22 @@ export const HOP_TIMEOUT_MS = 1_500
  */
 export const HEAD_START_MS = 300
 /**
- * The interval at which further relays are tried after the first two. It is short because only one
- * relay out of many may work.
+ * The interval at which further relays are tried after the first two. The interval is short because
+ * many relays may have to be tried before one works.
  */
 const RELAY_INTERVAL_MS = 50
 const MAX_RELAYS = { alive: 64, suspect: 8, faulty: 0, left: 0 } as const
-/** The most relays that are tried if the member refuses connections, or if either side is slow. */
+/**
+ * Maximum number of relays to try if the target member refuses connections, or if either member is
+ * slow.
+ */
 const FEW_RELAYS = 2
-/** A member that takes longer to respond on a new connection is treated as slow. */
+/** A member that takes longer than this to respond on a new connection is treated as slow. */
 const LATE_GREETING_MS = 1_000
-/** The interval at which a connection attempt checks whether the budget allows it to start. */
+/**
+ * The interval at which a delayed connection attempt checks whether the rate limit allows it to
+ * start.
+ */
 const BUDGET_POLL_MS = 250
 /** How long a working fallback path is remembered and tried first. */
 const PATH_TTL_MS = 30_000
@@ -42,7 +48,9 @@ interface PeerDialerDeps {
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
   readonly driver: Pick<SwimNetworkAdapter, 'post'>
-  /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
+  /**
+   * Pings a member over the existing RPC channel, and resolves with true if the member responds.
+   */
   readonly pingChannel: (id: string) => Promise<boolean>
 }
 
@@ -57,11 +65,14 @@ export interface Reached {
 
 /** The result of `PeerDialer.checkLinks`. */
 export interface Links {
-  /** Whether a new connection opens in either direction. Undefined if the check is inconclusive. */
+  /**
+   * Whether a new connection can be opened in at least one direction. Undefined if the check is
+   * inconclusive.
+   */
   readonly opens: boolean | undefined
-  /** Whether a connection that was already open works, in either direction. */
+  /** Whether at least one existing connection, inbound or outbound, still works. */
   readonly hasWorking: boolean
-  /** Whether every checked member has a working connection for its calls to this member. */
+  /** Whether every peer that was checked can still send calls to this member. */
   readonly isCalledByAll: boolean
 }
 
@@ -76,8 +87,9 @@ export type Handshake = (stream: Stream) => Promise<void>
 interface AwaitedStream {
   readonly from: string
   /**
-   * Called with the connection, or with undefined if the peer sends a datagram instead. That
-   * datagram is either part of a dial-back or reports that the peer could not connect.
+   * Called with the connection that the peer has opened, or with undefined if the peer sends a
+   * datagram instead. Such a datagram is either part of a reachability test or a report that the
+   * peer could not connect.
    */
   readonly take: (stream: Stream | undefined) => void
 }
@@ -118,8 +130,8 @@ export class PeerDialer {
   /** The connections that peers have been asked to open, by request number. */
   private readonly awaited = new Map<number, AwaitedStream>()
   /**
-   * Standby connections, by member id. A member that accepts no inbound connections keeps one open
-   * so that it can be asked to connect.
+   * Standby connections, by member id. A member that cannot accept inbound connections keeps a
+   * standby connection open, over which this member can ask it to open further connections.
    */
   readonly standbys: Map<string, Stream> = new Map()
   /**
@@ -128,16 +140,16 @@ export class PeerDialer {
    */
   failures = 0
   /**
-   * The number of connections that needed a fallback path or found none, plus the number of standby
-   * connections accepted.
+   * The number of connection attempts that needed a fallback path or found no path at all, plus the
+   * number of standby connections accepted.
    */
   detours = 0
   private stopped = false
   /** Collects the ids of the members whose calls arrive while `checkLinks` runs. */
   callers: Set<string> | undefined
   /**
-   * The time since which this member has had no working connection, new or old, with any other member.
-   * Infinity while it has one.
+   * The time at which this member lost its last working connection to any other member, or Infinity
+   * while a connection still works.
    */
   cutOffAt: number = Infinity
 
@@ -199,9 +211,9 @@ export class PeerDialer {
   }
 
   /**
-   * Tests whether a connection between this member and a peer opens in either direction. Returns
-   * undefined if none opens and the peer reports no failure, because it may have exited. Members of
-   * the first release never report failures.
+   * Tests whether a connection between this member and a peer can be opened in at least one
+   * direction. Returns undefined if no connection opens and the peer reports no failure, because
+   * the peer may have exited. Members that run the first release of gyre never report failures.
    */
   async isLinked(id: string): Promise<boolean | undefined> {
     const { roster, transport } = this.deps
@@ -222,15 +234,18 @@ export class PeerDialer {
     const pings = Promise.all(ids.map(pingChannel))
     const allowed = ids.filter((id) => this.budget.take('check', id))
     const links = await Promise.all(allowed.map((id) => this.isLinked(id)))
-    // A member that was skipped might have accepted a connection.
+    // Conclude that connections are blocked only if every member was tested, because a member that
+    // the rate limit excluded might have accepted a connection.
     const isBlocked = allowed.length === ids.length && links.includes(false)
     const opens = links.includes(true)
-    // A member that cannot connect to us pings us over its open channel, which may take a little longer.
+    // A peer that fails to connect to this member pings it over an existing channel instead. Give
+    // that ping time to arrive.
     if (!opens) await sleep(runtime, HEAD_START_MS)
     const hasOutbound = (await pings).includes(true)
     this.callers = undefined
     return {
-      // A member that has just exited accepts no connection either, but does not report a failure.
+      // The result is inconclusive unless a peer has reported a failure, because the peers may
+      // simply have exited.
       opens: opens || (isBlocked ? false : undefined),
       hasWorking: hasOutbound || callers.size > 0,
       isCalledByAll: ids.every((id) => callers.has(id)),
@@ -288,7 +303,8 @@ export class PeerDialer {
       this.recordDirectFailure(id)
       return stream
     }
-    // An open connection shows that the path works and the member is slow. Another path only adds load.
+    // Wait for pending handshakes before trying another path. If a connection has opened, the path
+    // works and the member is merely slow, so another attempt would only add load.
     function* awaitGreetings(): Generator<typeof WAIT> {
       for (;;) {
         if (greetings === 0) return
@@ -336,7 +352,10 @@ export class PeerDialer {
     return stream
   }
 
-  /** A member that is suspect or refuses connections has usually exited, so few relays are tried. */
+  /**
+   * Returns how many relays to try. The limit is low for a member that is suspect or refuses
+   * connections, because such a member has usually exited.
+   */
   private maxRelays(id: string, isRefused: boolean): number {
     const { roster } = this.deps
     if (!roster.isLive(id)) return 0
@@ -366,8 +385,9 @@ export class PeerDialer {
   }
 
   /**
-   * Uses a member's standby connection to ask it to connect to us. Returns undefined if there is no
-   * standby connection, which is normal for members that accept inbound connections.
+   * Asks a member, over its standby connection, to open a new connection to this member. Returns
+   * undefined if there is no standby connection, which is normal for members that accept inbound
+   * connections.
    */
   fromStandby(id: string): Promise<Stream> | undefined {
     const standby = this.standbys.get(id)
@@ -402,8 +422,8 @@ export class PeerDialer {
   }
 
   /**
-   * Allocates a request number, and calls `take` for each connection or datagram from the member
-   * that carries it, until `stopExpecting` is called.
+   * Allocates a request number. Until `stopExpecting` is called, `take` is called for each
+   * connection or datagram that the member sends with that number.
    */
   expect(
     from: string,
@@ -432,8 +452,8 @@ export class PeerDialer {
   }
 
   /**
-   * Hands a reversed connection to the caller that requested it. Returns false if no caller is
-   * waiting for it.
+   * Passes a connection that a peer has opened on request to the local caller that requested it.
+   * Returns false if no caller is waiting for the connection.
    */
   acceptReversed(stream: Stream, { from, number }: Reversed): boolean {
     const awaited = this.awaited.get(number)
@@ -442,7 +462,10 @@ export class PeerDialer {
     return true
   }
 
-  /** Passes a datagram to the caller that is waiting for its number. Returns false if no caller is waiting. */
+  /**
+   * Notifies the local caller that is waiting for a datagram with this request number. Returns
+   * false if no caller is waiting.
+   */
   acceptDatagram(from: string, number: number): boolean {
     const awaited = this.awaited.get(number)
     if (awaited?.from !== from) return false

@@ -7,11 +7,14 @@ import type { MemberRoster } from '../members/member-roster.js'
 import type { Links, PeerDialer, Reached } from './peer-dialer.js'
 import type { RelayServer } from './relay-server.js'
 
-/** The number of peers that are asked to dial back in one check. A routine check asks only one. */
+/**
+ * The number of peers that are asked to connect back to this member in one reachability check. A
+ * routine check asks only one peer.
+ */
 const PEERS_PER_CHECK = 2
 /**
- * The timeout for connecting to a peer that is asked to dial back. The wait for its report is twice
- * as long.
+ * The timeout for connecting to a peer in order to request a reachability test. The timeout for the
+ * peer's report is twice as long.
  */
 const CONNECT_TIMEOUT_MS = 3_000
 /** The minimum interval between checks while this member is being suspected or is unreachable. */
@@ -22,14 +25,15 @@ const MIN_CHECK_INTERVAL_MS = 5_000
  */
 const ROUTINE_CHECK_INTERVAL_MS = 120_000
 /**
- * The delay before a check is repeated to confirm a new failure, which may have been caused by the
- * peers that were asked.
+ * The delay before a failed check is repeated. A new failure needs confirmation, because the peers
+ * that took part in the check may have caused it.
  */
 const CONFIRM_DELAY_MS = 1_000
 /**
- * The number of identical failed checks in a row that confirm a fault. The higher number applies if
- * only TCP fails while probes are also being lost. At 30 % packet loss, two checks would wrongly
- * report a closed port within a minute in one cluster out of ten.
+ * The number of consecutive checks that must fail in the same way before a fault is reported.
+ * `LOSSY_FAILURES_TO_CONFIRM` applies if only TCP fails while probes are also being lost. At 30 %
+ * packet loss, requiring only two checks would make one cluster in ten wrongly report a closed port
+ * within a minute.
  */
 const FAILURES_TO_CONFIRM = 2
 const LOSSY_FAILURES_TO_CONFIRM = 6
@@ -48,8 +52,9 @@ const TCP_CHECK_ADVANCE_MS = 7_000
 const TCP_CHECK_TIMEOUT_MS = 500
 const MAX_LINKS_CHECKED = 16
 /**
- * How long a member keeps its slots while no new connection opens and only some members have an open one.
- * Moving the slots can lose their state, so a short outage is waited out.
+ * How long a member keeps its slots while it cannot open new connections and only some peers are
+ * still connected to it. The member waits out a short outage, because moving the slots can lose
+ * their state.
  */
 const BLOCKED_GRACE_MS = 60_000
 const CONNECTED: Links = { opens: true, hasWorking: true, isCalledByAll: true }
@@ -84,12 +89,12 @@ interface DialBackResult extends Reached {
 }
 
 /**
- * Checks whether other members can reach this member at its advertised address. Outgoing traffic
- * cannot reveal this, because it is answered even if `advertise` is wrong, the port is blocked or
+ * Checks whether other members can reach this member at its advertised address. Outgoing requests
+ * cannot test this, because they get responses even if `advertise` is wrong, the port is blocked or
  * the address has changed. The monitor therefore asks two peers to dial back.
  *
- * If no inbound traffic arrives at all, the monitor keeps a standby connection open to each peer,
- * over which the peer can ask this member to connect to it.
+ * If no inbound traffic arrives at all, the monitor keeps a standby connection open to each peer. A
+ * peer uses the standby connection to ask this member to open a new connection.
  */
 export class ReachabilityMonitor {
   /** The result of the last check, or undefined if no peer has responded yet. */
@@ -97,15 +102,17 @@ export class ReachabilityMonitor {
   /** How far each peer's wall clock was ahead of the local clock in the last check, in seconds. */
   clocks: ReadonlyMap<string, number> = new Map()
   /**
-   * Whether the last result is trusted. After a sign of failure, it is false until a check succeeds
-   * or enough checks fail in the same way.
+   * Whether the result of the last check is reliable. After a sign of failure, this flag is false
+   * until a check succeeds or enough checks fail in the same way.
    */
   isSure = true
   /** The number of completed checks. */
   questions = 0
   /** Whether this member must give up its slots, because requests from other members cannot reach it. */
   isCutOff = false
-  /** The time since which no new connection has opened in either direction, or Infinity. */
+  /**
+   * The time at which new connections started to fail in both directions, or Infinity if they work.
+   */
   private blockedAt = Infinity
   private readonly deps: ReachabilityMonitorDeps
   private readonly standbys = new Map<string, Stream>()
@@ -114,8 +121,8 @@ export class ReachabilityMonitor {
   /** Whether the last check found no problem. */
   private isFine = false
   /**
-   * The number of consecutive checks with the same result. The next two fields count the probes
-   * lost before that series and so far.
+   * The number of consecutive checks with the same result. `lostBefore` is the number of probes
+   * that had been lost before the first of these checks, and `lost` is the number lost so far.
    */
   private sameResultCount = 0
   private lostBefore = 0
@@ -134,8 +141,8 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Starts a check if one is due, for example after meeting the first peers or being suspected.
-   * Call this after each engine input.
+   * Starts a check if one is due, for example after this member has met its first peers or has been
+   * suspected. Call this method after each input to the protocol engine.
    */
   poll(now: number): void {
     const { driver, dialer } = this.deps
@@ -146,7 +153,8 @@ export class ReachabilityMonitor {
     const isCalm = this.isFine && this.isSure && refutations === this.refuted
     if ((isCalm && now < this.dueAt + ROUTINE_CHECK_INTERVAL_MS) || driver.node.liveCount === 1)
       return
-    // An overloaded member is suspected often, and each suspicion is a reason for another check.
+    // Limit the rate of checks. Every suspicion triggers a check, and an overloaded member is
+    // suspected often.
     if (!dialer.budget.take('check', this.deps.id)) {
       this.dueAt = now + CONFIRM_DELAY_MS
       return
@@ -161,16 +169,16 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Requests a new check because some peers are reachable only over fallback paths, which may be
-   * this member's fault.
+   * Requests a new check. Called when some peers are reachable only over fallback paths, because
+   * the cause may be on this member's side.
    */
   doubt(): void {
     if (this.reached?.datagrams && this.reached.streams) this.isSure = false
   }
 
   /**
-   * Tests whether TCP connections can be opened. Only members of a ring need to know this in
-   * advance.
+   * Tests whether TCP connections can be opened. Only a member that has joined a ring needs to
+   * detect a blocked port before it uses the port.
    */
   private async checkTcp(): Promise<void> {
     const { id: self, dialer, roster, runtime, transport } = this.deps
@@ -256,8 +264,8 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Records the result of a check. Returns true if the check succeeded or the same failure has
-   * occurred often enough to be trusted.
+   * Records the result of a check. Returns true if the check succeeded, or if the same failure has
+   * occurred often enough to be confirmed.
    */
   private recordResult(isSame: boolean, { datagrams, streams }: Reached): boolean {
     const { probesRelayed, probesFailed } = this.deps.driver.node.counters
@@ -337,8 +345,8 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Reads requests from a standby connection, and opens a new connection to the peer for each of
-   * them.
+   * Reads a peer's requests from a standby connection, and opens a new connection to the peer for
+   * each request.
    */
   private async serve(id: string, stream: Stream): Promise<void> {
     for (;;) {

@@ -15,8 +15,8 @@ import { type PathAttempt, racePaths } from './path-race.js'
 import { HEAD_START_MS, HOP_TIMEOUT_MS, type PeerDialer } from './peer-dialer.js'
 
 /**
- * The timeout for a connection that a peer has requested. It is shorter than the peer's own
- * timeout, so that the peer learns of a failure.
+ * The timeout for opening a connection that a peer has requested. This timeout is shorter than the
+ * peer's own, so that a failure can be reported while the peer is still waiting.
  */
 const REVERSE_TIMEOUT_MS = 1_200
 /**
@@ -25,7 +25,10 @@ const REVERSE_TIMEOUT_MS = 1_200
  */
 const MAX_RELAYED_PER_MEMBER = 32
 const MAX_RELAYED_BYTES_PER_MS = 65_536
-/** The duration of a dial-back, and the number of datagrams that are sent during it. */
+/**
+ * The duration of a dial-back (a reachability test for a peer), and the number of datagrams that
+ * the test sends.
+ */
 const DIAL_BACK_MS = 1_500
 const DIAL_BACK_DATAGRAMS = 3
 /** Maximum number of standby connections that this member accepts. */
@@ -39,7 +42,9 @@ interface RelayServerDeps {
   readonly transport: Pick<Transport, 'connect' | 'send'>
   readonly driver: Pick<SwimNetworkAdapter, 'post' | 'serve'>
   readonly dialer: PeerDialer
-  /** Pings a member over the channel that is already open to it, and resolves with whether it responds. */
+  /**
+   * Pings a member over the existing RPC channel, and resolves with true if the member responds.
+   */
   readonly pingChannel: (id: string) => Promise<boolean>
 }
 
@@ -69,8 +74,9 @@ export class RelayServer {
   }
 
   /**
-   * Opens a connection to a member that cannot connect to us, and serves it. Requests over a standby
-   * connection are exempt from the budget, because they are the only path to us and carry probes.
+   * Connects to a peer that has asked for a connection because it cannot open one itself, and then
+   * serves that connection. Requests that arrive over a standby connection are exempt from the rate
+   * limit, because they are the peer's only way to reach this member, even for probes.
    */
   async answerReverse(
     to: string,
@@ -78,18 +84,20 @@ export class RelayServer {
     isStandby: boolean = false,
   ): Promise<void> {
     const { driver, roster, transport } = this.deps
-    // If the number is one that we issued, the datagram is not a request. It is part of a
-    // dial-back, or reports that the peer could not connect.
+    // A datagram with a request number that this member issued is not a new request. It is either
+    // part of a reachability test or a report that the peer could not connect.
     if (this.deps.dialer.acceptDatagram(to, number)) return
     const endpoint = roster.endpointOf(to)
     if (endpoint === undefined || failed) return
     const dial = (): Promise<Stream> => transport.connect(endpoint, REVERSE_TIMEOUT_MS)
     const dialing = isStandby ? dial() : this.deps.dialer.budget.spend('serve', to, dial)
-    // Reporting a failure here would make the member conclude that connections are blocked.
+    // The rate limit has been reached. Do not report a failure, because the peer would conclude
+    // that connections are blocked.
     if (dialing === undefined) return
     const stream = await dialing.catch(() => void this.deps.dialer.failures++)
     if (stream === undefined) {
-      // The member cannot test our channel to it, and would otherwise conclude that it is cut off.
+      // Ping the peer over the existing channel to show that the channel still works. The peer
+      // cannot test that channel itself, and would otherwise conclude that it is isolated.
       void this.deps.pingChannel(to)
       return driver.post(to, encodeUserPacket({ reverse: { number, failed: true } }))
     }
@@ -98,16 +106,16 @@ export class RelayServer {
   }
 
   /**
-   * Accepts a standby connection from a member that cannot be connected to, and holds it until it
-   * closes.
+   * Accepts a standby connection from a member that cannot accept inbound connections, and holds
+   * the connection until it closes.
    */
   private async holdStandby(stream: Stream, { label, from }: Standby): Promise<void> {
     const id = Buffer.from(from).toString()
     const endpoint = this.deps.roster.endpointOf(id)
     const isOurs = (label | 0) === this.deps.label && endpoint !== undefined
     if (!isOurs || this.deps.dialer.standbys.size >= MAX_STANDBYS) return
-    // If the member is reachable at its own address, this connection may come from an impostor that
-    // wants to intercept its calls.
+    // A member that is reachable at its own address needs no standby connection, so this connection
+    // may come from an impostor that wants to intercept the member's calls.
     if (await this.respondsAt(endpoint, id)) return
     this.deps.dialer.standbys.set(id, stream)
     this.deps.dialer.detours++
@@ -176,8 +184,8 @@ export class RelayServer {
       : count >= MAX_RELAYED_PER_MEMBER
         ? 'busy'
         : ''
-    // Never relay a plaintext connection. The target would see it as coming from this member, and
-    // so from a holder of the key.
+    // Never relay a plaintext connection. The target would see the connection as coming from this
+    // member, and would wrongly assume that the requester has the encryption key.
     const isAllowed = refusal === '' && !stream.isClear
     const canReach = isAllowed && to !== id && to !== requester && roster.isLive(to)
     this.relaying.set(requester, count + 1)

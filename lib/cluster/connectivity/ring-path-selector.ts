@@ -3,11 +3,14 @@
  */
 const MAX_UNANSWERED_REQUESTS = 2
 const FALLBACK_DURATION_MS = 30_000
-/** A member that was sent no request for this long has probably left, so its record is deleted. */
+/**
+ * How long the record of a member is retained after the last request to that member. After this
+ * time, the member has probably left.
+ */
 const RETENTION_MS = 600_000
 /**
- * A request that is repeated within this time is not counted, because the first response may still
- * be in flight.
+ * A request that is repeated within this time does not count as unanswered, because the response to
+ * the first request may still be in flight.
  */
 const ROUND_TRIP_MS = 100
 
@@ -34,8 +37,8 @@ export class RingPathSelector {
     }
     if (asked.count <= MAX_UNANSWERED_REQUESTS) return false
     this.fallbackUntil.set(to, now + FALLBACK_DURATION_MS)
-    // When the fallback period expires, only one request is tried over UDP before falling back
-    // again.
+    // After the fallback period expires, a single unanswered UDP request is enough to switch to the
+    // fallback path again.
     asked.count = MAX_UNANSWERED_REQUESTS - 1
     return true
   }

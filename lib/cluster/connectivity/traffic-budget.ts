@@ -2,17 +2,24 @@ import type { Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 
 /**
- * The time in which a member's budget regains one attempt, for each kind of traffic. The kinds have
- * separate budgets, so that retries of one kind cannot starve another.
+ * The cost of one attempt for each kind of traffic, expressed as the time that a token bucket needs
+ * to refill by that amount. Each kind has its own bucket, so that retries of one kind cannot starve
+ * another.
  */
 const COST_MS = {
-  /** A connection for calls, including each retry and each replacement of a silent channel. */
+  /**
+   * Opening a connection for RPC calls, including retries and replacements of unresponsive
+   * channels.
+   */
   connect: 250,
-  /** A request that the member connect to us. */
+  /** Asking a peer to connect back to this member. */
   reverse: 250,
-  /** A connection to the member via a relay. */
+  /** Connecting to a peer via a relay. */
   relay: 250,
-  /** A connection to the member that we open on request: a relay hop, a reversal or a dial-back. */
+  /**
+   * Opening a connection at a peer's request, in order to relay its traffic, connect back to it or
+   * test its reachability.
+   */
   serve: 250,
   /** A reachability check. */
   check: 1_000,
@@ -22,7 +29,10 @@ const COST_MS = {
  * or 16 checks.
  */
 const CAPACITY_MS = 16_000
-/** Fallbacks also draw on one budget for all members: a burst of 512, and then 32 per second. */
+/**
+ * The cost of an attempt in the global token bucket, which limits fallback traffic to all members
+ * combined. It allows a burst of 512 attempts, and then 32 per second.
+ */
 const TOTAL_COST_MS = CAPACITY_MS / 512
 const TOTAL = 'total'
 /** The factor by which the cost of an attempt increases while either member is slow. */
@@ -39,11 +49,13 @@ interface TrafficBudgetDeps {
 }
 
 /**
- * Limits the traffic that failures cause, with a token bucket for each member and kind of traffic.
- * To its callers, a slow member looks like a broken link. Without a limit, their fallbacks and retries
- * keep that member overloaded after the original cause has gone.
+ * Limits the extra traffic that failures cause, using a token bucket for each member and kind of
+ * traffic. Callers cannot distinguish a slow member from a broken link. Without a limit, their
+ * retries and fallback connections would keep a slow member overloaded after the original cause has
+ * gone.
  *
- * The tables hold only members that were contacted within the last minute of activity.
+ * Expired entries are pruned during use, so only members that were contacted in about the last
+ * minute take up memory.
  */
 export class TrafficBudget {
   private readonly deps: TrafficBudgetDeps
@@ -75,14 +87,18 @@ export class TrafficBudget {
     else this.slowUntil.delete(id)
   }
 
-  /** Pays for one attempt and returns a function that refunds it, or undefined if the budget is spent. */
+  /**
+   * Charges one attempt to the budget, and returns a function that refunds the charge. Returns
+   * undefined if the budget is exhausted.
+   */
   take(kind: TrafficKind, id: string): (() => void) | undefined {
     const now = this.deps.runtime.now()
     if (now >= this.pruneAt) this.prune(now)
     const costs = new Map([
       [`${kind} ${id}`, COST_MS[kind] * (this.isRestricted(id) ? SLOW_FACTOR : 1)],
     ])
-    // First connections are not extra traffic: a query opens one to every member.
+    // Ordinary connections are exempt from the global limit, because a single query legitimately
+    // opens a connection to every member.
     if (kind !== 'connect')
       costs.set(TOTAL, TOTAL_COST_MS * (this.isSlow(this.deps.id) ? SLOW_FACTOR : 1))
     const fullAt = (key: string): number => Math.max(now, this.fullAt.get(key) ?? now)
@@ -94,8 +110,9 @@ export class TrafficBudget {
   }
 
   /**
-   * Runs an attempt if the budget allows it, and returns undefined otherwise. A success is refunded
-   * unless either side is slow, so healthy members can use working fallback paths without a limit.
+   * Runs an attempt if the budget allows it, and returns undefined otherwise. The cost of a
+   * successful attempt is refunded unless either member is slow, so healthy members can use working
+   * fallback paths without a limit.
    */
   spend<T>(kind: TrafficKind, id: string, attempt: () => Promise<T>): Promise<T> | undefined {
     const refund = this.take(kind, id)

@@ -31,8 +31,8 @@ export interface Trouble {
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
   /**
-   * Whether an operator needs to act. Other problems either do not interrupt work or usually
-   * resolve themselves.
+   * Whether an operator needs to act. Problems that are not urgent either do not interrupt work or
+   * usually resolve themselves.
    */
   readonly urgent: boolean
   /** A description of the problem. */
@@ -61,11 +61,11 @@ type Problem = Omit<Trouble, 'sentence'>
 
 /**
  * The state of each member, by id. Members that have left are omitted, because members that joined
- * later never knew them.
+ * later have no record of them.
  */
 export type States = Readonly<Record<string, StateName>>
 
-/** A membership view, together with the members that hold it. */
+/** A membership view, together with the members that share this view. */
 export interface ClusterView {
   readonly observers: readonly string[]
   /**
@@ -105,8 +105,8 @@ export function handleViewRequest(
 ): Uint8Array {
   const entries = Object.entries(statesIn(roster))
   if (STATES.equals(question)) return Buffer.from(JSON.stringify(entries))
-  // The hash omits faulty members, because a member that joined after a crash never knew the
-  // crashed member but still agrees with the rest.
+  // The hash omits faulty members. A member that joined after a crash has no record of the crashed
+  // member, but should still get the same hash as its peers.
   const states = JSON.stringify(entries.filter(([, state]) => state !== 'faulty'))
   return Buffer.from([1, 2].map((seed) => hash32String(states, seed).toString(36)).join('.'))
 }
@@ -185,8 +185,8 @@ interface ClusterDiagnosisDeps {
 }
 
 /**
- * How long membership views may differ before it is reported, which allows time for updates to
- * spread.
+ * How long membership views may differ before the disagreement is reported. The delay gives updates
+ * time to spread.
  */
 const CONVERGENCE_MS = 10_000
 /** How long the result of a cluster-wide view comparison remains valid. */
@@ -205,8 +205,8 @@ export class ClusterDiagnosis {
   /** The time at which each current problem was first noticed. */
   private noticed: ReadonlyMap<string, number> = new Map()
   /**
-   * The last cluster-wide comparison of views. `since` is the time from which every comparison has
-   * found a disagreement.
+   * The result of the last cluster-wide comparison of membership views. `since` is the time at
+   * which the current disagreement was first found.
    */
   private compared = { at: -Infinity, since: Infinity, others: [] as readonly string[] }
 
@@ -243,8 +243,9 @@ export class ClusterDiagnosis {
   }
 
   /**
-   * Reports differing membership views. A recent cluster-wide comparison is preferred, because it
-   * names every member that disagrees. Otherwise, the view hashes in probes are used.
+   * Reports a problem if the members' views of the cluster differ. Uses a recent cluster-wide
+   * comparison if there is one, because it names every member that disagrees. Otherwise, uses the
+   * view hashes that probes carry.
    */
   private viewProblems({ id }: DiagnosedStatus, now: number): Problem[] {
     const { at, since, others } = this.compared

@@ -36,13 +36,16 @@ export interface Explanation {
   readonly suspicion:
     | { readonly agoMs: number; readonly leftMs: number; readonly accusers: readonly string[] }
     | undefined
-  /** Recent events that concern the member, oldest first. All members share one bounded history. */
+  /**
+   * Recent events that concern the member, oldest first. The events of all members are stored in
+   * one buffer of limited size.
+   */
   readonly events: readonly MemberEvent[]
 }
 
 /**
- * The events whose `detail` is the member index of a relay, and the events whose `detail`
- * identifies an accuser.
+ * The `detail` field of an event in `BY_RELAY` is the member index of a relay. The next list
+ * contains the events whose `detail` identifies an accuser.
  */
 const BY_RELAY: readonly NoteName[] = ['asked a relay', 'nack']
 const BY_ACCUSER: readonly NoteName[] = ['suspected', 'confirmed', 'declared faulty']

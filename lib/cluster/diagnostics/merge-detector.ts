@@ -7,24 +7,30 @@ import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 import type { GossipDisseminator } from '../dissemination/gossip-disseminator.js'
 
-/** The topics for requesting a member's origin and for announcing that two clusters have merged. */
+/**
+ * The internal topics for asking a member which cluster it came from, and for announcing that two
+ * clusters have merged.
+ */
 const ORIGIN_TOPIC = 'origin'
 const MERGED_TOPIC = 'gyre:merged'
 /**
- * How long the members of two clusters are given to discover each other before their origins are
- * requested.
+ * How long to let the members of two clusters discover each other before asking which cluster they
+ * came from.
  */
 const SETTLE_MS = 3_000
-/** The age above which a process, or this member's knowledge of a peer, does not count as new. */
+/** A process counts as newly started, and a peer as newly discovered, for this many seconds. */
 const OLD_SECONDS = 30
 
 /** A member's description of the cluster that it belonged to before a possible merge. */
 interface Origin {
   /** The cluster id, which the founding member chose at random. */
   readonly genesis: number
-  /** The number of live members that it knew before the merge. */
+  /** The number of live members that the member knew before the merge. */
   readonly members: number
-  /** Whether it was part of an established cluster, and has just met long-running members. */
+  /**
+   * Whether the member was part of an established cluster and has just discovered other
+   * long-running members.
+   */
   readonly hasMerged: boolean
 }
 
@@ -47,13 +53,15 @@ interface MergeDetectorDeps {
  *     a sync shows another founder and no common member ─► the oldest member of each side is queried
  *       ─► both have just met long-running members ─► broadcast to both sides ─► each member reports it
  *
- * Another founder alone proves nothing, because members that start together may each found a cluster.
+ * A different founder does not prove a merge by itself, because members that start at the same time
+ * may each found a cluster.
  */
 export class MergeDetector {
   private readonly deps: MergeDetectorDeps
   /**
-   * The oldest member of each cluster, keyed by the address that was synced with. Entries are kept
-   * for at most `SETTLE_MS`.
+   * The possible merges that have yet to be checked, keyed by the address of the peer in the other
+   * cluster. Each entry names the oldest member of both clusters, and is retained for at most
+   * `SETTLE_MS`.
    */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
   private readonly checkTimer: CoalescingTimer
@@ -99,7 +107,7 @@ export class MergeDetector {
 
   private async originOf(id: string): Promise<Partial<Origin>> {
     if (id === this.deps.id) return this.originFor(id)
-    // Members of the first release do not handle this request.
+    // The request may fail, because members that run the first release of gyre do not support it.
     const answer = this.deps.messenger.callInternal(id, ORIGIN_TOPIC, Buffer.of())
     const read = answer.then((bytes) => Object(JSON.parse(String(bytes))) as Partial<Origin>)
     return read.catch(() => ({}))
@@ -112,7 +120,8 @@ export class MergeDetector {
       ({ id, incarnation }) => id !== asker && incarnation < oldest,
     )
     const members = roster.live().length - this.newcomers.length
-    // A member that was waiting alone for its seeds has joined late. It was not a cluster of its own.
+    // A member that was alone while waiting for its seeds does not count as a separate cluster. It
+    // has merely joined late.
     const wasCluster = !this.isYoung && (members > 1 || !this.deps.expectsOthers())
     return { genesis: node.genesis, members, hasMerged: wasCluster && strangers.length > 0 }
   }
@@ -140,8 +149,8 @@ export class MergeDetector {
     const now = this.deps.runtime.now()
     if (now < this.reportedAt + 1_000 * OLD_SECONDS) return
     this.reportedAt = now
-    // To a member that has just started, every peer looks new, so use the count from the report
-    // instead of our own.
+    // A member that has just started sees every peer as new, so it uses the member count from the
+    // report instead of its own count.
     const count = this.isYoung ? Number(members) : this.newcomers.length
     const met = `merged with another cluster of the same name through seed ${parseEndpoint(seed)}, which added ${count} members`
     const advice = `the seed is configured on "${by}"; see docs/operations/troubleshooting.md for how to separate the clusters`

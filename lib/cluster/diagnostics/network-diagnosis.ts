@@ -35,8 +35,8 @@ const POLL_INTERVAL_MS = 2_000
  */
 const IDLE_POLL_INTERVAL_MS = 15_000
 /**
- * How long two members must share an address before it is reported. A short overlap is normal when
- * one member replaces another.
+ * How long two members must share an address before the conflict is reported. A short overlap is
+ * normal when one member replaces another.
  */
 const SHARED_ADDRESS_GRACE_MS = 10_000
 /**
@@ -129,14 +129,14 @@ export class NetworkDiagnosis {
     if (this.isCalm(now) && now < this.judgedAt + IDLE_POLL_INTERVAL_MS) return
     this.judgedAt = now
     if (!this.examining) void this.examine(now)
-    // If peers seem unreachable, this member may be the cause, so wait for its own reachability
-    // check before reporting them.
+    // Do not report unreachable peers until this member has checked its own reachability, because
+    // the cause may be local.
     if (this.deps.reachability.isSure) this.updateFaults()
   }
 
   /**
-   * Returns whether there are no faults and no relevant activity has occurred for longer than a
-   * fault takes to appear.
+   * Returns true if there are no faults, and nothing has indicated a fault for longer than it takes
+   * to detect one.
    */
   private isCalm(now: number): boolean {
     const { driver, dialer, reachability, rings, roster } = this.deps
@@ -184,8 +184,9 @@ export class NetworkDiagnosis {
   }
 
   /**
-   * Reports peers that reject handoffs because this member created the terms while its clock was a
-   * day ahead of theirs.
+   * Returns a clock skew fault for each peer that rejects slot handoffs from this member. A peer
+   * does so if the slots' terms (fencing tokens), which are based on this member's clock, are a day
+   * ahead of the peer's clock.
    */
   private rejectedHandoffFaults(): NetworkFault[] {
     return [...new Set(this.deps.rings.refusers)].map((member) => {
@@ -217,8 +218,8 @@ export class NetworkDiagnosis {
     const { id: member, reachability } = this.deps
     const clocks = [...reachability.clocks]
     if (clocks.length === 0 || !clocks.every(([, seconds]) => isClockSkewed(seconds))) return []
-    // A single peer may itself have the wrong time, and then reports that itself, so keep the
-    // previous result.
+    // If only one peer was checked, that peer's clock may be the wrong one, in which case the peer
+    // reports the skew itself. Keep the previous result.
     if (clocks.length < Math.min(2, others.length)) return this.present.filter(isSkew)
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
@@ -299,7 +300,7 @@ export class NetworkDiagnosis {
   /** Returns the faults for peers that are reachable only over a fallback path. */
   private peerFaults(others: readonly Member[]): NetworkFault[] {
     const { dialer, reachability } = this.deps
-    // A fault of this member's own ports must not be blamed on every peer.
+    // If this member's own ports are blocked, do not report a fault for every peer.
     const own = reachability.reached
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
       // Keep a suspect member's existing faults until it refutes the suspicion or is declared
@@ -365,7 +366,7 @@ export class NetworkDiagnosis {
       .filter(({ id }) => dialer.budget.take('check', id))
     if (allowed.length === 0) return
     this.examining = true
-    // This member may be the cause, so have its own reachability checked too.
+    // The cause may be local, so check this member's own reachability too.
     reachability.doubt()
     await Promise.all(
       allowed.map(async ({ id }) => {

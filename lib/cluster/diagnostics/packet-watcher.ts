@@ -16,8 +16,8 @@ export interface SeenPacket extends PacketDigest {
 export type PacketListener = (packet: SeenPacket) => unknown
 
 /**
- * Maximum number of packets reported per second. Decoding more would cost the member more than its
- * normal work.
+ * Maximum number of packets reported per second. Decoding more packets would use more CPU time than
+ * the member's normal work.
  */
 const MAX_PACKETS_PER_SECOND = 100
 

@@ -71,15 +71,18 @@ export interface ClusterStatus {
    */
   readonly health: number
   /**
-   * The versions of gyre and Node.js that the member runs. Undefined for members of earlier
-   * releases.
+   * The versions of gyre and Node.js that the member runs. Undefined if the member runs an older
+   * release of gyre.
    */
   readonly software?: { readonly gyre: string; readonly node: string } | undefined
   /** A hash of the member's membership view. Members with equal hashes have equal views. */
   readonly viewHash: string
   /** All live members, and the 256 most recent departures. */
   readonly members: readonly MemberStatus[]
-  /** Number of remembered departures that `members` omits. Undefined for members of earlier releases. */
+  /**
+   * The number of departed members that are still known but are omitted from `members`. Undefined
+   * if the member runs an older release of gyre.
+   */
   readonly unlistedDepartures?: number | undefined
   readonly rings: readonly RingStatus[]
   /**
@@ -90,8 +93,8 @@ export interface ClusterStatus {
   /** The current network faults between this member and its peers. */
   readonly faults: readonly NetworkFault[]
   /**
-   * Which kinds of traffic reach the member at its advertised address. Undefined until a peer has
-   * tested it.
+   * Which kinds of traffic (UDP and TCP) reach the member at its advertised address. Undefined
+   * until a peer has tested the address.
    */
   readonly reached: Reached | undefined
   /** The member's counters since it started. */
@@ -102,8 +105,8 @@ export interface ClusterStatus {
    */
   readonly keys: readonly string[]
   /**
-   * Whether a process without a key can join over the network. Undefined for members of earlier
-   * releases.
+   * Whether a process without an encryption key can join over the network. Undefined if the member
+   * runs an older release of gyre.
    */
   readonly open?: boolean | undefined
 }
@@ -129,7 +132,10 @@ interface StatusDeps {
   readonly stats: ClusterStats
 }
 
-/** Builds a status without the list of problems, which is derived from the result. */
+/**
+ * Builds this member's status, except for the `troubles` field. The caller derives that field from
+ * the returned status.
+ */
 export function statusOf(deps: StatusDeps): Omit<ClusterStatus, 'troubles'> {
   const { name: cluster, runtime, driver, roster, rings, keys, phase, alone, stats } = deps
   const { node, journal } = driver
@@ -231,8 +237,8 @@ export function readStatus(json: Uint8Array, from: string): ClusterStatus {
     const status: unknown =
       json.length > MAX_STATUS_BYTES ? undefined : JSON.parse(String(Buffer.from(json)))
     if (matchesTemplate(status, STATUS_TEMPLATE) && status.version === 1) {
-      // Members of the first release report neither faults nor problems, so the problems are
-      // derived here.
+      // Members that run the first release of gyre report neither faults nor problems, so derive
+      // the problems from the rest of the status.
       const seen = { ...status, faults: faultsIn(status) }
       return { ...seen, troubles: problemsIn(status) ?? diagnose(seen) }
     }
@@ -259,7 +265,7 @@ function problemsIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | 
     urgent: true,
   }
   if (!matchesTemplate({ troubles }, { troubles: [problem] })) return undefined
-  // Members of earlier releases send only `sentence`.
+  // Older releases of gyre send only the `sentence` field, so copy it to `message`.
   return (troubles as readonly Trouble[]).map((one) =>
     Object.assign(one, { message: one.sentence }),
   )
@@ -313,15 +319,15 @@ export interface ClusterMetrics {
     /** The number of active suspicions. */
     readonly suspicions: number
     /**
-     * The number of members to which a connection is held open so that a crash is detected
-     * immediately.
+     * The number of peers to which this member keeps a connection open in order to detect their
+     * crashes immediately.
      */
     readonly watches: number
   }
   readonly histograms: {
     /** The round-trip times of direct probes. */
     readonly roundTripMs: HistogramView
-    /** How late the protocol's timer fired. */
+    /** The delays with which the protocol's timer has fired, in milliseconds. */
     readonly lateMs: HistogramView
     /** The durations of suspicions, whatever their outcome. */
     readonly suspicionMs: HistogramView

@@ -24,14 +24,14 @@ const RETENTION_MS = 30_000
 const MAX_RETAINED = 1_024
 const MAX_RETAINED_BYTES = 4 * 1_024 * 1_024
 /**
- * The fraction of retained broadcasts that is evicted when the buffer is full. Evicting them one by
- * one would be slower.
+ * The fraction of the retained broadcasts that is evicted when the buffer is full. Evicting in bulk
+ * is faster than evicting one broadcast at a time.
  */
 const EVICTION_FRACTION = 0.25
 /** The length of a broadcast's identifier in a digest. */
 const NAME_BYTES = 8
 
-/** The circumstances in which a broadcast arrived. */
+/** Describes when and how a broadcast arrived. */
 export interface Arrival {
   /**
    * Whether the cluster was still starting, in which case members that join later also receive the
@@ -39,7 +39,8 @@ export interface Arrival {
    */
   readonly isEarly?: boolean
   /**
-   * Whether the broadcast was fetched from a peer that had retained it, so that its age is unknown.
+   * Whether the broadcast was missed and later fetched from a peer, in which case its age is
+   * unknown.
    */
   readonly isLate?: boolean
 }
@@ -54,7 +55,9 @@ export interface RetainedBroadcast {
   readonly since: number
   readonly until: number
   readonly isEarly: boolean
-  /** Whether the broadcast spreads by gossip, which unlike the broadcast tree can miss a member. */
+  /**
+   * Whether the broadcast spreads by gossip. Unlike the broadcast tree, gossip can miss a member.
+   */
   isGossiped: boolean
   /** The broadcast's identifier in digests, computed on first use. */
   name?: string
@@ -64,9 +67,9 @@ export interface RetainedBroadcast {
 type IsFor = (retained: RetainedBroadcast) => boolean
 
 /**
- * Tracks recent broadcasts. It filters out duplicates, queues each broadcast to be gossiped a
- * logarithmic number of times, and retains it for a while so that members can fetch what gossip has
- * missed.
+ * Tracks recent broadcasts. It filters out duplicates and queues each broadcast to be gossiped a
+ * logarithmic number of times. It also retains each broadcast for a while, so that members that
+ * missed the gossip can fetch it.
  */
 export class BroadcastBuffer {
   private readonly origin: string
@@ -149,7 +152,10 @@ export class BroadcastBuffer {
     if (this.pending.size > MAX_PENDING) this.pending.dropMostSent()
   }
 
-  /** Retains a broadcast for members that missed it or that join soon enough. */
+  /**
+   * Retains a broadcast so that it can be fetched by members that missed it, or that join while the
+   * cluster is starting.
+   */
   retain(
     now: number,
     broadcast: Broadcast,
@@ -173,8 +179,9 @@ export class BroadcastBuffer {
   }
 
   /**
-   * Evicts the oldest broadcasts. Gossiped broadcasts are evicted last, because a flood over the
-   * tree would otherwise push them out before they can be repaired.
+   * Evicts the oldest broadcasts. Gossiped broadcasts are evicted last, because a burst of traffic
+   * over the broadcast tree would otherwise displace them before the members that missed them could
+   * fetch them.
    */
   private evictOldest(): void {
     const count = Math.ceil(EVICTION_FRACTION * this.retained.length)
@@ -189,9 +196,10 @@ export class BroadcastBuffer {
   }
 
   /**
-   * Advances the run number if a broadcast with our id has a later run or sequence number than any
-   * that we have sent. Such a broadcast is either forged or from before the clock was set back, and
-   * members that received it would drop ours as outdated.
+   * Handles a received broadcast that names this member as its origin, but has a higher run or
+   * sequence number than any that this process has sent. Such a broadcast is either forged or was
+   * sent before the clock was set back. Its recipients would drop this member's new broadcasts as
+   * outdated, so this method advances the local run number past it.
    */
   advanceRunPast({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
     if (run > this.run || (run === this.run && sequence > this.sequence)) this.beginRun(run + 1)
@@ -236,8 +244,8 @@ export class BroadcastBuffer {
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
     }
-    // A peer with a full buffer has evicted older broadcasts, so skip tree broadcasts that are
-    // older than the first one we share with it.
+    // A peer with a full buffer has already evicted its older broadcasts. To avoid resending them,
+    // skip the tree broadcasts that are older than the first broadcast that both members retain.
     const isFull = theirs.size >= (1 - EVICTION_FRACTION) * MAX_RETAINED
     const isShared = (retained: RetainedBroadcast): boolean =>
       !retained.isGossiped && theirs.has(nameOf(retained))

@@ -10,7 +10,10 @@ const NO_BYTES = new Uint8Array(0)
  * broadcasts.
  */
 const OFFSET_TOPIC = 'place'
-/** The request is retried because the sender may not have discovered this member yet. */
+/**
+ * Maximum number of requests for the starting position. Retries are needed because the sender may
+ * not have discovered this member yet.
+ */
 const MAX_ATTEMPTS = 5
 const RETRY_DELAY_MS = 1_000
 interface BroadcastStartPositionsDeps {
@@ -23,8 +26,8 @@ interface BroadcastStartPositionsDeps {
 }
 
 /**
- * Records this member's position in its ordered broadcasts at the time each peer joined or
- * rejoined. A peer requests that position so that it does not wait for earlier broadcasts that it
+ * Records how many ordered broadcasts this member had sent when each peer joined or rejoined. A
+ * peer requests this starting position so that it does not wait for earlier broadcasts, which it
  * will never receive.
  */
 export class BroadcastStartPositions {
@@ -36,7 +39,10 @@ export class BroadcastStartPositions {
     deps.messenger.handlers.addInternal(OFFSET_TOPIC, (_body, from) => this.answer(from))
   }
 
-  /** Records the current position for a member that has joined or rejoined. */
+  /**
+   * Records the current position in this member's ordered broadcasts as the starting position of a
+   * peer that has joined or rejoined.
+   */
   note(id: string): void {
     this.offsets.set(id, this.deps.broadcasts.place)
   }
@@ -45,7 +51,10 @@ export class BroadcastStartPositions {
     this.offsets.delete(id)
   }
 
-  /** Recovers a member's ordered broadcasts, and skips those that the member does not retain. */
+  /**
+   * Fetches the missing ordered broadcasts from their sender, and skips any that the sender has
+   * already discarded.
+   */
   async ask(origin: string): Promise<void> {
     const { runtime, messenger, orderedDelivery, recover } = this.deps
     for (let tries = 0; tries < MAX_ATTEMPTS && orderedDelivery.waits(origin); tries++) {
@@ -53,13 +62,14 @@ export class BroadcastStartPositions {
       const asked = messenger.callInternal(origin, OFFSET_TOPIC, new Uint8Array(0))
       const [place] = codec.decodeBroadcasts(await asked.catch(() => new Uint8Array(0)))
       if (place === undefined || !(await recover(origin))) continue
-      // If the gap has closed, broadcasts before `place` may still be in flight, and must not be skipped.
+      // Skip ahead only if a broadcast is still missing. Otherwise, broadcasts before `place` may
+      // still be in flight and must not be skipped.
       if (orderedDelivery.waits(origin)) orderedDelivery.enter({ ...place, origin })
       return
     }
   }
 
-  /** Returns the position for a peer, encoded as a broadcast with an empty topic and body. */
+  /** Returns a peer's starting position, encoded as a broadcast with an empty topic and body. */
   private answer(from: string): Uint8Array {
     const place = this.offsets.get(from)
     return codec.encodeBroadcasts(place ? [{ ...place, topic: '', body: NO_BYTES }] : [])

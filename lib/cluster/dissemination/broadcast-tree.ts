@@ -17,32 +17,32 @@ const MAX_BATCH_BYTES = 65_536
 const MAX_IN_FLIGHT_BYTES = 4 * 1_024 * 1_024
 const MAX_IN_FLIGHT = 8_192
 /**
- * Maximum number of queued bytes, which is reached only if the sender does not await its
+ * Maximum number of queued bytes. This limit is reached only if the application does not await its
  * broadcasts.
  */
 const MAX_QUEUED_BYTES = 64 * 1_024 * 1_024
 /**
- * The timeout for a subtree. Each level gets a fraction of its parent's timeout, so that lower
- * levels respond first.
+ * The timeout for delivering a batch to a subtree. Each level gets a fraction of its parent's
+ * timeout, so that a child always responds before its parent times out.
  */
 const SUBTREE_TIMEOUT_MS = 4_000
 const TIMEOUT_FACTOR = 0.7
 /**
  * The number of retries for a live member that has not responded, and the initial delay between
- * them.
+ * retries.
  */
 const MAX_RETRIES = 5
 const RETRY_DELAY_MS = 500
 /** How long broadcasts for an unreachable member are routed through other members. */
 const UNREACHABLE_TTL_MS = 30_000
 /**
- * If less time than this remains, a member retries by itself instead of delegating the delivery
- * again.
+ * If less time than this remains, a member retries the delivery itself instead of delegating it to
+ * another peer.
  */
 const MIN_DELEGATION_MS = 500
 /**
- * The polling interval and timeout while waiting to learn about a broadcast's origin, which may
- * have just joined.
+ * The polling interval and the timeout for waiting until the sender of a broadcast appears in the
+ * member list. The sender may have only just joined.
  */
 const POLL_MS = 100
 const ORIGIN_WAIT_MS = 2_000
@@ -69,7 +69,7 @@ interface BroadcastTreeDeps {
   readonly runtime: Runtime
   readonly roster: MemberRoster
   readonly messenger: Messenger
-  /** Delivers a broadcast from another member locally. */
+  /** Passes a broadcast from another member to the local handler. */
   readonly takeIn: (broadcast: codec.Broadcast) => void
   /** Called when a broadcast could not be delivered to a live member over TCP. */
   readonly missed: (broadcast: codec.Broadcast) => void
@@ -192,8 +192,8 @@ export class BroadcastTree {
   }
 
   /**
-   * Sends broadcasts to every member whose id hashes into the given range. Resolves when they have
-   * acknowledged them.
+   * Sends broadcasts to every member whose id hashes into the given range. Resolves when those
+   * members have acknowledged the broadcasts.
    */
   private async sendToRange(
     broadcasts: readonly codec.Broadcast[],
@@ -213,8 +213,8 @@ export class BroadcastTree {
   }
 
   /**
-   * Sends a batch to the first reachable member of a range, which forwards it to the rest.
-   * Unreachable members receive it through other members.
+   * Sends a batch to the first reachable member of a range, which forwards the batch to the rest of
+   * the range. Delivery to unreachable members is delegated to other peers.
    */
   private async sendToSubtree(
     batch: Batch,
@@ -239,9 +239,9 @@ export class BroadcastTree {
   }
 
   /**
-   * Delegates delivery to an unreachable member to a random peer, as a range that contains only
-   * that member. Each delegation shortens the timeout, so the chain ends at a member that retries
-   * by itself.
+   * Asks a random peer to deliver a batch to a member that is unreachable from here, by sending the
+   * peer a range that contains only that member. Each delegation shortens the timeout, so a member
+   * eventually stops delegating and retries the delivery itself.
    */
   private async delegate(batch: Batch, { id, hash }: TreePeer, budgetMs: number): Promise<void> {
     const others = this.sortedPeers().filter(
@@ -268,9 +268,9 @@ export class BroadcastTree {
   }
 
   /**
-   * Retries delivery to one member with backoff, as long as the same process is still running. If
-   * every retry fails, the batch falls back to gossip. The origin is slowed down meanwhile, so few
-   * batches can pile up here.
+   * Retries delivery to one member with backoff, unless that member has stopped or restarted. If
+   * every retry fails, the batch is gossiped instead. Few batches can accumulate here, because the
+   * sender is throttled during the retries.
    */
   private async retry(batch: Batch, id: string): Promise<void> {
     const { roster, runtime } = this.deps
