@@ -67,7 +67,7 @@ export interface InboundDispatcherDeps {
   readonly keys: ClusterKeys | undefined
   /** Whether the options or the snapshot provide any address to join through. */
   readonly hasSeeds: boolean
-  /** Whether a process without a key can join over the network. */
+  /** Whether a process without an encryption key can join over the network. */
   readonly open: boolean
   readonly networkFaults: NetworkDiagnosis
   readonly judge: ClusterDiagnosis
@@ -76,20 +76,20 @@ export interface InboundDispatcherDeps {
 }
 
 /**
- * Dispatches the events and messages from the network driver to the components that handle them.
+ * Dispatches the events and messages from `SwimNetworkAdapter` to the components that handle them.
  */
 export class InboundDispatcher implements DriverListener {
   /**
-   * Prepares the announcements that the heartbeat thread sends during a stall. Undefined without
-   * that thread.
+   * Prepares the announcements that the heartbeat thread sends while the event loop is blocked.
+   * Undefined if the heartbeat thread is disabled.
    */
   stallAnnouncer: StallAnnouncer | undefined
   private readonly deps: InboundDispatcherDeps
   private wasAlone = false
   private pollAt = 0
   /**
-   * The number of connections that had failed for lack of a file descriptor at the last report, and
-   * the time of that report.
+   * The time of the last report that file descriptors ran out, and the number of connections that
+   * had failed for that reason by then.
    */
   private unopened = { count: 0, toldMs: -Infinity }
 
@@ -103,8 +103,8 @@ export class InboundDispatcher implements DriverListener {
   }
 
   /**
-   * Whether this member has no live peers although it should, because the seeds point to other
-   * members or a member is faulty.
+   * Whether this member has no live peers although peers are expected. Peers are expected if the
+   * seeds point to other members, or if a known member is faulty.
    */
   get alone(): boolean {
     const { joiner, roster } = this.deps

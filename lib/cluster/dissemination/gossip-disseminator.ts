@@ -28,11 +28,14 @@ import { BroadcastStartPositions } from './broadcast-start-positions.js'
 /** The interval at which a member asks a peer for broadcasts that gossip has missed. */
 const REPAIR_MS = 2_000
 const REPAIR_BYTES = 262_144
-/** A broadcast younger than this is assumed to be still in flight, and is not sent in a repair. */
+/**
+ * A broadcast younger than this is assumed to be still in flight, so it is not sent to a peer that
+ * asks for missed broadcasts.
+ */
 const IN_FLIGHT_MS = 1_000
 /**
- * If a repair returns more broadcasts than this, they are not gossiped further, because other
- * members will fetch them as well.
+ * If this member fetches more missed broadcasts than this at once, it does not gossip them, because
+ * the other members will fetch them as well.
  */
 const MAX_REPAIRED_TO_GOSSIP = 16
 /**
@@ -62,10 +65,10 @@ interface GossipDisseminatorDeps {
 }
 
 /**
- * Disseminates broadcasts and shared state to all members. In each gossip interval, it sends one
- * datagram to each of `fanout` random members, and members fetch whatever gossip has missed from
- * each other. It uses its own rounds and datagrams, so that application traffic and membership
- * updates never delay each other.
+ * Disseminates broadcasts and shared state to all members. In each gossip interval, this class
+ * sends one datagram to each of `fanout` random members. Members fetch any updates that they have
+ * missed from their peers. The rounds and datagrams are separate from those of the membership
+ * protocol, so that application traffic and membership updates never delay each other.
  */
 export class GossipDisseminator {
   readonly states: SharedStateStore
@@ -78,8 +81,8 @@ export class GossipDisseminator {
   private readonly rumours: StateGossipQueue
   private readonly stateSync: SharedStateSync
   /**
-   * The members whose state arrived in a full fetch. That state is gossiped only if it later
-   * arrives by gossip too.
+   * The members whose shared state was obtained by fetching all state from a peer. This member
+   * forwards their state only if the same state later arrives by gossip.
    */
   private readonly notYetGossiped = new Set<string>()
   private readonly jobs: Readonly<Record<'round' | 'repair', CoalescingTimer>>
@@ -132,8 +135,8 @@ export class GossipDisseminator {
   }
 
   /**
-   * Starts gossiping after this member has joined. Announcing the local state replaces the state of
-   * any earlier process instance.
+   * Starts gossiping after this member has joined. The local shared state is announced first, so
+   * that peers discard any state from before this member restarted.
    */
   start(): void {
     this.rumours.queue(this.deps.id, 0)
@@ -178,8 +181,9 @@ export class GossipDisseminator {
   }
 
   /**
-   * Raises the run number of our broadcasts to `run`. Members drop broadcasts of a lower run than the last
-   * one they saw, for example after this machine's clock was set back.
+   * Raises the run number of this member's broadcasts to `run`. The run number identifies the
+   * process instance, and peers drop broadcasts whose run number is lower than the last one they
+   * saw. That can happen after this machine's clock has been set back.
    */
   advanceRun(run: number): void {
     this.broadcasts.advanceRunPast({ run: run - 1, sequence: Infinity })
@@ -241,7 +245,10 @@ export class GossipDisseminator {
     this.wake()
   }
 
-  /** Describes the circumstances of a broadcast that arrives now. */
+  /**
+   * Describes a broadcast that is arriving now: whether the cluster is still starting, and whether
+   * the broadcast was fetched late.
+   */
   private arrival(isLate: boolean = false): Arrival {
     const { node, runtime, roster } = this.deps
     const startedAt = node.epochSeconds(runtime.now()) - STARTING_SECONDS
@@ -261,8 +268,8 @@ export class GossipDisseminator {
   }
 
   private handleRepairRequest(digest: Uint8Array, from: string): Uint8Array {
-    // The repair timer runs only while we retain broadcasts. If the peer has some and we have none,
-    // fetch them now, because nothing else will.
+    // The repair timer runs only while this member retains broadcasts. If the peer retains some and
+    // this member has none, fetch them now, because no timer would do so.
     if (digest.length > 0 && !this.broadcasts.hasRetained) void this.fetchMissed(from)
     const isFor = this.isFor(from)
     const before = this.deps.runtime.now() - IN_FLIGHT_MS
@@ -270,7 +277,9 @@ export class GossipDisseminator {
     return codec.encodeBroadcasts(this.broadcasts.lacking(digest, REPAIR_BYTES, lacks))
   }
 
-  /** Schedules a gossip round and a repair if they have work to do. */
+  /**
+   * Schedules the next gossip round and the next request for missed broadcasts, if they are needed.
+   */
   private wake(): void {
     const waiting = this.broadcasts.hasPending || this.rumours.waiting
     if (waiting) this.jobs.round.schedule(this.deps.protocol.gossipIntervalMs)
@@ -295,8 +304,9 @@ export class GossipDisseminator {
   }
 
   /**
-   * Processes a broadcast from another member, and returns whether it was new. `passOn` queues it
-   * for gossip, and `isLate` marks a broadcast that was fetched in a repair.
+   * Processes a broadcast from another member, and returns whether the broadcast was new. If
+   * `passOn` is true, the broadcast is queued for gossip. `isLate` is true if the broadcast was
+   * missed and later fetched from a peer.
    */
   private takeIn(
     broadcast: codec.Broadcast,
@@ -325,19 +335,27 @@ export class GossipDisseminator {
     this.wake()
   }
 
-  /** Fetches all the broadcasts that their sender still retains for us. Resolves with false if that fails. */
+  /**
+   * Fetches the missed broadcasts of the member `origin` directly from that member. Resolves with
+   * false if a request fails.
+   */
   private async recover(origin: string): Promise<boolean> {
-    // A starting cluster would give a newcomer the whole history, but ordered delivery starts at its join.
+    // Skip the fetch if this member is new and the cluster is still starting. The sender would
+    // return its whole history, but ordered delivery must start from the time this member joined.
     if (this.orderedDelivery.isNewcomer(origin) && this.arrival().isEarly) return true
     const isFetched = await this.fetchMissed(origin)
     if (this.orderedDelivery.isNewcomer(origin) || !this.orderedDelivery.waits(origin))
       return isFetched
-    // The sender withholds its latest broadcasts, which it assumes to be in flight.
+    // Wait and then fetch again, because the sender omits its most recent broadcasts, which it
+    // assumes are still in flight.
     await sleep(this.deps.runtime, IN_FLIGHT_MS)
     return this.fetchMissed(origin)
   }
 
-  /** Fetches the broadcasts that a member retains and we lack. Resolves with false if a request fails. */
+  /**
+   * Fetches from a peer the broadcasts that this member has missed. Resolves with false if a
+   * request fails.
+   */
   private async fetchMissed(from: string): Promise<boolean> {
     let [isMore, repaired] = [true, this.counters.broadcastsRepaired]
     let isFetched = true
@@ -390,8 +408,8 @@ export class GossipDisseminator {
   }
 
   /**
-   * Validates a run number. It is the incarnation at process start, which is based on the clock, so
-   * it cannot be more than a day in the future.
+   * Validates a run number, which identifies a process instance. The number is derived from the
+   * clock when the process starts, so it must not be more than a day in the future.
    */
   private isPlausibleRun(run: number): boolean {
     const { node, runtime } = this.deps

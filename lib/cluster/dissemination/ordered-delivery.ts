@@ -23,8 +23,8 @@ interface OrderedSender {
    */
   before: number
   /**
-   * True from the time the sender joins until the next delivery. During that time, missing
-   * broadcasts may never arrive.
+   * Whether the sender has joined or rejoined since its last broadcast was delivered. If so, its
+   * missing broadcasts may never arrive.
    */
   hasMet: boolean
   /** The broadcasts that are held back, keyed by the sequence number of their predecessor. */
@@ -37,7 +37,7 @@ interface OrderedSender {
 interface OrderedDeliveryDeps {
   readonly runtime: Pick<Runtime, 'after'>
   readonly handOn: (broadcast: Broadcast) => void
-  /** Requests the position that a sender had reached when it discovered this member. */
+  /** Asks a sender how many ordered broadcasts it had sent when it discovered this member. */
   readonly ask: (origin: string) => void
   /** Reports that delivery continues without some of a member's ordered broadcasts. */
   readonly skipped: (origin: string) => void
@@ -50,7 +50,7 @@ interface OrderedDeliveryDeps {
 export class OrderedDelivery {
   private readonly deps: OrderedDeliveryDeps
   private readonly senders = new Map<string, OrderedSender>()
-  /** For each known member, whether we have met it again after a partition or its restart. */
+  /** For each known member, whether that member has rejoined after a partition or a restart. */
   private readonly hasReturned = new Map<string, boolean>()
 
   constructor(deps: OrderedDeliveryDeps) {
@@ -79,14 +79,18 @@ export class OrderedDelivery {
     return (this.senders.get(origin)?.waiting.size ?? 0) > 0
   }
 
-  /** Whether this member joined after the sender's missing broadcasts, and so is not meant to get them. */
+  /**
+   * Returns whether the sender's missing broadcasts were sent before this member joined, in which
+   * case this member should not receive them.
+   */
   isNewcomer(origin: string): boolean {
     return this.senders.get(origin)?.last === 0 && this.hasReturned.get(origin) !== true
   }
 
   /**
-   * Stops waiting for the broadcasts that a sender had sent when it met us. A newcomer starts after them. Any
-   * other member delivers those that it has received, and reports the rest as lost.
+   * Stops waiting for the broadcasts that a sender sent before it discovered this member. If this
+   * member is new, it skips all of those broadcasts. Otherwise, it delivers the ones that it has
+   * received and reports the rest as lost.
    */
   enter({ origin, run, sequence }: SequencePoint): void {
     const sender = this.senders.get(origin)
@@ -163,7 +167,10 @@ export class OrderedDelivery {
     sender.stopTimer = this.deps.runtime.after(HOLD_TIMEOUT_MS, () => this.skipMissing(sender))
   }
 
-  /** Delivers the waiting broadcasts without the missing ones, and reports the gap. */
+  /**
+   * Gives up on the missing broadcasts, reports the gap, and delivers the broadcasts that were held
+   * back.
+   */
   private skipMissing(sender: OrderedSender): void {
     if (sender.waiting.size > 0 && !this.isNewcomer(sender.origin)) this.deps.skipped(sender.origin)
     for (const broadcast of this.drainHeld(sender)) this.advance(sender, broadcast)

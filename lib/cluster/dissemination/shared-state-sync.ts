@@ -9,8 +9,8 @@ import type { Messenger } from '../messages/messenger.js'
  */
 const STATE_HASH_MS = 10_000
 /**
- * The mean interval between comparisons while state is changing, when gossip is more likely to have
- * missed an update.
+ * The mean interval between hash comparisons while the shared state is changing. The interval is
+ * shorter because updates are more likely to be missed then.
  */
 const BUSY_HASH_MS = 2_000
 /** The delay between fetching two pages of shared state. */
@@ -30,14 +30,17 @@ interface SharedStateSyncDeps {
 }
 
 /**
- * Performs anti-entropy for shared state. It compares hashes with random peers to find updates that
- * gossip has missed, and fetches them page by page.
+ * Performs anti-entropy for shared state. It compares hashes with random peers to detect missed
+ * updates, and fetches those updates page by page.
  */
 export class SharedStateSync {
   private readonly deps: SharedStateSyncDeps
-  /** The members whose state is incomplete here, each mapped to the peer that revealed the gap. */
+  /**
+   * Maps each member whose shared state is incomplete on this member to a peer that has the missing
+   * updates.
+   */
   private readonly gaps = new Map<string, string>()
-  /** The time at which another member's state last changed locally. */
+  /** The time at which this member last received a change to another member's shared state. */
   private changedAt = -Infinity
   /** Whether the hashes differed in the last comparison. */
   private different = false
@@ -103,7 +106,7 @@ export class SharedStateSync {
     return codec.encodeFactsPage({ facts, all })
   }
 
-  /** Fetches one page of missing state from the peer that revealed the gap. */
+  /** Fetches one page of missing shared state from a peer that is known to have it. */
   private async fillGap(): Promise<void> {
     // The map may be empty if the member was forgotten after this job was scheduled.
     const [[, to] = ['', '']] = this.gaps
@@ -128,7 +131,8 @@ export class SharedStateSync {
     const asked = messenger.callInternal(to, STATE_TOPIC, codec.encodeFactsPage({ facts, all }))
     const page = codec.decodeFactsPage(await asked.catch(() => NO_BYTES))
     if (page.facts.length > 0) messenger.counters.statePages++
-    // A full fetch returns state that most members already have, so it is not gossiped further.
+    // Do not gossip the result of a full fetch (`all`), because most members already have that
+    // state.
     return page.facts.filter((one) => this.deps.learn(one, to, !all)).length > 0
   }
 
@@ -173,8 +177,8 @@ export class SharedStateSync {
   }
 
   /**
-   * Fetches the next page of any state that the peer has and this member lacks, and schedules
-   * another fetch if the page was useful.
+   * Fetches the next page of shared state that the peer has and this member lacks. Schedules
+   * another fetch if the page contained anything new.
    */
   private async fetch(from: string): Promise<void> {
     if (await this.page(from, this.deps.states.digest(), true)) {

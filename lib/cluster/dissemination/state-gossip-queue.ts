@@ -4,18 +4,21 @@ import { TransmitQueue } from './transmit-queue.js'
 /** The maximum encoding overhead for one member's updates and for each entry, in bytes. */
 const FACTS_BYTES = 30
 const FACT_BYTES = 24
-/** The number of members whose updates may fail to fit before a packet is considered full. */
+/** A packet is considered full once the updates of this many members have failed to fit into it. */
 const MAX_MISFITS = 4
 
 /**
- * Queues the shared state updates that still have to be gossiped, by owner. Filling a packet
- * examines only a few of them, because after startup there can be a thousand owners with 64 KiB
- * each.
+ * Queues the shared state updates that still have to be gossiped, grouped by the member that owns
+ * the state. Only a few members' updates are examined for each packet, because after startup the
+ * queue can hold 64 KiB for each of a thousand members.
  */
 export class StateGossipQueue {
   private readonly states: SharedStateStore
   private readonly owners = new TransmitQueue<string>()
-  /** For each queued owner, the version after which its updates are sent. */
+  /**
+   * For each member in the queue, the version of its state after which updates still have to be
+   * gossiped.
+   */
   private readonly since = new Map<string, number>()
 
   constructor(states: SharedStateStore) {
@@ -38,8 +41,9 @@ export class StateGossipQueue {
   }
 
   /**
-   * Selects updates for one packet, least sent first, and counts them as sent. Updates that are too
-   * large for the packet are only announced, and members that lack them fetch them.
+   * Selects updates for one packet, least sent first, and counts them as sent. If an update is too
+   * large for the packet, only its existence is announced, and the recipients fetch the update
+   * themselves.
    */
   pick(roomBytes: number, budget: number): Facts[] {
     const picked: Facts[] = []
@@ -62,8 +66,8 @@ export class StateGossipQueue {
   }
 
   /**
-   * Returns a member's updates if they fit, or otherwise an announcement of them. Returns undefined
-   * if neither fits.
+   * Returns a member's updates if they fit into `room` bytes. Otherwise, returns a short notice
+   * that the updates exist, or undefined if even the notice does not fit.
    */
   private fitting(owner: string, room: number): Facts | undefined {
     const since = this.since.get(owner) as number

@@ -16,8 +16,8 @@ interface SwimEventLoopDeps {
   /** Called after each tick of the engine. */
   readonly ticked: (now: number) => void
   /**
-   * Called after the engine has been stopped because it, or the callback that follows each input,
-   * threw an error.
+   * Called after the engine has been stopped because of an exception in the engine or in the
+   * `settled` callback.
    */
   readonly failed: (error: unknown) => void
 }
@@ -55,9 +55,9 @@ export class SwimEventLoop {
   }
 
   /**
-   * Runs one input and sets the timer to the deadline that it returns. A result of Infinity leaves
-   * the timer unchanged. If the engine throws unexpectedly, it is stopped, because its state cannot
-   * be trusted.
+   * Passes one input to the engine by calling `run`, and sets the timer to the deadline that `run`
+   * returns. A deadline of Infinity leaves the timer unchanged. If the engine throws unexpectedly,
+   * it is stopped, because its state cannot be trusted.
    * @throws GyreError if the engine rejects the caller's input
    */
   input(run: (now: number) => number): void {
@@ -87,8 +87,8 @@ export class SwimEventLoop {
   }
 
   /**
-   * Sets the timer. It is also reset when the deadline moves later, because that is cheaper than
-   * waking the process for nothing.
+   * Sets the timer to the given deadline. The timer is reset even if the new deadline is later,
+   * because resetting is cheaper than an unnecessary wake-up.
    */
   private arm(deadline: number): void {
     if (deadline === this.armedAt || deadline === Infinity || this.stopped) return

@@ -25,16 +25,19 @@ import { SwimEventLoop } from './swim-event-loop.js'
 import { TcpExchangeRunner } from './tcp-exchange-runner.js'
 import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
 
-/** The capacity of the event journal, which all members share. Each entry takes 20 bytes. */
+/**
+ * The capacity of the protocol event log, which holds the events about all members. Each entry
+ * takes 20 bytes.
+ */
 const JOURNAL_CAPACITY = 16_384
 
-/** The callbacks through which the network driver reports events to the cluster. */
+/** The callbacks through which `SwimNetworkAdapter` reports events to the cluster. */
 export interface DriverListener extends StreamServices {
   changed(member: MemberIndex, from: Standing, to: Standing): void
   superseded(by: Endpoint): void
   /**
-   * Requests a connection over a member's standby connection. Returns undefined if the member has
-   * none.
+   * Asks a member, over its standby connection, to open a new connection to this member. Returns
+   * undefined if the member has no standby connection.
    */
   fromStandby(member: string): Promise<Stream> | undefined
   /** Called after all changes caused by one engine input have been reported. */
@@ -75,8 +78,8 @@ interface DriverOptions {
 }
 
 /**
- * Connects the protocol engine to the network by sending the engine's output and passing it the
- * traffic that arrives.
+ * Connects the SWIM protocol engine to the network. It sends the engine's outgoing packets, and
+ * passes incoming traffic to the engine.
  */
 export class SwimNetworkAdapter implements Outbox {
   readonly node: SwimNode
@@ -109,10 +112,10 @@ export class SwimNetworkAdapter implements Outbox {
     this.protocol = protocol
     const epochSeconds = runtime.epochSeconds()
     const seed = [runtime.random(), runtime.random()] as const
-    // Start above the last incarnation even if the clock was set back, or peers would ignore our
-    // record as outdated. An incarnation far in the future was saved while the clock was wrong, and
-    // peers would reject it, so it is discarded. If a peer did accept it, we learn it from that
-    // peer.
+    // Start above the last saved incarnation even if the clock was set back, or peers would ignore
+    // this member's record as outdated. However, discard a saved incarnation that is far in the
+    // future, because it was saved while the clock was wrong and peers would reject it. If a peer
+    // did accept that incarnation, this member learns it again from that peer.
     const isAhead = past.incarnation > epochSeconds + SKEW_SECONDS_MAX / 2
     const incarnation = isAhead ? epochSeconds : Math.max(epochSeconds, past.incarnation + 1)
     const record = { ...own, incarnation, epochSeconds, seed }
@@ -156,8 +159,8 @@ export class SwimNetworkAdapter implements Outbox {
   }
 
   /**
-   * Starts the engine without having joined, either to found a new cluster or to wait for an
-   * existing one.
+   * Starts the engine without joining through a seed. If `founds` is true, this member founds a new
+   * cluster. Otherwise, it waits to join an existing cluster.
    */
   start(founds: boolean): void {
     if (founds) this.node.adoptGenesis(this.runtime.random() | 1)

@@ -26,8 +26,8 @@ interface TcpExchangeRunnerDeps {
   readonly loop: SwimEventLoop
   readonly transport: Pick<Transport, 'connect'>
   /**
-   * Requests a connection over a member's standby connection. Returns undefined if the member has
-   * none.
+   * Asks a member, over its standby connection, to open a new connection to this member. Returns
+   * undefined if the member has no standby connection.
    */
   readonly fromStandby: (member: string) => Promise<Stream> | undefined
 }

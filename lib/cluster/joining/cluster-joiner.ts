@@ -20,7 +20,7 @@ const MAX_RETRY_DELAY_MS = 5_000
 interface ClusterJoinerDeps {
   readonly discovery: Discovery
   /**
-   * The configured seeds only. In contrast, `discovery` also returns the addresses from the
+   * Finds only the configured seeds, whereas `discovery` also returns the addresses from the
    * snapshot.
    */
   readonly given: Discovery
@@ -40,7 +40,10 @@ interface ClusterJoinerDeps {
  * attempt resolves the seeds again, and attempts continue indefinitely with exponential backoff.
  */
 export class ClusterJoiner {
-  /** Whether other members may exist. An empty answer from discovery means that they are not known yet. */
+  /**
+   * Whether other members may exist. This is also true if discovery returns no addresses, because
+   * the members may not have been discovered yet.
+   */
   expectsOthers = false
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
@@ -56,9 +59,10 @@ export class ClusterJoiner {
   }
 
   /**
-   * Makes the first attempt to join, and repeats it for `retryForMs` while rejected: a stale address may
-   * belong to another cluster. The member must not start alone meanwhile, because with a wrong key it would
-   * take every slot beside the real cluster.
+   * Makes the first attempt to join. If a seed rejects this member, retries for up to `retryForMs`,
+   * because the seed's address may be stale and belong to another cluster. The member must not
+   * start on its own in the meantime. If its encryption key were wrong, it would take every slot
+   * while the real cluster still owns them.
    * @throws GyreError the last rejection
    */
   async joinFirst(retryForMs: number): Promise<boolean> {

@@ -281,7 +281,9 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly networks: NetworkAllowlist | undefined
   readonly logger: Logger
   readonly keyring: Keyring | undefined
-  /** Whether this member accepts plaintext peers even though it has encryption keys. */
+  /**
+   * Whether this member accepts unencrypted traffic from peers even though it has encryption keys.
+   */
   readonly isMixed: boolean
   readonly identity: SigningIdentity | undefined
 }
@@ -441,8 +443,8 @@ export function defaultId(endpoint: Endpoint): string {
 }
 
 /**
- * Returns whether a process without a key could join over the network. A custom transport is
- * assumed to provide its own authentication.
+ * Returns whether a process without an encryption key could join over the network. A custom
+ * transport is assumed to provide its own authentication.
  */
 export function isOpen(settings: Settings, bound: Endpoint): boolean {
   const { keyring, isMixed: mixes, transport } = settings

@@ -3,8 +3,9 @@ import { type Discovery, combineSources } from '../../discovery/index.js'
 import type { Remembered } from '../members/member-roster.js'
 
 /**
- * Adds the addresses in a snapshot to the configured seeds. A seed is trusted to lead to the right cluster,
- * but a remembered address may have been reused, so whoever answers there must be verified.
+ * Adds the peer addresses from a snapshot to the configured seeds. A seed is trusted to belong to
+ * the right cluster. An address from the snapshot may have been reused, so the process that
+ * responds there must be verified.
  */
 export class RememberedPeers {
   /** Finds the configured seeds and the remembered addresses. */
@@ -24,7 +25,10 @@ export class RememberedPeers {
     this.discovery = combineSources([{ ...combineSources([given]), find }, known])
   }
 
-  /** Returns the members that may answer at an address, or undefined if the address needs no verification. */
+  /**
+   * Returns the ids of the members that are expected to respond at an address, or undefined if the
+   * address needs no verification.
+   */
   expectedAt(endpoint: Endpoint): readonly string[] | undefined {
     const { endpoints, ids, genesis } = this.past
     if (!endpoints.includes(endpoint) || this.seeds.includes(endpoint)) return undefined

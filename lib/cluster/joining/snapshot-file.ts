@@ -79,7 +79,7 @@ function parseSnapshot(text: string, cluster: string): SnapshotContent {
 
 /** The ring state that is persisted in the snapshot. */
 interface PersistedRingState {
-  /** The creation time of the latest term that any ring has seen. */
+  /** The creation time of the latest ownership term (fencing token) that any ring has seen. */
   readonly latestTermMs: number
   /** This member's voter state, by ring name. */
   readonly voters: ReadonlyMap<string, VoterMemory>
@@ -161,7 +161,10 @@ export class SnapshotFile {
   private lastText = ''
   private failing = false
   private stopped = false
-  /** Resolves when all writes started so far have finished, with true if the last one succeeded. */
+  /**
+   * Resolves when all writes started so far have finished. The value is true if the last write
+   * succeeded.
+   */
   private writes: Promise<boolean> = Promise.resolve(true)
 
   constructor(deps: SnapshotFileDeps, options: SnapshotOptions) {

@@ -8,8 +8,9 @@ export class VoterStateStore {
   private readonly known: Map<string, VoterMemory>
   private readonly persist: (() => Promise<boolean>) | undefined
   /**
-   * The number of changes made and the number known to be durable. The count starts at 1 because
-   * the state read at startup may not have been synced to disk.
+   * `changes` counts the changes to the voter state, and the next field counts those known to be
+   * durable. `changes` starts at 1 because the state that was read at startup may not have been
+   * synced to disk.
    */
   private changes = 1
   private written = 0
@@ -44,7 +45,10 @@ export class VoterStateStore {
     this.changes++
   }
 
-  /** Persists the current state, and then calls back with whether it is durable. */
+  /**
+   * Persists the current voter state. Calls `then` with true once the state is durable, or with
+   * false if the write fails.
+   */
   async whenPersisted(then: (isKept: boolean) => void): Promise<void> {
     const { changes } = this
     const isKept = (await this.persist?.()) ?? false

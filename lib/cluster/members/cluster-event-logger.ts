@@ -3,8 +3,8 @@ import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
 
 /**
- * Maximum number of log entries per second about individual members. If much of a large cluster
- * fails, the remainder is summarised in one entry.
+ * Maximum number of log entries per second about individual members. Further events, for example
+ * when much of a large cluster fails, are summarised in one entry.
  */
 const MAX_ENTRIES_PER_WINDOW = 20
 /** The time window over which similar events are aggregated. */
@@ -26,8 +26,8 @@ export class ClusterEventLogger {
   private readonly deps: ClusterEventLoggerDeps
   private readonly aggregates = new Map<string, Aggregate>()
   /**
-   * False during the initial join, when every existing member is discovered at once and should not
-   * be logged.
+   * Whether membership changes are logged. Logging is off during the initial join, when all
+   * existing members are discovered at once.
    */
   private isOpen = false
   /** The number of entries about individual members in the current time window, by log level. */

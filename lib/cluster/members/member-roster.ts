@@ -54,11 +54,14 @@ interface Sighting {
 
 const UNSEEN = { metAt: Infinity, runAt: Infinity }
 /**
- * A process instance younger than this is assumed not to have restarted, because incarnations
- * change often just after startup.
+ * For this long after a process is first seen, a change of its incarnation is not treated as a
+ * restart, because incarnations change often just after startup.
  */
 const EARLY_MS = 5_000
-/** The allowance for the delay between a process starting and first being seen. */
+/**
+ * The delay that is allowed for between the start of a process and the time this member first sees
+ * it.
+ */
 const SEEN_LATE_SECONDS = 2
 
 /**
@@ -151,7 +154,10 @@ export class MemberRoster {
     return updated
   }
 
-  /** Replaces the local member's record with that of the process that has taken its id. */
+  /**
+   * Replaces the local member's record with the record of the process that has taken over this
+   * member's id.
+   */
   supersede(by: Endpoint): void {
     this.put({ ...this.at(this.deps.node.self), endpoint: by, isSelf: false })
   }

@@ -17,8 +17,8 @@ export class MetadataPublisher {
   private readonly id: string
   private traits: Traits
   /**
-   * The encoded metadata that was last published. It is kept separately because the caller may
-   * modify its own buffer.
+   * The encoded metadata that was last published. This is a private copy, because the application
+   * may modify the buffer that it passed in.
    */
   private bytes: Uint8Array
 
@@ -48,8 +48,8 @@ export class MetadataPublisher {
   }
 
   /**
-   * Encodes the metadata with the given rings marked as stalled. Returns undefined if the result
-   * would not fit.
+   * Encodes the metadata with the given rings marked as stalled. Returns undefined if the encoded
+   * metadata would exceed the size limit.
    */
   hanging(names: readonly string[]): Uint8Array | undefined {
     if (names.length === 0) return this.bytes

@@ -9,8 +9,9 @@ interface RingList {
 }
 
 /**
- * Caches the ring lists that are too long for their members' metadata. Such a member announces only
- * a hash, and its peers fetch the list with `RingListFetcher`.
+ * Caches the lists of rings that members have joined, for lists that are too long to fit into the
+ * member metadata. A member with such a list announces only its hash, and peers fetch the full list
+ * with `RingListFetcher`.
  */
 export class RingListCache {
   /** The hash that each member currently announces. */
@@ -18,8 +19,8 @@ export class RingListCache {
   private readonly lists = new Map<string, RingList>()
 
   /**
-   * Records the hash that a member announces, and returns its cached ring list, which may be
-   * outdated.
+   * Records the hash that a member has announced for its ring list. Returns the cached list, which
+   * may be outdated.
    */
   of(id: string, hash: number): readonly RingPart[] {
     this.announcedHashes.set(id, hash)
@@ -32,7 +33,8 @@ export class RingListCache {
   }
 
   /**
-   * Returns whether a member's ring list is missing or does not match the hash that it announces.
+   * Returns whether a member's ring list is missing from the cache or does not match the announced
+   * hash.
    */
   lacks(id: string): boolean {
     return this.announcedHashes.has(id) && this.lists.get(id)?.hash !== this.announcedHashes.get(id)

@@ -17,7 +17,10 @@ export interface RingRules {
   readonly vnodes: number
   readonly mode: Mode
   readonly stopAfterMs: number
-  /** Applies in `majority` and `lease` mode, and is 0 otherwise. */
+  /**
+   * The delay before an expired lease can be taken over in `majority` and `lease` mode. It is 0 in
+   * `available` mode.
+   */
   readonly takeAfterMs: number
   readonly suspectOwns: boolean
   /**
@@ -31,16 +34,19 @@ export interface SentRules {
   /** A canonical string that is equal for two members if their rules are equal. */
   readonly key: string
   readonly generation: number
-  /** Undefined if the mode was introduced by a later release. */
+  /** The ring's mode, or undefined if the member uses a mode that this release does not know. */
   readonly mode: Mode | undefined
-  /** Undefined if the rules are unreadable or include a rule that this release does not know. */
+  /**
+   * The decoded rules, or undefined if they are unreadable or include a rule that this release does
+   * not know.
+   */
   readonly rules: RingRules | undefined
 }
 
 /**
- * The values of rules that are omitted from the encoding. They are part of the wire format and must
- * never change, even if the user-facing defaults do, or two releases would decode the same bytes
- * differently. See RingRules in proto/gyre.proto.
+ * The default values of rules that are omitted from the encoding. These values are part of the wire
+ * format and must never change, even if the user-facing defaults do. Otherwise, two releases would
+ * decode the same bytes differently. See RingRules in proto/gyre.proto.
  */
 const WIRE_DEFAULTS = {
   generation: 0,
@@ -128,9 +134,9 @@ function decodeRulesData(data: string): SentRules {
 }
 
 /**
- * Formats rules exactly as the first release does. Its members compare this text, and include its
- * hash in the ring name in datagrams. Any new rule must be added here too, or those members would
- * join the ring with different rules.
+ * Formats rules exactly as the first release of gyre does. Members that run that release compare
+ * this text, and include its hash in the ring name that datagrams carry. Any new rule must be added
+ * here too, or those members would join the ring with different rules.
  */
 export function rulesAsText(rules: RingRules): string {
   const { generation, slots, replicas, loadBound, vnodes, mode } = rules

@@ -43,8 +43,8 @@ export class StallAnnouncer {
   }
 
   /**
-   * Prepares new records if this member's own record has changed, because they need higher
-   * incarnations than that record.
+   * Prepares new records for the heartbeat thread if this member's current record has changed. The
+   * prepared records must always have higher incarnations than the current record.
    */
   look(): void {
     const { node } = this.deps.driver

@@ -13,8 +13,8 @@ const OPEN_TIMEOUT_MS = 5_000
 /** A channel that has not been used for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000
 /**
- * Maximum number of open channels. Beyond it, opening a channel closes the least recently used idle
- * one.
+ * Maximum number of open channels. At this limit, opening a channel closes the least recently used
+ * idle channel.
  */
 const MAX_CHANNELS = 768
 
@@ -66,7 +66,10 @@ export class ChannelPool {
   private readonly channels = new Map<string, Opening>()
   /** The channels that are already open, so that calls can use them without awaiting a promise. */
   private readonly opened = new Map<string, RpcChannel>()
-  /** The member of every open channel, including replaced channels that still have calls in flight. */
+  /**
+   * Maps every open channel to the id of its peer. This includes replaced channels that still have
+   * calls in flight.
+   */
   private readonly peers = new Map<RpcChannel, string>()
   private readonly idleTimer: CoalescingTimer
   private stopped = false
@@ -106,7 +109,10 @@ export class ChannelPool {
     return channel.call({ ...outgoing, body, timeoutMs })
   }
 
-  /** Checks whether the open channel to a member works. Returns false if there is none, and opens none. */
+  /**
+   * Checks whether the existing channel to a member works. If there is no channel, returns false
+   * without opening one.
+   */
   async isWorking(id: string): Promise<boolean> {
     return (await this.opened.get(id)?.ping()) ?? false
   }
@@ -118,8 +124,9 @@ export class ChannelPool {
   }
 
   /**
-   * Dials again if a channel to the member is still being opened. The pending attempt may have been refused
-   * while the process was restarting, and would then wait for its fallback paths to time out.
+   * Starts another connection attempt if a channel to the member is still being opened. The pending
+   * attempt may have been refused while the member was restarting, and would otherwise have to wait
+   * for its fallback paths to time out.
    */
   redial(id: string): void {
     if (!this.opened.has(id)) this.channels.get(id)?.race(this.connect(id))
@@ -131,7 +138,10 @@ export class ChannelPool {
     opening?.drop()
   }
 
-  /** Looks for another path to a member, and then releases the calls that wait on an unresponsive channel. */
+  /**
+   * Opens a new channel to a member whose channel is unresponsive. Once the new channel is open,
+   * the resendable calls on the old channel fail, so that their callers can retry.
+   */
   private reroute(id: string, stranded: RpcChannel): void {
     const current = this.opened.get(id)
     if (current?.isSilent) {
@@ -141,7 +151,7 @@ export class ChannelPool {
     const { channel } = this.channels.get(id) ?? this.begin(id)
     channel.then(
       () => stranded.releaseStranded(),
-      // The stranded channel calls this method again in a second.
+      // Ignore the failure, because the unresponsive channel calls `reroute` again after a second.
       () => {},
     )
   }
@@ -199,7 +209,7 @@ export class ChannelPool {
   }
 
   /**
-   * Pings an idle channel, and resolves with that channel if it still works or with a new one
+   * Pings an idle channel. Resolves with the same channel if it still works, and with a new channel
    * otherwise.
    */
   private async verifyOrReconnect(id: string, channel: RpcChannel): Promise<RpcChannel> {

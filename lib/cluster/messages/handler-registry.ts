@@ -41,7 +41,8 @@ export class HandlerRegistry {
     if (this.handlers.has(topic))
       throw badOption(`topic "${topic}" already has a handler; remove it before adding another`)
     this.handlers.set(topic, handler)
-    // Comparing handlers would not be enough, because the same function may be registered again.
+    // Use a flag to track this registration. Comparing handlers would not be enough, because the
+    // same function may be registered again.
     let isRegistered = true
     return () => {
       if (isRegistered) this.handlers.delete(topic)
@@ -116,8 +117,8 @@ export class HandlerRegistry {
   }
 
   /**
-   * Builds the reply for an error that a handler threw. Errors that gyre raises for the caller are
-   * not reported as local faults.
+   * Builds the reply for an error that a handler threw. An error that gyre itself raised to inform
+   * the caller is not reported as a local fault.
    */
   private failure(topic: string, error: unknown): Omit<Reply, 'id'> {
     if (error instanceof CallerVisibleError) {
