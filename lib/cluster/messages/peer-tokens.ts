@@ -34,9 +34,9 @@ export class PeerTokens {
   }
 
   /**
-   * Returns another member's token, fetching it if necessary. If the fetch fails, the last known
-   * token is returned. That token may still be valid, because an incarnation also changes without a
-   * restart, and fetches always fail after this member has left.
+   * Returns another member's token, fetching it if necessary. If the fetch fails, as it always does
+   * after this member has left, the last known token is returned. That token may still be valid,
+   * because a member's incarnation can change without a restart.
    * @throws GyreError the errors of `Cluster.request`, if the member's token has never been fetched
    */
   of(id: string): Promise<string> {
@@ -56,9 +56,9 @@ export class PeerTokens {
   }
 
   /**
-   * Fetches the missing tokens of all live members, provided that tokens are in use. A member
-   * cannot fetch tokens after it has left, but keeps forwarding requests until its server closes.
-   * Never rejects.
+   * Fetches the missing tokens of all live members, provided that tokens are in use. This member
+   * needs them in advance, because it cannot fetch tokens after leaving the cluster but keeps
+   * forwarding requests until its server closes. Never rejects.
    */
   async learnAll(): Promise<void> {
     if (this.known.size === 0) return

@@ -51,7 +51,7 @@ const UNPROVEN_MS = 5_000
 const PING_TOPIC = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
-/** A call that waits for its reply. */
+/** A call that is waiting for its reply. */
 interface PendingCall
   extends HasDeadline, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
   /** The size of the call's body in bytes. */
@@ -143,7 +143,8 @@ export class RpcChannel {
 
   get idle(): boolean {
     const isIdle = this.waiting.size === 0
-    // Leaked bytes would count towards the limit forever, until every call was rejected as `BUSY`.
+    // Check that the byte count returns to zero. Leaked bytes would count towards the limit
+    // forever, and eventually every call would be rejected as `BUSY`.
     assert(!isIdle || this.bytes === 0, 'no bytes under way without a call', this.bytes)
     return isIdle
   }
@@ -211,8 +212,8 @@ export class RpcChannel {
       const call = this.waiting.get(one.id)
       if (call !== undefined && this.isFull(one.outgoing)) return
       this.first = one.next
-      // Unlink the node. Otherwise, once it has been promoted to the old generation, it would keep
-      // every later node alive.
+      // Unlink the list node. Otherwise, a node that the garbage collector has promoted to the old
+      // generation would keep every later node alive.
       one.next = undefined
       if (this.first === undefined) this.last = undefined
       if (call === undefined) continue
@@ -244,8 +245,8 @@ export class RpcChannel {
     return new GyreError('UNREACHABLE', `the connection to "${this.peer}" was closed`)
   }
   /**
-   * Whether the channel has been idle for so long that the link may have broken. TCP does not
-   * report that on an idle connection.
+   * Whether the channel has been idle for so long that the link may have broken unnoticed. TCP does
+   * not detect a broken link while a connection is idle.
    */
   get isUnproven(): boolean {
     return this.waiting.size === 0 && this.lastReceivedAt <= this.runtime.now() - UNPROVEN_MS
@@ -304,14 +305,15 @@ export class RpcChannel {
   }
 
   private reportStranded(): void {
-    // A peer that was only paused answers this ping before a new channel opens, so nothing is resent.
+    // Ping the peer again. If the peer was only paused, it responds before a new channel opens, and
+    // no calls need to be resent.
     void this.ping()
     this.stranded?.(this)
   }
 
   /**
-   * Fails the calls that may be resent, unless this connection has recovered. Called once another
-   * connection to the member works.
+   * Fails the calls that can safely be resent, so that their callers retry them. Called once
+   * another connection to the member works. Does nothing if this connection has recovered.
    */
   releaseStranded(): void {
     if (!this.isSilent) return
@@ -417,7 +419,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     if (running.size === 0) stream.inUse = false
   }
   for (;;) {
-    // Apply backpressure by reading no further calls while the caller is not reading its replies.
+    // Apply backpressure. Stop reading new calls while the caller is not reading the replies.
     const taken = stream.taken?.()
     if (taken !== undefined) await taken
     const bytes = await stream.receive(Infinity)

@@ -46,7 +46,8 @@ export class RingRegistry {
   /** The version of the member list that was last passed to the rings. */
   private seenVersion = -1
   /**
-   * Whether a ring is being opened. The resulting metadata change does not affect the other rings.
+   * Whether a ring is currently being opened. Opening a ring changes this member's metadata, but
+   * the other rings do not need to be refreshed for that change.
    */
   private isOpening = false
   /** The rings whose slots this member has temporarily given up. See `yieldSlotsIfIsolated`. */
@@ -126,9 +127,9 @@ export class RingRegistry {
   }
 
   /**
-   * Gives up this member's slots while it has no working TCP connection to any member. If all
-   * members of a ring are isolated, the one with the lowest id keeps serving. Call this after each
-   * input to the protocol engine.
+   * Gives up this member's slots while it has no working TCP connection to any other member. If all
+   * members of a ring are isolated, the member with the lowest id keeps its slots. Call this method
+   * after each input to the protocol engine.
    */
   yieldSlotsIfIsolated(): void {
     const { id, reachability, roster } = this.deps
@@ -182,7 +183,8 @@ export class RingRegistry {
   private async leaveOne(name: string, opened: OpenRing): Promise<void> {
     const { runtime, notifier, leaveMs } = this.deps
     const { ring } = opened
-    // Yield first, so that the caller has set `opened.leaving` before it is published.
+    // Yield to the event loop first, so that the caller can set `opened.leaving` before the ring's
+    // metadata is published.
     await sleep(runtime, 0)
     this.announce()
     this.warnIfQuorumLost(name, ring.voters, opened.config.settings.takeAfterMs)
@@ -351,16 +353,13 @@ function isSame(one: unknown, other: unknown): boolean {
 interface OpenRing {
   readonly ring: ClusterRing
   /**
-   * The options that the user passed. They may not apply yet if their `generation` is higher than
-   * the ring's.
+   * The options that the user passed. If their `generation` is higher than the one that the ring
+   * currently uses, they are not in effect yet.
    */
   readonly options: ClusterRingOptions
   /** The configuration that currently applies. */
   config: RingConfig
-  /**
-   * The configuration of a later generation, which takes effect once all members of the ring have
-   * it.
-   */
+  /** A newer configuration, which takes effect once all members of the ring have announced it. */
   next: RingConfig | undefined
   /** Whether this member is still stopping its work under the previous generation's options. */
   isSwitchingGeneration: boolean
@@ -370,12 +369,16 @@ interface OpenRing {
    */
   isWaiting: boolean
   /**
-   * If false, this member lacks the ring's role, and only looks up owners and forwards requests.
+   * Whether this member can own slots. A member that lacks the ring's role can only look up owners
+   * and forward requests.
    */
   readonly canOwnSlots: boolean
   /** When this member opened the ring, in seconds since the Unix epoch. */
   readonly since: number
-  /** Set when this member starts to leave the ring, and resolves when it has left. */
+  /**
+   * A promise that is created when this member starts to leave the ring, and resolves when the
+   * member has left.
+   */
   leaving?: Promise<void>
 }
 

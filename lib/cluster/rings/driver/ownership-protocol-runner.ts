@@ -25,13 +25,14 @@ import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 /** The number of gossip intervals that an announcement needs to reach all members and come back. */
 const FIRST_WAIT_INTERVALS = 5
 /**
- * The number of gossip intervals for which a member that claims slots may be missing from the ring.
+ * The grace period, in gossip intervals, during which a member may claim slots although it is not
+ * yet known to be in the ring.
  */
 const GRACE_INTERVALS = 20
 
 /**
- * The environment that an `OwnershipProtocolRunner` runs in. It is implemented by the cluster and by the
- * simulator.
+ * The environment that an `OwnershipProtocolRunner` runs in. Both the cluster and the simulator
+ * implement this interface.
  */
 export interface OwnershipDriverHost {
   /** The id of this member. */
@@ -41,7 +42,7 @@ export interface OwnershipDriverHost {
   /** The timestamp of the highest term that this member saw before it restarted, or 0. */
   readonly latestTermMs: number
   readonly protocol: { readonly gossipIntervalMs: number; readonly fanout: number }
-  /** How long to wait for a first peer before this member acquires slots alone. */
+  /** How long this member waits for its first peer before it acquires slots on its own. */
   readonly aloneWaitMs: number
   readonly runtime: Omit<Runtime, 'epochSeconds'>
   /** The voter state that this member persisted before it restarted, if any. */
@@ -60,7 +61,7 @@ export interface OwnershipDriverHost {
   whenPersisted(then: (isKept: boolean) => void): void
   /** Sends a datagram to a member. Does nothing if the member is not alive. */
   post(to: string, bytes: Uint8Array): void
-  /** Sends a packet over TCP or through a relay, to a live member that datagrams do not reach. */
+  /** Sends a packet over TCP or via a relay to a live member that is unreachable over UDP. */
   sendViaFallback(to: string, bytes: Uint8Array): void
   /** Requests leases from the lease store, in `lease` mode. */
   requestLeases(ask: Ask, answer: (grant: Grant) => void): void
@@ -70,13 +71,13 @@ export interface OwnershipDriverHost {
   /** Reports that the voter list has changed, in `majority` mode. */
   votersChanged(): void
   /**
-   * Reports that the ring started without waiting for these members, because most members receive
-   * nothing from them.
+   * Reports that the ring started without waiting for the given members, because most members
+   * receive no messages from them.
    */
   bootstrappedWithout(ids: readonly string[]): void
   /**
-   * Reports a bug in gyre. The driver has stopped, owns no slots, and calls no other method
-   * afterwards.
+   * Reports a bug in gyre. The protocol runner has stopped and owns no slots, and it calls no other
+   * method of the host afterwards.
    */
   failed(error: unknown): void
 }
@@ -89,8 +90,8 @@ export interface OwnershipProtocolRunnerOptions {
 }
 
 /**
- * Creates the driver of a ring. The simulator supplies a factory that returns an instrumented
- * driver.
+ * Creates the `OwnershipProtocolRunner` of a ring. The simulator supplies a factory that returns an
+ * instrumented runner.
  */
 export type OwnershipDriverFactory = (
   ...of: ConstructorParameters<typeof OwnershipProtocolRunner>
@@ -98,8 +99,8 @@ export type OwnershipDriverFactory = (
 
 /**
  * Connects the state machine of lib/ownership to a clock, a timer and the network. Call `follow`
- * with each new member list. The driver then updates the placement, and the state machine moves
- * slots to match it.
+ * with each new member list. This class then recomputes which member should own each slot, and the
+ * state machine moves the slots accordingly.
  */
 export class OwnershipProtocolRunner implements OwnershipHost {
   readonly ring: Ring

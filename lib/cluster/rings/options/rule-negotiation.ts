@@ -15,22 +15,28 @@ import { hash32String } from '../../../base/hash.js'
 // Decides which options apply when the members of a ring were started with different ones. The
 // options that all members must agree on are called the ring's rules.
 
-/** A member's published entry for one ring, with its rules decoded. */
+/**
+ * The metadata that a member has published about one ring, with the ring's shared options (rules)
+ * decoded.
+ */
 interface ReadPart extends RingPart {
   readonly sent: SentRules
   /**
-   * The comparison key of the rules that the member will switch to, or undefined if no switch is
+   * A string that identifies the rules that the member will switch to, or undefined if no switch is
    * pending.
    */
   readonly nextKey: string | undefined
 }
 
-/** A live member together with its published entry for a ring. */
+/** A live member, together with the metadata that it has published about a ring. */
 export interface Announcement extends ReadPart {
   readonly member: Member
 }
 
-/** This member's own entry for a ring, in the form in which other members receive it. */
+/**
+ * The metadata that this member publishes about a ring, in the form in which other members receive
+ * it.
+ */
 type OwnAnnouncement = Pick<Announcement, 'member' | 'rules' | 'voters' | 'since' | 'sent'>
 
 /** The result of comparing the ring options of all members. */
@@ -39,7 +45,7 @@ export interface EffectiveRules {
   readonly other: { readonly member: Member; readonly rules: string } | undefined
   /** This member's rules, formatted for error messages. */
   readonly ours: string
-  /** Returns whether a member's entry has the rules that apply. */
+  /** Returns whether a member has announced the rules that are in effect. */
   holds(part: ReadPart): boolean
 }
 
@@ -61,7 +67,7 @@ function readPart(part: RingPart): ReadPart {
   return { ...part, sent: readRules(rules, rulesData), nextKey }
 }
 
-/** Returns the entries of all other live members that have opened the ring. */
+/** Returns the ring metadata of every other live member that has opened the ring. */
 export function otherParticipants(roster: Pick<MemberRoster, 'all'>, name: string): Announcement[] {
   return roster
     .all()
@@ -73,10 +79,11 @@ export function otherParticipants(roster: Pick<MemberRoster, 'all'>, name: strin
 }
 
 /**
- * Determines which rules apply. The highest generation wins, then the rules that most members have,
- * and then the rules of the member that opened the ring first. As a result, one misconfigured
- * member cannot close the ring on all the others. The initial voter list is part of the comparison
- * unless the voters have been changed since.
+ * Determines which of the members' rules (shared ring options) take effect. The rules with the
+ * highest generation win. Ties go to the rules that most members have, and then to the rules of the
+ * member that opened the ring first. As a result, one misconfigured member cannot close the ring on
+ * all other members. The initial voter list is part of the comparison unless the voters have since
+ * been changed.
  */
 export function findEffectiveRules(
   own: OwnAnnouncement,
@@ -134,7 +141,8 @@ function byAge(one: Aged, other: Aged): number {
 }
 
 /**
- * Converts a member to an input of the placement. A member whose rules do not apply gets no slots.
+ * Converts a member to the form that the slot placement algorithm takes as input. A member gets no
+ * slots if its ring options differ from those in effect.
  */
 export function toParticipant(
   member: Member,
@@ -154,8 +162,8 @@ export function mismatchError(
   other: { readonly member: Member; readonly rules: string },
 ): GyreError {
   const there = `(${other.rules}) on "${other.member.id}"`
-  // The text lists only the options of the first release, so different rules can have the same
-  // text.
+  // The text format includes only the options that existed in the first release of gyre, so
+  // different rules can have the same text.
   const why = rules === other.rules ? ', which differ in an option from another gyre release' : ''
   const advice = 'use the same options on every member, or raise generation to change them'
   return new GyreError(
@@ -191,8 +199,8 @@ export function configOf(name: string, settings: RingSettings): RingConfig {
 }
 
 /**
- * Returns the configuration to use while other members still run an earlier generation, or
- * undefined if `next` applies already.
+ * Returns the configuration to use while other members still use an earlier generation of the
+ * ring's options, or undefined if `next` can be used immediately.
  * @throws GyreError `RING_MISMATCH` if this member cannot use the earlier options. Stored leases
  * refer to slot numbers, so a ring in `lease` mode can change neither its number of slots nor its
  * mode.
@@ -214,8 +222,8 @@ export function findEarlierConfig(
 }
 
 /**
- * Returns whether to switch to the next generation, because all other members are ready for it or
- * one has already switched.
+ * Returns whether to switch to the next generation of the ring's options. The switch is due when
+ * all other members are ready for it, or when any member has already switched.
  */
 export function isGenerationDue({ sent }: RingConfig, others: readonly Announcement[]): boolean {
   return (
@@ -225,8 +233,8 @@ export function isGenerationDue({ sent }: RingConfig, others: readonly Announcem
 }
 
 /**
- * Returns the configuration of a later generation that the other members use, if any. A member that
- * cannot own slots adopts it automatically.
+ * Returns the configuration that the other members use if they have moved to a later generation of
+ * the ring's options. A member that cannot own slots adopts that configuration automatically.
  */
 export function findLaterConfig(
   name: string,
@@ -240,8 +248,8 @@ export function findLaterConfig(
 }
 
 /**
- * Returns this member's settings under another member's rules, or undefined if this member cannot
- * use those rules.
+ * Combines this member's local settings with another member's rules (shared ring options). Returns
+ * undefined if this member cannot use those rules.
  */
 function adoptRules(
   name: string,

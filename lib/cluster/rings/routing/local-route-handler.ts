@@ -15,10 +15,13 @@ interface RouteCall {
   readonly from: string
 }
 
-/** A route that this member handles. At most `inFlightMax` calls of its handler run at a time. */
+/** Runs this member's handler for one route, with at most `inFlightMax` concurrent calls. */
 export class LocalRouteHandler {
   readonly options: Required<RouteOptions>
-  /** How many requests for one key an idle owner accepts without rejecting any as busy. */
+  /**
+   * The number of concurrent requests for one key that an idle owner accepts before it rejects
+   * further requests as busy.
+   */
   readonly window: number
   private readonly handler: RouteHandler<HedgedRequest>
   private readonly locks: KeyLocks
@@ -53,18 +56,19 @@ export class LocalRouteHandler {
     return exclusive ? { locks: this.locks, slot, key, queueMax } : undefined
   }
 
-  /** Returns the work that handles a request as the owner of its slot. */
+  /** Returns a function that handles the request while this member owns the key's slot. */
   workFor(call: RouteCall): (own: SlotContext) => Promise<Uint8Array> {
     return (own) => this.handle(new IncomingRoutedRequest(own, own, call))
   }
 
-  /** Handles a request in place of an owner that is suspect. */
+  /** Handles a request on a replica, because the key's owner is suspected of having failed. */
   handleAsReplica(call: RouteCall & Abortable): Promise<Uint8Array> {
     return this.handle({ ...call, own: undefined })
   }
 
   /**
-   * Calls the handler. The call counts towards `inFlightMax` until it finishes, even if the caller gives up.
+   * Calls the handler. The call counts towards `inFlightMax` until it finishes, even if the caller
+   * stops waiting.
    * @throws GyreError `BUSY`, `HANDLER_FAILED`, `MESSAGE_TOO_LARGE`
    */
   private async handle(request: HedgedRequest): Promise<Uint8Array> {
@@ -138,20 +142,22 @@ export interface RouteOptions {
    */
   readonly hedge?: boolean | undefined
   /**
-   * Maximum number of concurrent calls of the handler on one member. Callers of further requests retry, and
-   * receive `BUSY` if their time runs out. Range 1…1,000,000.
+   * Maximum number of concurrent calls of the handler on one member. Requests beyond this limit are
+   * retried, and fail with `BUSY` if their timeout expires. Range 1…1,000,000.
    * @default 1,024
    */
   readonly inFlightMax?: number | undefined
   /**
-   * Handles one request for a key at a time, in arrival order. The lock is shared with other exclusive routes
-   * and exclusive runs of the ring. A request whose caller gives up leaves the queue and is never handled.
+   * Whether requests for the same key are handled one at a time, in arrival order. The key's lock
+   * is shared with the ring's other exclusive routes and exclusive runs. If a queued request is
+   * cancelled or times out, it is removed from the queue and never handled.
    * @default false
    */
   readonly exclusive?: boolean | undefined
   /**
-   * With `exclusive`, the maximum number of requests that wait for one key at its owner. Callers of further
-   * requests retry, and receive `BUSY` if their time runs out. Range 1…1,000,000.
+   * With `exclusive`, the maximum number of requests that can be queued for one key on its owner.
+   * Requests beyond this limit are retried, and fail with `BUSY` if their timeout expires. Range
+   * 1…1,000,000.
    * @default 128
    */
   readonly queueMax?: number | undefined
@@ -164,8 +170,8 @@ export interface RouteOptions {
 }
 
 /**
- * Route options without `hedge`, which guarantee that only the owner of a key receives its
- * requests.
+ * Route options in which `hedge` is disabled, so that only the owner of a key receives requests for
+ * that key.
  */
 export type OwnersOnly = RouteOptions & { readonly hedge?: false | undefined }
 
@@ -180,8 +186,8 @@ export const ROUTE_OPTION_SPECS: OptionSpecs<keyof RouteOptions> = {
 }
 
 /**
- * The request object that is passed to a handler. Its body is either bytes or a decoded value, and
- * its signal is that of `caller`.
+ * The request object that is passed to a handler. The body is either bytes or a decoded value, and
+ * the abort signal comes from `caller`.
  */
 export class IncomingRoutedRequest<B>
   extends AbortSignalHolder

@@ -29,9 +29,12 @@ import {
 } from './local-route-handler.js'
 import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-retry-policy.js'
 
-/** The interval at which a hedged request checks whether its owner has become suspect. */
+/** The interval at which a hedged request checks whether the key's owner has become suspect. */
 const POLL_MS = 20
-/** The outcome of an attempt that was not handled and gives no hint about the owner. */
+/**
+ * The reply that represents a request that was not handled, with no hint about which member owns
+ * the key.
+ */
 const NO_HINT: envelope.ForwardReply = { refused: '' }
 
 /** Options of `ClusterRing.forward`. */
@@ -39,14 +42,15 @@ export interface ForwardOptions extends CallOptions {
   /**
    * Whether the request can safely be handled twice. If true and the owner dies, the request is
    * retried on the next owner instead of failing with `CALL_LOST`.
-   * @default the option of the route if this member handles it, otherwise false
+   * @default the route's `idempotent` option if the route is registered on this member, otherwise
+   * false
    */
   readonly idempotent?: boolean | undefined
 }
 
 const FORWARD_NAMES: NamesOf<ForwardOptions> = { ...CALL_NAMES, idempotent: true }
 
-/** The state of a request from this member, which is shared by all of its attempts. */
+/** The state of an outgoing request. All attempts to deliver the request share this state. */
 interface OutboundRequest extends envelope.Forwarded, CallOptions {
   readonly route: string
   /** The time that is left for the current attempt. */
@@ -66,7 +70,7 @@ interface RequestRouterDeps extends Pick<
   'id' | 'messenger' | 'notifier' | 'roster' | 'runtime'
 > {
   readonly locks: KeyLocks
-  /** Returns the ring's current generation, which is replaced when the ring's options change. */
+  /** Returns the current `RingInstance`, which is replaced when the ring's options change. */
   readonly currentGeneration: () => RingInstance
   /** Name of the ring. */
   readonly name: string
@@ -129,7 +133,8 @@ export class RequestRouter {
     checkOptionNames(FORWARD_NAMES, options, name)
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
     checkOption('idempotent', ROUTE_OPTION_SPECS.idempotent, idempotent ?? false)
-    // Hashing also validates the key, which `slotOf` skips in a ring with a single slot.
+    // Hash the key here in order to validate it, because `slotOf` skips the validation in a ring
+    // with a single slot.
     const hash = hashKey(givenKey)
     checkWait(timeoutMs, signal)
     checkBody(name, given)
@@ -137,7 +142,8 @@ export class RequestRouter {
     const isIdempotent = idempotent ?? route?.options.idempotent ?? false
     const request: OutboundRequest = {
       route: name,
-      // The caller may reuse its buffers before the last attempt.
+      // Copy the key and the body, because the caller may reuse its buffers while the request is
+      // still being retried.
       key: copyBytes(givenKey),
       body: Buffer.from(given),
       hedged: false,
@@ -200,7 +206,8 @@ export class RequestRouter {
     const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
     return reply.catch((error: GyreError) => {
       const { code, message } = error
-      // Convert to a plain error, so that a calling handler that rethrows it is reported as failed.
+      // Convert the error to a plain `GyreError`. If the caller is itself a handler and rethrows
+      // the error, it must be reported as a failure of that handler.
       if (error instanceof CallerVisibleError) throw new GyreError(code, message)
       if (!isRetryable(code, request)) throw error
       request.failure = error
@@ -287,7 +294,9 @@ export class RequestRouter {
       return envelope.encodeForwardReply({ handled })
     } catch (error) {
       if (!(error instanceof GyreError)) throw error
-      // The route has reported its handler's errors. Other errors mean that the handler has not run.
+      // Pass the error on to the caller without reporting a local fault. The route has already
+      // reported any error from its handler, and any other error means that the handler did not
+      // run.
       if (error.code !== 'NOT_OWNER') throw new CallerVisibleError(error.code, error.message, error)
       const { ring, ownerLookup } = this.deps.currentGeneration()
       const owner = ownerLookup.ownerOfSlot(ring.slotOf(key))?.member.id
@@ -299,7 +308,7 @@ export class RequestRouter {
     return `${this.topicPrefix}${route}`
   }
 
-  /** Builds the error of a request whose time has run out between attempts. */
+  /** Builds the error for a request whose timeout has expired between two attempts. */
   private timeoutError(
     { route, key, failure }: OutboundRequest,
     timeoutMs: number,

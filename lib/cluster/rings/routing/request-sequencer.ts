@@ -2,24 +2,31 @@ import { IntegerMap } from '../../../base/integer-map.js'
 import type { Runtime } from '../../../runtime/index.js'
 
 /**
- * How long a request waits for an earlier one that is in flight to a different member. A former owner rejects
- * its queued requests within a round trip, so a request that takes longer is already running there.
+ * How long a request waits for an earlier request that was sent to a different member. A former
+ * owner rejects its queued requests within a round trip, so if the earlier request takes longer
+ * than this, its handler is already running.
  */
 const MAX_OVERTAKE_WAIT_MS = 1_000
 
-/** The place of an unfinished request among this member's requests for the same key. */
+/** An entry in the queue of this member's unfinished requests for one key. */
 export class RequestQueueEntry {
-  /** The member that has the request. Undefined before the first attempt and between attempts. */
+  /**
+   * The member to which the request has been sent. Undefined before the first attempt and between
+   * attempts.
+   */
   target: string | undefined = undefined
-  /** Whether the request waits because of its own route, which is full or has no handler. */
+  /** Whether the request is waiting because its route is at capacity or has no handler. */
   isHeldByRoute = false
   previous: RequestQueueEntry | undefined = undefined
   next: RequestQueueEntry | undefined = undefined
   /** An upper bound on the number of earlier unfinished requests for the key. */
   position = 0
-  /** When the request started to wait for one that is in flight to a different member. */
+  /**
+   * The time at which this request started waiting for an earlier request that was sent to a
+   * different member.
+   */
   blockedAt: number | undefined = undefined
-  /** Ends the current pause early. */
+  /** Wakes the request early while it is waiting in `RequestSequencer.pause`. */
   wake: ((hint?: string) => void) | undefined = undefined
   readonly hash: number
   readonly route: string
@@ -33,15 +40,22 @@ export class RequestQueueEntry {
 /**
  * Keeps this member's requests for one key in order while the key's slot moves.
  *
- * Requests to one member are pipelined, because the connection preserves their order. A request is held back
- * while the previous request is between attempts or in flight to a different member. Without that, it would
- * reach the new owner before the requests that the old owner is about to reject.
+ * Requests to the same member are pipelined, because the connection preserves their order. A
+ * request is held back while the previous request is waiting for a retry or is in flight to a
+ * different member. Otherwise, the later request would reach the new owner before the requests that
+ * the old owner is about to reject.
  */
 export class RequestSequencer {
   private readonly runtime: Runtime
-  /** The newest unfinished request for each key hash. Keys that collide are merely ordered together. */
+  /**
+   * The newest unfinished request for each key hash. A hash collision is harmless, because the
+   * colliding keys merely share one queue.
+   */
   private readonly newest = new IntegerMap<RequestQueueEntry>()
-  /** Requests that wait because their key has a full window. At most one for each key and route. */
+  /**
+   * The requests that are waiting because too many requests for their key are in flight. The set
+   * holds at most one request for each key and route.
+   */
   private readonly throttled = new Set<RequestQueueEntry>()
 
   constructor(runtime: Runtime) {
@@ -62,9 +76,9 @@ export class RequestSequencer {
   }
 
   /**
-   * Returns whether the request may be sent to `target` now, and records the attempt if so. At most `window`
-   * requests of one key and route are in flight, because an owner that rejected some of them as busy could
-   * accept later ones first.
+   * Returns whether the request may be sent to `target` now, and records the attempt if so. At most
+   * `window` requests for one key and route may be in flight. With more, the owner could reject an
+   * earlier request as busy and then accept a later one, which would reorder them.
    */
   admit(ticket: RequestQueueEntry, target: string, window: number): boolean {
     if (ticket.previous !== undefined && this.mustWait(ticket, target, window)) return false
@@ -81,8 +95,9 @@ export class RequestSequencer {
   }
 
   /**
-   * Waits for `ms` milliseconds, or until an earlier request has made progress. If the previous request has
-   * just been sent, resolves with its target, which may be more recent than what gossip has delivered.
+   * Waits for `ms` milliseconds, or until an earlier request has made progress. If the previous
+   * request has just been sent, resolves with the member that it was sent to. That member may be a
+   * new owner that gossip has not announced yet.
    */
   pause(ticket: RequestQueueEntry, ms: number): Promise<string | undefined> {
     return new Promise((resolve) => {
@@ -121,7 +136,8 @@ export class RequestSequencer {
         if (now < (ticket.blockedAt ??= now) + MAX_OVERTAKE_WAIT_MS) return true
         this.leave(earlier)
       } else if (!earlier.isHeldByRoute || earlier.route === ticket.route) {
-        // A full route does not block other routes, because its handlers may be waiting for them.
+        // Wait for the earlier request, unless it is blocked on a different route that is at
+        // capacity. The handlers of that route may themselves be waiting for this request.
         ticket.isHeldByRoute = earlier.isHeldByRoute
         return true
       }

@@ -4,8 +4,8 @@ import type { Abortable } from '../../../runtime/index.js'
 import { MAX_RUNS } from '../../../wire/index.js'
 
 /**
- * Tracks the ids of the `ring.run` calls and request handlers that enclose the current code, on any
- * member, outermost first.
+ * Holds the ids of the `ring.run` calls and request handlers in which the current code is nested,
+ * outermost first. The list includes calls on other members.
  */
 const enclosingRuns = new AsyncLocalStorage<readonly string[]>()
 
@@ -14,7 +14,10 @@ export function enclosingRunIds(): readonly string[] {
   return enclosingRuns.getStore() ?? []
 }
 
-/** Runs `work` as if it were nested in `runs`, which arrived with another member's request. */
+/**
+ * Runs `work` as if it were nested in the given runs. Their ids come from a request that another
+ * member has sent.
+ */
 export function withEnclosingRuns<T>(runs: readonly string[], work: () => T): T {
   // Avoid the cost of AsyncLocalStorage if there is no context to set or to clear.
   return runs.length === 0 && enclosingRunIds().length === 0

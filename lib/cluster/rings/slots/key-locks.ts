@@ -28,7 +28,10 @@ interface Lock {
   readonly queue: Set<Waiter>
   /** Name of the run that holds the lock, once that run has started. */
   holder: string | undefined
-  /** Cancels the report about the current holder. Undefined until a run waits for that holder. */
+  /**
+   * Cancels the timer that reports the lock holder for blocking other runs too long. Undefined
+   * until a run has to wait for the holder.
+   */
   cancelReport: (() => void) | undefined
 }
 
@@ -39,8 +42,9 @@ interface KeyLocksDeps extends Pick<RingDeps, 'runtime' | 'notifier' | 'activeRu
 }
 
 /**
- * First-come, first-served locks for the exclusive runs of one ring. The locks outlive a change of the
- * ring's options, because a run can do so too. A lock exists only while it is held.
+ * First-come, first-served locks for the exclusive runs of one ring. The locks survive a change of
+ * the ring's options, because a run can still be in progress after such a change. A lock exists
+ * only while it is held.
  */
 export class KeyLocks {
   private readonly deps: KeyLocksDeps
@@ -54,8 +58,9 @@ export class KeyLocks {
   }
 
   /**
-   * Calls `start` once the lock is free, and holds the lock until its promise settles. The work must call
-   * `identify` from inside its run, so that nested runs can be recognised.
+   * Calls `start` once the lock is free, and holds the lock until the promise from `start` settles.
+   * `start` receives an `identify` callback, which it must call from inside its run so that nested
+   * runs can be recognised.
    * @throws GyreError `BUSY`, `ABORTED`, `DEADLINE`, or the error passed to `evict`
    */
   async hold<T>(
@@ -87,7 +92,7 @@ export class KeyLocks {
     }
   }
 
-  /** Names a lock in error messages. */
+  /** Returns a description of a lock for use in error messages. */
   describe({ slot, key }: LockRequest): string {
     const text = typeof key === 'object' ? Buffer.from(key).toString() : String(key)
     const what = key === undefined ? `slot ${slot}` : `key "${text.slice(0, MAX_SHOWN_KEY_LENGTH)}"`
@@ -141,12 +146,16 @@ export class KeyLocks {
     if (lock.queue.size > 0) this.scheduleReport(lock, next.request)
   }
 
-  /** Reports a holder that blocks other runs for `drainMs`. Each holder is reported at most once. */
+  /**
+   * Schedules a fault report for a lock holder that blocks other runs for `drainMs`. Each holder is
+   * reported at most once.
+   */
   private scheduleReport(lock: Lock, request: LockRequest): void {
     const { runtime, notifier } = this.deps
     const drainMs = this.deps.drainMs()
     lock.cancelReport ??= runtime.after(drainMs, () => {
-      // A holder that has not started is waiting for a handoff, which has its own limits and reports.
+      // If the holder's work has not started yet, the holder is waiting for a slot handoff.
+      // Handoffs have their own timeouts and fault reports, so just restart the timer.
       if (lock.holder === undefined) return this.restartReport(lock, request)
       const what = `has been blocked by one exclusive run for drainMs (${drainMs} ms)`
       const hint = 'check whether that run hangs, or awaits a nested exclusive run of the same key'

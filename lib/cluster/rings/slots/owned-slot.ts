@@ -64,9 +64,9 @@ interface OwnedSlotDeps {
 }
 
 /**
- * One acquisition of a slot by this member. Listeners and the `acquire` hook receive this object,
- * which stays valid while the slot is owned. Runs and workers receive `currentContext`, which is
- * also invalidated when a second owner is detected.
+ * Represents one period during which this member owns a slot. Listeners and the `acquire` hook
+ * receive this object, which stays valid while the slot is owned. Runs and workers receive
+ * `currentContext` instead, which also becomes invalid when a second owner is detected.
  */
 export class OwnedSlot implements SlotContext {
   readonly slot: number
@@ -78,8 +78,8 @@ export class OwnedSlot implements SlotContext {
   /** Whether this member has lost or released the slot. */
   isGone = false
   /**
-   * The previous acquisition of the slot, if a handoff was cancelled. Work that started under it
-   * must also receive aborts and term changes.
+   * The record of the previous ownership period, if the slot was acquired again after a cancelled
+   * handoff. Work that started in that period must also receive aborts and term changes.
    */
   private readonly before: OwnedSlot | undefined
   private readonly ending = new LazyAbortSignal()
@@ -110,7 +110,7 @@ export class OwnedSlot implements SlotContext {
     return this.leaving.signal
   }
 
-  /** The context for work that starts now. */
+  /** The slot context that is passed to newly started runs and workers. */
   get currentContext(): TermScopedSlotContext {
     return (this.current ??= new TermScopedSlotContext(this, this.leaving))
   }
@@ -181,7 +181,7 @@ export class TermScopedSlotContext implements SlotContext {
   private combinedSignal: CombinedAbortSignal | undefined
   private combinedMoving: CombinedAbortSignal | undefined
   /**
-   * The term at the time when this context was invalidated by a competing owner, if that has
+   * The term that this context had when a competing owner invalidated it. Undefined if that has not
    * happened.
    */
   private frozenTerm: Term | undefined

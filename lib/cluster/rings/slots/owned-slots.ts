@@ -29,7 +29,10 @@ interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 
 export class OwnedSlots {
   private readonly deps: OwnedSlotsDeps
   private readonly owned = new Map<number, OwnedSlot>()
-  /** Slots whose lease has expired. They may come back unchanged, so they are not finalized yet. */
+  /**
+   * The slots whose lease has expired. Their finalize hooks do not run yet, because this member may
+   * regain the slots with their state intact.
+   */
   private readonly lapsed = new Map<number, OwnedSlot>()
   private readonly drainMs: number
   readonly workers: SlotWorkers
@@ -59,7 +62,7 @@ export class OwnedSlots {
     return this.owned.size > 0 || this.deps.ownership.hasOutgoingHandoffs
   }
 
-  /** Returns the records of those given slots that this member owns. */
+  /** Returns the records of the given slots, skipping any that this member does not own. */
   of(slots: readonly number[]): OwnedSlot[] {
     return slots.map((slot) => this.owned.get(slot)).filter((own) => own !== undefined)
   }
@@ -89,8 +92,8 @@ export class OwnedSlots {
     // `release` hook.
     ownership.restartHandoffs(this.slots)
     const endsAt = runtime.now() + this.drainMs
-    // A slot in a handoff is skipped. It gets the hooks if the handoff is cancelled, after its
-    // finalize hooks have run.
+    // Skip slots that are being handed off. If the handoff is cancelled, the new hooks are applied
+    // to the slot after its finalize hooks have run.
     for (const own of [...this.owned.values()].filter(
       ({ isReleaseAnnounced: isTold }) => !isTold,
     )) {
@@ -113,7 +116,8 @@ export class OwnedSlots {
       this.lapsed.delete(slot)
       return own
     })
-    // If the lease expired during a handoff, the state that was sent is about to become outdated.
+    // Restart any handoff that was in progress when the lease expired. Work on the slot now
+    // resumes, so the state that was already sent will become outdated.
     if (reason === 'kept') ownership.restartHandoffs(slots)
     // Block runs on the slots before emitting the event, because listeners may start runs.
     const finalizing = (slot: number): Promise<unknown> | undefined => finalizers.pendingFor(slot)
@@ -173,7 +177,10 @@ export class OwnedSlots {
     notifier.emitOn(emitter, 'release', shareOf(unannounced, reason, undefined, to))
   }
 
-  /** Gives up slots whose lease had expired, and that will not come back unchanged. */
+  /**
+   * Permanently gives up slots whose lease has expired, once they cannot be regained with their
+   * state intact.
+   */
   lose(slots: readonly number[], reason: Reason): void {
     const owns = slots.map((slot) => this.lapsed.get(slot)).filter((own) => own !== undefined)
     for (const slot of slots) this.lapsed.delete(slot)
@@ -192,7 +199,10 @@ export class OwnedSlots {
     this.runner.close(why, hasNext)
   }
 
-  /** Reports lost states, and finalizes the slots that were not finalized while they were still owned. */
+  /**
+   * Reports any slot state that was lost, and runs the finalize hooks for the slots that have not
+   * been finalized yet.
+   */
   private giveUp(owns: readonly OwnedSlot[], reason: Reason, to: string | undefined): void {
     const { runtime, states, finalizers } = this.deps
     const why = reason === 'moved' ? { reason, to } : ({ reason: 'lost', to: undefined } as const)
