@@ -64,7 +64,7 @@ export class ShutdownCoordinator {
   private draining = false
   private leaving: Promise<void> | undefined
   private closing: Promise<void> | undefined
-  /** The endpoint of the process that took our id. */
+  /** The address of the process that has taken over this member's id. */
   private successor: Endpoint | undefined
 
   constructor(deps: ShutdownCoordinatorDeps) {
@@ -111,8 +111,8 @@ export class ShutdownCoordinator {
   }
 
   /**
-   * Closes the member without notifying its peers after a bug in gyre, and reports a `BROKEN`
-   * fault.
+   * Handles a bug in gyre by closing the member without notifying its peers, and reporting a
+   * `BROKEN` fault.
    */
   fail(reason: unknown): void {
     const { id, rings, notifier } = this.deps
@@ -178,7 +178,10 @@ export class ShutdownCoordinator {
     }
   }
 
-  /** Calls a method of the transport, which may be a user's. The shutdown continues if it fails or hangs. */
+  /**
+   * Calls a closing method of the transport, which may be a custom implementation. The shutdown
+   * continues even if the method fails or hangs.
+   */
   private async awaitTransport(method: 'close' | 'closeStreams', timeoutMs: number): Promise<void> {
     const { driver, notifier, runtime } = this.deps
     const call = async (): Promise<void> => driver.transport[method]?.()
@@ -212,11 +215,14 @@ export class ShutdownCoordinator {
   }
 }
 
-/** The maximum time to wait for a departure to spread, in gossip intervals. */
+/**
+ * The maximum time to wait for the announcement of this member's departure to spread, in gossip
+ * intervals.
+ */
 const MAX_LEAVE_ROUNDS = 30
 /**
- * The number of gossip intervals for which a member keeps responding after its departure has
- * spread.
+ * The number of gossip intervals for which a member keeps responding after the announcement of its
+ * departure has spread.
  */
 const LINGER_ROUNDS = 3
 

@@ -64,7 +64,7 @@ export function createComponents(
   const { cluster: name, protocol, keyring, identity, snapshot: path } = settings
   const runtime = guardRuntime(environment.runtime, (error) => shutdown.fail(error))
 
-  // The member's identity, and the state that a previous process instance persisted.
+  // Determine this member's identity, and load the state that it persisted before a restart.
   const endpoint = advertisedEndpoint(settings, transport.endpoint)
   const id = settings.id ?? defaultId(endpoint)
   const notifier = new EventNotifier(emitter, settings.logger, runtime, { cluster: name, by: id })
@@ -72,7 +72,7 @@ export function createComponents(
   identity?.pin(past.pins)
   const traits = { ...settings.traits, speaks: versions.most, relays: true }
 
-  // The protocol engine and its network driver.
+  // Create the protocol engine and connect it to the network.
   const meta = encodeTraits(traits)
   const driver = new SwimNetworkAdapter(
     { transport, runtime, engineOf },
@@ -81,13 +81,13 @@ export function createComponents(
   const { node, loop } = driver
   const incarnation = incarnationOf(node.table.word(node.self))
 
-  // The member list and this member's own metadata.
+  // Create the member list and the publisher of this member's metadata.
   const lists = new RingListCache()
   const roster = new MemberRoster({ node, runtime, lists })
   const ownTraits = new MetadataPublisher(id, traits, loop, lists)
   const operatorLog = new ClusterEventLogger({ runtime, notifier })
 
-  // Connectivity, messaging and joining.
+  // Create the components that connect to peers, exchange messages and join the cluster.
   const label = labelOf(name)
   const pingChannel = (peer: string): Promise<boolean> => messenger.pingChannel(peer)
   const dialer = new PeerDialer({ id, label, runtime, roster, transport, driver, pingChannel })
@@ -168,7 +168,7 @@ export function createComponents(
     relayServer,
   })
 
-  // Rings and persistence.
+  // Create the ring registry and the components that persist state.
   const beginsAt = runtime.now() + settings.aloneMs
   const aloneUntil = (): number => (joiner.expectsOthers ? beginsAt : -Infinity)
   const keep = path ? (): Promise<boolean> => (snapshot as SnapshotFile).keep() : undefined
@@ -211,7 +211,7 @@ export function createComponents(
       )
     : undefined
 
-  // Shutdown, diagnostics and the dispatch of inbound traffic.
+  // Create the components that handle shutdown, diagnostics and inbound traffic.
   const shutdown = new ShutdownCoordinator({
     id,
     name,

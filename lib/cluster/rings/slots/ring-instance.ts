@@ -48,15 +48,15 @@ const MESSAGES_MS = 2_000
  */
 const LAST_FLIP_MS = 1_000
 /**
- * The fraction of `leaveMs` after which state is sent without waiting for the receiver to have
- * capacity.
+ * The fraction of `leaveMs` after which a leaving member sends slot state without waiting for the
+ * receiver to have capacity.
  */
 const HURRY_AFTER = 0.6
 
 /**
- * Holds everything in a ring that depends on its options: the placement, the ownership protocol,
- * and the work for this member's slots. `ClusterRing` replaces its generation when the options
- * change.
+ * Holds everything in a ring that depends on the ring's options: the slot placement, the ownership
+ * protocol, and the work for this member's slots. `ClusterRing` creates a new instance when the
+ * options change.
  *
  * The ownership protocol calls the `SlotWork` methods of this class, which emit events and stop
  * runs and workers before slots move.
@@ -77,7 +77,10 @@ export class RingInstance implements SlotWork {
   readonly exchange: StateTransferEndpoint
   private readonly states: StateTransfer
   private readonly drainer: SlotDrainer
-  /** The slots that other members have announced and that have not arrived yet, each with its sender. */
+  /**
+   * Maps each slot that is about to be handed off to this member to the member that is handing it
+   * off.
+   */
   private readonly announced = new Map<number, string>()
   private isClosed = false
 
@@ -264,10 +267,12 @@ export class RingInstance implements SlotWork {
   }
 
   /**
-   * Waits until all slots have been handed off, after this member has announced that it is leaving the ring.
-   * That includes the handoffs to this member that it has accepted, and the receipts for its states. Slots
-   * without a successor are shut down. Gives up at `endsAt`. Returns the number of slots that remain although
-   * another member could have taken them.
+   * Waits until all slots have been handed off, or until `endsAt`. Call this method after
+   * announcing that this member is leaving the ring. It also waits for incoming handoffs that were
+   * already accepted, and for the new owners to confirm the state that they were sent. Slots that
+   * no other member can take are shut down.
+   * @returns the number of slots that were not handed off although another member could have taken
+   * them
    */
   async leave(hasSuccessors: () => boolean, endsAt: number): Promise<number> {
     const { ownSlots, drainer } = this
@@ -279,11 +284,13 @@ export class RingInstance implements SlotWork {
     let [left, movedAt] = [ownSlots.size, startedAt]
     while (runtime.now() < endsAt && !this.isClosed) {
       const isAwaited = this.isAwaited(runtime.now() - startedAt)
-      // If all other members have the weight 0, the time that is left is needed to finalize the slots.
+      // If all other members have weight 0, none of them will take the slots. Stop waiting early
+      // enough to run the finalize hooks.
       const isLate = drainer.hasHooks && runtime.now() >= this.exchange.sender.hurriesAt
       if (hasSuccessors() && !(isLate && this.ring.ownerOfSlot(0) === undefined)) {
         const isBusy = isAwaited || ownSlots.isBusy
-        // An expired lease may still be renewed, after which the slot can be handed off with its state.
+        // If hooks are registered, keep waiting for slots whose lease has expired. The lease may
+        // still be renewed, and the slot can then be handed off with its state.
         if (!isBusy && !(drainer.hasHooks && this.ownership.hasLapsed)) break
         // While state transfer or finalize hooks are registered, wait until the deadline.
         // Otherwise, give up when no slot has moved for `stallMs`.
@@ -294,8 +301,8 @@ export class RingInstance implements SlotWork {
           await waitAtMost(runtime, endsAt - runtime.now(), drainer.shutDown(owns))
           return 0
         }
-        // A slot in a handoff is shut down once the handoff has been cancelled and its state is
-        // restored.
+        // Skip slots that are being handed off. They are shut down later, once the handoff has been
+        // cancelled and their state has been restored.
         void drainer.shutDown(owns.filter(({ isReleaseAnnounced: isTold }) => !isTold))
         if (!isAwaited && owns.every((own) => drainer.isShutDown(own))) return 0
       }

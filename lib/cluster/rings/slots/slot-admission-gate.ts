@@ -21,7 +21,9 @@ export class SlotAdmissionGate {
   private readonly active = new IntegerMap<true>()
   private parked = false
   private packed = false
-  /** The number of pending `open` calls, all of which must finish before runs can start. */
+  /**
+   * The number of pending `open` calls. Runs can start only after all of these calls have finished.
+   */
   private opening = 0
   private isEnded = false
   private waiting: (() => void)[] = []
@@ -43,10 +45,11 @@ export class SlotAdmissionGate {
   }
 
   /**
-   * Runs the work immediately. If `isLeaf` is true, the work starts no other runs, so
-   * AsyncLocalStorage is skipped, which would slow down every promise in the process on Node.js 20
-   * and 22. `ending` is stopped when the work has finished. Nested exclusive runs stop waiting when
-   * `caller` gives up.
+   * Runs the work immediately.
+   *
+   * Set `isLeaf` if the work starts no nested runs. AsyncLocalStorage is then not used, because it
+   * slows down every promise in the process on Node.js 20 and 22. `ending.stop()` is called when
+   * the work has finished. If `caller` aborts, nested exclusive runs stop waiting for their locks.
    */
   async run<T>(
     work: () => T | Promise<T>,
@@ -82,8 +85,9 @@ export class SlotAdmissionGate {
   }
 
   /**
-   * Blocks new runs and resolves once no run is in progress, or at `endsAt`. While a long run is in
-   * progress, the slot is unblocked again, so that new runs wait only for short ones.
+   * Blocks new runs, and resolves once no run is in progress or at `endsAt`. If a run takes long to
+   * finish, new runs are temporarily allowed again, so that they are only ever delayed by short
+   * runs.
    */
   async park(endsAt: number): Promise<void> {
     const { runtime } = this
@@ -103,14 +107,17 @@ export class SlotAdmissionGate {
     await this.wait(endsAt, () => this.active.size === 0)
   }
 
-  /** Resolves once no hook is preparing the slot. Each of these hooks has its own time limit. */
+  /**
+   * Resolves once the hooks that prepare the slot for use have finished. Each hook has its own time
+   * limit.
+   */
   async opened(): Promise<void> {
     while (this.opening > 0 && !this.isEnded) await this.change()
   }
 
   /**
-   * Waits until the runs that are in progress now have finished, while new runs keep starting. Resolves with
-   * false if one of them is still running at `endsAt`.
+   * Waits for the runs that are currently in progress, without blocking new runs. Resolves with
+   * false if any of the earlier runs is still in progress at `endsAt`.
    */
   async waitForEarlierRuns(endsAt: number): Promise<boolean> {
     const earlier = this.active.keys()

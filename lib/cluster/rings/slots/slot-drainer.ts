@@ -52,12 +52,18 @@ export class SlotDrainer {
     this.drainMs = drainMs
   }
 
-  /** Whether hooks must see the final state of a slot, which requires that no run is in progress. */
+  /**
+   * Whether state transfer or finalize hooks are registered. These hooks must see the final state
+   * of a slot, so they can be called only when no run is in progress.
+   */
   get hasHooks(): boolean {
     return this.deps.states.hasHooks || this.deps.finalizers.hasHooks
   }
 
-  /** Drains slots for a handoff. Each promise resolves with whether its slot is ready to move. */
+  /**
+   * Drains slots for a handoff. Returns one promise per slot, which resolves with true if the slot
+   * is ready to move.
+   */
   handOff(owns: readonly OwnedSlot[], to: string): Promise<boolean>[] {
     const endsAt = this.deps.runtime.now() + this.drainMs
     const listeners = this.announce(owns, 'moved', to)
@@ -69,7 +75,7 @@ export class SlotDrainer {
     })
   }
 
-  /** Drains slots for which there is no successor. */
+  /** Drains slots that no other member can take over. */
   async shutDown(owns: readonly OwnedSlot[]): Promise<void> {
     const endsAt = this.deps.runtime.now() + this.drainMs
     const listeners = this.announce(owns, 'leave', undefined)
@@ -186,7 +192,10 @@ export class SlotDrainer {
     }
   }
 
-  /** Blocks all further runs, whose changes would be missing from the state, and sends the state. */
+  /**
+   * Blocks all further runs and sends the slot's state. Changes from a later run would be missing
+   * from the state that was sent.
+   */
   private async freezeAndSend(
     own: OwnedSlot,
     transfer: OutgoingStateTransfer | undefined,

@@ -1,10 +1,13 @@
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
 import type { EventNotifier } from '../../../runtime/index.js'
 
-/** The number of slots that a message lists. The `slots` field of the error lists all of them. */
+/**
+ * Maximum number of slots that an error message lists. The error's `slots` field always contains
+ * the full list.
+ */
 const MAX_LISTED_SLOTS = 8
 
-/** Reports faults that name a ring and some of its slots. */
+/** Reports faults that affect specific slots of a ring. */
 export class SlotFaultReporter {
   private readonly notifier: EventNotifier
   private readonly ring: string

@@ -19,7 +19,10 @@ export interface Finalization {
   readonly to: string | undefined
 }
 
-/** A hook of `ClusterRing.finalize`, which saves and frees what this member holds for a slot. */
+/**
+ * A hook for `ClusterRing.finalize`, which saves a slot's data and frees its resources when this
+ * member gives up the slot.
+ */
 export type Finalizer = (own: SlotContext, finalization: Finalization) => unknown
 
 interface RegisteredFinalizer {
@@ -70,16 +73,18 @@ export class SlotFinalizers {
   }
 
   /**
-   * Returns the unfinished finalization of a slot, if any. A new acquisition must wait for it,
-   * because the hooks could otherwise free the new state.
+   * Returns a promise for the finalize hooks that are still running for a slot, if any. If the slot
+   * is acquired again, it must wait for this promise, because the hooks could otherwise free the
+   * new state.
    */
   pendingFor(slot: number): Promise<unknown> | undefined {
     return this.pending.get(slot)
   }
 
   /**
-   * Runs the hooks after `workEnded`, unless they have already run for this acquisition. Resolves with true
-   * if there were hooks and all of them succeeded. Never rejects.
+   * Runs the finalize hooks once `workEnded` has resolved, unless they have already run since the
+   * slot was acquired. Resolves with true if there were hooks and all of them succeeded. Never
+   * rejects.
    */
   async run(
     own: OwnedSlot,

@@ -23,9 +23,10 @@ export interface RunOptions {
    */
   readonly timeoutMs?: number | undefined
   /**
-   * Starts the work only after all earlier exclusive work for the same key has finished. The wait counts
-   * towards `timeoutMs`. Inside a request or another run, the wait also ends when that caller gives up, and
-   * the work then never runs. The lock is not reentrant, so a nested run waits for the enclosing run.
+   * Starts the work only after all earlier exclusive work for the same key has finished. The wait
+   * counts towards `timeoutMs`. If the call is made inside a request handler or another run that is
+   * cancelled or times out, the wait ends and the work never runs. The lock is not reentrant, so a
+   * nested run waits for the enclosing run.
    * @default false
    */
   readonly exclusive?: boolean | undefined
@@ -33,14 +34,20 @@ export interface RunOptions {
 
 const RUN_NAMES: NamesOf<RunOptions> = { signal: true, timeoutMs: true, exclusive: true }
 
-/** Maximum number of runs waiting for one slot to open, beyond which requests are rejected as busy. */
+/**
+ * Maximum number of runs that can wait for one slot to become available. Further requests are
+ * rejected as busy.
+ */
 const MAX_WAITING_PER_SLOT = 4_096
 /** How long requests wait for a slot whose handoff to this member has been announced. */
 const MAX_ARRIVAL_WAIT_MS = 1_000
 
 type Work<T> = (own: SlotContext) => T | Promise<T>
 
-/** A `leaf` starts no other runs. A `request` was forwarded, and its caller retries it if it is rejected. */
+/**
+ * The kind of work. A `run` is an ordinary call of `ring.run`, and a `leaf` is a run that starts no
+ * nested runs. A `request` comes from `forward`, and is retried if it is rejected.
+ */
 type Kind = 'run' | 'leaf' | 'request'
 
 interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
@@ -52,18 +59,25 @@ interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifi
 }
 
 /**
- * Runs users' work for the slots that this member owns. Exclusive work first waits for its key's lock. All
- * work then waits until its slot is open. Work leaves either queue when its caller gives up.
+ * Runs the user's work for the slots that this member owns. Exclusive work first waits for its
+ * key's lock. All work then waits until its slot accepts new runs. Waiting work is discarded if its
+ * caller cancels or times out.
  */
 export class SlotTaskExecutor {
   private readonly deps: SlotTaskExecutorDeps
   private readonly name: string
   private readonly queues = new SlotWaitQueues()
-  /** The slots whose queues are flushed at their next change. */
+  /**
+   * The gates of the slots that have queued work. The queued work is retried when the gate's state
+   * next changes.
+   */
   private readonly watched = new Set<SlotAdmissionGate>()
-  /** Slots that are being handed off to this member, each with the timer of the requests that wait for it. */
+  /**
+   * The slots that are being handed off to this member. If requests are waiting for a slot, its
+   * entry is a function that cancels their timeout.
+   */
   private readonly expected = new Map<number, (() => void) | undefined>()
-  /** The ring's locks, once an exclusive run has used them. */
+  /** The ring's key locks. Undefined until the first exclusive run. */
   private locks: KeyLocks | undefined
   /** The deadlines of the unfinished runs that have a timeout or an abort signal. */
   private readonly limits = new Set<TaskDeadline>()
@@ -95,7 +109,10 @@ export class SlotTaskExecutor {
     return this.limited(slot, work, limits, 'request', lock)
   }
 
-  /** Runs the handler of a request from another member, which may cancel it. */
+  /**
+   * Runs the handler of a request from another member. That member can cancel the request through
+   * `caller`.
+   */
   serve<T>(slot: number, work: Work<T>, caller: Abortable, lock?: LockRequest): Promise<T> {
     return this.submit(slot, work, caller, 'request', lock)
   }
@@ -106,14 +123,15 @@ export class SlotTaskExecutor {
   }
 
   /**
-   * Notes that slots are being handed off to this member. Their requests can arrive before the handoff does.
-   * They wait briefly, because rejecting one request and accepting the next would reorder them.
+   * Records that slots are being handed off to this member. Requests for these slots can arrive
+   * before the handoff completes. Such requests wait briefly, because rejecting one request and
+   * accepting the next would reorder them.
    */
   expect(slots: readonly number[]): void {
     for (const slot of slots) this.expected.set(slot, this.expected.get(slot))
   }
 
-  /** Lets the requests that arrived before these slots were acquired proceed. */
+  /** Resumes the requests that were waiting for this member to acquire these slots. */
   acquired(slots: readonly number[]): void {
     for (const slot of slots) this.stopExpecting(slot)
   }
@@ -164,11 +182,13 @@ export class SlotTaskExecutor {
     lock: LockRequest | undefined,
   ): Promise<T> {
     if (lock === undefined) return this.begin(slot, work, caller, kind)
-    // A run that outlasted the handoff may still hold the lock. The caller must not wait for that run.
+    // Reject the work before queueing for the lock if this member does not own the slot. A run that
+    // outlasted the slot's handoff may still hold the lock, and the caller must not wait for that
+    // run.
     if (!this.accepts(slot)) return Promise.reject(this.notOwner(slot))
     this.locks = lock.locks
     return lock.locks.hold(lock, caller, async (identify) => {
-      // The caller may have given up between the grant of the lock and this turn of the microtask queue.
+      // The caller may have aborted after the lock was granted but before this callback ran.
       if (caller?.signal.aborted) throw abortedError(`slot ${slot}`, caller.signal)
       const identified = (own: SlotContext): T | Promise<T> => {
         identify()
@@ -216,8 +236,8 @@ export class SlotTaskExecutor {
   }
 
   /**
-   * Runs or rejects the work, or returns undefined if it must wait. The work counts as a run until its
-   * promise settles, even if its caller gives up earlier.
+   * Runs or rejects the work, or returns undefined if the work must wait. The work counts as in
+   * progress until its promise settles, even if the caller stops waiting earlier.
    */
   private attempt<T>(
     slot: number,
@@ -233,7 +253,7 @@ export class SlotTaskExecutor {
     return own.runs.run(() => work(until ?? present), kind === 'leaf', until, caller)
   }
 
-  /** Arranges for a slot's queue to be flushed when the slot may have opened. */
+  /** Arranges for a slot's queued work to be retried when the slot may have become available. */
   private watch(slot: number): void {
     const runs = this.deps.owned.get(slot)?.runs
     if (runs === undefined) return this.limitArrivalWait(slot)
@@ -259,7 +279,8 @@ export class SlotTaskExecutor {
     this.expected.delete(slot)
     if (cancel === undefined) return
     cancel()
-    // Handlers must not run inside the ownership state machine, which is the caller here.
+    // Defer the queued work, because this method is called by the ownership state machine, and
+    // handlers must not run inside it.
     this.deps.runtime.soon(() => this.queues.flush(slot))
   }
 
@@ -305,13 +326,14 @@ class TaskDeadline implements Abortable {
     const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = deps
     this.deps = deps
     this.expired = new Promise((_, reject) => (this.giveUp = reject))
-    // If `wait` is not called, this must not become an unhandled rejection.
+    // Prevent an unhandled rejection of `expired` in case `wait` is never called.
     this.expired.catch(() => {})
     const late = (): void => {
       const what = `the run for ${this.subject} did not ${this.hasStarted ? 'finish' : 'start'}`
       const about = { ring, slots: [slot] }
       const error = new GyreError('DEADLINE', `${what} within ${timeoutMs} ms`, about)
-      // A request that expires in a queue is not a fault of the owner, wherever its caller is.
+      // Do not report a fault for a request that timed out while it was still queued, whether it
+      // came from this member or another.
       if (this.hasStarted || kind !== 'request') notifier.fault(error)
       this.end(error)
     }
@@ -345,7 +367,8 @@ class TaskDeadline implements Abortable {
 
   /** Rejects the caller's promise with this error, and aborts the run's signal. */
   end(error: GyreError): void {
-    // This comes first, because the abort makes queued work fail with a less specific error.
+    // Reject the caller's promise before aborting the signal, because the abort makes queued work
+    // fail with a less specific error.
     this.giveUp(error)
     this.control.abort(error)
   }

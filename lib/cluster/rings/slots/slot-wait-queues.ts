@@ -2,10 +2,16 @@ import { AsyncResource } from 'node:async_hooks'
 import type { Abortable } from '../../../runtime/index.js'
 import { abortedError } from '../../messages/message.js'
 
-/** Starts or rejects a piece of work and returns its outcome. Returns undefined if it must keep waiting. */
+/**
+ * Tries to start a piece of work. Returns a promise for the outcome if the work was started or
+ * rejected, and undefined if the work must keep waiting.
+ */
 type Attempt<T> = () => Promise<T> | undefined
 
-/** The work that waits for slots to open during handoffs. The work for one slot starts in arrival order. */
+/**
+ * Queues work while its slot is blocked by a handoff. The work for each slot starts in arrival
+ * order.
+ */
 export class SlotWaitQueues {
   private readonly queues = new Map<number, Set<() => void>>()
   private isFlushing = false
@@ -15,7 +21,7 @@ export class SlotWaitQueues {
     return this.queues.get(slot)?.size ?? 0
   }
 
-  /** Queues work until an attempt succeeds in `flush`, or until the caller gives up. */
+  /** Queues work until a call of `flush` starts or rejects it, or until the caller aborts. */
   add<T>(slot: number, attempt: Attempt<T>, caller: Abortable | undefined): Promise<T> {
     const signal = caller?.signal
     return new Promise((resolve, reject) => {
@@ -29,7 +35,8 @@ export class SlotWaitQueues {
         leave()
         reject(abortedError(`slot ${slot}`, signal))
       }
-      // Whether a run may start depends on the runs that it is nested in, so it keeps its async context.
+      // Preserve the async context for the retry, because whether a run may start depends on the
+      // runs that it is nested in.
       const retry = AsyncResource.bind(() => {
         // Once the work has started, only its outcome may settle the promise.
         signal?.removeEventListener('abort', giveUp)

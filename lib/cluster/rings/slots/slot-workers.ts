@@ -13,35 +13,51 @@ export type EachSlot = (own: SlotContext) => unknown
 /** Backoff before a worker that threw is restarted. It doubles each time, up to the maximum. */
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 30_000
-/** Number of slots that the message of a fault lists. Its `slots` field lists all of them. */
+/**
+ * Maximum number of slots that an error message lists. The error's `slots` field always contains
+ * the full list.
+ */
 const MAX_LISTED_SLOTS = 8
 
-/** A call of `each`. A function that is registered twice has two independent registrations. */
+/**
+ * A worker that was registered with `ClusterRing.each`. Registering the same function twice creates
+ * two independent registrations.
+ */
 interface Registration {
   readonly worker: EachSlot
   /** Runs code in the async context in which `each` was called. */
   readonly inContext: RunInContext
-  /** For each slot, a promise that resolves when its latest worker has stopped or is overdue. */
+  /**
+   * For each slot, a promise that resolves when the slot's latest worker has stopped or has
+   * exceeded the time limit for stopping.
+   */
   readonly ends: Map<number, Promise<void>>
-  /** Acquisitions for which a worker was started. A slot that leaves and returns is a new acquisition. */
+  /**
+   * The slot contexts for which this worker has been started. A slot that is lost and acquired
+   * again gets a new context.
+   */
   readonly owns: WeakSet<TermScopedSlotContext>
 }
 
 interface SlotWorkersDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
-  /** The ring's name, for errors. */
+  /** The ring's name, for use in error messages. */
   readonly name: string
-  /** Time that a worker has to stop after its signal was aborted. */
+  /** How long a worker may take to stop after its signal is aborted. */
   readonly drainMs: number
 }
 
 /**
- * Starts the registered workers for each slot that this member acquires. A handoff, and the next worker of
- * the same slot, wait for a worker to stop, but for no longer than `drainMs` after its signal was aborted.
+ * Starts the registered workers for each slot that this member acquires. A worker must stop before
+ * its slot is handed off, and before the next worker for the same slot starts. A worker that is
+ * still running `drainMs` after its signal was aborted is overdue, and is not waited for.
  */
 export class SlotWorkers {
   private readonly registrations = new Set<Registration>()
   private readonly running = new Map<OwnedSlot, Set<Promise<void>>>()
-  /** Workers that are still running although their signal was aborted more than `drainMs` ago. */
+  /**
+   * The number of overdue workers, which are still running more than `drainMs` after their signal
+   * was aborted.
+   */
   private overdue = 0
   /** Slots of the overdue workers that the next fault will report. */
   private readonly unreported = new Set<number>()
@@ -68,7 +84,9 @@ export class SlotWorkers {
     return () => void this.registrations.delete(registration)
   }
 
-  /** Whether a slot has a worker that is neither stopped nor overdue. */
+  /**
+   * Returns whether a slot has a running worker that has not exceeded the time limit for stopping.
+   */
   has(own: OwnedSlot): boolean {
     return this.running.has(own)
   }
@@ -77,16 +95,21 @@ export class SlotWorkers {
     for (const registration of this.registrations) this.start(registration, own)
   }
 
-  /** Resolves when every worker of a slot has stopped or is overdue. */
+  /**
+   * Resolves when every worker of a slot has stopped or has exceeded the time limit for stopping.
+   */
   async ended(own: OwnedSlot): Promise<void> {
     await Promise.all(this.running.get(own) ?? [])
   }
 
-  /** Starts a worker for a slot, once the worker of the previous acquisition has stopped or is overdue. */
+  /**
+   * Starts a worker for a slot, once the slot's previous worker has stopped or has exceeded the
+   * time limit for stopping.
+   */
   private start(registration: Registration, own: OwnedSlot): void {
     const { slot, currentContext: present } = own
     const { ends, owns } = registration
-    // An `acquire` listener may have registered the worker, which started it already.
+    // The worker is already running if an `acquire` listener has just registered it.
     if (owns.has(present)) return
     owns.add(present)
     const before = ends.get(slot)
@@ -128,7 +151,10 @@ export class SlotWorkers {
     })
   }
 
-  /** Reports an overdue worker. Workers that become overdue together share one fault. */
+  /**
+   * Reports a worker that did not stop in time. Workers that time out together are reported in a
+   * single fault.
+   */
   private report(slot: number): void {
     const isScheduled = this.unreported.size > 0
     this.unreported.add(slot)

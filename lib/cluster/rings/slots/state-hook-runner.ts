@@ -26,9 +26,10 @@ export interface StateTransferHooks {
    */
   acquire(own: SlotContext, state: Uint8Array | undefined): unknown
   /**
-   * Drops or reloads the cached data of a slot, because another owner may have changed the data in a store,
-   * for example during a partition. The slot stays here, and its runs and workers wait for the hook. It is
-   * retried like `acquire`. Omit it if memory holds the only copy.
+   * Drops or reloads the cached data of a slot, because another owner may have changed the data in
+   * a store, for example during a partition. The slot stays on this member, and its runs and
+   * workers wait for the hook. The hook is retried like `acquire`. Omit this hook if the data
+   * exists only in memory.
    */
   invalidate?(own: SlotContext): unknown
   /**
@@ -48,7 +49,10 @@ export interface RegisteredHooks {
   readonly inContext: RunInContext
 }
 
-/** The first delay before a hook is retried. It doubles up to the maximum. */
+/**
+ * The initial delay before a hook is retried. The delay doubles with each retry, up to
+ * `MAX_RETRY_MS`.
+ */
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1_000
 
@@ -94,7 +98,10 @@ export class StateHookRunner {
     return this.retry('release', own.slot, () => this.calls.call(own.slot, pack), mayRetry)
   }
 
-  /** Calls a hook for which the slot's runs wait. `isNeeded` returns false once the slot is lost. */
+  /**
+   * Calls the `acquire` or `invalidate` hook, which must finish before the slot's runs can start.
+   * The call is skipped if `isNeeded` returns false, which means that the slot has been lost.
+   */
   open(
     of: RegisteredHooks,
     name: 'acquire' | 'invalidate',
@@ -107,14 +114,18 @@ export class StateHookRunner {
       if (!isNeeded()) return undefined
       return name === 'acquire' ? hooks.acquire(own, state) : hooks.invalidate?.(own)
     }
-    // A permit is held for one attempt only, so that failing slots do not hold up the others.
+    // Release the semaphore between attempts, so that slots whose hook keeps failing do not delay
+    // other slots.
     const attempt = (): Promise<HookResult<unknown>> => {
       return this.unpacking.run(() => this.calls.call(own.slot, () => inContext(hook)))
     }
     return this.retry(name, own.slot, attempt, isNeeded)
   }
 
-  /** Reports the first failure, and a timeout. `drainMs` counts from the first failure. */
+  /**
+   * Retries a hook that throws, for up to `drainMs` after its first failure. Reports the first
+   * failure, and also reports a call that times out.
+   */
   private async retry<T>(
     name: string,
     slot: number,

@@ -10,16 +10,22 @@ import {
 } from './state-transfer-protocol.js'
 
 /**
- * Maximum number of slots whose state is restored concurrently. The same limit applies to
- * reservations.
+ * Maximum number of slots whose state is restored concurrently. The same limit applies to the
+ * number of incoming transfers for which capacity is reserved.
  */
 const MAX_UNPACKING = 32
-/** Maximum total size of the received states whose slots have not arrived yet. */
+/**
+ * Maximum total size of the state that has been received for slots that this member does not own
+ * yet.
+ */
 const MAX_INCOMING_BYTES = 4 * MAX_SLOT_STATE_BYTES
-/** The time for which a reservation waits for capacity before the sender has to ask again. */
+/** How long a sender's request to reserve capacity waits before the sender has to repeat it. */
 const RESERVE_WAIT_MS = 1_000
 
-/** A reservation, or a state that has arrived in part or in full, for a slot that has not moved yet. */
+/**
+ * An incoming state transfer for a slot that this member does not own yet. The transfer may have
+ * only reserved capacity, or may have delivered part or all of the state.
+ */
 interface IncomingTransfer {
   readonly from: string
   /** The number of the transfer, or 0 if the sender expects no receipt. */
@@ -33,25 +39,34 @@ interface IncomingTransfer {
 
 /** The result of a transfer, for a slot that this member now owns. */
 export interface ReceivedState {
-  /** `unknown` means that no transfer has reached this member. */
+  /**
+   * How much of the state has arrived. The status is `unknown` if no transfer has reached this
+   * member.
+   */
   readonly status: 'complete' | 'incomplete' | 'unknown'
   readonly state: Uint8Array | undefined
-  /** Frees the reserved capacity. Call it once the state is unpacked. */
+  /** Frees the reserved capacity. Call this function once the state has been restored. */
   readonly free: () => void
 }
 
 interface StateReceiverDeps extends Pick<RingDeps, 'runtime' | 'roster'> {
   readonly protocol: StateTransferProtocol
-  /** Whether the ring's claims name this member as the owner of a slot. */
+  /** Returns whether the ownership protocol lists this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
   readonly drainMs: number
 }
 
-/** The new owner's side of `StateTransferProtocol`. It holds each state until the slot arrives. */
+/**
+ * Implements the receiving side of `StateTransferProtocol`. It holds the state of each slot until
+ * this member becomes the slot's owner.
+ */
 export class StateReceiver {
-  /** Limits the concurrent calls of the hooks that open a slot. */
+  /** Limits the number of concurrent calls of the `acquire` and `invalidate` hooks. */
   readonly unpacking: Semaphore = new Semaphore(MAX_UNPACKING)
-  /** A member that is leaving completes the transfers that it has accepted, and refuses others. */
+  /**
+   * Whether this member is leaving the ring. A leaving member completes the transfers that it has
+   * accepted, but rejects new ones.
+   */
   isLeaving = false
   private readonly deps: StateReceiverDeps
   private readonly drainMs: number
@@ -74,20 +89,24 @@ export class StateReceiver {
   }
 
   /**
-   * Whether a transfer or a receipt is still pending. Transfers from earlier releases are ignored,
-   * because those senders never cancel.
+   * Whether a transfer or a receipt is still pending. Transfers from members that run an older
+   * release are ignored, because those members never cancel an abandoned transfer.
    */
   get isBusy(): boolean {
     return this.receiptsInFlight > 0 || [...this.incoming.values()].some(({ number }) => number > 0)
   }
 
-  /** Handles a reservation, and resolves with whether it is granted. */
+  /**
+   * Handles a sender's request to reserve capacity for a transfer. Resolves with true if the
+   * request is granted.
+   */
   async reserve(from: string, { kind, slots: [slot], transfer }: StateNotice): Promise<boolean> {
     const incoming = this.transferOf(slot, from, transfer)
     if (incoming === undefined) return false
     if (kind === NOTICE.force) return true
     incoming.reservation ??= this.capacity.take().then(async (free) => {
-      // Slots that this member already owns, as after a failover, are opened first.
+      // Queue behind the pending `acquire` hooks, so that slots that this member already owns, for
+      // example after a failover, are restored first.
       await this.unpacking.run(() => {})
       incoming.isGranted = true
       return free
@@ -125,20 +144,21 @@ export class StateReceiver {
     }
   }
 
-  /** Frees what an earlier handoff of a slot has left behind. */
+  /** Discards any state and reserved capacity that remain from an earlier handoff of a slot. */
   drop(slot: number): void {
     this.remove(slot).free()
   }
 
-  /** The member whose complete state for a slot is held here. */
+  /** Returns the member that sent a slot's state, provided that the complete state has arrived. */
   senderOf(slot: number): string | undefined {
     const incoming = this.incoming.get(slot)
     return isComplete(incoming) ? incoming?.from : undefined
   }
 
   /**
-   * Takes the states of slots that `from` has handed off, and confirms them. States that are missing are
-   * requested once more. Returns one promise per slot, which never rejects.
+   * Retrieves the received state of the slots that `from` has handed off, and sends `from` a
+   * receipt. Any missing state is requested once more. Returns one promise per slot, and these
+   * promises never reject.
    */
   collect(from: string, slots: readonly number[]): Promise<ReceivedState>[] {
     const missing = slots.filter((slot) => this.senderOf(slot) !== from)
@@ -210,12 +230,13 @@ export class StateReceiver {
   }
 
   /**
-   * Frees the transfers whose sender is dead or silent, unless the state is complete and the slot
-   * has already been assigned to this member.
+   * Discards the transfers whose sender has died or stopped sending. A transfer is retained if its
+   * state is complete and its slot has already been assigned to this member.
    */
   private expire(): void {
     const { runtime, roster, isClaimed } = this.deps
-    // The sender may run one hook between two messages, which can take `drainMs`.
+    // Allow for `drainMs` of silence, because the sender may run a hook for that long between two
+    // messages.
     const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {
       if (isComplete(incoming) && isClaimed(slot)) continue

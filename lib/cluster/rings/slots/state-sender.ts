@@ -15,11 +15,11 @@ import {
 const PART_BYTES = 1_024 * 1_024
 /** Maximum number of state chunks that a ring has in flight, across all slots. */
 const MAX_PARTS_IN_FLIGHT = 16
-/** Maximum number of reservations that a ring has in flight to one member. */
+/** Maximum number of concurrent requests to reserve capacity that a ring sends to one member. */
 const MAX_RESERVATIONS_IN_FLIGHT = 16
 /**
- * How long a transfer continues after this member has lost all connections. Other members take over
- * its slots soon afterwards.
+ * How long a transfer continues after this member has lost all its connections. Other members take
+ * over this member's slots soon afterwards.
  */
 const CUT_OFF_MS = 1_000
 
@@ -32,11 +32,14 @@ export class OutgoingStateTransfer {
   /** The time until which the transfer waits for the receiver to call `ring.carry()`. */
   readonly hooksDueAt: number
   number = 0
-  /** Whether the receiver has answered a reservation, which shows that it will send a receipt. */
+  /**
+   * Whether the receiver has responded to the request to reserve capacity. A receiver that supports
+   * reservations also sends a receipt.
+   */
   expectsReceipt = false
-  /** The packed state, or undefined if the slot has none. */
+  /** The serialised state, or undefined if the slot has none. */
   state: Uint8Array | undefined
-  /** The last error of a call. */
+  /** The error of the most recent failed call to the receiver. */
   cause: unknown
 
   constructor(of: Pick<OutgoingStateTransfer, 'slot' | 'to' | 'isWanted' | 'hooksDueAt'>) {
@@ -53,16 +56,25 @@ interface StateSenderDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'rost
   readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
 }
 
-/** The old owner's side of `StateTransferProtocol`. It keeps each state until the new owner has confirmed it. */
+/**
+ * Implements the sending side of `StateTransferProtocol`. It retains the state of each slot until
+ * the new owner has confirmed receipt.
+ */
 export class StateSender {
-  /** From this time on, transfers do not wait for capacity, because `leaveMs` is running out. */
+  /**
+   * The time after which transfers stop waiting for the receiver to have capacity, because
+   * `leaveMs` is about to expire.
+   */
   hurriesAt: number = Infinity
   private readonly deps: StateSenderDeps
   private readonly settings: Pick<RingSettings, 'drainMs' | 'takeAfterMs'>
   private readonly window = new Semaphore(MAX_PARTS_IN_FLIGHT)
-  /** The members with which reservations are pending. An entry is removed with its last reservation. */
+  /**
+   * Limits the concurrent reservation requests to each member. A member's entry is removed when its
+   * last request has finished.
+   */
   private readonly reserving = new Map<string, { readonly turns: Semaphore; users: number }>()
-  /** The transfers of slots that have moved, until their receipt arrives. */
+  /** The transfers whose slots have already moved, but whose receipt has not arrived yet. */
   private readonly unconfirmed = new Map<
     number,
     { transfer: OutgoingStateTransfer; dueAt: number }
@@ -82,8 +94,9 @@ export class StateSender {
   }
 
   /**
-   * Waits until the receiver has capacity for the slot. Also returns if the handoff is called off, if the
-   * receiver takes no reservations, or if it has been unreachable for `drainMs`.
+   * Waits until the receiver has capacity for the slot's state. Also returns if the handoff is
+   * cancelled, if the receiver does not support reservations, or if the receiver has been
+   * unreachable for `drainMs`.
    */
   async reserve(transfer: OutgoingStateTransfer): Promise<void> {
     const queue = this.reserving.get(transfer.to) ?? {
@@ -99,8 +112,8 @@ export class StateSender {
   }
 
   /**
-   * Sends the packed state, and resolves with whether the receiver has all of it. A slow transfer may take
-   * any time, but a transfer without progress is given up.
+   * Sends the serialised state, and resolves with true if the receiver has received all of it.
+   * There is no overall time limit, but a transfer that stops making progress is abandoned.
    */
   async send(transfer: OutgoingStateTransfer): Promise<boolean> {
     if (transfer.state === undefined && !transfer.expectsReceipt) return true
@@ -124,21 +137,25 @@ export class StateSender {
     return transfer.state === undefined
   }
 
-  /** Tells the receiver to free the reservation and the bytes of a transfer. */
+  /**
+   * Tells the receiver to free the capacity that it has reserved for a transfer, and to discard any
+   * data that it has received.
+   */
   cancel({ to, slot, number }: OutgoingStateTransfer): void {
     void this.deps.protocol.deliver(to, { kind: NOTICE.cancel, slots: [slot], transfer: number })
   }
 
-  /** Keeps the state of a slot that has just moved, until the receipt arrives. */
+  /** Retains the state of a slot that has just moved, until the new owner confirms receipt. */
   retain(transfer: OutgoingStateTransfer): void {
     if (!transfer.expectsReceipt || transfer.state === undefined) return
-    // If the lease expired during the handoff, the new owner must win a new lease before it owns the slot.
+    // Allow an extra `takeAfterMs` for the receipt. If the lease expired during the handoff, the
+    // new owner must obtain a new lease before it owns the slot.
     const dueAt = this.deps.runtime.now() + this.settings.takeAfterMs + STATE_CALL_MS
     this.unconfirmed.set(transfer.slot, { transfer, dueAt })
     this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }
 
-  /** Handles a receipt. */
+  /** Handles the new owner's confirmation that it has received the state of these slots. */
   confirm(from: string, slots: readonly number[]): void {
     for (const { slot } of this.retainedFor(from, slots)) this.unconfirmed.delete(slot)
   }
@@ -149,7 +166,10 @@ export class StateSender {
     await Promise.all(transfers.map((one) => this.sendParts(one, STATE_CALL_MS, () => true)))
   }
 
-  /** Frees all states. Unless `isSilent`, reports the states that were never confirmed. */
+  /**
+   * Discards all retained state. Unless `isSilent` is true, reports a fault for any state whose
+   * receipt was never confirmed.
+   */
   close(isSilent: boolean): void {
     this.expiry.stop()
     if (!isSilent) this.giveUp([...this.unconfirmed.keys()])
@@ -185,7 +205,10 @@ export class StateSender {
     }
   }
 
-  /** Sends all parts once, in order. Resolves with whether the receiver has kept all of them. */
+  /**
+   * Sends each chunk of the state once, in order. Resolves with true if the receiver has accepted
+   * every chunk.
+   */
   private async sendParts(
     transfer: OutgoingStateTransfer,
     timeoutMs: number,

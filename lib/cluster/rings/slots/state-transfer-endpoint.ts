@@ -14,13 +14,16 @@ import { StateSender } from './state-sender.js'
 
 interface StateTransferEndpointDeps extends Pick<RingDeps, 'runtime' | 'messenger' | 'roster'> {
   readonly faults: SlotFaultReporter
-  /** Whether the ring's claims name this member as the owner of a slot. */
+  /** Returns whether the ownership protocol lists this member as the owner of a slot. */
   readonly isClaimed: (slot: number) => boolean
   readonly wireName: string
   readonly settings: OwnershipProtocolRunnerOptions['settings']
 }
 
-/** Validates the incoming calls of `StateTransferProtocol`, and passes them to the sender or the receiver. */
+/**
+ * Validates the incoming calls of `StateTransferProtocol`, and passes them to `StateSender` or
+ * `StateReceiver`.
+ */
 export class StateTransferEndpoint {
   readonly sender: StateSender
   readonly receiver: StateReceiver

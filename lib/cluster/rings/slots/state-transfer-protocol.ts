@@ -9,15 +9,15 @@ import type { RingDeps } from './ring-deps.js'
 
 /** The maximum size of the state of one slot. */
 export const MAX_SLOT_STATE_BYTES: number = 64 * 1_024 * 1_024
-/** The timeout of one call of the protocol. */
+/** The timeout for one call of the state transfer protocol. */
 export const STATE_CALL_MS = 5_000
-/** The delay before a call that was refused, or that failed, is repeated. */
+/** The delay before a rejected or failed call is retried. */
 export const STATE_RETRY_MS = 50
-/** The interval at which both sides look for transfers that have expired. */
+/** The interval at which the sender and the receiver check for expired transfers. */
 export const STATE_EXPIRY_POLL_MS = 250
 
 /**
- * Makes the calls that transfer slot states between two members of one ring:
+ * Makes the calls that transfer the state of a slot between two members of a ring:
  *
  *     old owner ──reserve──► new owner    waits until the new owner has capacity; the slot keeps serving
  *     old owner parks the slot and packs its state
@@ -26,8 +26,9 @@ export const STATE_EXPIRY_POLL_MS = 250
  *     old owner ◄──resend─── new owner    only if the state is missing
  *     old owner ◄──receipt── new owner    the old owner frees its copy
  *
- * A handoff that is called off ends with `cancel` instead of the flip. Members of earlier releases know only
- * the parts, and answer every notice with `NO_HANDLER`.
+ * A cancelled handoff ends with `cancel` instead of `flip`. Members that run an older release
+ * support only the `parts` messages, and respond to the control messages (notices) with
+ * `NO_HANDLER`.
  */
 export class StateTransferProtocol {
   readonly partTopic: string
@@ -50,18 +51,27 @@ export class StateTransferProtocol {
     this.noticeTopic = `transfer:${wireName}`
   }
 
-  /** @throws GyreError as `Messenger.callInternal` does */
+  /**
+   * Makes one call to a member, and resolves with the decoded reply.
+   * @throws GyreError the same errors as `Messenger.callInternal`
+   */
   async call(to: string, topic: string, body: Uint8Array, timeoutMs: number): Promise<StateReply> {
     const reply = await this.messenger.callInternal(to, topic, body, timeoutMs)
     return decodeSlotStateReply(reply) ?? { kept: false }
   }
 
-  /** Sends a notice once. @throws GyreError as `Messenger.callInternal` does */
+  /**
+   * Sends a control message without retrying.
+   * @throws GyreError the same errors as `Messenger.callInternal`
+   */
   ask(to: string, notice: StateNotice, timeoutMs: number = STATE_CALL_MS): Promise<StateReply> {
     return this.call(to, this.noticeTopic, encodeStateNotice(notice), timeoutMs)
   }
 
-  /** Sends a notice, and retries for a few seconds while the member is alive. Never rejects. */
+  /**
+   * Sends a control message, and retries for a few seconds as long as the member is alive. Never
+   * rejects.
+   */
   async deliver(to: string, notice: StateNotice): Promise<void> {
     const { runtime, roster } = this
     const endsAt = runtime.now() + STATE_CALL_MS

@@ -19,21 +19,32 @@ import type { OutgoingStateTransfer } from './state-sender.js'
  */
 interface Custody {
   /**
-   * The hooks whose `acquire` received the state, or undefined while the state exists only as
-   * bytes.
+   * The set of hooks whose `acquire` hook received the state. Undefined while the state exists only
+   * in serialised form.
    */
   holder?: RegisteredHooks | undefined
-  /** The result of `release`, until the slot moves or the state is restored. */
+  /**
+   * The serialised state that the `release` hook returned. It is retained until the slot moves or
+   * the state is restored.
+   */
   packed?: { readonly state: Uint8Array | undefined } | undefined
-  /** The transfer of the current handoff. It has delivered the state unless there is a `failure`. */
+  /**
+   * The state transfer of the current handoff. The transfer has succeeded unless `failure` is set.
+   */
   transfer?: OutgoingStateTransfer | undefined
-  /** The reason why the state could not be packed or delivered. */
+  /** The reason why the state could not be serialised or delivered. */
   failure?: { readonly why: string; readonly cause: unknown } | undefined
-  /** The overdue hook call that caused the last `acquire` to be skipped. */
+  /**
+   * Set if the last `acquire` hook was skipped because an earlier hook call had timed out and was
+   * still running. Resolves when that call finishes.
+   */
   blockedBy?: Promise<void> | undefined
-  /** Whether `invalidate` is due once the state has been restored. */
+  /** Whether the `invalidate` hook must be called once the state has been restored. */
   isOutdated?: boolean
-  /** Whether the finalize hooks have succeeded at a shutdown, so that nothing is lost. */
+  /**
+   * Whether the finalize hooks saved the slot during a shutdown, in which case its state is not
+   * reported as lost.
+   */
   isSaved?: boolean
 }
 
@@ -65,7 +76,10 @@ export class StateTransfer {
   private readonly calls: StateHookRunner
   private registeredHooks: RegisteredHooks | undefined
   private readonly custody = new Map<number, Custody>()
-  /** The last unfinished step for each slot. The steps of one slot run in order, and each is bounded. */
+  /**
+   * The last unfinished step for each slot. The steps of one slot run in order, and each step has a
+   * time limit.
+   */
   private readonly steps = new Map<number, Promise<unknown>>()
   /**
    * Slots that were taken over before any hooks were registered. Their lost state is reported when
@@ -156,9 +170,9 @@ export class StateTransfer {
   }
 
   /**
-   * Records that previously owned slots are about to be acquired without a handoff. `isClaimed` is
-   * true if the previous claim already named this member, which means that the slot was handed to
-   * this member or belonged to it before a restart.
+   * Records that this member is about to acquire slots from a previous owner without a handoff.
+   * `isClaimed` is true if this member was already listed as their owner, either because they were
+   * handed to it or because it owned them before a restart.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
     const { receiver } = this.deps.exchange
@@ -189,7 +203,8 @@ export class StateTransfer {
     if (this.hasHooks) this.custody.set(own.slot, custody)
     return this.inOrder(own.slot, async () => {
       await after
-      // The finalize hooks have freed the slot's memory without a preceding `release`.
+      // If the finalize hooks have saved the slot, they have also freed its memory, so there is no
+      // state left for the `release` hook to serialise.
       if (custody.isSaved) custody.holder = undefined
       custody.isSaved = false
       if (custody.transfer !== undefined) this.deps.exchange.sender.cancel(custody.transfer)
@@ -233,13 +248,16 @@ export class StateTransfer {
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
   }
 
-  /** Notes that the finalize hooks have saved a slot that has no successor. */
+  /** Records that the finalize hooks have saved a slot that no other member could take over. */
   markSaved(slot: number): void {
     const custody = this.custody.get(slot)
     if (custody !== undefined) custody.isSaved = true
   }
 
-  /** Reports a slot that was acquired again while an overdue finalize hook was still freeing its memory. */
+  /**
+   * Reports a fault if a slot was acquired again while a finalize hook that had timed out was still
+   * freeing the slot's memory.
+   */
   finalizedLate(slot: number): void {
     if (this.custody.get(slot)?.holder === undefined) return
     this.deps.faults.stateLost([slot], 'an overdue finalize hook has run while the slot was in use')
@@ -271,13 +289,17 @@ export class StateTransfer {
     for (const [why, loss] of losses) faults.stateLost(loss.slots, why, loss.cause)
   }
 
-  /** Stops reporting losses. After an abrupt close, the members that take over report them. */
+  /**
+   * Stops reporting lost state. After an abrupt close, the members that take over the slots report
+   * the loss instead.
+   */
   silence(): void {
     this.isSilent = true
   }
 
   /**
-   * Collects a state whose final handoff message was lost. `takeOver` has dropped all other states.
+   * Retrieves the state of a slot for which the state arrived but the final handoff message was
+   * lost. `takeOver` has already discarded any state that may be stale.
    */
   private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
     const { receiver } = this.deps.exchange
@@ -320,8 +342,9 @@ export class StateTransfer {
   }
 
   /**
-   * Makes up for an `acquire` that was skipped. The overdue call that blocked it has just finished, and may
-   * have deleted the slot's memory or filled it with an old state.
+   * Runs an `acquire` hook that was skipped because an earlier hook call had timed out and was
+   * still running. That call has now finished, and may have cleared the slot's memory or filled it
+   * with stale state.
    */
   private reset(own: OwnedSlot, custody: Custody): Promise<void> {
     const step = this.inOrder(own.slot, async () => {

@@ -1,22 +1,29 @@
 import { errorMessage } from '../../../base/error.js'
 import { type Runtime, waitAtMost } from '../../../runtime/index.js'
 
-/** The outcome of one call of a user's hook. `problem` completes a sentence that starts with the hook. */
+/**
+ * The outcome of one call of a user's hook. `problem` describes a failure, and follows the name of
+ * the hook in the error message.
+ */
 export type HookResult<T> =
   | { readonly status: 'done'; readonly value: T }
   | {
       readonly status: 'threw' | 'overdue'
       readonly problem: string
       readonly cause?: unknown
-      /** If the call was skipped, a promise that resolves when the earlier call finishes. */
+      /**
+       * Set if this call was skipped because an earlier call was still running. Resolves when the
+       * earlier call finishes.
+       */
       readonly blockedBy?: Promise<void>
       /** If the call is still running, a promise that resolves when it finishes. */
       readonly finished?: Promise<void>
     }
 
 /**
- * Calls a user's hooks with a time limit, and never concurrently for one slot. A call that exceeds the limit
- * keeps running, so later calls for its slot wait for it, and are skipped if it does not finish in time.
+ * Calls a user's hooks with a time limit, and never concurrently for the same slot. A call that
+ * exceeds the limit keeps running. Later calls for the same slot wait for that call, and are
+ * skipped if it does not finish in time.
  */
 export class TimedHookRunner {
   private readonly runtime: Runtime
@@ -28,7 +35,10 @@ export class TimedHookRunner {
     this.drainMs = drainMs
   }
 
-  /** Never rejects. The caller must wait for the result before it makes another call for the slot. */
+  /**
+   * Calls a hook for a slot, and resolves with the outcome. Never rejects. The caller must await
+   * the outcome before making another call for the same slot.
+   */
   async call<T>(slot: number, hook: () => T): Promise<HookResult<Awaited<T>>> {
     const { runtime, drainMs, running } = this
     const earlier = running.get(slot)
