@@ -44,8 +44,8 @@ export interface Explanation {
 }
 
 /**
- * The `detail` field of an event in `BY_RELAY` is the member index of a relay. The next list
- * contains the events whose `detail` identifies an accuser.
+ * For the events in `BY_RELAY`, the `detail` field is the member index of a relay. For the events
+ * in `BY_ACCUSER`, it identifies an accuser.
  */
 const BY_RELAY: readonly NoteName[] = ['asked a relay', 'nack']
 const BY_ACCUSER: readonly NoteName[] = ['suspected', 'confirmed', 'declared faulty']

@@ -8,9 +8,9 @@ export class VoterStateStore {
   private readonly known: Map<string, VoterMemory>
   private readonly persist: (() => Promise<boolean>) | undefined
   /**
-   * `changes` counts the changes to the voter state, and the next field counts those known to be
-   * durable. `changes` starts at 1 because the state that was read at startup may not have been
-   * synced to disk.
+   * `changes` counts the changes to the voter state, and `written` counts the changes that are
+   * known to be durable. `changes` starts at 1 because the state that was read at startup may not
+   * have been synced to disk.
    */
   private changes = 1
   private written = 0
