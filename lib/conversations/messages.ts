@@ -9,7 +9,7 @@ import type { SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.j
 export interface StreamPing extends ToldView {
   readonly sequence: number
   readonly target: Uint8Array
-  /** The sender's id. The first release omits this field and the fields of `ToldView`. */
+  /** The sender's id. Preview 1 omits this field and the fields of `ToldView`. */
   readonly from?: Uint8Array
 }
 

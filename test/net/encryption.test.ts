@@ -167,11 +167,11 @@ t.test('Key rotation', async (t) => {
     await all[2].close()
     await t.rejects((all[0].keys as ClusterKeys).rotate(newKey()), {
       code: 'KEYS_INCOMPLETE',
-      message: /m2 \(it (cannot be reached|is faulty)/,
+      message: /m2 \(the member is unreachable/,
     })
     t.same([all[0].keys?.used, all[1].keys?.used], [parseKey(key).id, parseKey(key).id])
     await until(() => all[0].members.length === 2)
-    await t.rejects((all[0].keys as ClusterKeys).rotate(newKey()), /m2 \(it is faulty/)
+    await t.rejects((all[0].keys as ClusterKeys).rotate(newKey()), /m2 \(the member is unreachable/)
     await (all[0].keys as ClusterKeys).rotate(newKey(), { force: true })
     t.equal(all[0].keys?.used, all[1].keys?.used)
   })

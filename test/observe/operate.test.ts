@@ -388,7 +388,7 @@ t.test("the operator's secret is sent only with --send-secret", async (t) => {
   const old = await serve(page(first))
   t.match(await forget(old), {
     code: 64,
-    err: /first release.*requires the .* secret.*--send-secret/,
+    err: /preview 1.*requires the .* secret.*--send-secret/,
   })
   t.same(got, [undefined])
   t.match(await forget(old, '--send-secret'), { code: 0 })

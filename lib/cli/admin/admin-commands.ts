@@ -208,7 +208,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
     flags: { 'send-secret': { type: 'boolean' } },
     flagHelp: [
       "--send-secret         Send the operator's secret instead of a signature. Only members",
-      '                      that run the first release of gyre require this.',
+      '                      that run preview 1 of gyre require this.',
     ],
     run: async (admin, { args: { ID }, flags }) => {
       const file = flags['operator-file'] as string | undefined
@@ -270,7 +270,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
 
 /**
  * Signs a statement that a member has left, so that the operator's secret never leaves this
- * machine. Members that run the first release accept only the secret itself, which is returned
+ * machine. Members that run preview 1 accept only the secret itself, which is returned
  * instead if `isSent` is true.
  * @throws UsageError
  */
@@ -284,7 +284,7 @@ async function signLeave(
   const { cluster = '', members = [], faults } = status
   if (faults === undefined) {
     if (isSent) return secret
-    const message = `${admin.host} runs the first release of gyre, which requires the operator's secret instead of a signature`
+    const message = `${admin.host} runs preview 1 of gyre, which requires the operator's secret instead of a signature`
     throw new UsageError(
       `${message}; use another member, upgrade this member, or add --send-secret`,
     )

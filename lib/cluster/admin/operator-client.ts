@@ -94,7 +94,7 @@ export function askStatus(
   return withConnection(member, client, async (stream) => {
     const message = await sendRequest(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
-    // Members of the first release ignore `of` and always return their own status.
+    // Members of preview 1 ignore `of` and always return their own status.
     if (status && (of === '' || of === status.id)) return status
     throw new GyreError(
       'SEED_UNREACHED',
