@@ -139,8 +139,9 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   ring.handle(get, handleGet, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
   ring.handle(drop, forget, { idempotent: true })
-  // Drops the cached values of slots that change owner, because another owner may update them. This
-  // also runs on acquire, because loads can still complete while a slot is being released.
+  // Drops the cached values of slots that change owner, because another owner may update those
+  // values. The values are also dropped when a slot is acquired, because a load may have filled the
+  // cache while the slot was being released.
   const clear = ({ slots }: { readonly slots: readonly number[] }): void => {
     const changed = new Set(slots)
     for (const key of own.keys) {
@@ -166,12 +167,14 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
 const EMPTY_BODY = new Uint8Array(0)
 
 /**
- * Waits for a load until the caller gives up. Otherwise, abandoned requests for a key whose load hangs would
- * use up the route's `inFlightMax` and block all other keys.
+ * Waits for a load, but stops waiting when the caller aborts the request. Otherwise, abandoned
+ * requests for a key whose load hangs would use up the route's `inFlightMax` limit and block all
+ * other keys.
  */
 function untilAborted<T>({ signal, own }: RoutedRequest, loading: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    // A handoff aborts the signal too, but then the caller still wants the value.
+    // A handoff also aborts the signal. That case is ignored, because the caller still wants the
+    // value.
     signal.addEventListener('abort', () => own.moving.aborted || reject(signal.reason))
     loading.then(resolve, reject)
   })
@@ -184,18 +187,21 @@ interface CacheEntry<T> {
 
 interface LoadTimeout {
   readonly ms: number
-  /** Reports that a load has timed out. Returns the error with which its waiting callers are rejected. */
+  /**
+   * Reports that a load has timed out. Returns the error to throw to the callers that are waiting
+   * for the load.
+   */
   report(key: string): GyreError
 }
 
 interface LoadingOptions {
   readonly max: number
   readonly ttlMs: number
-  /** May be omitted if loads have a timeout of their own. */
+  /** The timeout for each load. It may be omitted if the load function enforces its own timeout. */
   readonly timeout?: LoadTimeout
 }
 
-/** The attempts to load one key. */
+/** The state of a key that is being loaded, which may take several attempts. */
 interface Load<T> {
   /** The result of the latest attempt. It is undefined if that attempt has timed out. */
   value: Promise<T> | undefined
@@ -256,8 +262,8 @@ class LoadingCache<T extends object> {
   }
 
   /**
-   * Calls `load` once. The first attempt to settle determines what is cached, even if it has timed
-   * out.
+   * Makes one attempt to load a key. Whichever attempt settles first determines what is cached,
+   * even if that attempt has already timed out.
    */
   private attempt(key: string, pending: Load<T>, load: () => Promise<T>): Promise<T> {
     const { clock, timeout } = this

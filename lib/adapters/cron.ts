@@ -2,8 +2,8 @@ import { GyreError } from '../base/error.js'
 import type { ClusterRing } from '../index.js'
 
 /**
- * Topic on which a member announces that a run is starting. The response says whether it already
- * started.
+ * Topic on which a member announces that a run of a cron job is starting. Each receiver replies
+ * whether it has already seen that run start.
  */
 const RUN_BEGINS = 'cron-begins'
 /** Topic on which a member asks a job's owner for permission to execute a run. */
@@ -22,7 +22,8 @@ const NO: Uint8Array = new Uint8Array(0)
  */
 const CLOCK_SKEW_MS = 2_000
 /**
- * Maximum time that a run waits for its job to have an owner. It is longer than a failover takes.
+ * Maximum time that a scheduled run waits for its job to get an owner. This is long enough for a
+ * failover to complete.
  */
 const OWNER_WAIT_MS = 10_000
 /** Interval at which a waiting run checks who owns its job. */
@@ -30,8 +31,9 @@ const POLL_MS = 50
 /** Interval at which an owner whose clock is ahead checks again whether a run is due. */
 const DUE_POLL_MS = 1_000
 /**
- * A run is remembered for `RUN_MEMORY_MS` after it starts and for `DUE_MEMORY_MS` after it was due,
- * so that a member with a slow clock does not repeat it.
+ * How long a member remembers a run: for `RUN_MEMORY_MS` after the run starts, and for
+ * `DUE_MEMORY_MS` after its scheduled time. This prevents a member with a slow clock from repeating
+ * the run.
  */
 const RUN_MEMORY_MS = 60_000
 const DUE_MEMORY_MS = 3_600_000
@@ -40,11 +42,12 @@ const MAX_REMEMBERED_RUNS = 10_000
 
 /** A job that has at least one run in progress in this process. */
 interface ActiveJob {
-  /** For the key of each run in progress, the function that releases the job's slot. */
+  /** Maps the key of each run in progress to a function that releases the job's slot. */
   readonly runs: Map<string, () => void>
   /**
-   * node-cron does not pass `noOverlap` to its coordinator. However, it requests a run while an earlier one
-   * is in progress only if the job may overlap, so such a request sets this flag.
+   * Whether runs of this job may overlap. node-cron does not pass its `noOverlap` option to the
+   * coordinator, so this flag is set when node-cron requests a run while an earlier run is still in
+   * progress.
    */
   mayOverlap: boolean
 }
@@ -107,8 +110,9 @@ class CronRunCoordinator {
   }
 
   /**
-   * Whether no other member blocks a run. A blocked run is checked a second time, because the other member's
-   * clock may not have reached it yet. If it is still blocked then, it is skipped for good.
+   * Checks that no other member is still executing an earlier run that blocks this run. If the run
+   * is blocked, the check is repeated once after a delay that allows for clock skew. A run that is
+   * still blocked is skipped permanently.
    */
   private async isUnblocked(key: string): Promise<boolean> {
     const isBlocked = async (): Promise<boolean> => {
@@ -129,16 +133,17 @@ class CronRunCoordinator {
   /** Decides whether another member may execute a run of a job that this member owns. */
   private async grantRun(key: string): Promise<boolean> {
     if (!this.active.has(jobNameOf(key))) return this.tryStart(key, 'elsewhere')
-    // The job is still running here and the local node-cron has not requested this overdue run,
-    // which means that `noOverlap` skipped it.
+    // The job is still running on this member. If the run is overdue and the local node-cron has
+    // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
+    // member executes it.
     if (isDue(key, -CLOCK_SKEW_MS)) this.markStarted(key)
     return false
   }
 
   /**
    * Asks the job's owner for permission to execute a run, because the owner may have acquired the
-   * job too late to schedule the run itself. If the owner has no cron jobs, the first member in the
-   * preference list that has some executes the run.
+   * job too late to schedule the run itself. If the owner does not run cron jobs, the run goes to
+   * the first member in the preference list that does.
    */
   private async requestRun(key: string): Promise<boolean> {
     const { ring } = this
@@ -157,9 +162,9 @@ class CronRunCoordinator {
   }
 
   /**
-   * Starts a run if this member owns the job's name and no member has started the run before. Resolves as
-   * soon as that is decided. The slot is held until the other members know of the run or, if the run takes
-   * place `here`, until it completes.
+   * Starts a run if this member owns the job and no other member has already started the run.
+   * Resolves with the decision as soon as it is made. The job's slot is held until the run has been
+   * announced to the other members. If `where` is `here`, the slot is held until the run completes.
    */
   private async tryStart(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
     if (!this.ring.owns(jobNameOf(key))) return false
@@ -219,8 +224,8 @@ function textOf(key: Uint8Array): string {
 const TIME = /:(\d{4}-\d\d-\d\dT[\d:.]+Z)$/
 
 /**
- * Returns the job name, which is the run's key without its timestamp. All runs of a job thus share
- * an owner.
+ * Returns the job name, which is the run's key without its timestamp. Routing by this name gives
+ * all runs of a job the same owner.
  */
 function jobNameOf(key: string): string {
   return key.replace(TIME, '')

@@ -21,8 +21,8 @@ export class DownstreamClient {
   private readonly listeners = new Set<() => void>()
 
   /**
-   * Returns the instance for a request. It is cached on the response, because creating one costs
-   * several microseconds.
+   * Returns the `DownstreamClient` for a request. The instance is cached on the response object,
+   * because creating an instance takes several microseconds.
    */
   static of(exchange: Pick<DownstreamClient, 'request' | 'response'>): DownstreamClient {
     const { [CLIENT]: known } = exchange.response as { readonly [CLIENT]?: DownstreamClient }

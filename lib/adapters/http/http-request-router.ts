@@ -17,14 +17,18 @@ import { type HttpHandler, type ListenerDeps, otherOwner, runIfOwner } from './l
 import { OwnerSearch } from './owner-search.js'
 import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
 
-/** The interval at which the responses of a moving slot are checked for being event streams. */
+/**
+ * While a slot is being handed off, its open responses are checked at this interval to see whether
+ * they are server-sent event streams.
+ */
 const EVENTS_POLL_MS = 100
 
 /** How long a client may take to read the rest of an event stream that this member has ended. */
 const EVENTS_END_MS = 1_000
 
 /**
- * The request property that holds the slot context. A WeakMap would cost a microsecond per request.
+ * The symbol under which the slot context is stored on a request. A WeakMap would add about a
+ * microsecond to each request.
  */
 const OWN = Symbol('own')
 
@@ -83,9 +87,9 @@ export class HttpRequestRouter {
   /** Handles or forwards the request. Never rejects. */
   async run(): Promise<void> {
     const { deps: parts, client } = this
-    // A pipelined request waits until its response is given the socket. If the client disconnects
-    // first, no event is emitted and this promise never resolves, which is harmless because nothing
-    // has been started.
+    // A pipelined request must wait until Node assigns the socket to its response. If the client
+    // disconnects first, this promise never resolves. That is harmless, because no work has started
+    // yet.
     if (client.isPipelined) await new Promise((resolve) => client.response.once('socket', resolve))
     // Disable keep-alive, so that a server that is shutting down does not have to wait for idle
     // connections.
@@ -133,7 +137,10 @@ export class HttpRequestRouter {
     this.fail(503, 'no owner of the key accepted the request in time')
   }
 
-  /** Handles the request locally if this member owns its key. Returns whether it did. */
+  /**
+   * Handles the request locally if this member owns its key. Resolves with true if the request was
+   * handled.
+   */
   private tryLocally(key: RingKey): Promise<boolean> {
     return runIfOwner(this.deps, key, (own) => this.handle(own))
   }

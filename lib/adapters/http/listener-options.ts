@@ -121,7 +121,7 @@ export interface ListenerDeps extends Required<Omit<HttpOnRingOptions, 'tls' | '
   readonly unowned: ThrottledFaultReporter
 }
 
-/** Runs the work if this member owns the key. Returns whether the work was started. */
+/** Runs `work` if this member owns the key. Resolves with true if `work` was started. */
 export async function runIfOwner(
   { ring, run }: Pick<ListenerDeps, 'ring' | 'run'>,
   key: RingKey,

@@ -46,8 +46,9 @@ export type ForwardingOptions = Dispatcher.DispatchOptions & {
 }
 
 /**
- * undici's limits for responses. Large headers are allowed because browsers accept them, and
- * timeouts are disabled because a response may take as long as its owner is alive.
+ * The limits that undici applies to responses. Large headers are allowed because browsers accept
+ * them. Timeouts are disabled because gyre waits for a response for as long as the responding
+ * member is alive.
  */
 export const RESPONSE_LIMITS = {
   maxHeaderSize: 1_048_576,
@@ -78,7 +79,10 @@ export class PeerHttpClient {
   /** The pending responses, each with the member that is expected to send it. */
   private readonly inFlight = new Map<PendingResponse, Awaited>()
   private timer: NodeJS.Timeout | undefined
-  /** Whether an invalid address has been reported. Only the first one is. */
+  /**
+   * Whether an invalid member address has already been reported. Later invalid addresses are not
+   * reported.
+   */
   private reported = false
 
   constructor(
@@ -137,9 +141,10 @@ export class PeerHttpClient {
     if (small?.length === 0 && (isSized || options.method !== 'GET')) {
       options.headers.push(EMPTY_HEADER, isSized ? '0' : 'none')
     }
-    // Ask the owner for an immediate `102 Processing` in two cases. A large body is sent only after
-    // that acknowledgement, and for a non-idempotent request it shows whether handling has started.
-    // Otherwise, only a slow response needs one.
+    // Ask the owner to send `102 Processing` immediately if the body is large or the request is not
+    // idempotent. A large body is sent only after that acknowledgement. For a non-idempotent
+    // request, the acknowledgement shows that handling has started. Other requests are acknowledged
+    // only if the response is slow.
     const expectsAck = small === undefined || !idempotent
     options.headers.push(WAITS_HEADER, `${expectsAck ? 0 : Math.floor(leftMs / 2)}`)
     return new Promise((resolve) => {
@@ -162,7 +167,7 @@ export class PeerHttpClient {
     })
   }
 
-  /** Monitors a pending response, and aborts it if its member dies. */
+  /** Monitors a pending response, and aborts it if the member that should send it dies. */
   watch(waiting: PendingResponse, id: string): void {
     this.inFlight.set(waiting, { id, leftAt: undefined })
     this.timer ??= setInterval(() => {

@@ -5,10 +5,10 @@ import type { Body } from './headers.js'
 const NO_BYTES = Buffer.alloc(0)
 
 /**
- * Buffers up to `maxBytes` of a request body, so that the request can be retried or handled locally
- * after all. The last byte is left in the request stream, which prevents the stream from ending.
- * `restore` can therefore put the other bytes back, and any framework can read the request
- * normally.
+ * Buffers up to `maxBytes` of a request body, so that the request can still be retried or handled
+ * locally after a failed attempt to forward it. The last byte is left in the request stream to
+ * prevent the stream from ending. This lets `restore` put the other bytes back, so that any
+ * framework can read the request normally.
  */
 export class BufferedRequestBody implements Body {
   private readonly request: IncomingMessage
@@ -19,15 +19,15 @@ export class BufferedRequestBody implements Body {
   private reading: Promise<Buffer | undefined> | undefined
   private listening = false
   private woken: (() => void) | undefined
-  /** The whole body, once `small` has read all of it. */
+  /** The whole body, once `readSmall` has read all of it. */
   private joined: Buffer | undefined
   /** Whether every byte read so far is still buffered, so that the request can be retried. */
   whole = true
   readonly decoded = false
 
   /**
-   * Call this in the event loop turn in which the request arrives, or the end of an empty body
-   * could be missed.
+   * Create the instance in the same event loop turn in which the request arrives. Otherwise, the
+   * end of an empty body could be missed.
    */
   constructor(request: IncomingMessage, keptBytes: number) {
     this.request = request
@@ -50,8 +50,9 @@ export class BufferedRequestBody implements Body {
   }
 
   /**
-   * Streams a body that is too large for `small`. After the buffered part, it waits until
-   * `accepted` resolves, because the request cannot be retried beyond that point.
+   * Streams a body that is too large for `readSmall`. After yielding the buffered part, the
+   * generator waits until `accepted` resolves, because the request cannot be retried once more data
+   * has been read.
    * @throws Error if the client has disconnected
    */
   async *stream(accepted: Promise<void>): AsyncGenerator<Buffer> {
@@ -185,8 +186,8 @@ export class ParsedRequestBody implements Body {
   }
 
   /**
-   * The content type to forward. The charset is removed if the body is serialised again, because
-   * the result is always UTF-8.
+   * The content type to forward. If the body has to be serialised again, the original charset is
+   * removed, because the new body is always UTF-8.
    */
   get type(): string | undefined {
     const type = this.request.headers['content-type']

@@ -79,8 +79,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** A short body that arrived in a single chunk. */
   private whole: Buffer | undefined
   /**
-   * Whether the headers are being held back for the first body chunk, which usually arrives in the
-   * same read.
+   * Whether the response headers are being delayed so that they can be written with the first body
+   * chunk, which usually arrives in the same read.
    */
   private isHeadHeld = false
 
@@ -136,8 +136,9 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
       response.statusMessage = message
     }
     const type = headers['content-type']
-    // Event streams must be recognisable later, so use `setHeader`. Headers passed only to
-    // `writeHead` cannot be read back.
+    // Detect server-sent event streams. Their content type must be set with `setHeader` so that
+    // other code can recognise them later, because headers passed only to `writeHead` cannot be
+    // read back.
     this.isEndless = EVENT_STREAM_TYPE.test(String(type))
     if (this.isEndless) response.setHeader('content-type', type as string)
     response.writeHead(status, relayedResponseHeaders(headers))
@@ -198,8 +199,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   /**
-   * Whether the owner may have started to handle the request or may still do so, as a paused
-   * process would.
+   * Whether the owner may have started handling the request, or may still start later (for example,
+   * if its process is paused).
    */
   private get mayHaveBegun(): boolean {
     if (this.controller === undefined) return false

@@ -5,8 +5,8 @@ import type { ClusterRing } from '../../index.js'
 const REPORT_INTERVAL_MS = 10_000
 
 /**
- * Emits request failures as `fault` events, at most once every 10 s. Without the limit, a cluster
- * that has lost half of its members would report every second request.
+ * Emits request failures as `fault` events, at most once every 10 s. Without this limit, a cluster
+ * that has lost half of its members would emit a fault for half of all requests.
  */
 export class ThrottledFaultReporter {
   private readonly ring: ClusterRing

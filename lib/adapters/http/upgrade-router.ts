@@ -24,14 +24,14 @@ export const SERVICE_RESTART: Buffer = Buffer.from([0x88, 0x02, 0x03, 0xf4])
 const RETRY_RESPONSE =
   'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n'
 const HEAD_END = '\r\n\r\n'
-/** Length of `HTTP/1.1 101`. */
+/** The length of a status line up to the end of the status code, as in `HTTP/1.1 101`. */
 const STATUS_CHARS = 12
 
 /**
  * Tracks the bytes written to the client of an upgraded connection, so that the connection can be
- * closed cleanly at any time. Before the handshake response, it sends a 503. Between two WebSocket
- * frames, it sends a close frame. Inside a frame, it just closes the socket (RFC 6455, section
- * 5.5).
+ * closed cleanly at any time. If the handshake response has not been sent yet, the client receives
+ * a 503. Between two WebSocket frames, the client receives a close frame. In the middle of a frame,
+ * the socket is simply closed (RFC 6455, section 5.5).
  */
 class UpgradedSocketTracker {
   isEnded = false
@@ -56,8 +56,8 @@ class UpgradedSocketTracker {
     const write = socket.write.bind(socket) as (...args: unknown[]) => boolean
     const follow = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
       if (this.isEnded) {
-        // Fail the write through its callback only. An `error` event would destroy the socket
-        // before a slow client has read the close frame.
+        // Report the failed write only through its callback. Emitting an `error` event would
+        // destroy the socket before a slow client has read the close frame.
         const done = rest.at(-1)
         if (typeof done === 'function')
           process.nextTick(
@@ -139,8 +139,8 @@ export function endUpgraded(socket: Duplex): void {
 }
 
 /**
- * How long a client may take to close its side of a connection after this member has closed its
- * own.
+ * How long to wait for the client to close its side of a connection after this member has closed
+ * the server side.
  */
 const CLIENT_END_MS = 5_000
 
@@ -232,8 +232,8 @@ export class UpgradeRouter {
   }
 
   /**
-   * Passes the connection to the user's handler if this member owns its key. Returns whether it
-   * did.
+   * Passes the connection to the user's handler if this member owns the routing key. Resolves with
+   * true if the connection was handled.
    */
   private tryLocally(key: RingKey): Promise<boolean> {
     return runIfOwner(this.deps, key, (own) => this.handle(own))
@@ -258,7 +258,10 @@ export class UpgradeRouter {
   /** Closes the connection so that the client reconnects and reaches the new owner. */
   private readonly disconnectClient = (): void => endUpgraded(this.socket)
 
-  /** Forwards the upgrade request to another member. Returns false if it should be retried. */
+  /**
+   * Forwards the upgrade request to another member. Resolves with false if the request should be
+   * retried.
+   */
   private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
     const options = await this.deps.upstream.optionsFor(owner, this.request, key)
     if (options !== undefined) return this.connect(owner, options, search)
@@ -362,7 +365,8 @@ export function joinSockets(
   const { socket, head, upgrade } = client
   // The client may already have disconnected, and `close` is not emitted twice.
   if (socket.destroyed) return void ownerSocket.destroy()
-  // The upstream response names the protocol that it chose from those that the client offered.
+  // The upstream server's `Upgrade` header names the protocol that it selected from the client's
+  // list.
   const chosen = headers.upgrade ?? upgrade
   writeResponseHead(socket, status, {
     ...relayedResponseHeaders(headers),
@@ -404,8 +408,8 @@ export function writeResponseChunk(
 }
 
 /**
- * Closes a connection that nothing reads from. Incoming data is discarded, because unread data
- * would keep the connection open.
+ * Closes a connection that has no reader. Incoming data is discarded, because unread data would
+ * keep the connection open.
  */
 export function endUnread(socket: Duplex): void {
   if (socket.destroyed) return

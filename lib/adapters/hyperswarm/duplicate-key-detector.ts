@@ -9,13 +9,13 @@ const RECORD_BYTES = TIME_BYTES + 32
 const MAX_PEERS = 4_096
 
 /**
- * Detects two processes with the same key pair. Such processes cannot connect to each other, and they replace
- * each other's connections to every other member.
+ * Detects two processes that use the same key pair. Such processes cannot connect to each other,
+ * and they keep replacing each other's connections to the other members.
  *
- * Each process sends its peers an instance record: its start time, authenticated with its secret key. A peer
- * replies with the previous record that it received under that key. A process that receives the record of a
- * later process is superseded. Only a holder of the secret key can create a record, so a peer cannot stop a
- * member by forging one.
+ * Each process sends its peers an instance record, which is its start time authenticated with its
+ * secret key. A peer replies with the previous record that it received for the same public key. If
+ * that record comes from a newer process, the receiving process has been superseded. Creating a
+ * record requires the secret key, so a peer cannot stop a member by forging a record.
  */
 export class DuplicateKeyDetector {
   readonly ownRecord: Buffer
@@ -30,7 +30,10 @@ export class DuplicateKeyDetector {
     this.ownRecord = this.recordOf(now)
   }
 
-  /** Stores a peer's record, and returns the record that it replaces. Ignores a malformed record. */
+  /**
+   * Stores a peer's instance record, and returns the record that was previously stored for that
+   * peer. Malformed records are ignored.
+   */
   swap(address: string, record: Buffer): Buffer | undefined {
     if (record.length !== RECORD_BYTES) return undefined
     const previous = this.records.get(address)
@@ -41,7 +44,10 @@ export class DuplicateKeyDetector {
     return previous
   }
 
-  /** Returns whether a record proves that a process with this key started while this process was running. */
+  /**
+   * Returns whether a record proves that another process with the same key pair started after this
+   * process.
+   */
   isSuccessor(record: Buffer, now: number): boolean {
     if (record.length !== RECORD_BYTES) return false
     const startedAt = record.readUIntBE(0, TIME_BYTES)

@@ -1,7 +1,9 @@
 import { GyreError } from '../../base/error.js'
 import type { Hyperswarm } from './peer-connection.js'
 
-/** Explains why a swarm that has looked up its topic is not connected to any peer. */
+/**
+ * Creates an error that explains why the swarm has no connected peers after looking up its topic.
+ */
 export function noPeersError({ peers, dht }: Pick<Hyperswarm, 'peers' | 'dht'>): GyreError {
   const error = (cause: string): GyreError =>
     new GyreError('SEED_UNRESOLVED', `hyperswarm: ${cause}`)

@@ -16,21 +16,24 @@ const INSTANCE = 4
 const OTHER_INSTANCE = 5
 const HEADER_BYTES = 5
 /**
- * Number of streams that each side may open on one connection. Only the total of both sides is
- * enforced.
+ * Number of streams that each side may open on one connection. The limit is enforced only on the
+ * combined total of both sides.
  */
 const MAX_STREAMS_PER_SIDE = 64
 
 /** Callbacks through which a peer connection reports events to its swarm. */
 export interface PeerEvents {
-  /** The peer has advertised the endpoint at which it can be reached. */
+  /** Called when the peer advertises the endpoint at which it can be reached. */
   hello(peer: PeerConnection, endpoint: string): void
   datagram(peer: PeerConnection, bytes: Uint8Array): void
   stream(stream: Stream): void
   closed(peer: PeerConnection): void
-  /** The peer has sent its own instance record. */
+  /** Called when the peer sends its instance record, which states when its process started. */
   instance?(peer: PeerConnection, record: Buffer): void
-  /** The peer has passed on a record that it received under this member's key. */
+  /**
+   * Called when the peer forwards an instance record that it received earlier from a process with
+   * this member's public key.
+   */
   otherInstance?(record: Buffer): void
 }
 
@@ -205,7 +208,7 @@ export interface Hyperswarm {
   readonly keyPair: { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array }
   /** The peers that were found under the topic, whether they are connected or not. */
   readonly peers: { readonly size: number }
-  /** `toArray` lists the DHT nodes that have replied. */
+  /** The DHT client. Its `toArray` method lists the DHT nodes that have replied. */
   readonly dht: { toArray(): readonly unknown[] }
   join(topic: Uint8Array, options: { server: boolean; client: boolean }): TopicSession
   on(event: 'connection', listener: (connection: NoiseConnection) => void): unknown
@@ -227,8 +230,8 @@ interface HyperswarmOptions {
 type HyperswarmClass = new (options: HyperswarmOptions) => Hyperswarm
 
 /**
- * Creates a `Hyperswarm` instance. The package is an optional peer dependency, because it contains
- * native code and gyre does not.
+ * Creates a `Hyperswarm` instance. The hyperswarm package is an optional peer dependency, so that
+ * gyre can be installed without any native code.
  * @throws GyreError `PEER_MISSING`
  */
 export function newHyperswarm(options: HyperswarmOptions, name = 'hyperswarm'): Hyperswarm {

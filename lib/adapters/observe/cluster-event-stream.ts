@@ -80,8 +80,8 @@ export class ClusterEventStream {
   }
 
   /**
-   * Disconnects the oldest reader from the IP address with the most readers. A client that opens
-   * many streams therefore evicts only its own.
+   * Disconnects the oldest reader from the IP address with the most readers. This way, a client
+   * that opens many streams cannot evict other clients.
    */
   private evictReader(): void {
     const byAddress = new Map<string | undefined, ServerResponse[]>()

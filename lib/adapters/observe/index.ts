@@ -159,7 +159,7 @@ export class AdminServer {
     try {
       this.stopAdvertising = this.cluster.handle(ADMIN_ADDRESS_TOPIC, () => Buffer.from(address))
     } catch {
-      // Another observer of this member has already published its address.
+      // Another admin server for this member has already published its address.
     }
   }
 
@@ -182,8 +182,8 @@ export class AdminServer {
       return send(response, 405, 'method not allowed; use GET, HEAD or POST')
     }
     if (url.pathname === '/') return showPage(request, response)
-    // Another website could not read the response, but it could still generate load, so reject its
-    // requests.
+    // Reject cross-site requests. Browsers prevent another website from reading the response, but
+    // its requests would still generate load.
     if (headers['sec-fetch-site'] === 'cross-site')
       return send(response, 403, 'cross-site requests are not allowed')
     if (url.pathname === '/events') {
@@ -254,7 +254,8 @@ function limitConnections(server: Server): void {
       idle.delete(socket)
       count--
     })
-    // If every other connection has a request in flight, this closes the new connection.
+    // Close the connection that has been idle the longest. If all existing connections have a
+    // request in flight, the new connection is closed.
     if (++count > MAX_CONNECTIONS) (idle.values().next().value as Socket).destroy()
   })
   server.on('request', ({ socket }, response) => {

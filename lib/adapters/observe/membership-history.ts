@@ -24,7 +24,7 @@ export interface PastChange {
     | 'superseded'
     | 'closed'
   readonly member: string
-  /** For a `back` change, how long the member had been faulty or had left. */
+  /** For a member that has come back, the time in milliseconds since it became faulty or left. */
   readonly awayMs?: number
   /** For a `weight` change, the new weight. A weight of 0 means that the member was drained. */
   readonly weight?: number
@@ -32,7 +32,7 @@ export interface PastChange {
 
 /** The response of the `/changes` route. */
 interface ChangesResponse {
-  /** The time from which the list of changes is complete. */
+  /** The start of the period that the list covers. Earlier changes may be missing. */
   readonly since: string
   /** Sequence number of the latest change. */
   readonly last: number
@@ -51,7 +51,7 @@ interface LastSeen {
 
 /** Retains the membership changes of the last hour. */
 export class MembershipHistory {
-  /** The time from which the history is complete. */
+  /** The start of the period that the history covers. Earlier changes may be missing. */
   private since = new Date(Date.now()).toISOString()
   private readonly retained: PastChange[] = []
   private readonly seen: Map<string, LastSeen>

@@ -87,8 +87,8 @@ const FAULTS: Readonly<Record<NetworkFault['code'], true>> = {
 }
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
 /**
- * Maximum number of members that get their own series. In a partition, half of a large cluster may
- * be down.
+ * Maximum number of members that get their own time series. The limit is needed because half of a
+ * large cluster may appear to be down during a partition.
  */
 const MAX_NAMED_MEMBERS = 16
 
@@ -98,8 +98,8 @@ const one = (value: number): Sample[] => [{ value, labels: {} }]
 const statuses = new WeakMap<Cluster, ClusterStatus>()
 
 /**
- * Reads the status once per scrape and shares it between metrics, because it takes milliseconds to
- * compute for large rings.
+ * Returns the cluster's status. It is computed once per scrape and shared by all metrics, because
+ * computing it takes several milliseconds for large rings.
  */
 function statusOf(cluster: Cluster): ClusterStatus {
   const known = statuses.get(cluster)
@@ -115,8 +115,8 @@ interface ScrapeHistory {
   /** Ids of the members that have been reported as down. */
   readonly down: Set<string>
   /**
-   * Whether all other known members had left gracefully. This is stored because members that have
-   * left are forgotten after a day.
+   * Whether all other known members have left gracefully. The value is retained between scrapes,
+   * because the member list drops departed members after a day.
    */
   haveLeft: boolean
 }
@@ -214,8 +214,8 @@ const seconds = (
 }
 
 /**
- * Suppresses a gauge after the member has closed, because it would otherwise report stale values
- * forever.
+ * Wraps a metric so that a gauge reports no samples after the member has shut down. Otherwise, the
+ * gauge would report stale values forever.
  */
 function whileMember(family: Family): Family {
   if (family.type !== 'gauge') return family

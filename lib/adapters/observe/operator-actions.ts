@@ -27,7 +27,8 @@ interface ActionRequest {
 }
 
 /**
- * Performs an action on a member. Returns the response content, or undefined for a plain `done`.
+ * Performs an action on a member. Returns the response body, or undefined if the response should
+ * just be the text `done`.
  */
 type Action = (cluster: Cluster, request: ActionRequest) => unknown
 
@@ -39,8 +40,8 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   forget: (cluster, { of, operator }) => cluster.forget(of, operator),
   leave: (cluster) => void cluster.leave(),
   join: (cluster, { of }) => {
-    // Errors about a seed file quote its content, which would disclose any file that this process
-    // can read.
+    // Reject `file:` seeds. An error message could quote the file's contents, which would let the
+    // caller see any file that this process can read.
     if (of.startsWith('file:'))
       throw new GyreError(
         'BAD_OPTION',

@@ -10,7 +10,10 @@ export type AdminResponse = readonly [status: number, content: unknown]
 
 /** Timeout for the service's own readiness check. */
 const READY_TIMEOUT_MS = 1_000
-/** Health probes are not rate-limited, so they read the member's full status at most this often. */
+/**
+ * How long the result of a health probe is cached. Probes are not rate-limited, so without a cache
+ * each probe would compute the member's full status.
+ */
 const HEALTH_CACHE_MS = 5_000
 
 /** Returns whether the service is ready for requests. */
@@ -21,7 +24,7 @@ export class StatusEndpoints {
   private readonly cluster: Cluster
   private readonly changes: MembershipHistory
   private readonly ready: ReadinessCheck
-  /** The text of a successful `/healthz`, and the time until which it is reused. */
+  /** The cached body of a successful `/healthz` response, and the time at which it expires. */
   private healthy = { text: 'ok', until: 0 }
   /** Cluster-wide queries that are in flight. Concurrent requests share their results. */
   private pendingStatuses: Promise<object[]> | undefined
@@ -44,8 +47,8 @@ export class StatusEndpoints {
   health(path: string): AdminResponse | Promise<AdminResponse> | undefined {
     const { id, phase, faults, self } = this.cluster
     if (path === '/healthz') {
-      // Another process has taken over this id. If this one were restarted, the two would keep
-      // evicting each other.
+      // Do not fail the probe if another process has taken over this member's id. A restart would
+      // make the two processes evict each other repeatedly.
       if (!self.isSelf)
         return [
           200,
@@ -60,7 +63,11 @@ export class StatusEndpoints {
     return this.readiness()
   }
 
-  /** Stuck workers are named but do not fail the probe, or a database outage would restart every member. */
+  /**
+   * Returns the body of a successful `/healthz` response. Stuck workers are mentioned in the body
+   * but do not fail the probe, because a database outage would otherwise cause every member to be
+   * restarted.
+   */
   private healthyText(): string {
     if (performance.now() >= this.healthy.until) {
       const stuck = this.cluster.status().troubles.filter(({ code }) => code === 'WORKERS_STUCK')
