@@ -45,8 +45,8 @@ export function meterCluster(
 }
 
 /**
- * OpenTelemetry has no instrument for pre-aggregated histograms, so each component is exported
- * separately.
+ * Returns the instrument names for a metric. OpenTelemetry has no instrument for pre-aggregated
+ * histograms, so a histogram's buckets, sum and count are exported separately.
  */
 function namesOf({ name, type }: Family): string[] {
   return type === 'histogram' ? ['_bucket', '_sum', '_count'].map((part) => name + part) : [name]
@@ -62,8 +62,9 @@ function instrumentOf(meter: Meter, { type, help: description }: Family, name: s
 }
 
 /**
- * Maximum length of a trace context. A longer one is ignored, because peers can send anything. The
- * W3C allows 8,192 bytes of baggage, and URL encoding can triple that.
+ * Maximum length of a trace context. Longer contexts are ignored, because input from peers is not
+ * trusted. The W3C specification allows 8,192 bytes of baggage, and URL encoding can triple that
+ * size.
  */
 const MAX_CONTEXT_LENGTH = 32_768
 
@@ -89,7 +90,7 @@ export function traceMessages(): Tracing {
     void working
       .catch((error: unknown) => recordFailure(span, error))
       .finally(() => span.end())
-      // An error in the exporter must not affect the message.
+      // An error in the trace exporter must not affect the delivery of the message.
       .catch(() => {})
     return working
   }

@@ -93,9 +93,13 @@ function createTable(table: string): string {
 }
 
 /**
- * Builds the statement that acquires leases. A lease is granted if the row is new, if the holder
- * renews it with the same token, if the holder hands it off with an equal or higher token, or if it
- * has expired and the new token is higher. The Redis store applies the same rules.
+ * Builds the SQL statement that acquires leases. The Redis store applies the same rules. A lease is
+ * granted in any of these cases:
+ *
+ * - The slot has no row yet.
+ * - The holder renews the lease with the same token.
+ * - The holder hands off the slot, and the new token is at least as high.
+ * - The lease has expired, and the new token is higher.
  */
 function acquireRows(table: string): string {
   return `insert into ${table} as lease (ring, slot, holder, token, ends)

@@ -22,12 +22,12 @@ export interface RedisLeasesOptions {
 const TOKEN_DIGITS = 19
 
 /**
- * The Lua script that acquires leases, by the same rules as the PostgreSQL store. Each slot is a
- * hash field that holds the token, the expiry time in milliseconds by the server's clock, and the
- * holder.
+ * The Lua script that acquires leases, using the same rules as the PostgreSQL store. Each slot is a
+ * hash field that contains the token, the expiry time in milliseconds on the server's clock, and
+ * the holder.
  *
- * A lease that expires more than one lease period from now is shortened. This happens if the
- * server's clock was set back, and would otherwise block the slot until the clock caught up.
+ * If the server's clock is set back, a lease may expire more than one lease period from now. The
+ * script shortens such a lease, which would otherwise block the slot until the clock caught up.
  */
 const ACQUIRE = `
 local time = redis.call('TIME')

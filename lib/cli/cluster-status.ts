@@ -30,16 +30,16 @@ const MAX_CONCURRENT_REQUESTS = 32
 export interface ClusterStatuses<T> {
   /** The full status of the member that was queried first. */
   readonly first: ClusterStatus
-  /** The retained part of each member's status, including that of the first member. */
+  /**
+   * One entry for each member that responded, including the first member. Each entry is the value
+   * that the `keep` callback of `fetchStatuses` extracted from that member's status.
+   */
   readonly all: readonly T[]
   /** One line for each member that did not respond, with its id and the reason. */
   readonly silent: readonly string[]
 }
 
-/**
- * Fills in the fields that are missing from the status of an admin server that runs an older
- * release.
- */
+/** Adds default values for the status fields that older releases of gyre do not send. */
 function normaliseStatus(status: ClusterStatus): ClusterStatus {
   return readStatus(Buffer.from(JSON.stringify(status)), status.id)
 }
@@ -55,8 +55,8 @@ export async function fetchStatus(
 }
 
 /**
- * An entry in the admin server's `/cluster` response: a member's status, or the reason why it is
- * missing.
+ * An entry in the admin server's `/cluster` response. It contains either a member's status or the
+ * reason why the status could not be fetched.
  */
 interface PageStatus {
   readonly member: string
@@ -65,9 +65,9 @@ interface PageStatus {
 }
 
 /**
- * Fetches a member's status and, if `includeOthers` is true, that of every member that it considers
- * alive. Only the result of `keep` is retained for each status, because a thousand full statuses
- * would take 165 MB.
+ * Fetches a member's status. If `includeOthers` is true, also fetches the status of every other
+ * live member. `keep` extracts the fields that the caller needs from each status, because keeping a
+ * thousand full statuses in memory would take 165 MB.
  */
 export async function fetchStatuses<T>(
   member: MemberClient,

@@ -53,7 +53,9 @@ export async function completion(
   return 0
 }
 
-/** The argument with which the completion scripts call this command to list member ids. */
+/**
+ * The argument that the completion scripts pass to `gyre completion` to get a list of member ids.
+ */
 const IDS = 'ids'
 /** Timeout for fetching member ids. It is short because the user is waiting at the prompt. */
 const IDS_TIMEOUT_MS = 1_000
@@ -90,7 +92,10 @@ const SCRIPTS: Readonly<Record<string, (words: Words) => string>> = {
   },
 }
 
-/** The profiles for real members. The simulator also offers profiles from published papers. */
+/**
+ * The timing profiles that are available to real members. The simulator has additional profiles,
+ * which come from published papers.
+ */
 const PROFILE_NAMES = 'local lan wan'
 
 function bash({ after, takingIds, scenarios }: Words): string {

@@ -42,8 +42,8 @@ const MAX_CHECKED_MEMBERS = 16
 /** Datagram sizes to test: the default `mtuBytes`, and a size that every network delivers. */
 const [LONG, SHORT] = [1_400, 500]
 /**
- * Clock skew above this limit is reported. Members reject each other only if the skew reaches a
- * day.
+ * A warning is shown if the clock skew exceeds this limit. The skew does not make members reject
+ * each other's messages until it reaches a day.
  */
 const MAX_CLOCK_SKEW_MS = 60_000
 
@@ -177,8 +177,9 @@ async function checkDatagrams(
 }
 
 /**
- * Checks whether other members can reach this host. If a member runs here, its own diagnosis is
- * used. Otherwise, the seed is asked to connect back to the `--bind` port.
+ * Checks whether other members can reach this host. If a member is already running on this host,
+ * the check uses that member's network diagnosis. Otherwise, the seed is asked to connect back to
+ * the `--bind` port.
  */
 async function checkReached(
   at: Endpoint,

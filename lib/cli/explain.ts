@@ -70,7 +70,9 @@ const CAUSES: readonly (readonly [MemberEvent['what'], string])[] = [
   ['gave no answer', 'it did not respond to probes'],
 ]
 
-/** Returns one sentence that gives a member's state and its most likely cause. */
+/**
+ * Returns one sentence that describes a member's state and the most likely reason for that state.
+ */
 function reasonOf({ id, state, degraded, events }: Explanation): string {
   const began = events.findLast(({ what }) => what === 'declared faulty')
   const isSince = state === 'faulty' && began !== undefined
@@ -94,7 +96,10 @@ function formatAge(ms: number): string {
   return ms < 10_000 ? `${ms} ms` : formatDuration(ms)
 }
 
-/** The placeholder id for a member that the queried member does not know. */
+/**
+ * The placeholder that appears instead of an id when the queried member cannot identify another
+ * member.
+ */
 const UNKNOWN = '?'
 
 function eventLine({ agoMs, what, by, rttMs }: MemberEvent, width: number): string {

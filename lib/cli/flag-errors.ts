@@ -33,14 +33,20 @@ class FlagValueError extends GyreError {
   }
 }
 
-/** Returns the flag that an error is about and the problem with its value, if the error concerns a flag. */
+/**
+ * If an error concerns a command-line flag, returns the flag's name and the problem with its value.
+ * Otherwise, returns undefined.
+ */
 export function flagProblemOf(error: unknown): Pick<FlagError, 'flag' | 'problem'> | undefined {
   if (error instanceof FlagError || error instanceof FlagValueError) return error
   if (!(error instanceof OptionError) || !Object.hasOwn(FLAGS, error.option)) return undefined
   return { flag: FLAGS[error.option], problem: error.problem }
 }
 
-/** Returns the error's message, with the name of a library option replaced by the flag that sets it. */
+/**
+ * Returns the error's message, rewritten to mention the command-line flag instead of the
+ * corresponding library option.
+ */
 export function messageWithFlag(error: GyreError): string {
   const found = flagProblemOf(error)
   return found === undefined ? error.message : `--${found.flag}: ${found.problem}`

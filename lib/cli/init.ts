@@ -25,8 +25,8 @@ shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest 
 key. FOLDER must be empty or not exist yet, and its name becomes the name of the service.`
 
 /**
- * Template files that are stored under another name, because npm would interpret them when it packs
- * gyre.
+ * Maps the stored names of some template files to their real names. Under their real names, npm
+ * would give these files special treatment when packaging gyre.
  */
 const RENAMED = {
   '_package.json': 'package.json',
@@ -42,8 +42,8 @@ const ownFolder = (): string => {
 }
 
 /**
- * Runs `gyre init` and resolves with the exit code. `gyre` is the folder of the package that the
- * service will use.
+ * Runs `gyre init` and resolves with the exit code. `gyre` is the folder of the gyre package on
+ * which the new service will depend.
  */
 export async function init(
   args: readonly string[],
@@ -88,8 +88,8 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
     readFileSync(join(gyre, 'package.json'), 'utf8'),
   ) as Manifest
   const tarball = `gyre-${version}.tgz`
-  // The build creates this file only during `npm publish`. Any other build must be bundled as a
-  // tarball.
+  // The `dist/published` marker exists only in builds made by `npm publish`. An unpublished build
+  // cannot be installed from the registry, so it is added to the new project as a tarball.
   const isPublished = existsSync(join(gyre, 'dist/published'))
   mkdirSync(folder, { recursive: true })
   if (!isPublished) pack(gyre, files, folder)
@@ -113,9 +113,9 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
 }
 
 /**
- * Copies a file or folder. The filter disables Node's native implementation, which on Windows
- * copies nothing or crashes if a path contains a non-ASCII letter such as é (nodejs/node#54476 and
- * #61878).
+ * Copies a file or folder. Passing a `filter` makes Node bypass its native implementation. On
+ * Windows, that implementation copies nothing or crashes if a path contains a non-ASCII letter such
+ * as é (nodejs/node#54476 and #61878).
  */
 function copy(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: () => true })

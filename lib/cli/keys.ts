@@ -33,7 +33,7 @@ const FLAGS = {
   json: { type: 'boolean' },
 } as const
 
-/** The confirmation that each subcommand prints before the key's id. */
+/** The confirmation text for each subcommand. It is printed in front of the key's id. */
 const DONE: Readonly<Record<KeyDeed, string>> = {
   rotate: 'the cluster now uses only key',
   install: 'all members now accept key',

@@ -44,7 +44,8 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
     return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }
   })
   const all = asked.toSorted((one, other) => (one.id < other.id ? -1 : 1))
-  // A fault that a member reports about itself applies to every link that leads to it.
+  // If a member reports that it has a network fault itself, show that fault on every link to the
+  // member.
   for (const { id, ways } of all) {
     for (const other of all) if (other.ways[id] === 'ok') other.ways[id] = ways[id]
   }
@@ -68,8 +69,8 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
 }
 
 /**
- * Returns how a member reaches each member that has not left. Its own entry says how others reach
- * it.
+ * Returns a label for the connection from one member to each member that has not left, indexed by
+ * member id. The member's entry for itself describes how other members reach it.
  */
 function pathsOf({ members, faults }: ClusterStatus): Record<string, string> {
   const present = members.filter(({ state }) => state !== 'left')

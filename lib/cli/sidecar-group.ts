@@ -15,8 +15,8 @@ export class SidecarGroup {
   private isLeaving = false
 
   /**
-   * `options` are the options of the `first` member. `lost` is called if any other member closes
-   * unexpectedly.
+   * `options` are the options with which the `first` member joined. `lost` is called if any other
+   * member of the group shuts down unexpectedly.
    */
   constructor(first: Cluster, options: ClusterOptions, lost: () => void) {
     this.first = first

@@ -2,7 +2,9 @@ import { hash32String } from '../base/hash.js'
 import type { ClusterStatus, Trouble } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
-/** The part of a member's status that is needed to compare it with other members. */
+/**
+ * The fields of a member's status that are needed to compare it with the statuses of other members.
+ */
 export interface StatusSummary {
   readonly id: string
   /** A hash of the member's view of the membership. */
@@ -41,8 +43,8 @@ export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'
   for (const { id, troubles } of all) {
     for (const trouble of troubles) {
       const { code, ring, members, isFault, message } = trouble
-      // Include a network fault's message in the key, because its wording depends on which member
-      // reports it.
+      // For a network fault, include the message in the deduplication key, because different
+      // members describe the same fault differently.
       const key = JSON.stringify([code, ring, members, isFault && message])
       reporters.set(key, [...(reporters.get(key) ?? []), id])
       if (!first.has(key)) first.set(key, trouble)
@@ -60,8 +62,8 @@ export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'
 
 /** Serialises a member's view of the membership, so that equal views produce equal strings. */
 function serialiseView({ members }: ClusterStatus): string {
-  // Ignore members that are faulty or have left, because a member that joined later has never seen
-  // them.
+  // Ignore members that are faulty or have left. A member that joined after their departure does
+  // not list them, which would look like a disagreement.
   const present = members.filter(({ state }) => state !== 'left' && state !== 'faulty')
   return JSON.stringify(present.map(({ id, state }) => [id, state]).toSorted())
 }

@@ -130,8 +130,8 @@ interface Column {
 const MAX_RING_COLUMNS = 6
 
 /**
- * Creates a column that shows how many slots of a ring each member owns. If the target differs,
- * both are shown, as in `12→16`.
+ * Creates a column that shows how many slots of a ring each member owns. If a member's target count
+ * differs from its current count, both are shown, as in `12→16`.
  */
 function ringColumn({ name, shares }: RingStatus): Column {
   const byId = new Map(shares.map((share) => [share.id, share]))
@@ -178,7 +178,8 @@ function memberTable(
 /** Member ids are shortened to this width before any column is dropped. */
 const NAME_WIDTH = 24
 /**
- * Maximum number of lines for rings on a screen of limited height. Unsettled rings are shown first.
+ * Maximum number of lines used to list the rings when the screen height is limited. Rings that have
+ * not settled are listed first.
  */
 const MAX_RING_LINES = 3
 

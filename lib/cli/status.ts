@@ -39,7 +39,8 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   )
   let doubled = doubleOwnershipNotes(all)
   if (doubled.length > 0) {
-    // Check again, because a slot that moved between two members' responses is counted twice.
+    // Check again after a delay. The members respond at slightly different times, so a slot that
+    // was moving may have been counted twice.
     await sleep(RECHECK_DELAY_MS)
     doubled = doubleOwnershipNotes((await fetchStatuses(member, options, true, summaryOf)).all)
   }

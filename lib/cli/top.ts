@@ -95,8 +95,8 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
 }
 
 /**
- * Returns the warning for a member that has stopped responding, and suggests another member to
- * watch.
+ * Returns the warning to show when the monitored member has stopped responding. The warning
+ * suggests another member to monitor instead.
  */
 export function noResponseNote({ id, members }: ClusterStatus, silentMs: number): string {
   const other = members.find((one) => one.state === 'alive' && one.id !== id)

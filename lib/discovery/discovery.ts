@@ -25,8 +25,9 @@ export interface Discovery {
    */
   watch?(changed: () => void): () => void
   /**
-   * Registers this member's advertised address, for sources in which members list themselves. It is
-   * called before the first `find`, and returns a function that removes the registration.
+   * Registers this member's advertised address with the source, for sources that rely on
+   * self-registration. This method is called before the first `find`, and returns a function that
+   * removes the registration.
    */
   announce?(self: Endpoint): () => void
 }
@@ -37,7 +38,9 @@ export interface Found {
   readonly failures: readonly GyreError[]
 }
 
-/** Timeout of a lookup. A source that exceeds it is reported as failed until it responds. */
+/**
+ * Timeout for a seed lookup. A source that takes longer is reported as failed until it responds.
+ */
 const LOOKUP_TIMEOUT_MS = 10_000
 /** How long to wait for the remaining sources after one source has found an endpoint. */
 const STRAGGLER_WAIT_MS = 300
@@ -47,9 +50,9 @@ const STRAGGLER_WAIT_MS = 300
 const MAX_MICROTASK_TURNS = 20
 
 /**
- * Combines several discovery sources into one. A slow source does not block the others: once any
- * source has found an endpoint, late results are left for the next `find`. `names` identifies the
- * sources in error messages.
+ * Combines several discovery sources into one. A slow source does not block the others. Shortly
+ * after any source has found an endpoint, `find` returns, and later results are saved for the next
+ * call. `names` identifies the sources in error messages.
  */
 export function combineSources(
   sources: readonly Discovery[],
@@ -115,7 +118,7 @@ class DiscoverySource {
   private readonly source: Discovery
   private readonly name: string
   private pending: Promise<void> | undefined
-  /** Start of the lookup that is in flight, by `performance.now()`. */
+  /** The time at which the current lookup started, as returned by `performance.now()`. */
   private startedAt = 0
   private found: Found = EMPTY_RESULT
   /** Errors collected since the last call of `takeResult`. */
@@ -147,8 +150,8 @@ class DiscoverySource {
     const { failures } = this
     this.failures = []
     const { endpoints } = this.found
-    // The previous endpoints cover for a slow lookup, but a lookup that hangs must still be
-    // reported.
+    // While a lookup is still running, return the endpoints of the previous lookup. Report a
+    // failure if there are no previous endpoints or the lookup has timed out.
     const isBridged = endpoints.length > 0 && performance.now() - this.startedAt < LOOKUP_TIMEOUT_MS
     if (!this.isPending || isBridged) return { endpoints, failures }
     const silent = new GyreError(

@@ -54,12 +54,13 @@ export function fileSeeds(path: string): Discovery {
         for (const watcher of watchers) watcher.close()
         watchers = foldersToWatch(path).flatMap((folder) => {
           try {
-            // Resolve the real path, because a change under a Windows short name (SHORT~1) would
-            // crash the process (libuv issue 5010).
+            // Watch the real path. If a folder is watched by its Windows short name (such as
+            // SHORT~1), a change in that folder crashes the process (libuv issue 5010).
             const whole = realpathSync.native(folder)
             return [watch(whole, { persistent: false }, onChange).on('error', () => {})]
           } catch {
-            // If the folder does not exist, neither does the file, and `find` reports that.
+            // The folder does not exist, so there is nothing to watch. `find` reports the missing
+            // file.
             return []
           }
         })
@@ -102,7 +103,8 @@ function parse(path: string, text: string): [Host[], GyreError[]] {
       try {
         found.push({ ...parseHost(withDefaultPort(seed)), location: place })
       } catch {
-        // Do not quote the line, because the user may have passed a key file by mistake.
+        // Do not include the line's text in the error, because the user may have passed a file of
+        // secret keys by mistake.
         errors.push(new GyreError('BAD_ENDPOINT', `${place}: expected host:port`))
       }
     }

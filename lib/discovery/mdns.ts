@@ -96,7 +96,7 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
 
 /**
  * Opens a multicast socket on the interface that has the address `ip`, or on the default interface
- * otherwise.
+ * if there is no such interface.
  */
 function open(load: () => MulticastDns, ip: string = ''): Multicast {
   const own = Object.values(networkInterfaces()).flat()
@@ -105,8 +105,8 @@ function open(load: () => MulticastDns, ip: string = ''): Multicast {
     bind: '0.0.0.0',
     interface: isOurs ? ip : ip === '::1' ? '127.0.0.1' : undefined,
   })
-  // Ignore these events, because `query` reports send errors and malformed packets from other hosts
-  // are harmless.
+  // Ignore `error` and `warning` events. Send errors are reported through the `query` callback, and
+  // malformed packets from other hosts are harmless.
   return multicast.on('error', () => {}).on('warning', () => {})
 }
 

@@ -16,8 +16,8 @@ export function deriveKey(key: Buffer, salt: Uint8Array, purpose: string): Buffe
 
 /**
  * Returns the nonce for message number `count`. Each derived key has a single sender, so a nonce is
- * never reused. Including the time in seconds keeps that true even after a virtual machine is
- * restored from a snapshot.
+ * never reused. The nonce also includes the time in seconds, so that it stays unique even if a
+ * virtual machine is restored from a snapshot.
  */
 export function nonceOf(count: number, seconds: number = 0): Buffer {
   assert(Number.isInteger(count) && count < MAX_COUNT, 'a count of 48 bits', count)

@@ -34,8 +34,8 @@ const HEADER_BYTES = 28
  */
 const MAX_AGE_SECONDS = 43_200
 /**
- * A gap this long between two sent datagrams is treated as a clock jump, although the member may
- * just have been idle.
+ * If this much time passes between two outgoing datagrams, the clock is assumed to have jumped,
+ * even though the member may just have been idle.
  */
 const CLOCK_JUMP_SECONDS = 60
 /** Number of bytes that encryption adds to a datagram. */
@@ -74,7 +74,8 @@ export class DatagramCipher {
   private readonly keyring: Keyring
   private readonly head = Buffer.alloc(HEADER_BYTES)
   /**
-   * The additional authenticated data: the header without its mark, followed by the cluster name.
+   * The additional authenticated data for AES-GCM. It consists of the datagram header without the
+   * keyed hash (the mark), followed by the cluster name.
    */
   private readonly context: Buffer
   private readonly words = new Int32Array((MARK_OFFSET + TAG_BYTES) / 4)
@@ -128,7 +129,8 @@ export class DatagramCipher {
     const params = { key: sender.key, nonce: nonceOf(counter, seconds), context: this.context }
     const plaintext = decrypt(params, HEADER_BYTES, encrypted)
     if (plaintext === undefined) return 'key'
-    // Cache the sender only after its datagram has proved that it holds a cluster key.
+    // Cache the session key only after successful decryption, which proves that the sender has a
+    // cluster key.
     if (known === undefined) this.remember(from, sender)
     sender.window.accept(counter)
     return plaintext
@@ -151,9 +153,9 @@ export class DatagramCipher {
   }
 
   /**
-   * Updates the key id and the salt in the header, and returns the active key. A virtual machine
-   * that is restored from a snapshot would reuse its counters, so a jump of the clock causes a new
-   * salt to be picked.
+   * Updates the key id and the salt in the header, and returns the active key. A new salt is chosen
+   * whenever the clock jumps, because a virtual machine that is restored from a snapshot would
+   * otherwise reuse its counters.
    */
   private keyFor(seconds: number): Key {
     const { head, keyring } = this

@@ -18,8 +18,8 @@ import {
 /** Connect timeout. It is also the timeout for slot hooks while the service is unhealthy. */
 const CONNECT_MS = 1_000
 /**
- * Connect timeout for health checks. It is deliberately long, so that the check's own timeout fires
- * first.
+ * Connect timeout for health checks. It is deliberately long, so that the overall timeout of the
+ * health check always expires first.
  */
 const HEALTH_CONNECT_MS = 3_600_000
 /** Timeout for a slot hook. It equals the default of the ring's `drainMs` option. */
@@ -39,8 +39,8 @@ const UNIX = 'unix:'
 /** Delay before reconnecting when the service's accept queue is full. */
 const QUEUE_FULL_MS = 5
 /**
- * Keep-alive timeout for idle connections to the service. It is short because gunicorn closes them
- * after 2 s.
+ * Keep-alive timeout for idle connections to the service. It is short because gunicorn closes idle
+ * connections after 2 s.
  */
 const IDLE_MS = 1_000
 /** HTTP methods that are idempotent and have no body, and can therefore be retried safely. */
@@ -50,8 +50,8 @@ type Slot = Pick<SlotContext, 'slot' | 'token'>
 
 interface ServiceListeners {
   /**
-   * Called when the service reports a fencing token higher than this member's, with the slot of the
-   * request.
+   * Called when the service reports a fencing token that is higher than this member's token. `slot`
+   * is the slot to which the request belongs.
    */
   readonly seen?: (token: string, slot: number | undefined) => void
   /** Called with the reason when a response from the service cannot be forwarded. */
@@ -112,8 +112,8 @@ export class LocalServiceHttpClient {
   }
 
   /**
-   * Proxies a request to the service. `own` is the slot of the request's key, which is passed on in
-   * headers.
+   * Proxies a request to the service. `own` describes the slot that contains the request's key. The
+   * slot number and fencing token are sent to the service as headers.
    */
   async answer(
     request: IncomingMessage,
@@ -244,9 +244,9 @@ export class LocalServiceHttpClient {
     return { pool: this.pool, origin: this.url, headers, seen }
   }
   /**
-   * Creates a pool that has a connect timeout but no response timeout. Use a longer `connectMs`
-   * where a failure would lose state, because the kernel retries after 1 s and 3 s if the server's
-   * accept queue is full.
+   * Creates a connection pool that has a connect timeout but no response timeout. Pass a longer
+   * `connectMs` if a failed request would lose state. When the server's accept queue is full, the
+   * kernel retries the connection only after 1 s and 3 s.
    */
   private newPool(connectMs: number = CONNECT_MS, connections: number | null = null): Pool {
     const direct = buildConnector({ timeout: connectMs, socketPath: this.socketPath })
@@ -279,7 +279,9 @@ interface ProxyTarget {
   readonly origin: string
   /** Additional request headers, as alternating names and values. */
   readonly headers: readonly string[]
-  /** Called when a response reports a fencing token that is higher than the slot's. */
+  /**
+   * Called when a response reports a fencing token that is higher than the slot's current token.
+   */
   readonly seen?: ((token: string) => void) | undefined
 }
 

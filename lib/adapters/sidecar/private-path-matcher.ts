@@ -1,6 +1,6 @@
 /**
- * Number of times that a path is URL-decoded. A proxy between the agent and the service may decode
- * it again.
+ * Maximum number of times that a path is URL-decoded. Decoding once is not enough, because a proxy
+ * between the agent and the service may decode the path again.
  */
 const MAX_DECODINGS = 3
 
@@ -35,8 +35,8 @@ export class PrivatePathMatcher {
   private readonly publicPath: string | undefined
 
   /**
-   * `inner` lists the reserved paths. Any client may request `publicPath`, even if it is below one
-   * of them.
+   * `inner` lists the paths that are reserved for the agent. Any client may request `publicPath`,
+   * even if it is a subpath of a reserved path.
    */
   constructor(inner: readonly string[], publicPath?: string) {
     this.inner = inner.map((path) =>

@@ -4,16 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const DEFAULT_MAX_FAILURES = 3
 /** Interval between health checks while the service is healthy. */
 const CHECK_MS = 1_000
-/** Interval between health checks after a failed check. */
+/** Interval between health checks after a check has failed. */
 const RECHECK_MS = 250
 /** Grace period before an unresponsive service is first reported, so that it has time to start. */
 const STARTING_MS = 5_000
 const REPORT_INTERVAL_MS = 60_000
 
 /**
- * Polls a service's health check and decides whether the service is healthy. Error responses and
- * refused connections count as failures immediately. An unresponsive service gets a long timeout,
- * because the check may just be queued behind other requests while all workers are busy.
+ * Polls a service's health endpoint and decides whether the service is healthy. Error responses and
+ * refused connections count as failures immediately. A check that gets no response fails only after
+ * a long timeout, because it may just be queued behind other requests while the service is busy.
  */
 export class ServiceHealthPoller {
   private readonly maxFailures: number

@@ -5,7 +5,7 @@ import type { ClusterRing } from '../../index.js'
 /** Name of the cookie that holds a client's routing key. */
 const COOKIE = 'gyre-key'
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax'
-/** Number of random keys that are generated in search of one that this member owns. */
+/** Maximum number of random keys to try when looking for a key that this member owns. */
 const KEY_CANDIDATES = 32
 
 /** Returns the value of a request's cookie, or undefined if there is no cookie with this name. */

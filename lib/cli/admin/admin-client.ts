@@ -41,7 +41,10 @@ interface ParsedResponse {
 /** Matches one server-sent event. Keep-alive comments, which start with a colon, do not match. */
 const EVENT = /^event: (.*)\ndata: (.*)\n/gm
 
-/** Default request timeout. It is longer than any call that the member makes to serve a request. */
+/**
+ * Default request timeout. It is longer than the timeout of any call that the member makes while
+ * serving a request.
+ */
 const DEFAULT_TIMEOUT_MS = 15_000
 
 interface AdminClientOptions {

@@ -269,9 +269,9 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
 }
 
 /**
- * Signs a statement that a member has left, so that the operator's secret never leaves this
- * machine. Members that run preview 1 accept only the secret itself, which is returned
- * instead if `isSent` is true.
+ * Signs a statement that a member has left. Sending a signature keeps the operator's secret on this
+ * machine. Members that run the first release of gyre do not accept signatures, so for those
+ * members the secret itself is returned, provided that `isSent` is true.
  * @throws UsageError
  */
 async function signLeave(
@@ -392,7 +392,8 @@ export async function runAdminCommand(
     )
   }
   const result = await command.run(admin, given)
-  // Name the host, so that the user notices if GYRE_PAGE still points to another member.
+  // Include the host in the confirmation, so that the user notices if the GYRE_PAGE environment
+  // variable points to the wrong member.
   const answer = result === 'done' && !values.json ? `done on ${admin.host}` : result
   const lines = values.json ? [jsonOf(command, answer)] : linesOf(command, answer)
   for (const line of lines) terminal.out(line)
@@ -415,8 +416,8 @@ function linesOf(command: AdminCommand, answer: unknown): readonly string[] {
 }
 
 /**
- * Maps positional arguments to their names in the usage string. @throws UsageError if their number
- * is wrong
+ * Maps positional arguments to their names in the usage string.
+ * @throws UsageError if there are too many or too few arguments
  */
 function nameArguments(
   name: string,

@@ -4,8 +4,7 @@ import type { ClusterStatus } from '../../cluster/index.js'
 import { withHost, AdminClient } from './admin-client.js'
 
 /**
- * Queries a member on its cluster port or through its admin server, whichever the address points
- * to.
+ * Queries a member at an address that may be either the member's cluster port or its admin server.
  */
 export class MemberClient {
   readonly admin: AdminClient
@@ -71,8 +70,8 @@ export class MemberClient {
   }
 
   /**
-   * Retries with the address treated as an admin server. If that also fails, throws the original
-   * error.
+   * Handles a failed request by retrying it on the assumption that the address belongs to an admin
+   * server. If the retry also fails, the original error is thrown.
    */
   private async fallBackToAdminServer<T>(error: unknown, next: () => Promise<T>): Promise<T> {
     if (this.useAdminServer || (error as GyreError).code !== 'SEED_UNREACHED') throw error

@@ -1,12 +1,17 @@
 /**
- * Shortest wait for a CPU that can cause a healthy member to be declared faulty. In a demo at a
- * load average of 26 on two cores, waits reached this length without causing a false positive.
+ * The shortest wait for a CPU that is treated as a possible cause of a false failure detection. In
+ * a test run with a load average of 26 on two cores, waits of up to this length caused no false
+ * detections.
  */
 const MIN_STARVATION_MS = 1_000
-/** How long after a wait its effects can last, because it may have started a suspicion. */
+/**
+ * How long a period of CPU starvation can affect the cluster after it ends. A member that was
+ * suspected during the period may be declared faulty later.
+ */
 const AFTERMATH_MS = 10_000
 /**
- * Maximum number of recorded periods, far more than a demo produces. The oldest are dropped first.
+ * Maximum number of recorded starvation periods, which is far more than a demo run produces. The
+ * oldest periods are dropped first.
  */
 const MAX_PERIODS = 1_000
 

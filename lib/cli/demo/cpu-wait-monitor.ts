@@ -10,8 +10,8 @@ const processClocks: Clocks = () => {
 }
 
 /**
- * Measures how long this process waits for a CPU, based on how late a timer fires. CPU time that
- * the process used itself is subtracted, because that delay is not caused by a busy machine.
+ * Measures how long this process waits for a CPU, based on how late a timer fires. The process's
+ * own CPU time is subtracted, so that only delays caused by other processes are counted.
  */
 export class CpuWaitMonitor {
   private readonly timer: NodeJS.Timeout

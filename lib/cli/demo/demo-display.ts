@@ -65,7 +65,8 @@ export class DemoDisplay {
 const ESCAPE = new RegExp('(\u001b\\[[0-9;]*m)')
 
 /**
- * Truncates a line to `width` characters. Colour escape sequences are preserved and do not count.
+ * Truncates a line to `width` characters. Colour escape sequences are preserved and do not count
+ * towards the width.
  */
 export function truncate(line: string, width: number): string {
   let left = width

@@ -12,11 +12,14 @@ const QUIET_MS = 400
 const DRAW_MS = 100
 const MAX_FAILURE_TIMES = 1_000
 /**
- * Amount by which a timeout is extended each time it expires while processes are starved of CPU.
+ * How much extra time is granted when a timeout expires while the demo's processes are starved of
+ * CPU time.
  */
 const EXTRA_MS = 5_000
 
-/** With at least this many slots per member, every member is expected to own at least one slot. */
+/**
+ * If the ring has at least this many slots per member, the demo expects every member to own a slot.
+ */
 const MIN_SLOTS_PER_MEMBER = 16
 
 /** Maximum number of member processes that start concurrently. */
@@ -72,7 +75,7 @@ export class DemoRunner {
       wait.close()
       await this.end()
     }
-    // Members report until they exit, so the outcome is computed after the shutdown.
+    // Compute the outcome after the shutdown, because members keep sending reports until they exit.
     return this.outcome(...steps)
   }
 
@@ -253,8 +256,9 @@ export class DemoRunner {
     await this.until(what, () => {
       const liveMembers = this.liveMembers()
       const loads = this.ledger.loads()
-      // A new member must prepare before it receives slots, so wait until each member owns one.
-      // Skip this check if there are too few slots to guarantee that.
+      // A new member receives its slots only after a delay, so wait until every member owns at
+      // least one slot. Skip this check if the ring has too few slots to guarantee one for each
+      // member.
       const share = this.options.slots >= MIN_SLOTS_PER_MEMBER * liveMembers.length ? 1 : 0
       const agreed = liveMembers.every(({ id, live }) => {
         return live === liveMembers.length && (loads.get(id) ?? 0) >= share

@@ -19,9 +19,9 @@ export interface OwnershipGaps {
 }
 
 /**
- * Collects the members' reports of gained and lost slots, and replays them to find gaps and double
- * ownership. Reports are sorted by time first, because those from different processes can arrive
- * out of order.
+ * Collects the members' reports of gained and lost slots, and replays the reports to find periods
+ * in which a slot had no owner or several owners. The reports are first sorted by time, because
+ * reports from different processes can arrive out of order.
  */
 export class OwnershipLedger {
   private readonly entries: LedgerEntry[] = []
