@@ -16,9 +16,12 @@ const HELLO_BYTES = 5 + SALT_BYTES
 
 /** Callbacks for falling back to plaintext with a peer that has no keys. */
 export interface PlaintextFallback {
-  /** Opens a new connection, because the peer closes the first one when it cannot read it. */
+  /**
+   * Opens a new connection for the plaintext retry. A peer without keys closes the original
+   * connection after receiving an encrypted frame.
+   */
   readonly reconnect?: () => Promise<Stream>
-  /** Called as soon as it is known whether the peer has keys. */
+  /** Called once the handshake has shown whether the peer has encryption keys. */
   readonly onPeerKnown?: (hasKeys: boolean) => void
 }
 
@@ -110,8 +113,8 @@ export class EncryptedStream implements Stream {
     const { inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
-    // A refusal is the only frame that is sent in plaintext, because the two sides have no key in
-    // common.
+    // Check for a refusal before decrypting. Refusals are sent in plaintext, because they mean that
+    // the two sides have no key in common.
     const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
       return refusedUs.reason === REASONS[NOT_SEALED] && clear?.reconnect

@@ -17,8 +17,8 @@ export function keyLines(text: string): string[] {
 }
 
 /**
- * Reads the keys from a keyring file, active key first. Returns undefined if the file does not
- * exist or is empty, as it is when it was created only to be mounted into a container.
+ * Reads the keys from a keyring file, active key first. Returns undefined if the file is missing or
+ * empty. An empty file is allowed because users may create one just to mount it into a container.
  * @throws GyreError `BAD_OPTION` if the file is world-readable or does not contain valid keys
  */
 export function readKeyring(path: string): readonly Key[] | undefined {
@@ -76,7 +76,7 @@ export class KeyringFile {
   private readonly path: string
   private readonly writeTimeoutMs: number
   private writes: Promise<unknown> = Promise.resolve()
-  /** The keys that were last persisted successfully, which are the keys that the member uses. */
+  /** The keys from the last successful write. These are the keys that the member currently uses. */
   private persisted: readonly Key[]
 
   constructor(path: string, persisted: readonly Key[], writeTimeoutMs: number = WRITE_TIMEOUT_MS) {

@@ -13,8 +13,8 @@ export interface Key {
   readonly id: string
   readonly bytes: Buffer
   /**
-   * The key for the short MAC (the mark) that lets `DatagramCipher` drop junk without decrypting
-   * it.
+   * The key for the short MAC in each datagram header. The MAC lets `DatagramCipher` drop invalid
+   * datagrams without decrypting them.
    */
   readonly markKey: readonly [number, number]
 }
@@ -60,8 +60,8 @@ export class Keyring {
   private keys: ReadonlyMap<string, Key> = new Map()
   private activeKey: Key
   /**
-   * Persists the new list of keys, active key first. `update` waits for this before it applies a
-   * change.
+   * Persists the new list of keys, active key first. `update` applies a change only after this
+   * callback has resolved.
    */
   persist: (keys: readonly Key[]) => Promise<void> = async () => {}
   /** Called after a key is installed, removed or made active. */

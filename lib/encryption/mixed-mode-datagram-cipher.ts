@@ -11,8 +11,8 @@ const KEY_FIELD_BYTES = 6
 /** Maximum number of peers for which the cipher remembers whether they have keys. */
 const MAX_PEERS = 65_536
 /**
- * After a peer without keys is seen, unknown peers are sent plaintext for this long, because they
- * may lack keys too.
+ * For this long after a peer without keys was seen, datagrams to unknown peers are sent in
+ * plaintext, because those peers may not have keys either.
  */
 const PLAINTEXT_PEER_SECONDS = 60
 

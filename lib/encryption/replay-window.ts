@@ -5,8 +5,8 @@
 export const WINDOW_SIZE = 1_024
 
 /**
- * A sliding window that detects replays by accepting each counter of a sender only once (RFC 4303,
- * appendix A2).
+ * A sliding window that detects replayed datagrams by accepting each counter value from a sender
+ * only once (RFC 4303, appendix A2).
  */
 export class ReplayWindow {
   private newest = -1

@@ -19,7 +19,7 @@ import timers from 'node:timers'
 //   FILE is a mount      sync the folder → overwrite FILE → sync it → remove FILE.new
 //   the disk is full     remove FILE.new → overwrite FILE → sync it (only if FILE is one block and does not grow)
 
-/** The files are readable only by their owner, because some of them contain keys. */
+/** Files are created with owner-only permissions, because some of them contain encryption keys. */
 const WRITE_OPTIONS = { mode: 0o600, flush: true } as const
 
 /**
@@ -107,16 +107,17 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     try {
       step = steps.next(await step.value)
     } catch (error) {
-      // If the error came from the generator itself, the generator has finished and simply rethrows
-      // it.
+      // Pass the error to the generator so that it can handle the failed operation. If the
+      // generator itself threw the error, this call simply rethrows it.
       step = steps.throw(error)
     }
   }
 }
 
 /**
- * Applies a timeout to a write.
- * @throws Error from the write, or an error whose `code` describes the timeout
+ * Waits for a write to finish, for at most `ms` milliseconds.
+ * @throws Error if the write fails or times out. After a timeout, the error's `code` describes the
+ * timeout.
  */
 export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined

@@ -6,9 +6,9 @@ import { ThreadedUdpSocket } from './threaded-udp-socket.js'
 /**
  * Prevents a member from being declared faulty while its event loop is blocked. The member's UDP
  * socket lives in a worker thread, which forwards all datagrams to the main thread and responds to
- * pings when the main thread does not. After `hangMs` the thread stops responding, so that other
- * members detect the hang and take over the work. The thread neither gossips nor relays probes,
- * because other members compensate for that.
+ * pings when the main thread does not. After `hangMs` the worker stops responding, so that other
+ * members detect the hang and take over the work. The worker does not gossip or relay probes,
+ * because the rest of the cluster can do both without this member.
  */
 export class HeartbeatThread {
   private readonly hangMs: number
@@ -30,9 +30,9 @@ export class HeartbeatThread {
   }
 
   /**
-   * Sets the membership updates that the thread announces when the main thread stays blocked, in
-   * order of increasing delay. `announced` is called with the incarnation of each update that the thread
-   * has announced.
+   * Sets the membership updates that the heartbeat thread announces while the main thread is
+   * blocked. `stages` must be sorted by increasing delay. `onAnnounced` is called with the
+   * incarnation of each announced update.
    */
   setStages(stages: readonly BlockedStage[], onAnnounced: (incarnation: number) => void): void {
     this.onAnnounced = onAnnounced

@@ -9,7 +9,7 @@ const MAX_PENDING = 8_192
 interface WatchdogOptions {
   /** How long the main thread has to process a datagram before the datagram is overdue. */
   readonly graceMs: number
-  /** How long the main thread may process no datagrams before it is considered dead. */
+  /** How long the main thread may go without processing a datagram before it is considered dead. */
   readonly hangMs: number
 }
 
@@ -31,7 +31,7 @@ export class MainThreadWatchdog {
     readonly datagram: ThreadDatagram
   }[] = []
   private forwardedCount = 0
-  /** The time since which the main thread has left all forwarded datagrams unprocessed. */
+  /** The time at which the main thread stopped processing the forwarded datagrams. */
   private blockedSinceMs = 0
   private lastProcessed = 0
 
@@ -41,7 +41,7 @@ export class MainThreadWatchdog {
     this.options = options
   }
 
-  /** Whether any forwarded datagram may still become overdue. */
+  /** Whether any forwarded datagrams are still being monitored for a timeout. */
   get hasPending(): boolean {
     return this.pending.length > 0
   }
@@ -70,8 +70,8 @@ export class MainThreadWatchdog {
   }
 
   /**
-   * Removes and returns the datagrams that the main thread has not processed in time. Returns none
-   * if the main thread is considered dead.
+   * Removes and returns the datagrams that the main thread has not processed in time. Returns an
+   * empty array if the main thread is considered dead.
    */
   takeOverdue(nowMs: number): ThreadDatagram[] {
     const isDead = this.isDead(nowMs)

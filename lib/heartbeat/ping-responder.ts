@@ -56,8 +56,8 @@ export class PingResponder {
   }
 
   /**
-   * Returns the incarnation at which the last packet reports this member as not alive, or -1 if the
-   * packet has no such update.
+   * Searches the packet that was just parsed for an update that reports this member as not alive.
+   * Returns the incarnation in that update, or -1 if there is no such update.
    */
   private findSuspicion(bytes: Uint8Array): number {
     const { updates, updateCount } = this.reader

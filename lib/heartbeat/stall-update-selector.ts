@@ -10,8 +10,8 @@ export class StallUpdateSelector {
   announcedIncarnation = 0
 
   /**
-   * Replaces the stages. The first stage has the member's current metadata and is announced only to
-   * refute a suspicion.
+   * Replaces the list of updates that can be announced. The first entry contains the member's
+   * unchanged metadata, and is announced only to refute a suspicion.
    */
   setStages(stages: readonly BlockedStage[]): void {
     this.stages = stages

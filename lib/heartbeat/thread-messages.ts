@@ -17,8 +17,8 @@ export interface MemberIdentity {
   readonly id: string
   readonly label: number
   /**
-   * The cluster name, followed by the encryption keys with the active key first. If there are no
-   * keys, traffic is not encrypted.
+   * The name of the cluster. The next field lists the encryption keys, active key first. If that
+   * list is empty, traffic is not encrypted.
    */
   readonly cluster: string
   readonly keys: readonly Uint8Array[]
@@ -33,8 +33,8 @@ export interface MemberIdentity {
 export interface BlockedStage {
   readonly afterMs: number
   /**
-   * The same update, encoded in advance for ascending incarnations, because refuting each suspicion
-   * requires a higher incarnation.
+   * Pre-encoded copies of the membership update, in ascending order of incarnation. Several copies
+   * are needed because each refutation of a suspicion requires a higher incarnation.
    */
   readonly records: readonly {
     readonly incarnation: number

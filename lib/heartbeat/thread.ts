@@ -56,8 +56,8 @@ main.on('message', (command: ThreadCommand) => {
     responder = new PingResponder(command.member, systemRuntime)
   } else if ('stages' in command) {
     selfUpdates.setStages(command.stages)
-    // Keep responding until the last stage, so that the member can give up its slots before it is
-    // declared faulty.
+    // Keep responding to pings until the last of the staged updates is due, so that a blocked
+    // member can give up its slots before it is declared faulty.
     watchdog.minHangMs = command.stages.at(-1)?.afterMs ?? 0
   } else for (const datagram of command.send) send(datagram)
 })

@@ -18,7 +18,10 @@ const RESTART_DELAY_MS = 1_000
 export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   private readonly of: Omit<ThreadOptions, 'processedCount'>
   private worker!: Worker
-  /** Shared counter of the datagrams from the current thread that the main thread has processed. */
+  /**
+   * A counter in shared memory. It counts the datagrams that the main thread has processed since
+   * the heartbeat thread last started.
+   */
   private processedCount!: Int32Array
   /**
    * The latest configuration command of each kind. These commands are sent again after the thread
@@ -70,8 +73,8 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
   }
 
   /**
-   * Restarts the thread. If the previous thread lived only briefly (`livedMs`), this waits first to
-   * avoid a tight crash loop.
+   * Restarts the thread. `livedMs` is how long the previous thread ran. If it exited soon after
+   * starting, the restart is delayed to avoid a tight crash loop.
    */
   private async restart(livedMs: number): Promise<void> {
     await sleep(Math.max(0, RESTART_DELAY_MS - livedMs), undefined, { ref: false })

@@ -18,7 +18,10 @@ export class ClaimConflictTracker {
     this.intervalMs = intervalMs
   }
 
-  /** Whether any slot may be contested. If none is, a lookup can skip reading the clock. */
+  /**
+   * Whether any slot may currently be contested. If this is false, callers can skip reading the
+   * clock.
+   */
   get hasAny(): boolean {
     return this.until.size > 0
   }
@@ -32,8 +35,9 @@ export class ClaimConflictTracker {
   }
 
   /**
-   * Records another member's claim on slots that this member owns. A lost conflict is always
-   * reported, whereas a won conflict is reported only if the slot is not already contested.
+   * Records that another member has claimed slots that this member owns. If this member loses the
+   * conflict, the conflict is always reported. If this member wins, the conflict is reported only
+   * for slots that are not already marked as contested.
    */
   record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
     const { held, work, intervalMs } = this

@@ -4,8 +4,8 @@ import { utf8Length } from '../../base/utf8.js'
 /** Approximate maximum size of the claims in one datagram. */
 const MAX_CLAIMS_BYTES = 1_050
 /**
- * The encoded size of a claim without its holder id and slots, and the maximum encoded size of one
- * slot number.
+ * `CLAIM_BYTES` is the encoded size of a claim, excluding its holder id and slots. `SLOT_BYTES` is
+ * the maximum encoded size of one slot number.
  */
 const CLAIM_BYTES = 24
 const SLOT_BYTES = 3
@@ -17,8 +17,9 @@ const MAX_SLOTS_PER_DATAGRAM = Math.floor((MAX_CLAIMS_BYTES - CLAIM_BYTES) / SLO
 const MAX_SENDS = 63
 
 /**
- * The queue of slots whose claims still have to be gossiped, least sent first. Only slot numbers
- * are queued, so the latest claim in the table is always the one that is sent.
+ * The queue of slots whose ownership claims still have to be gossiped. Claims that have been sent
+ * the fewest times go first. The queue stores only slot numbers and reads each claim from the table
+ * when sending, so an outdated claim is never sent.
  */
 export class ClaimGossipQueue {
   private readonly claims: ClaimTable
@@ -45,9 +46,7 @@ export class ClaimGossipQueue {
     return this.count > 0
   }
 
-  /**
-   * The number of datagrams that can be filled before a claim would be repeated. It is at least 1.
-   */
+  /** The number of datagrams needed to send every queued claim once. The value is at least 1. */
   get pageCount(): number {
     return Math.max(1, Math.floor(this.count / MAX_SLOTS_PER_DATAGRAM))
   }
@@ -59,8 +58,8 @@ export class ClaimGossipQueue {
     before[after[slot]] = before[slot]
     this.count += Math.sign(sends) - Math.sign(left[slot])
     left[slot] = Math.min(sends, MAX_SENDS)
-    // Slots without remaining transmissions also go into a list, which is never read. This avoids a
-    // special case.
+    // A slot with no remaining transmissions goes into a list that is never read, which avoids a
+    // special case here.
     const begin = this.claims.slots + left[slot]
     after[slot] = begin
     before[slot] = before[begin]
@@ -68,7 +67,10 @@ export class ClaimGossipQueue {
     before[begin] = slot
   }
 
-  /** Picks the claims for one datagram, least sent first, and counts one transmission for each. */
+  /**
+   * Picks the claims for one datagram, preferring the claims that have been sent the fewest times.
+   * Decrements the remaining transmissions of each picked claim.
+   */
   pick(): Claim[] {
     const [claims] = pages(this.claims, this.leastSent())
     for (const { slots } of claims) {

@@ -7,8 +7,9 @@ import { ClaimGossipQueue, pages } from './claim-gossip-queue.js'
 /** Mean time between anti-entropy exchanges with a random member, in gossip intervals. */
 const DIGEST_INTERVALS = 50
 /**
- * Delay of the next anti-entropy exchange after gossip has finished, in gossip intervals. It is
- * short because gossip is likely to miss a few claims when there are many.
+ * Delay between the end of a gossip burst and the next anti-entropy exchange, in gossip intervals.
+ * The delay is short because a large burst is likely to leave some members without a few of the
+ * claims.
  */
 const CHECK_INTERVALS = 5
 
@@ -37,7 +38,8 @@ export class ClaimSync {
    */
   votersHash = 0
   /**
-   * True from a process stall until another member confirms that the local claims are up to date.
+   * Set when this process has stalled, and cleared when another member confirms that the local
+   * claims are up to date.
    */
   private needsConfirmation = false
   private readonly deps: ClaimSyncDeps
@@ -48,8 +50,8 @@ export class ClaimSync {
   private requestCount = 0
   private digestAt: number
   /**
-   * The earliest time at which this member may bootstrap the ring. Before that, a member with
-   * existing claims may still appear.
+   * The earliest time at which this member may bootstrap the ring as a new ring. The wait allows
+   * time to discover members that already have claims.
    */
   private bootstrapAt: number
   /** Whether this member has not yet seen any other member. */
@@ -84,7 +86,9 @@ export class ClaimSync {
     for (const to of this.sample(this.deps.options.fanout)) this.sendDigest(to, true)
   }
 
-  /** Requests a member's digest. Members of every release reply to this request. */
+  /**
+   * Asks a member for its digest of claims. Older releases of gyre also respond to this request.
+   */
   requestDigest(to: string): void {
     this.sendDigest(to, true)
   }
@@ -164,18 +168,19 @@ export class ClaimSync {
     if (informed && slots.length === 0) this.needsConfirmation = false
     if (this.hasSyncedClaims) return false
     if (!informed) this.unsyncedPeers.add(from)
-    // The peer sent its claims before this digest, so matching hashes mean that the sync is
-    // complete. Otherwise the next round retries.
+    // A peer sends its claims before its digest. If the hashes now match, all of those claims have
+    // arrived and the sync is complete. If not, the next round tries again.
     else if (slots.length === 0 && !asks) this.markSynced()
     return this.hasSyncedClaims || this.tryBootstrap(now)
   }
 
   /**
-   * Bootstraps a new ring. If no member has synced claims, the member with the lowest id declares
-   * itself synced. Because any member might own slots, every other participant must first report
-   * that it is not synced. The only exception is a participant that did not open the ring earlier
-   * than this member and that a majority has not heard from for a while. Returns true if this
-   * member has just become synced.
+   * Bootstraps a new ring if no member has completed its initial sync. In that case, the member
+   * with the lowest id declares itself synced. Returns true if this member has just done so.
+   *
+   * Every other participant must first report that it is not synced, because it might already own
+   * slots. A participant is ignored only if a majority has not heard from it for a while and it did
+   * not open the ring before this member.
    */
   tryBootstrap(now: number): boolean {
     const { id, view } = this.deps
@@ -198,7 +203,8 @@ export class ClaimSync {
   }
 
   /**
-   * Marks the initial sync as complete, and notifies the members that are still waiting for theirs.
+   * Marks the initial sync as complete, and notifies the members that have not completed their own
+   * sync yet.
    */
   private markSynced(): void {
     this.hasSyncedClaims = true
@@ -208,8 +214,9 @@ export class ClaimSync {
   }
 
   /**
-   * Requests a digest. The requests alternate between the first other participant and a random one,
-   * and occasionally go to a member that others report as silent.
+   * Requests a digest from another member. Successive requests alternate between the first member
+   * in `others` and a random member. Occasionally, a request goes to a member that peers have
+   * reported as silent.
    */
   private requestSync(now: number, others: readonly string[]): void {
     const turn = this.requestCount++

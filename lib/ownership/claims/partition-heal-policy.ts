@@ -2,38 +2,39 @@ import type { Term } from '../model/term.js'
 import type { HeldSlot } from '../model/host.js'
 
 /**
- * Minimum time between two defences of the same slot. Without it, two owners would outbid each
- * other forever. During the cooldown, the higher term wins.
+ * Minimum time before a member may outbid a competing claim on the same slot again. Without this
+ * cooldown, two owners would outbid each other forever. During the cooldown, the claim with the
+ * higher term wins.
  */
 const DEFEND_COOLDOWN_MS = 5_000
 
 /**
- * How long after first contact this member still counts as a newcomer, which allows time for its
- * peers' claims to arrive.
+ * How long this member is treated as a newcomer after it first contacts a peer. This allows time
+ * for the peers' claims to arrive.
  */
 const NEWCOMER_MS = 3_000
 
 /**
- * How long a member remembers that it was in a minority after the partition heals, which allows
- * time for the majority's claims to arrive.
+ * How long after a partition heals a member remembers that it was in the minority. This allows time
+ * for the majority's claims to arrive.
  */
 const MINORITY_MEMORY_MS = 10_000
 
 /**
  * Decides which owner keeps a slot when a partition heals in `available` mode, where each side has
  * its own owner. The side that took the slot later has the higher term, but that side is often a
- * single isolated member. An owner that stayed in the majority therefore defends its slot: it
- * responds to a higher claim with an even higher one, and continues without interruption. An owner
- * that was in the minority does not.
+ * single isolated member. An owner that stayed in the majority therefore defends its slot by
+ * responding to a higher claim with an even higher one, and continues without interruption. An
+ * owner that was in the minority gives up the slot.
  *
  * A member that bootstrapped the ring alone also yields to a member that opened the ring earlier.
- * In that case it has usually restarted without seeds, and the other member has the slots' state in
- * memory.
+ * The lone member has usually restarted without seeds, whereas the older member still has the
+ * slots' state in memory.
  */
 export class PartitionHealPolicy {
   /**
-   * Slots that this member owned while it could see less than half of the ring. The set is cleared
-   * some time after the partition heals.
+   * Slots that this member owned while it could reach fewer than half of the ring's members. The
+   * set is cleared some time after the partition heals.
    */
   private readonly minoritySlots = new Set<number>()
   private minorityUntil = -Infinity
@@ -50,13 +51,16 @@ export class PartitionHealPolicy {
     this.held = held
   }
 
-  /** Records that this member owns the given slots while it sees less than half of the ring. */
+  /**
+   * Records that this member owns the given slots while it can reach fewer than half of the ring's
+   * members.
+   */
   enterMinority(slots: Iterable<number>): void {
     for (const slot of slots) this.minoritySlots.add(slot)
     this.minorityUntil = Infinity
   }
 
-  /** Records that this member sees at least half of the ring. */
+  /** Records that this member can reach at least half of the ring's members. */
   leaveMinority(now: number): void {
     if (this.minorityUntil === Infinity) this.minorityUntil = now + MINORITY_MEMORY_MS
   }
@@ -67,8 +71,8 @@ export class PartitionHealPolicy {
   }
 
   /**
-   * Whether this member has been alone since its start, or has only just met its first peer. Such a member
-   * defends its slots only against members that opened the ring later.
+   * Whether this member has been alone since it started, or has only just contacted its first peer.
+   * Such a member contests a competing claim only if the claimant opened the ring later.
    */
   isNew(now: number): boolean {
     return now < this.newUntil
@@ -80,9 +84,9 @@ export class PartitionHealPolicy {
   }
 
   /**
-   * Returns whether to outbid another member's claim on a slot that this member owns. If both members defend
-   * the slot, the one that opened the ring first (`isOlder`) wins, because only that one may defend it again
-   * immediately.
+   * Returns whether this member should defend a slot that it owns by outbidding another member's
+   * claim. `isOlder` is true if this member opened the ring before the other member. The older
+   * member is exempt from the cooldown, so it wins if both members defend the slot.
    */
   shouldDefend(now: number, slot: number, term: Term, isOlder: boolean): boolean {
     if (now >= this.minorityUntil) this.minoritySlots.clear()

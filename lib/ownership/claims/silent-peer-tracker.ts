@@ -1,6 +1,6 @@
 /**
- * The time without a digest after which a member is considered silent, and the maximum number of
- * silent members reported in one message.
+ * A member is considered silent if it has sent no digest for `SILENT_MS`. One message lists at most
+ * `MAX_REPORTED` silent members.
  */
 const SILENT_MS = 10_000
 const MAX_REPORTED = 8
@@ -10,7 +10,10 @@ const MAX_REPORTED = 8
  * so that they cannot block the ring from bootstrapping.
  */
 export class SilentPeerTracker {
-  /** The time of each member's last digest, or of the first check if no digest has arrived. */
+  /**
+   * The time at which each member's last digest arrived. For a member that has sent no digest, this
+   * is the time at which the member was first checked.
+   */
   private readonly heardAt = new Map<string, number>()
   /** For each peer, the members that it has reported as silent. */
   private readonly reports = new Map<string, readonly string[]>()
@@ -26,8 +29,8 @@ export class SilentPeerTracker {
   }
 
   /**
-   * Returns a member that a peer has reported as silent, rotating through them, because this member
-   * may be able to reach it.
+   * Returns one of the members that peers have reported as silent, so that this member can try to
+   * reach it. `turn` selects the member in round-robin order.
    */
   nextReported(turn: number, others: readonly string[]): string | undefined {
     const all = [...this.reports.values()].flat().filter((id) => others.includes(id))

@@ -24,9 +24,12 @@ export interface Handoff {
   /** The slots being handed off. This member owns them until the phase is `flipped`. */
   slots: readonly number[]
   /**
-   * In `preparing`, the next owner is getting ready. In `draining`, this member is finishing its
-   * work for the slots, and in `drained` it has finished. In `flipped`, the other member owns the
-   * slots but has not acknowledged that yet.
+   * The current phase of the handoff.
+   *
+   * - `preparing`: the next owner is getting ready.
+   * - `draining`: this member is finishing its work for the slots.
+   * - `drained`: this member has finished that work.
+   * - `flipped`: ownership has been transferred, but the next owner has not acknowledged it yet.
    */
   phase: 'preparing' | 'draining' | 'drained' | 'flipped'
   /**
@@ -44,11 +47,14 @@ export interface Handoff {
 /** Tracks the handoffs of this member's slots that are planned or in flight. */
 export class OutgoingHandoffs {
   private readonly byId = new Map<number, Handoff>()
-  /** The member to which each slot should move. An entry is removed when its slot is flipped. */
+  /**
+   * The member to which each slot should move. An entry is removed when ownership of the slot is
+   * transferred.
+   */
   private readonly destinations = new Map<number, string>()
   /** The slots whose handoff is planned but has not started, grouped by destination. */
   private readonly waiting = new Map<string, Set<number>>()
-  /** The slots of all handoffs that have started but have not been flipped. */
+  /** The slots that are being handed off but whose ownership has not been transferred yet. */
   private readonly inFlight = new Set<number>()
   /**
    * In-flight slots that must be drained again, because their data may have changed since draining
@@ -56,8 +62,8 @@ export class OutgoingHandoffs {
    */
   private readonly restarting = new Set<number>()
   /**
-   * The last handoff id. It starts at a random value so that a restarted process does not reuse the
-   * ids of its predecessor.
+   * The most recently assigned handoff id. It starts at a random value so that a restarted process
+   * does not reuse ids from before the restart.
    */
   private count: number
   /** Whether anything has changed that could allow `next` to start a handoff. */
@@ -116,9 +122,9 @@ export class OutgoingHandoffs {
   }
 
   /**
-   * Starts at most one new handoff per destination, provided that few enough slots are in flight to
-   * it. A few slow slots therefore do not block the others. Destinations for which `isPaused`
-   * returns true are skipped.
+   * Starts at most one new handoff to each destination, as long as the destination is below its
+   * limit of in-flight slots. Several handoffs to one destination can overlap, so a few slow slots
+   * do not block the rest. Destinations for which `isPaused` returns true are skipped.
    */
   next(isPaused: (to: string) => boolean = () => false): Handoff[] {
     if (!this.mayHaveWork) return []
@@ -138,8 +144,8 @@ export class OutgoingHandoffs {
   }
 
   /**
-   * Moves a handoff to its next phase with the given slots. Its other slots become available for
-   * other handoffs.
+   * Moves a handoff to the given phase, keeping only `slots` in it. Any other slots are removed
+   * from the handoff and become available for later handoffs.
    */
   advance(handoff: Handoff, phase: Handoff['phase'], slots: readonly number[]): void {
     for (const slot of handoff.slots) this.restarting.delete(slot)
@@ -187,7 +193,10 @@ export class OutgoingHandoffs {
     this.enqueue(slot)
   }
 
-  /** Queues a slot for a handoff, if one is planned and none is in flight. */
+  /**
+   * Queues a slot for a handoff if the slot has a planned destination and is not already being
+   * handed off.
+   */
   private enqueue(slot: number): void {
     const to = this.destinations.get(slot)
     if (to === undefined || this.inFlight.has(slot)) return

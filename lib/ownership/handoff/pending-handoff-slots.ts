@@ -1,11 +1,17 @@
-/** How long to wait for a slot that other members attribute to this member, in gossip intervals. */
+/**
+ * How long to wait for a handoff to arrive when gossip already names this member as a slot's owner,
+ * in gossip intervals.
+ */
 const WAIT_INTERVALS = 10
 
 /**
- * Slots that other members attribute to this member although it does not hold them. If this process has
- * accepted a handoff of such a slot, the handoff is probably still in flight with the slot's state, so the
- * member waits before it takes the slot by itself. The wait also lets the real owner outbid a false claim.
- * Other claims that arrive in the first sync belong to an earlier process with this id, and need no wait.
+ * Tracks slots for which gossip names this member as the owner although the member has not acquired
+ * them. Usually a handoff is still in flight with the slot's state, so the member waits before
+ * taking such a slot without its state. If the claim is false, the wait gives the real owner time
+ * to outbid it.
+ *
+ * There is no wait for a claim that arrives during the initial sync, unless a handoff was
+ * announced. Such a claim was made by an earlier process with the same member id.
  */
 export class PendingHandoffSlots {
   private readonly until = new Map<number, number>()
@@ -33,8 +39,8 @@ export class PendingHandoffSlots {
   }
 
   /**
-   * Starts to wait for a slot that is attributed to this member. `isStarting` is true during the
-   * initial sync of claims.
+   * Starts waiting for the handoff of a slot for which gossip names this member as the owner.
+   * `isStarting` is true during the initial sync of claims.
    */
   add(now: number, slot: number, isStarting: boolean): void {
     if (isStarting && !this.announced.has(slot)) return

@@ -44,9 +44,9 @@ export class LeaseGrantTable {
   }
 
   /**
-   * Grants every requested slot that is available to the requester. Returns the granted slots, and
-   * the highest term recorded for the denied slots. A new lease needs a term above `floor`, which
-   * bounds the terms that earlier voters may have granted.
+   * Grants a lease on every requested slot that is available to the requester. Returns the granted
+   * slots, and the highest term recorded for the denied slots. A new lease needs a term above
+   * `floor`, which is an upper bound on the terms that previous voters may have granted.
    */
   answer(
     now: number,
@@ -95,9 +95,9 @@ export function highestOf(...terms: readonly Term[]): Term {
 }
 
 /**
- * Whether the request comes from the same process under the same term. A different term makes it a
- * new request, because the process may have handed off the slot to a member that relies on the
- * existing grant.
+ * Whether a request renews an existing grant, which requires the same process and the same term. A
+ * request under a different term is not a renewal, because the process may have handed off the slot
+ * to a member that still relies on the existing grant.
  */
 function isRenewal(grant: LeaseGrant, asker: RunId, term: Term): boolean {
   return grant.holder === asker && grant.term === term

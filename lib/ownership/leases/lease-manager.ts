@@ -12,8 +12,8 @@ import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 export type GrantState = 'granted' | 'asked' | 'none'
 
 /**
- * Number of renewal requests per `stopAfterMs`. A lease survives the loss of three consecutive
- * requests.
+ * Number of renewal requests that are sent within one lease period (`stopAfterMs`). With this
+ * value, a lease survives the loss of three consecutive requests.
  */
 const RENEWALS_PER_LEASE = 5
 
@@ -79,24 +79,27 @@ export class LeaseManager {
   }
 
   /**
-   * Adopts the sender's lease on slots received in a handoff, which lasts until `until`, and starts
-   * requesting a new lease.
+   * Takes over the previous owner's lease on slots that were received in a handoff, and starts
+   * requesting a new lease. The inherited lease expires at `until`.
    */
   inherit(slots: readonly number[], term: Term, giver: RunId, until: number): void {
     for (const slot of slots) this.quorum.want(slot, term, giver, until)
     this.askAt = -Infinity
   }
 
-  /** Whether this member owns a slot only under the lease of the member that handed the slot off. */
+  /**
+   * Whether this member is still relying on the previous owner's lease for a slot, because it has
+   * not been granted its own lease yet.
+   */
   isInherited(slot: number): boolean {
     const giver = this.quorum.giver(slot)
     return giver !== '' && giver !== this.deps.runId && !this.quorum.isGranted(-Infinity, slot)
   }
 
   /**
-   * Keeps requesting a slot whose lease has expired, and returns the term of the request. That is
-   * the latest term that the voters have granted, because they may never have received a later term
-   * pledged for a handoff or a raise.
+   * Requests the lease on a slot again after it has expired, and returns the term of the request.
+   * The request uses the last term that the voters granted. A newer term may have been requested
+   * since, for example for a handoff, but the voters may never have received that request.
    */
   reacquire(slot: number): Term {
     const { held, runId } = this.deps
@@ -133,8 +136,8 @@ export class LeaseManager {
   }
 
   /**
-   * Arranges for slots that were pledged under `term`, but stay with this member, to switch to that
-   * term once the voters grant it.
+   * Schedules owned slots to switch to `term` once the voters grant it. This is used when the term
+   * was registered for a handoff but the slots stay with this member.
    */
   raiseTo(slots: readonly number[], term: Term): void {
     for (const slot of slots)
@@ -153,8 +156,8 @@ export class LeaseManager {
   }
 
   /**
-   * Yields the lease requests that are due, each with its voter. Yields nothing if the previous
-   * round was too recent.
+   * Yields the lease requests that are due, each with the voter to send it to. Yields nothing if it
+   * is too early for the next round of requests.
    */
   *dueRequests(now: number): Generator<{ readonly voter: string; readonly ask: Ask }> {
     if (now < this.askAt) return
@@ -175,10 +178,10 @@ export class LeaseManager {
   }
 
   /**
-   * Requests higher terms for owned slots that the voters deny. A new or restarted voter grants
-   * only terms above any that it may have missed. The term is raised once the remaining voters
-   * cannot form a majority, or once half of the lease has elapsed. This member remains the owner
-   * meanwhile.
+   * Requests higher terms for owned slots whose renewal the voters are denying. This is needed
+   * because a new or restarted voter grants only terms above any term that it may have missed. A
+   * slot's term is raised once the remaining voters cannot form a majority, or once half of the
+   * lease has elapsed. This member remains the owner in the meantime.
    */
   raiseRefusedTerms(now: number): void {
     if (this.highestRefusal === NO_TERM) return
@@ -219,10 +222,11 @@ export class LeaseManager {
   }
 
   /**
-   * Retries under a higher term after a voter has reported granting slots to other members under
-   * terms up to `seen`. It does not retry while the remaining voters could still form a majority,
-   * because voters that granted the lower term would deny a new term until their grant expired.
-   * Returns the slots that are retried.
+   * Retries lease requests under a higher term, and returns the affected slots. `seen` is the
+   * highest term under which `voter` has granted those slots to other members.
+   *
+   * A slot is not retried while the remaining voters could still form a majority, because voters
+   * that have granted the lower term would deny a new term until their grant expired.
    */
   outbid(voter: string, seen: Term): readonly number[] {
     if (seen === NO_TERM) return []

@@ -6,20 +6,22 @@ import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 interface LeaseState {
   readonly term: Term
   /**
-   * The value for the `giver` field of `ask`: the process that handed off the slot, this process,
-   * or an empty string.
+   * The process that owned the slot before the request, which is sent in the `giver` field of `ask`
+   * messages. It is this process if the slot was already owned here, and an empty string if there
+   * was no handoff.
    */
   readonly giver: RunId
   /**
-   * The voters that have granted the lease, each with the time at which the granted request was
+   * Maps each voter that has granted the lease to the time at which the successful request was
    * sent.
    */
   readonly grants: Map<string, number>
   /** The voters that have denied the lease under this term and have not granted it since. */
   readonly refusals: Set<string>
   /**
-   * The voters that require a higher term. `isOutbidAgain` is set when one of them repeats that, by
-   * which time the other voters have had a chance to respond.
+   * The voters that have denied the request because its term is too low. `isOutbidAgain` is set
+   * when one of these voters denies the request a second time, because by then the other voters
+   * have had a chance to respond.
    */
   readonly outbidBy: Set<string>
   isOutbidAgain: boolean
@@ -43,8 +45,8 @@ interface PendingAsk {
 }
 
 /**
- * The maximum size of the slot lists in one `ask`, so that it fits into a datagram, followed by the
- * encoded sizes of a term and a slot number.
+ * `MAX_WANTS_BYTES` limits the slot lists in one lease request, so that the request fits into a
+ * datagram. `TERM_BYTES` and `SLOT_BYTES` are the encoded sizes of a term and a slot number.
  */
 const MAX_WANTS_BYTES = 750
 const TERM_BYTES = 16
@@ -52,7 +54,10 @@ const SLOT_BYTES = 3
 /** Maximum number of pending requests to remember. Responses to older requests are ignored. */
 const MAX_PENDING_ASKS = 4_096
 
-/** Returns the voter lists of a slot. A lease needs a majority of each list. */
+/**
+ * Returns the lists of voters that are responsible for a slot. There are two lists while the voters
+ * are being changed, and a lease needs a majority of each list.
+ */
 type VotersOf = (slot: number) => readonly (readonly string[])[]
 
 /**
@@ -95,8 +100,8 @@ export class LeaseQuorum {
   }
 
   /**
-   * Returns the process that lease requests name as the slot's previous owner, or an empty string
-   * if there is none.
+   * Returns the id of the process that handed off the slot, which is included in lease requests.
+   * Returns an empty string if there is no such process.
    */
   giver(slot: number): RunId {
     return (this.claimed.get(slot) as LeaseState).giver
@@ -169,8 +174,8 @@ export class LeaseQuorum {
   }
 
   /**
-   * Records the slots that a voter has granted. Returns those of them for which this member now has
-   * a valid lease.
+   * Records that a voter has granted the given slots. Returns the subset of those slots for which
+   * this member now has a valid lease.
    */
   granted(now: number, voter: string, round: number, slots: readonly number[]): number[] {
     const asked = this.rounds.get(round)
@@ -260,8 +265,9 @@ export class LeaseQuorum {
   }
 
   /**
-   * Computes the expiry of a lease: `stopAfterMs` after the latest time for which a majority of
-   * voters has granted a request. Returns -Infinity if there is no majority.
+   * Computes when a lease expires. The lease lasts for `stopAfterMs` from the latest time T such
+   * that a majority of the voters have granted a request sent at or after T. Returns -Infinity if
+   * no majority has granted the lease.
    */
   private grantedUntil(slot: number, grants: Map<string, number>): number {
     let until = Infinity

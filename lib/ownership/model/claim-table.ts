@@ -55,9 +55,9 @@ export class ClaimTable {
   }
 
   /**
-   * Whether `holder` may own a slot under `term`. That requires a higher term than the known claim,
-   * or exactly the known claim. The same term with a different holder means that another member has
-   * the slot.
+   * Whether `holder` may own a slot under `term`. This is true if `term` is higher than the term of
+   * the known claim, or if both the term and the holder match that claim. The same term with a
+   * different holder means that another member owns the slot.
    */
   admits(slot: number, holder: string, term: Term): boolean {
     const known = this.term(slot)
@@ -73,7 +73,8 @@ export class ClaimTable {
     assert(slot < this.slots, 'a slot of the ring', slot)
     if (term <= this.terms[slot]) return false
     const index = this.indexOf(holder)
-    // There are more holders than a ring can have members, so some of the claims must be bogus.
+    // The table of holder ids is full. A real ring cannot have this many members, so some of the
+    // claims must be invalid.
     if (index === MAX_HOLDERS) return false
     this.changes++
     this.hashes[this.partOf(slot)] ^= this.hashOf(slot)

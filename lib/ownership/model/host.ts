@@ -20,22 +20,27 @@ export interface RingView {
    * `QuorumMemberSet`.
    */
   readonly baseline: ReadonlySet<string>
-  /** Whether this member sees less than half of the baseline. */
+  /**
+   * Whether this member is in a minority, which means that it can reach fewer than half of the
+   * members in `baseline`.
+   */
   readonly minority: boolean
-  /** Like `minority`, but suspect members count as unreachable, so this becomes true sooner. */
+  /**
+   * Like `minority`, but suspect members count as unreachable, so a partition is detected sooner.
+   */
   readonly cutOff: boolean
   /** Returns the member that should own a slot according to the placement. */
   target(slot: number): string | undefined
   /**
-   * Returns the member that should take over a slot from its departed owner `gone`, or undefined if
-   * there is none at the moment.
+   * Returns the member that should take over a slot whose owner has failed or left. `gone` is the
+   * id of that owner. Returns undefined if no member should take over yet.
    */
   successor(now: number, slot: number, gone: string): string | undefined
   /** Whether a member has failed or left, so that its slots may be taken over without a handoff. */
   isGone(now: number, id: string): boolean
   /**
-   * Returns the next time at which `isGone` or `successor` changes without a membership change, or
-   * Infinity if there is no such time.
+   * Returns the next time at which the result of `isGone` or `successor` will change because a
+   * grace period expires, or Infinity if no grace period is running.
    */
   dueAt(now: number): number
   /** Whether a member has left the cluster gracefully, as opposed to having failed. */
@@ -61,7 +66,10 @@ export interface SlotWork {
    * until then.
    */
   drain(move: number, slots: readonly number[], to: string): void
-  /** Reports slots that this member now owns. `ownedBefore` lists the slots that had an owner. */
+  /**
+   * Reports slots that this member has just acquired. `ownedBefore` lists the slots among them that
+   * had a previous owner.
+   */
   acquired(
     slots: readonly number[],
     term: Term,
@@ -70,21 +78,22 @@ export interface SlotWork {
     ownedBefore?: readonly number[],
   ): void
   /**
-   * Reports that owned slots have a higher term because the voters required one. No other member
-   * has owned them.
+   * Reports that the term of some owned slots was raised because the voters required a higher term.
+   * No other member has owned these slots in the meantime.
    */
   raised(slots: readonly number[], term: Term): void
   /**
-   * Reports that owned slots have a higher term because another owner was outbid, and that owner
-   * may have changed their data. `from` is the other owner, or undefined if only its term is known.
+   * Reports that the term of some owned slots was raised to outbid a competing owner, which may
+   * have changed the slots' data. `from` is the competing owner, or undefined if only its term is
+   * known.
    */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void
   /** Reports slots that this member no longer owns. */
   released(slots: readonly HeldSlot[], reason: Reason, to: string | undefined): void
   /**
-   * Reports that slots which were released when their lease expired cannot be resumed with their
-   * old state. Either another member has owned them since (`superseded`), or this member is leaving
-   * (`leave`).
+   * Reports that slots whose lease had expired are permanently lost, so their old state cannot be
+   * reused. The reason is `superseded` if another member has owned the slots since, or `leave` if
+   * this member is leaving.
    */
   lost(slots: readonly number[], reason: Reason): void
   conflict(conflict: Conflict): void
@@ -102,8 +111,8 @@ export interface OwnershipHost {
   /** Starts persisting the voter's state, replacing the previous state. */
   persist(memory: VoterMemory): void
   /**
-   * Whether the voter's state is not yet durable. This is always false for a member that does not
-   * persist it.
+   * Whether the voter's state is still being written to disk. This is always false if the member is
+   * not configured to persist that state.
    */
   hasPendingWrite(): boolean
   /**
@@ -114,8 +123,8 @@ export interface OwnershipHost {
   /** Reports that the voter configuration has changed. This happens only in `majority` mode. */
   votersChanged(): void
   /**
-   * Reports that the ring was bootstrapped without these live members, because a majority has
-   * received nothing from them.
+   * Reports that the ring was bootstrapped without waiting for the given members. These members are
+   * alive, but a majority of the ring has received no messages from them.
    */
   bootstrappedWithout(ids: readonly string[]): void
   /** Returns the wall-clock time in milliseconds since 1970. */

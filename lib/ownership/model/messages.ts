@@ -2,9 +2,9 @@ import type { Claim } from './claim-table.js'
 import { NO_TERM, type Term } from './term.js'
 
 /**
- * Identifies one process instance of a member as `id/incarnation`, using the incarnation at
- * startup. Voters use it to distinguish a restarted member from its predecessor, which may still be
- * running.
+ * Identifies one process instance of a member, in the form `id/incarnation` with the incarnation at
+ * startup. Voters use this id to distinguish a restarted member from its previous process, which
+ * may still be running.
  */
 export type RunId = string
 
@@ -58,9 +58,10 @@ export type RingMessage =
   /** Carries ownership claims, either as gossip or in response to a digest. */
   | { readonly kind: 'claims'; readonly claims: readonly Claim[] }
   /**
-   * Carries hashes of the sender's claims: either one hash per slot range, or a single hash of all
-   * slots. The response to range hashes is the differing claims, plus a digest if `asks` is set.
-   * The response to a single hash that differs is a digest with range hashes.
+   * A digest of the sender's claims, which contains either one hash per slot range or a single hash
+   * of all slots. Given range hashes, the receiver responds with the claims that differ, and also
+   * with its own digest if `asks` is set. Given a single hash that does not match, the receiver
+   * responds with its range hashes.
    */
   | {
       readonly kind: 'digest'
@@ -80,7 +81,8 @@ export type RingMessage =
        */
       readonly silent?: readonly string[]
       /**
-       * The time on the sender's term clock, in seconds since 1970. Older versions omit this field.
+       * The current time on the clock from which the sender generates terms, in seconds since 1970.
+       * Older versions omit this field.
        */
       readonly termSeconds?: number
     }
@@ -113,8 +115,8 @@ export type RingMessage =
       readonly kind: 'flip'
       readonly move: number
       /**
-       * The `move` of the corresponding `prepare` message, whose slots may be transferred in
-       * several batches.
+       * The handoff id from the corresponding `prepare` message. It can differ from `move`, because
+       * the slots of one `prepare` may be transferred in several batches.
        */
       readonly prepared: number
       readonly slots: readonly number[]

@@ -18,17 +18,20 @@ export const NO_TERM: Term = 0n
 const ID_BITS = 20n
 const HOUR_MS = 3_600_000
 /**
- * A term restored after a restart is used only if it is at least this far below the acceptance
- * limit, to allow for clock skew between members.
+ * A safety margin for clock skew between members. A term that was restored after a restart is used
+ * only if it is at least this far below the highest term that this member accepts.
  */
 const EARLIER_MARGIN_MS = 2 * HOUR_MS
 /**
- * How far a term may be ahead of the local clock, the same limit as for incarnations. A higher term
- * indicates a wrong clock or a forged message.
+ * How far a term may be ahead of the local clock. The same limit applies to incarnations. A term
+ * beyond this limit indicates a wrong clock or a forged message.
  */
 const MAX_SKEW_MS = 24 * HOUR_MS
 const ID_MASK = (1 << 20) - 1
-/** The time part of a term has 43 bits, which lasts until the year 2248. */
+/**
+ * The limit for the timestamp in a term. The timestamp has 43 bits, which is enough until the year
+ * 2248.
+ */
 const MAX_TERM_MS = 2 ** 43
 
 /**
@@ -63,7 +66,10 @@ export class OwnershipTermGenerator {
     this.mark = BigInt(hash32String(id, 0) & ID_MASK)
   }
 
-  /** Sets the current monotonic time. Call this for every input. */
+  /**
+   * Updates the current monotonic time. Call this whenever the protocol handles a message or a
+   * timer.
+   */
   tick(now: number): void {
     this.now = now
   }
@@ -106,8 +112,8 @@ export class OwnershipTermGenerator {
   }
 
   /**
-   * Whether `term` is so close to the acceptance limit that this member could reject the terms that
-   * follow it.
+   * Whether `term` is so close to the highest term that this member accepts that subsequent terms
+   * might be rejected.
    */
   isTooHigh(term: Term): boolean {
     return termMs(term) > this.acceptedMs - HOUR_MS
@@ -119,9 +125,9 @@ export class OwnershipTermGenerator {
   }
 
   /**
-   * Sets this clock back to a peer's time if the peer is more than an hour behind, because a clock
-   * that was ahead at startup would generate terms that other members reject. Smaller differences
-   * are ignored, since network delay would otherwise slow down every clock.
+   * Sets this clock back to a peer's time if the peer is more than an hour behind. Otherwise, a
+   * clock that was ahead at startup would generate terms that other members reject. Smaller
+   * differences are ignored, because network delay makes every peer's time look slightly behind.
    */
   observePeerTime(timeMs: number): void {
     if (timeMs < this.timeMs - HOUR_MS) this.aheadMs = timeMs - this.now
