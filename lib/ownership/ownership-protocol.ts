@@ -105,14 +105,17 @@ export class OwnershipProtocol {
     return this.components.outgoing.destination(slot)
   }
 
-  /** Stops the handoffs in progress from moving these slots, which are kept and drained again. */
+  /**
+   * Restarts any handoffs of these slots that are in progress. The slots stay with this member
+   * until they have been drained again.
+   */
   restartHandoffs(slots: readonly number[]): void {
     for (const slot of slots) this.components.outgoing.restart(slot)
   }
 
   /**
-   * Handles a change of the membership or the placement. Like every input, it returns when to call
-   * `tick` next.
+   * Handles a change of the membership or the placement. Returns the time at which `tick` must be
+   * called next.
    */
   membersChanged(now: number): number {
     if (this.closed) return Infinity
@@ -155,7 +158,8 @@ export class OwnershipProtocol {
     const quietIsOver = this.components.reconciler.tryResume(now)
     const begins = this.components.claimSync.tryBootstrap(now)
     const isDue = now >= this.components.reconciler.dueAt
-    // A member can become gone just because a grace period expires, without any membership change.
+    // Cancel handoffs to departed members here too, because a member is also treated as departed
+    // when a grace period expires, which does not trigger `membersChanged`.
     if (isDue) this.components.sender.abandon(now)
     if (this.components.leases !== undefined) this.components.sender.settle(now)
     const mayTakeOver = this.components.quorum.round(now)
@@ -194,8 +198,9 @@ export class OwnershipProtocol {
   }
 
   /**
-   * Handles a report that an external store has seen `term`, for one slot or, if `slot` is omitted,
-   * for any slot. Owned slots whose term is not higher get a new term above it.
+   * Handles a report that an external store has seen the fencing token `term`. The report applies
+   * to `slot`, or to all slots if `slot` is omitted. Each affected slot that this member owns gets
+   * a new term above `term`, unless its term is already higher.
    */
   observe(now: number, term: Term, slot?: number): number {
     if (this.closed) return Infinity
@@ -215,10 +220,7 @@ export class OwnershipProtocol {
     return this.finishInput(now)
   }
 
-  /**
-   * Reports that the work for these slots of a handoff has finished, so that they can be
-   * transferred.
-   */
+  /** Reports that these slots of a handoff have no more work in flight and can be transferred. */
   drained(now: number, move: number, slots: readonly number[]): number {
     this.components.clock.tick(now)
     if (!this.closed) this.components.sender.drained(now, move, slots)
@@ -281,9 +283,10 @@ export class OwnershipProtocol {
   }
 
   /**
-   * Records an input and checks for a stall. If the process was paused for longer than
-   * `stopAfterMs`, other members may have taken its slots. With leases, the slots are released.
-   * Without leases, the member stops acting until a peer has confirmed its claims.
+   * Records that the protocol is handling a message or a timer, and checks whether the process has
+   * stalled. After a pause longer than `stopAfterMs`, other members may have taken this member's
+   * slots. If the ring uses leases, the slots are released. Otherwise, the member stops working on
+   * them until a peer has confirmed its claims.
    */
   private recordInput(now: number): void {
     this.components.clock.tick(now)
@@ -318,8 +321,8 @@ export class OwnershipProtocol {
 }
 
 /**
- * Creates the components of the protocol in dependency order, which is also the order of the
- * folders in rules.js.
+ * Creates the components of the protocol in dependency order. The layering rules in rules.js list
+ * the components' folders in the same order.
  */
 function createComponents(config: OwnershipConfig) {
   const { id, incarnation, options, now, host, work, view } = config

@@ -5,31 +5,32 @@ interface BaselineMember {
 }
 
 /**
- * The set of members against which a member decides whether it is in a minority: the live members
- * of a ring, plus the faulty members that may be on the other side of a partition.
+ * The set of members (the baseline) that a member counts when deciding whether it is in a minority.
+ * The baseline contains the live members of a ring, plus the faulty members that may be on the
+ * other side of a partition.
  *
  * A faulty member is removed only while this member can reach more than half of the baseline, so
- * the smaller side of a partition remains a minority. The member list alone does not prove that,
- * because failures are detected one at a time and an isolated member would shrink its baseline step
- * by step. Either of these conditions is accepted as proof:
+ * the smaller side of a partition remains a minority. The member list alone does not prove
+ * reachability, because failures are detected one at a time and an isolated member would shrink its
+ * baseline step by step. Either of these conditions is accepted as proof:
  *
- * - More than half of the baseline has sent a message since the failure. In a small ring, the gossip about
- *   the takeover provides these messages, so the baseline keeps up with a crash loop.
+ * - More than half of the baseline has sent a message since the failure. In a small ring, gossip
+ *   about the takeover provides these messages, so the baseline keeps up with a crash loop.
  * - `retainMs` has passed, more than half of the baseline is alive, and no member is suspect.
  */
 export class QuorumMemberSet {
   /**
-   * The ids in the baseline. The set cannot outgrow the member list, because ids that leave the
-   * list are removed.
+   * The ids of the members that count towards a quorum. The set's size is bounded, because an id is
+   * removed when it disappears from the cluster's member list.
    */
   readonly ids: Set<string> = new Set()
   /**
-   * The time at which each failure was noticed, oldest first. The value is Infinity until `prune`
-   * next runs.
+   * The time at which each member's failure was noticed, oldest first. A new entry has the value
+   * Infinity until the next call of `prune` sets its time.
    */
   private readonly diedAt = new Map<string, number>()
   /**
-   * The time of the last message from each live member. It is recorded only while the baseline
+   * The time of the last message from each live member. These times are recorded only while `ids`
    * contains a faulty member.
    */
   private readonly heardAt = new Map<string, number>()

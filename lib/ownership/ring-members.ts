@@ -19,17 +19,20 @@ export interface RingMembersOptions {
   /** Whether suspect members keep their place in the ring. */
   readonly suspectOwns: boolean
   /**
-   * A grace period in milliseconds, which applies in three cases. A slot's owner that is not yet
-   * known to have opened the ring is not treated as gone, because its claims may arrive before its
-   * metadata. The slots of a member that has left are not taken over, because the claims of their
-   * new owners may still be in flight. Finally, a successor has this long to take over a slot.
+   * A grace period in milliseconds, which applies in three cases:
+   *
+   * - A slot's owner that is not yet known to have opened the ring is not treated as gone, because
+   *   its claims may arrive before its metadata.
+   * - The slots of a member that has left are not taken over, because the claims of their new
+   *   owners may still be in flight.
+   * - A successor has this long to take over a slot.
    */
   readonly graceMs: number
 }
 
-/** How long the quorum baseline retains a faulty member, as a multiple of `graceMs`. */
+/** How long a faulty member still counts towards the quorum size, as a multiple of `graceMs`. */
 const RETAIN_GRACES = 5
-/** How long the time of an owner's departure is retained, as a multiple of `graceMs`. */
+/** How long to remember when a slot owner departed, as a multiple of `graceMs`. */
 const DEPARTURE_GRACES = 30
 
 /**
@@ -46,13 +49,15 @@ export class RingMembers implements RingView {
    */
   hash = ''
   /**
-   * Whether this member sees too few members: at most half of the voters or, in a ring without
-   * voters, less than half of the quorum baseline.
+   * Whether this member is in a minority. In a ring with voters, this means that it can reach at
+   * most half of the voters. Otherwise, it means that it can reach fewer than half of the members
+   * in `baseline`.
    */
   minority = false
   /**
-   * Like `minority`, but suspect members count as unreachable. It becomes true sooner but can be a
-   * false alarm, because suspicions from the other side still spread after a partition has healed.
+   * Like `minority`, but suspect members count as unreachable. This flag detects a partition
+   * sooner. However, it can be a false alarm, because old suspicions continue to spread after a
+   * partition has healed.
    */
   cutOff = false
   private voters: readonly (readonly string[])[] = []
@@ -63,8 +68,8 @@ export class RingMembers implements RingView {
   private readonly baselineMembers: QuorumMemberSet
   private known = new Map<string, Participant>()
   /**
-   * For each slot owner that does not participate in the ring, the time at which that was first
-   * noticed.
+   * Maps each member that has claims on slots but is not participating in the ring to the time at
+   * which its absence was first noticed.
    */
   private readonly missingSince = new Map<string, number>()
   /** For each departed slot owner, the time since which it has been treated as gone. */
@@ -88,7 +93,8 @@ export class RingMembers implements RingView {
   /** Removes the expired records of departed members. Call this periodically. */
   prune(now: number, self: string): void {
     if (this.baselineMembers.prune(now, self)) this.count()
-    // If an owner still has claims after this time, `isGone` records it again.
+    // It is safe to delete old records. If a departed owner still has claims, `isGone` creates a
+    // new record for it.
     const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs
     for (const [id, since] of this.missingSince) {
       if (since > expiredAt) break
@@ -129,8 +135,8 @@ export class RingMembers implements RingView {
   }
 
   /**
-   * Sets the voter lists, of which this member must see more than half each. Without lists, the
-   * quorum baseline is used instead.
+   * Sets the voter lists. This member is in a minority unless it can reach more than half of the
+   * voters in each list. If there are no lists, the members in `baseline` are counted instead.
    */
   setVoters(voters: readonly (readonly string[])[]): void {
     this.voters = voters
@@ -142,8 +148,9 @@ export class RingMembers implements RingView {
   }
 
   /**
-   * Returns the first replica of the departed owner `gone`. If that replica has not taken the slot
-   * within `graceMs`, returns the slot's target owner instead.
+   * Returns the member that should take over a slot from `gone`, an owner that has failed or left.
+   * This is normally the slot's first replica. If the replica has not taken the slot within
+   * `graceMs`, the slot's target owner is returned instead.
    */
   successor(now: number, slot: number, gone: string): string | undefined {
     if (this.changing) return undefined
@@ -190,7 +197,8 @@ export class RingMembers implements RingView {
   }
 
   /**
-   * A description of the live members for messages, such as `1 of 3 voters` or `2 of 5 members`.
+   * A summary of how many members are alive, such as `1 of 3 voters` or `2 of 5 members`, for use
+   * in log and error messages.
    */
   get liveSummary(): string {
     const [{ live, all }] = this.counts(isLive).toSorted((one, other) => {
@@ -230,7 +238,8 @@ function isLive(state: Participant['state']): boolean {
 }
 
 /**
- * Computes an order-independent 64-bit hash of the members by summing two 32-bit hashes of each.
+ * Computes a 64-bit hash of the members that does not depend on their order. Each member is hashed
+ * to two 32-bit values, which are summed separately.
  */
 function hashOf(members: readonly RingMember[]): string {
   let [low, high] = [0, 0]
@@ -247,7 +256,9 @@ function hashOf(members: readonly RingMember[]): string {
  */
 const MAX_TRACKED_IDS = 65_536
 
-/** Returns the time recorded for an id, first recording `now` if there is none. */
+/**
+ * Returns the time recorded for an id. If the id has no time yet, `now` is recorded and returned.
+ */
 function recordFirstTime(times: Map<string, number>, id: string, now: number): number {
   const since = times.get(id) ?? now
   times.set(id, since)

@@ -4,7 +4,10 @@
  */
 const TICKS_PER_STALL_LIMIT = 4
 
-/** Detects that the process was paused, by measuring the gap between consecutive inputs. */
+/**
+ * Detects that the process was paused, by measuring the time between consecutive inputs to the
+ * protocol (messages and timer ticks).
+ */
 export class StallDetector {
   private readonly limitMs: number
   private lastInputAt: number

@@ -34,8 +34,9 @@ export class LazyAbortSignal implements Abortable {
 }
 
 /**
- * A signal that aborts when either of two signals aborts, until `stop` is called. This replaces
- * `AbortSignal.any`, which leaks memory on a long-lived source signal with every call.
+ * A signal that aborts when either of two source signals aborts. Call `stop` to detach it from the
+ * sources. This class replaces `AbortSignal.any`, which leaks memory on every call if a source
+ * signal is long-lived.
  */
 export class CombinedAbortSignal implements Abortable {
   private readonly sources: readonly Abortable[]

@@ -11,7 +11,10 @@ export class CoalescingTimer {
   private isStopped = false
   private cancel: () => void = () => {}
 
-  /** If the job returns a promise, it is passed on to the runtime, which reports a rejection. */
+  /**
+   * If `job` returns a promise, the promise is handed to the runtime so that a rejection is
+   * reported.
+   */
   constructor(runtime: Runtime, job: () => unknown) {
     this.runtime = runtime
     this.job = job

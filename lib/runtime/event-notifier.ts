@@ -22,8 +22,8 @@ export class EventNotifier {
   private readonly baseFields: LogFields
   private readonly runtime: Pick<Runtime, 'captureContext'>
   /**
-   * The async context in which the member joined. The logger always runs in this context, so it
-   * never inherits the context of an unrelated request.
+   * The async context in which the member joined the cluster. The logger always runs in this
+   * context, so that log entries are never attributed to an unrelated request.
    */
   private readonly inJoinContext: RunInContext
   /** For each emitter, the async context in which each of its listeners was last added. */
@@ -47,8 +47,8 @@ export class EventNotifier {
   }
 
   /**
-   * Makes each listener that is later added to the emitter run in the async context in which it was
-   * added.
+   * Tracks the async context in which each new listener is added to the emitter, so that the
+   * listener can later be called in that context.
    */
   trackContexts(emitter: Emitter): void {
     const contexts = new WeakMap<object, RunInContext>()

@@ -17,8 +17,8 @@ const MAX_TIMER_MS = 2 ** 31 - 1
 const SAMPLE_INTERVAL_MS = 50
 /**
  * The event loop is considered idle if it was active for less than this time between two calls of
- * `loopDelayMs`. The activity is measured in wall time, and an idle member accumulates 10 to 30 ms
- * on a busy host.
+ * `loopDelayMs`. Activity is measured in elapsed time rather than CPU time, so on a busy host even
+ * an idle member shows 10 to 30 ms.
  */
 const IDLE_THRESHOLD_MS = 40
 /**
@@ -28,21 +28,24 @@ const IDLE_THRESHOLD_MS = 40
 const IDLE_CALLS_TO_STOP = 2
 
 /**
- * The event loop delay histogram, which is shared by the whole process and does not keep it alive.
+ * The histogram of event loop delays. It is shared by all members in the process, and does not
+ * prevent the process from exiting.
  */
 let delays: IntervalHistogram | undefined
 let idleCalls = IDLE_CALLS_TO_STOP
 let activeMs = 0
 
 /**
- * Returns the shortest machine suspension that can be detected on a platform. Most platforms report
- * their uptime only in whole seconds.
+ * Returns the shortest system sleep that can be detected on a platform, in milliseconds. Detection
+ * relies on the system uptime, which most platforms report only in whole seconds.
  */
 export function minDetectableSuspendMs(system: string): number {
   return system === 'linux' ? 100 : 1_000
 }
 
-/** Captured at import, because fake timers replace the global `Date`. */
+/**
+ * `Date.now` is captured at import time, because fake timers in tests replace the global `Date`.
+ */
 const wallMs = Date.now
 
 const clock = new SteadyClock(
@@ -78,8 +81,8 @@ export const systemRuntime: Runtime = {
       return 0
     }
     delays.enable()
-    // Sampling was off during this period, so assume that all of the work was one uninterrupted
-    // block.
+    // No delay samples were taken during this period, so assume that the event loop was blocked for
+    // the whole time that it was active.
     if (wasIdle && workedMs > 0) return Math.floor(workedMs)
     // The histogram records the time between samples, so subtract the sampling interval to get the
     // delay.

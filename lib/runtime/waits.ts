@@ -10,8 +10,8 @@ export function sleep(runtime: Runtime, ms: number): Promise<void> {
 }
 
 /**
- * Waits for `work`, but for no longer than `ms` milliseconds. A timeout is not an error, but an
- * earlier rejection of `work` is propagated.
+ * Waits for `work`, but for no longer than `ms` milliseconds. A timeout is not treated as an error.
+ * If `work` rejects before the timeout, the rejection is propagated.
  */
 export async function waitAtMost(
   runtime: Runtime,

@@ -1,7 +1,10 @@
 /** Receives a key press, as either a character or an escape sequence. */
 type KeyListener = (key: string) => void
 
-/** A command's access to its output, the keyboard and shutdown signals. */
+/**
+ * The interface through which a command writes output, reads the keyboard and receives shutdown
+ * signals.
+ */
 export interface Terminal {
   out(line: string): void
   err(line: string): void
@@ -36,8 +39,8 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
   const { stdin, stdout, stderr } = host
   const interrupt = new AbortController()
   let listens = false
-  // Treat a closed pipe, such as when `head` exits, like Ctrl-C, so that an agent leaves
-  // gracefully.
+  // If the output pipe closes (for example, when `head` exits), treat it like Ctrl-C, so that an
+  // agent leaves the cluster gracefully.
   for (const stream of [stdout, stderr]) stream.on('error', () => interrupt.abort())
   let drawn = 0
   return {
@@ -66,8 +69,8 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
         : undefined
     },
     get interrupted() {
-      // Install signal handlers lazily, so that commands that never read this property exit on a
-      // signal as usual.
+      // Install the signal handlers on first use. Commands that never read `interrupted` keep the
+      // default behaviour of exiting on a signal.
       if (!listens) listen(host, () => interrupt.abort())
       listens = true
       return interrupt.signal
@@ -76,9 +79,9 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
 }
 
 /**
- * Calls `end` for each shutdown signal. A repeated signal does not kill the process, because a host
- * that shuts down sends SIGTERM twice, and an agent that is killed while leaving loses the state of
- * its slots. Only a second Ctrl-C forces an exit.
+ * Calls `end` for each shutdown signal. Only a second Ctrl-C forces the process to exit. Other
+ * repeated signals do not, because a host may send SIGTERM twice during shutdown, and killing an
+ * agent while it is leaving would lose the state of its slots.
  */
 function listen(host: NodeJS.Process, end: () => void): void {
   // SIGBREAK is Ctrl-Break on Windows, which has no SIGTERM.

@@ -32,7 +32,10 @@ export function truncateToWidth(text: string, width: number): string {
   return end < 0 ? text : letters.slice(0, end).join('')
 }
 
-/** Shortens a name by removing its middle, because pod names differ at the end. */
+/**
+ * Shortens a name by removing characters from the middle. The end is preserved because Kubernetes
+ * pod names often differ only in their suffix.
+ */
 function truncateMiddle(name: string, width: number): string {
   if (widthOf(name) <= width) return name
   const end = Math.floor((width - 1) / 2)

@@ -78,7 +78,7 @@ export class YamlValue {
     return yaml.isMap(this.node)
   }
 
-  /** Whether nothing is written after the key. */
+  /** Whether the value is empty, as in `key:` with nothing after the colon. */
   get isEmpty(): boolean {
     return this.node === null || (yaml.isScalar(this.node) && this.node.value === null)
   }
@@ -188,7 +188,10 @@ export class YamlValue {
   }
 }
 
-/** The file that a value belongs to. It locates errors and expands variables. */
+/**
+ * The YAML file that a value comes from. It is used to report error positions and to expand
+ * variables.
+ */
 interface YamlSource {
   placeOf(offset: number): string
   refuse(offset: number, message: string): never
@@ -209,7 +212,10 @@ const NO_BREAK = 'the line contains a non-breaking space; replace it with a regu
 /** Matches the first line that contains an unclosed quote. */
 const OPEN_QUOTE = /^(?:.*?[:[,-] +)?(["'])(?:(?!\1).)*$/m
 
-/** Returns the delimiter that is missing from a quoted string or a flow collection that ends at `offset`. */
+/**
+ * Returns the missing closing delimiter if an unterminated quoted string, `[…]` list or `{…}`
+ * mapping ends at `offset`.
+ */
 function missingCloser(document: Yaml.Document, offset: number): 'quote' | ']' | '}' | undefined {
   let closer: ReturnType<typeof missingCloser>
   yaml.visit(document, {
@@ -250,9 +256,9 @@ function describeSyntaxError(
 }
 
 /**
- * Parses a YAML file. `refuse` must throw, and is called for syntax errors and for values that are
- * later found to be invalid. `variables` resolves `${NAME}` in strings. If it is omitted, no
- * substitution takes place.
+ * Parses a YAML file. `refuse` is called for syntax errors and for values that later turn out to be
+ * invalid, and it must throw. `variables` supplies the values for `${NAME}` in strings. If
+ * `variables` is omitted, strings are left unchanged.
  */
 export function readDocument(
   text: string,

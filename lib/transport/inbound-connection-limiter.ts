@@ -8,9 +8,9 @@ const MAX_INBOUND_CONNECTIONS = 1_024
 const FIRST_MESSAGE_MS = 1_000
 
 /**
- * Limits the number of inbound connections so that no single peer can occupy all of them.
- * Connections that send nothing are closed quickly, and at the limit a new connection evicts the
- * least valuable one.
+ * Limits the number of inbound connections, and prevents a single peer from using up the limit.
+ * Connections that send nothing are closed quickly. When the limit is reached, each new connection
+ * evicts the least useful existing connection.
  */
 export class InboundConnectionLimiter {
   /** The remote address of each open connection, oldest connection first. */
@@ -41,10 +41,10 @@ export class InboundConnectionLimiter {
   }
 
   /**
-   * Picks the connection to evict. In order of preference, that is one that has sent nothing, one
-   * that has sent a single message (which could be a replay), one that is idle, or any other. Ties
-   * go to the address with the most connections, and then to the connection that has been silent
-   * for longest.
+   * Picks the connection to evict. The first choice is a connection that has sent nothing, then a
+   * connection that has sent a single message (which could be a replay), then an idle connection,
+   * and finally any other. Among equal candidates, it picks the address with the most connections,
+   * and then the connection that has been silent the longest.
    */
   private pickVictim(): TcpStream {
     const counts = new Map<string, number>()

@@ -6,9 +6,9 @@ import { ReceiveQueue } from './receive-queue.js'
 import type { Stream } from './transport.js'
 
 /**
- * How long the peer has to close its side after the kernel has accepted our last write. Several
- * megabytes may still be in flight to a slow reader, and destroying the socket earlier would lose
- * them.
+ * How long to wait for the peer to close its side of the connection after the last write has been
+ * handed to the kernel. Several megabytes may still be in flight to a slow reader, and destroying
+ * the socket earlier would lose that data.
  */
 const CLOSE_MS = 5_000
 /** Idle time after which the kernel sends TCP keep-alive probes to detect a broken connection. */
@@ -17,15 +17,16 @@ const KEEP_ALIVE_MS = 60_000
 const DRAIN_MS = 30_000
 
 /**
- * Senders wait when the write buffer exceeds the first limit, and the connection is destroyed when
- * it exceeds the second.
+ * Senders wait when the write buffer exceeds `HIGH_WATER_BYTES`. The connection is destroyed when
+ * the buffer exceeds `MAX_BUFFERED_BYTES`.
  */
 const HIGH_WATER_BYTES = 1_024 * 1_024
 const MAX_BUFFERED_BYTES = 128 * 1_024 * 1_024
 /**
  * Messages sent in the same event loop turn are batched into writes of about this size, because
- * each write costs several microseconds. Larger batches are slower: with 32 KiB and 128 concurrent
- * small requests, the two sides work in turns and throughput halves (`npm run bench -- forward`).
+ * each write costs several microseconds. Larger batches are slower, because each side sits idle
+ * while the other fills a batch. With 32 KiB batches and 128 concurrent small requests, throughput
+ * halves (`npm run bench -- forward`).
  */
 const BATCH_BYTES = 8 * 1_024
 
@@ -64,8 +65,8 @@ export class TcpStream implements Stream {
       this.arrivals.end()
     })
     socket.on('close', () => this.arrivals.end())
-    // A pending `receive` resolves to undefined, because its caller has no use for the specific
-    // error.
+    // Treat a socket error as the end of the connection. A pending `receive` resolves to undefined,
+    // because callers do not need the specific error.
     socket.on('error', () => this.arrivals.end())
   }
 

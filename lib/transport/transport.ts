@@ -35,7 +35,10 @@ export interface Transport {
   close(): Promise<void>
   /** Starts dropping all traffic from addresses outside the given networks. */
   admitOnly?(networks: NetworkAllowlist): void
-  /** Registers a listener that stops the member when another process has taken this transport's address. */
+  /**
+   * Registers a listener that is called when another process has taken over this transport's
+   * address. The member then shuts down.
+   */
   onSuperseded?(listener: (reason: string) => void): void
   /**
    * The ids of the encryption keys, active key first. Only encrypting transports have this
@@ -55,8 +58,8 @@ export interface Transport {
 export class StreamRefused extends Error {}
 
 /**
- * The host did not respond to a connection attempt. This does not happen when only the process is
- * blocked, because its kernel still accepts connections.
+ * The host did not respond to a connection attempt. A blocked process does not cause this error,
+ * because the kernel still accepts connections on its behalf.
  */
 export class StreamUnanswered extends Error {}
 
@@ -68,8 +71,8 @@ export interface TransportFailures {
   /** Errors emitted by the UDP socket or the TCP server. */
   socketErrors: number
   /**
-   * Connections that were refused because too many were open in either direction, or because the
-   * transport was closed.
+   * Connections that were refused because the limit on inbound or outbound connections was reached,
+   * or because the transport was closed.
    */
   streamsRefused: number
   /**
@@ -85,9 +88,9 @@ export interface TransportFailures {
    */
   droppedKey: number
   /**
-   * Datagrams dropped as possible replays: duplicates, datagrams that arrived at least 1,024
-   * positions late, and datagrams whose timestamp differs from the local clock by more than 12
-   * hours.
+   * Datagrams that were dropped as possible replays. These include duplicates, datagrams that were
+   * overtaken by 1,024 or more newer ones, and datagrams whose timestamp differs from the local
+   * clock by more than 12 hours.
    */
   droppedReplay: number
   /** Plaintext datagrams that were dropped because their checksum was wrong or missing. */
@@ -151,8 +154,8 @@ export interface Stream {
    */
   readonly isFinished?: boolean
   /**
-   * Set by the code that serves the connection while requests depend on it. When there are too many
-   * connections, those that are not in use are closed first.
+   * Whether any requests currently depend on this connection. The code that uses the connection
+   * sets this flag. When there are too many connections, unused connections are closed first.
    */
   inUse?: boolean
   /**

@@ -32,8 +32,9 @@ const NO_DESCRIPTOR: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE'])
 /** Maximum number of parsed endpoints that are cached for sending. */
 const MAX_CACHED_ENDPOINTS = 65_536
 /**
- * Number of attempts to bind when the OS chooses the port. A port that is free for TCP may be in
- * use for UDP, or Windows may have reserved it for Hyper-V, WSL or Docker (EACCES).
+ * Maximum number of bind attempts when the OS chooses the port. Retries are needed because a port
+ * that is free for TCP may be in use for UDP, or may be reserved by Windows for Hyper-V, WSL or
+ * Docker (EACCES).
  */
 const PORT_ATTEMPTS = 16
 
@@ -42,7 +43,8 @@ export interface DatagramSocket {
   on(event: 'message', listener: (bytes: Uint8Array, from: RemoteInfo) => void): unknown
   on(event: 'error', listener: (error: Error) => void): unknown
   /**
-   * Reports the number of sends that failed after their `done` callback had already been called.
+   * Subscribes to late send failures. The listener receives the number of sends that failed after
+   * their `done` callback had already been called.
    */
   on(event: 'failed', listener: (count: number) => void): unknown
   send(
@@ -88,7 +90,7 @@ export async function bindUdp(
   }
 }
 
-/** Starts a TCP server, which rejects connections until the transport is started. */
+/** Starts a TCP server. The server rejects all connections until the transport has been started. */
 export async function openServer(
   ip: string,
   port: number,

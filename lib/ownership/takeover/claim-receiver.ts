@@ -14,8 +14,8 @@ interface ClaimReceiverDeps extends Pick<
 > {
   readonly conflicts: ClaimConflictTracker
   /**
-   * The policy for defending slots after a partition. It is undefined in modes with leases, where
-   * the lease decides.
+   * The policy that decides which owner keeps a slot after a partition heals. It is undefined if
+   * the ring uses leases, because the lease holder always keeps the slot.
    */
   readonly healPolicy: PartitionHealPolicy | undefined
   readonly claimSync: ClaimSync
@@ -46,18 +46,19 @@ export class ClaimReceiver {
     const lost = others.filter((slot) => updated.includes(slot))
     const kept = others.filter((slot) => !updated.includes(slot))
     conflicts.record(now, lost, { with: holder, theirs: term, won: false })
-    // Report a won conflict only if the holder itself sent the claim, because a third member may
-    // just be repeating stale gossip.
+    // This member keeps these slots. Report the conflict only if the competing holder sent the
+    // claim itself, because any other sender may just be repeating stale gossip.
     if (holder === from) conflicts.record(now, kept, { with: holder, theirs: term, won: true })
     ownedSlots.release(lost, 'superseded', holder)
     if (holder !== id) ownedSlots.lose(updated, 'superseded')
-    // Immediately correct a member that sent a lower claim by sending it the current one.
+    // The sender's claim is outdated, so immediately send it the current claims on these slots.
     claimSync.sendClaims(from, kept)
     reconciler.reconcile(now, updated)
   }
 
   /**
-   * Outbids another member's claim on slots that this member owns, if the heal policy allows that.
+   * Responds to a competing claim on slots that this member owns by claiming them under a higher
+   * term, if `healPolicy` allows it.
    */
   private defend(now: number, slots: readonly number[], holder: string, term: Term): void {
     const { id, view, healPolicy, ownedSlots, clock } = this.deps

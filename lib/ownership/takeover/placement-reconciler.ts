@@ -38,14 +38,17 @@ interface ReconcilerDeps extends Pick<
 interface ReconcileActions {
   /** The slots to take over, grouped by their previous holder. */
   readonly taking: Map<string | undefined, number[]>
-  /** Slots that are claimed in this member's name although it neither owns nor wants them. */
+  /**
+   * Slots whose claim names this member as the holder, although the member neither owns them nor
+   * intends to take them.
+   */
   readonly disowned: number[]
 }
 
 /**
- * Brings the actual ownership in line with the placement. It plans handoffs for owned slots that
- * belong elsewhere, and takes over slots that belong here and have no live owner, requesting a
- * lease first if the mode requires one.
+ * Brings the actual ownership in line with the computed placement. If this member owns a slot that
+ * belongs on another member, a handoff is planned. If a slot belongs on this member and has no live
+ * owner, this member takes it over, after obtaining a lease if the ring's mode requires one.
  */
 export class PlacementReconciler {
   /** The next time at which a takeover may become possible because a wait expires. */
@@ -122,8 +125,8 @@ export class PlacementReconciler {
   }
 
   /**
-   * Acquires the slots for which a lease has been granted, unless the situation has changed since
-   * the request.
+   * Acquires the slots for which a lease has been granted. A slot is skipped if this member should
+   * no longer take it, or if a higher claim has arrived since the lease was requested.
    */
   win(now: number, slots: readonly number[], term: Term, leases: LeaseManager): void {
     const { id, ownedSlots, takeoverPolicy, receiver, claims } = this.deps
@@ -174,8 +177,9 @@ export class PlacementReconciler {
     const { id, claims, clock, claimSync, leases, takeoverPolicy } = this.deps
     if (disowned.length > 0) claimSync.claim(disowned, undefined, clock.mint())
     for (const [from, slots] of taking) {
-      // If the existing claim is already in this member's name, a pending request under the same
-      // term is sufficient.
+      // A takeover normally needs a term above that of the existing claim. If the claim already
+      // names this member, a pending lease request under the same term is enough, so lower the
+      // bound by one.
       const own = from === id ? 1n : 0n
       if (leases) leases.want(slots, (slot) => claims.term(slot) - own)
       else this.acquire(now, slots, clock.mint(), from, takeoverPolicy.reasonOf(from))

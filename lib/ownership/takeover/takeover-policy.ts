@@ -37,8 +37,8 @@ export class TakeoverPolicy {
   }
 
   /**
-   * Returns the reason to report for taking over slots from `holder`, which is undefined if they
-   * had no owner.
+   * Returns the reason to report when taking over slots from `holder`. `holder` is undefined if the
+   * slots had no owner.
    */
   reasonOf(holder: string | undefined): Reason {
     if (holder === undefined || holder === this.id) return 'join'

@@ -2,14 +2,15 @@ import type { OwnershipOptions } from '../model/voters.js'
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { RingView } from '../model/host.js'
 
-/** How long a reply counts as fresh, in gossip intervals. */
+/** How long a member's reply counts towards the quorum, in gossip intervals. */
 const FRESH_INTERVALS = 10
 /**
- * The extra wait after a quorum that was slow to reply, in gossip intervals. A partition has probably just
- * healed, and the members that still look dead need time to refute that.
+ * The extra delay before a takeover if the quorum was slow to reply, in gossip intervals. A slow
+ * quorum suggests that a partition has just healed, so members that still appear dead need time to
+ * show that they are alive.
  */
 const HEAL_INTERVALS = 50
-/** How long the permission for a takeover is retained, in gossip intervals. */
+/** How long a takeover stays allowed after it has been approved, in gossip intervals. */
 const PERMIT_INTERVALS = 50
 
 /** A takeover of the slots of one dead member. */
@@ -20,9 +21,10 @@ interface Takeover {
 }
 
 /**
- * Implements the option `minorityWaitMs`: a dead member's slots are taken only after half of the baseline
- * has replied, or after the wait has expired. The member list is not sufficient evidence, because an isolated
- * member declares its first peer dead while all other peers still look alive.
+ * Implements the `minorityWaitMs` option. A dead member's slots are taken over only after at least
+ * half of the ring's members have replied, or after the wait has expired. The member list is not
+ * sufficient evidence, because an isolated member declares its first peer dead while all other
+ * peers still look alive.
  */
 export class TakeoverQuorum {
   private readonly id: string
@@ -30,8 +32,8 @@ export class TakeoverQuorum {
   private readonly options: OwnershipOptions
   private readonly claimSync: Pick<ClaimSync, 'requestDigest'>
   /**
-   * The takeovers, keyed by the id of the dead owner. There cannot be more of them than slot
-   * owners.
+   * The takeovers, keyed by the id of the dead owner. The size of the map is bounded by the number
+   * of slot owners.
    */
   private readonly takeovers = new Map<string, Takeover>()
   /** The time of each member's last reply. The map is cleared when no takeover is waiting. */
@@ -53,7 +55,10 @@ export class TakeoverQuorum {
     return [...this.takeovers.values()].some(({ isAllowed }) => !isAllowed)
   }
 
-  /** Returns whether the slots of `owner` may be taken. If not, starts to collect replies. */
+  /**
+   * Returns whether the slots of `owner` may be taken over. If they may not, this starts asking the
+   * other members for the replies that form a quorum.
+   */
   allows(now: number, owner: string | undefined): boolean {
     const { id, view, options } = this
     const { minorityWaitMs = 0 } = options
@@ -68,7 +73,10 @@ export class TakeoverQuorum {
     return false
   }
 
-  /** Cancels the takeovers of members that have returned, so that their next failure needs new replies. */
+  /**
+   * Cancels the takeover from any owner that has come back, so that a new quorum is required if
+   * that owner fails again.
+   */
   membersChanged(): void {
     for (const id of this.view.participants) this.takeovers.delete(id)
   }

@@ -38,8 +38,8 @@ export class PaxosProposer {
   }
 
   /**
-   * Returns the proposal to send now and its recipients. Starts a new ballot if the previous one
-   * has timed out.
+   * Returns the proposal to send now and the voters to send it to. Starts a new ballot if the
+   * previous ballot has timed out.
    */
   propose(
     now: number,
@@ -81,8 +81,8 @@ export class PaxosProposer {
     if (!isMajority(ids, this.votes)) return { news: false }
     if (isVote) return { chosen: this.choice, news: true }
     const isForced = this.highest.ballot > NO_TERM
-    // Wait for a majority of the proposed voters too, because no slot could have an owner without
-    // them.
+    // Also wait for a majority of the proposed voters to respond. If they are unreachable, no lease
+    // could be granted after the change.
     if (!isForced && !isMajority(desired, this.votes)) return { news: false }
     this.choice = isForced ? this.highest.next : desired
     this.votes = new Set()
