@@ -42,8 +42,8 @@ const MAX_CHECKED_MEMBERS = 16
 /** Datagram sizes to test: the default `mtuBytes`, and a size that every network delivers. */
 const [LONG, SHORT] = [1_400, 500]
 /**
- * A warning is shown if the clock skew exceeds this limit. The skew does not make members reject
- * each other's messages until it reaches a day.
+ * `gyre doctor` reports clock skew above this limit. Members do not reject each other's messages
+ * until the skew reaches a day.
  */
 const MAX_CLOCK_SKEW_MS = 60_000
 
