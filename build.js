@@ -5,7 +5,15 @@
 // pure layer compiles without the Node.js types.
 import { spawnSync } from 'node:child_process'
 import { build, buildSync } from 'esbuild'
-import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -129,6 +137,31 @@ const bundle = async () => {
   }
 }
 
+/** Matches a static or inline import of a relative path, and captures the path without its extension. */
+const RELATIVE_IMPORT = /(?:from |import[ (])['"](\.[^'"]*)\.js['"]/g
+
+/**
+ * Deletes the type declarations that no entry point imports, directly or indirectly. Users cannot reach them, and
+ * they would make the package about a tenth larger. The small utilities in lib/base are kept, because a test
+ * compiles the adapters against the declarations in dist/.
+ */
+const removeUnreachableDeclarations = () => {
+  const reachable = new Set(
+    Object.values(exports).flatMap(({ types }) => (types ? join(types) : [])),
+  )
+  // A loop over a set also visits the entries that are added during the loop.
+  for (const file of reachable) {
+    for (const [, path] of readFileSync(file, 'utf8').matchAll(RELATIVE_IMPORT)) {
+      reachable.add(join(dirname(file), `${path}.d.ts`))
+    }
+  }
+  for (const name of readdirSync('dist', { recursive: true })) {
+    const file = join('dist', name)
+    const isKept = reachable.has(file) || dirname(file) === join('dist/lib/base')
+    if (file.endsWith('.d.ts') && !isKept) rmSync(file)
+  }
+}
+
 if (process.argv.includes('--check')) {
   compile('tsconfig.json')
   compile('page')
@@ -137,6 +170,7 @@ if (process.argv.includes('--check')) {
 } else {
   rmSync('dist', { recursive: true, force: true })
   compile('tsconfig.build.json')
+  removeUnreachableDeclarations()
   await bundle()
   for (const files of ['sim/scenarios/files', 'sim/report/page']) {
     // Without a filter, Node.js uses a native copy that fails on Windows in paths such as C:\Users\é.
