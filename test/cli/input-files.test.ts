@@ -66,7 +66,10 @@ function accepts(tokenFile: string, token: string): boolean {
 const key = newKey()
 const SERVICE = 'service: { url: http://127.0.0.1:1, key: session'
 
-/** Valid files, each with its kind, its reader, its content and the expected result. */
+/**
+ * Valid input files. Each case lists the kind of file, the function that reads it, its content and
+ * the expected result.
+ */
 const RIGHT: readonly (readonly [string, (path: string) => unknown, string, unknown])[] = [
   [
     'an agent',

@@ -46,7 +46,10 @@ export function claim(
   return { word, id: Buffer.from(name), ...(accuser && { accuser: accuser >>> 0 }) }
 }
 
-/** Returns the `accuser` field for an accusation without evidence by the given member. */
+/**
+ * Returns the value of the `accuser` field when the given member accuses another member without
+ * evidence.
+ */
 export function accuser(name: string): number {
   return hash32(Buffer.from(name), 0, name.length, 0x67797265) & ~3
 }

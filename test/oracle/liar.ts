@@ -37,8 +37,8 @@ const TEXTS = ['', '\n', '\u0000', '/', '../x', 'x'.repeat(300), '__proto__', 'n
 /** Corrupts protobuf messages by changing one to three fields at any depth. */
 export class Twister {
   /**
-   * The values observed in each field. Reusing one member's valid value for another member makes a
-   * plausible lie.
+   * The values observed so far in each field. A value that is valid for one member makes a
+   * plausible forgery when it is attributed to another member.
    */
   private readonly seen = new Map<string, Value[]>()
   readonly random: () => number
@@ -105,7 +105,7 @@ export class Twister {
       try {
         return this.twist(this.pick(inside), before as Uint8Array)
       } catch {
-        // The bytes were a different message type, so try the next one.
+        // The bytes did not decode as this message type, so try the next type.
       }
     }
     if (known.length > 0 && this.below(2) === 0) return this.pick(known)
@@ -146,7 +146,7 @@ function kindOf(bytes: Uint8Array): string {
   return ring ? `${body}/ring/${ring.body}` : `${body}/${Object.keys(others).join()}`
 }
 
-/** Controls how often the transport lies. */
+/** Controls how often the transport sends corrupted messages. */
 export interface Lies {
   /** Number of corrupted or replayed datagrams that are sent along with each honest one. */
   readonly datagrams: number
@@ -161,7 +161,7 @@ export interface Lies {
 export class LyingTransport implements Transport {
   readonly endpoint: Endpoint
   readonly failures: Transport['failures']
-  /** Number of lies sent so far. */
+  /** Number of corrupted or replayed messages sent so far. */
   told = 0
   private readonly inner: Transport
   private readonly twister: Twister

@@ -25,7 +25,10 @@ const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
   return (world as unknown as { processAt(index: number): UserProcess }).processAt(index)
 }
 
-/** The honest members, together with a record of any harm that they suffered. */
+/**
+ * The honest members, together with a record of any damage that the malicious member has caused
+ * them.
+ */
 class Team {
   readonly harm: string[] = []
   readonly clusters: Cluster[] = []
@@ -60,7 +63,8 @@ class Team {
   }
 
   /**
-   * Starts recording harm. From this point, no honest member may be declared faulty or lose a slot.
+   * Starts recording damage. From this point on, no honest member may be declared faulty or lose a
+   * slot.
    */
   watch(): void {
     const { clusters, rings } = this
@@ -98,7 +102,8 @@ class Team {
   }
 
   /**
-   * Checks the conditions that must hold after the lies have stopped, and returns any violations.
+   * Checks the conditions that must hold after the malicious member has stopped corrupting
+   * messages, and returns any violations.
    */
   async judge(): Promise<string[]> {
     await this.world.sleep(10_000)

@@ -4,8 +4,8 @@ import { simulate } from '../../sim/index.js'
 import { isWhole } from '../base/rounds.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './helpers.js'
 
-// These tests cover what an owner does when a returning member has owned the same slots during a
-// partition.
+// These tests cover what an owner does when a partition heals and a member from the other side
+// claims the same slots.
 
 function owner(others: readonly string[]) {
   const outbid: Term[] = []
@@ -119,8 +119,8 @@ t.test('a member that returns from isolation takes no slots from the majority', 
 t.test(
   'a member that was isolated for a few seconds takes almost no slots from the majority',
   async (t) => {
-    // The durations range from before the isolated member declares its first peer faulty until it
-    // knows that it is in the minority.
+    // The shortest outage ends before the isolated member declares any peer faulty. The longest
+    // lasts until that member knows that it is in the minority.
     let [lost, runs] = [0, 0]
     for (const seed of isWhole ? [1, 2, 3, 4, 5] : [2]) {
       for (let cutMs = 3_600; cutMs <= 6_000; cutMs += isWhole ? 300 : 800) {
@@ -144,8 +144,8 @@ t.test(
         })
       }
     }
-    // Slots are lost only if the link returns just after the first peer is declared faulty, which
-    // averages less than one of 64 slots per outage.
+    // Slots are lost only if the link recovers just after the first peer is declared faulty. On
+    // average, an outage therefore loses fewer than one of the 64 slots.
     t.ok(lost < runs, `${lost} slots in ${runs} runs`)
   },
 )

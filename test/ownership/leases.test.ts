@@ -37,8 +37,8 @@ t.test('an owner that new voters deny immediately requests a higher term', async
   })
   leases.inherit([1], 5n, 'b/1', 1_000)
   /**
-   * Lets each voter respond. `true` grants every slot, a term denies all requests up to that term,
-   * and undefined sends no response.
+   * Delivers each voter's response. A voter mapped to `true` grants every slot, a voter mapped to a
+   * term denies all requests up to that term, and any other voter does not respond.
    */
   const poll = (now: number, answers: Record<string, true | bigint>): bigint => {
     let asked = 0n
@@ -65,8 +65,8 @@ t.test('an owner that new voters deny immediately requests a higher term', async
 })
 
 /**
- * Creates the voter `v` with the given voter list. Requests are made 2 s after its start, when it
- * is allowed to grant leases.
+ * Creates the voter `v` with the given voter list. Requests are made 2 s after the voter starts, by
+ * which time it is allowed to grant leases.
  */
 function voting(voters: readonly string[]) {
   const sent: (readonly [how: string, message: RingMessage])[] = []
@@ -89,7 +89,10 @@ function voting(voters: readonly string[]) {
   }
   const voterConfig = new VoterConfig(parts)
   const voter = new LeaseVoter({ ...parts, voterConfig }, 0)
-  /** Requests a slot as member `a`. Returns the response and whether it waited for the disk. */
+  /**
+   * Requests a slot as member `a`. Returns the response, including whether the voter waited for a
+   * disk write before sending it.
+   */
   const ask = (more: Partial<Ask> = {}, now = 2_000): (typeof sent)[number] | undefined => {
     const wants = [{ term: 5n, slots: [1] }]
     const own = { kind: 'ask', round: 1, asker: 'a/1', giver: '', wants } as const

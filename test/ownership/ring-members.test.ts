@@ -5,8 +5,8 @@ import { TakeoverPolicy } from '../../lib/ownership/takeover/takeover-policy.js'
 import { Ring } from '../../lib/ring/index.js'
 import { enrolled, rollOf } from './helpers.js'
 
-// These tests cover which members participate in a ring, when a member is gone, and who takes over
-// its slots.
+// These tests cover which members participate in a ring, when a member is considered gone, and
+// which member takes over its slots.
 
 t.test('the view reports which members participate and which are gone', async (t) => {
   const ringMembers = rollOf([

@@ -23,8 +23,8 @@ const HOUR_MS = 3_600_000
 const START_MS = 1_800_000_000_000
 
 /**
- * Creates a `OwnershipTermGenerator` with a wall clock that the test can set and a monotonic clock that the test
- * can advance.
+ * Creates an `OwnershipTermGenerator` with a wall clock that the test can set and a monotonic clock
+ * that the test can advance.
  */
 function termClock(id: string, { latestMs = 0, wrongMs = 0 } = {}) {
   let [now, setMs] = [0, wrongMs]

@@ -6,8 +6,8 @@ import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
 import { rounds } from '../base/rounds.js'
 import { deaf } from './helpers.js'
 
-// These tests change the voters over a network that delivers each message either immediately or
-// never.
+// These tests change the set of voters on a network that either delivers a message immediately or
+// drops it.
 
 const TAKE_MS = 300
 const STEP_MS = 10
@@ -142,7 +142,8 @@ t.test(
     a.want(['a', 'd', 'e'])
     all.pass(3 * TAKE_MS)
     t.same(a.voters, { epoch: 0, ids: ['a', 'b', 'c'], next: [] })
-    // Keep the new voters away for longer than the ballot in which they have already responded.
+    // Keep the new voters unreachable until the ballot to which they have already responded has
+    // expired.
     all.away.add('d').add('e')
     all.pass(TAKE_MS)
     all.away.delete('b')
@@ -219,7 +220,10 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
  * that depend on a write are delayed, and a power failure discards unfinished writes.
  */
 class Storm {
-  /** The voters that followed each epoch, as reported by the first member to learn them. */
+  /**
+   * For each epoch, the set of voters that was chosen to succeed it, as reported by the first
+   * member to learn of the decision.
+   */
   readonly decided = new Map<number, string>()
   violation: string | undefined
   private now = 0

@@ -5,8 +5,8 @@ import { joinCluster } from 'gyre'
 import { Ring } from 'gyre/ring'
 
 /**
- * Returns the first measurement without allocation, or the lowest of ten, because the JIT compiler
- * allocates intermittently.
+ * Measures the bytes allocated per lookup up to ten times, because the JIT compiler allocates
+ * intermittently. Returns the lowest measurement, and stops early if one shows no allocation.
  */
 function bytesPerCall(lookUp, keys) {
   let least = Infinity

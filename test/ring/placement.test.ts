@@ -135,7 +135,7 @@ t.test('virtual nodes wrap around the circle, and ties are broken by id', async 
   const ring = new Ring({ placement: 'vnodes', slots: 65_536, points: 1, loadBound: Infinity })
   ring.update([{ id: 'a' }, { id: 'b' }])
   const twice = new Ring({ placement: 'vnodes', points: 1_000 })
-  // With this many points, some of them share a position.
+  // With this many points on the hash ring, some points share a position.
   twice.update([
     { id: 'b', weight: 200 },
     { id: 'a', weight: 200 },

@@ -39,7 +39,8 @@ function naiveOwners(
       return { id, slot, limit, cost: cost(who, draw(who, slotHash(slot, ringSeed(seed)))) }
     })
   })
-  // Slots and members rank each other by the same costs, so the greedy matching is the stable one.
+  // Slots and members rank each other by the same costs, so a greedy algorithm produces the stable
+  // matching.
   pairs.sort((a, b) => a.cost - b.cost || (a.id < b.id ? -1 : 1) || a.slot - b.slot)
   const owners = Array<string | undefined>(slots).fill(undefined)
   const loads = new Map<string, number>()
@@ -94,8 +95,8 @@ t.test('the portable logarithm agrees with Math.log to nearly full precision', a
     if (value >= last) t.fail(`not falling at ${h}`)
     last = value
   }
-  // Also compare adjacent draws, including where the exponent changes, so that a higher draw always
-  // costs less.
+  // A higher hash value must always have a lower cost. Check adjacent values too, including those
+  // at which the exponent changes.
   for (let power = 0; power <= 32; power++) {
     for (let h = Math.max(1, 2 ** power - 20); h < Math.min(2 ** 32, 2 ** power + 20); h++) {
       if (negativeLog(h | 0) >= negativeLog((h - 1) | 0)) t.fail(`not falling at ${h}`)

@@ -26,8 +26,8 @@ const IDS = [...'abcdefghijklmnopqrst']
 const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
 
 /**
- * The journal entries that add information to the datagram and state change lines, each with its
- * transcript text.
+ * The protocol events that add information beyond the lines for datagrams and state changes. Each
+ * event maps to its text in the transcript.
  */
 const TOLD = new Map<string, string>([
   ['streams refused', 'has a host that refuses streams'],

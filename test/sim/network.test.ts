@@ -128,7 +128,7 @@ t.test('partition rules allow exactly the expected links', async (t) => {
 
 t.test('firewall rules', async (t) => {
   const [one, both] = (['one', 'both'] as const).map((ways) => ({ from: [1], to: [2], ways }))
-  /** Returns the verdicts for a datagram, a TCP segment and a SYN, in both directions. */
+  /** Returns how the network treats a datagram, a TCP segment and a SYN, in both directions. */
   const fates = (rule: Rule): number[] => {
     const kinds = [{ stream: false }, { stream: true }, { stream: true, opens: true }]
     const links = [

@@ -23,7 +23,7 @@ const { simulate } = await import(pathToFileURL(resolve(values.build, 'dist/sim/
 
 const NODES = 5
 const SLOTS = 16
-/** Enough routing keys for every member to own some of them. */
+/** Number of routing keys. It is large enough for every member to own some keys. */
 const KEYS = 24
 /** Every slot must have exactly one owner within this time. */
 const WITHIN_MS = 10_000
@@ -46,8 +46,8 @@ const OTHER_FAULTS = new Set(['HANDLER_FAILED', 'BROKEN', 'SLOTS_LEFT', 'STATE_L
 const everyone = Array.from({ length: NODES }, (_, i) => i)
 
 /**
- * Returns the broken networks by name. The seed selects the affected members. At least one member
- * in `concerned` must report the cause.
+ * Returns the network faults, keyed by name. The seed selects the affected members. For each fault,
+ * at least one of the members listed in `concerned` must report the cause.
  */
 function networksOf(seed) {
   const pairs = everyone.flatMap((a) => everyone.slice(a + 1).map((b) => [a, b]))
@@ -97,7 +97,10 @@ class Cell {
     this.mode = mode
     this.inRing = everyone.filter((i) => i !== network.outside)
     this.generation = 0
-    /** The ring of each member that has opened it, and the time at which the last member did so. */
+    /**
+     * Maps each member that has opened the ring to its ring object. The run also records when the
+     * last member opened the ring.
+     */
     this.rings = new Map()
     this.openedMs = 0
     /** The last time at which any slot had no owner or two owners. */
@@ -220,7 +223,8 @@ const titles = Object.entries(networksOf(seed)).flatMap(([name, network]) => {
   })
 })
 console.log(`      ${'network, moment, mode'.padEnd(54)}   owned  failed  with      faults`)
-// With --short, each combination of network and moment runs in only one mode, and the modes take turns.
+// With --short, each combination of network fault and start time runs in only one ring mode, and
+// the combinations rotate through the modes.
 const isInShortForm = (_, index) =>
   index % MODES.length === Math.floor(index / MODES.length) % MODES.length
 const selected = values.short ? titles.filter(isInShortForm) : titles

@@ -3,8 +3,9 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// Runs every network and moment of test/simulations/broken-networks.js in one ring mode, with the built
-// package. `npm run test:soak -- broken-networks` runs all three modes.
+// Runs test/simulations/broken-networks.js against the built package, using one ring mode for each
+// combination of network fault and start time. `npm run test:soak -- broken-networks` runs all
+// three modes.
 
 const run = promisify(execFile)
 

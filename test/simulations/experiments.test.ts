@@ -9,7 +9,8 @@ import {
 } from '../../sim/experiments/experiment.js'
 import { EXPERIMENTS, PLANTS } from '../../sim/index.js'
 
-// Only a sample of the bugs is shrunk here. test/long/negative-controls.test.ts shrinks all of them.
+// This file shrinks the failing runs of only a few injected bugs.
+// test/long/negative-controls.test.ts does so for all injected bugs.
 t.test('a small sweep detects each injected bug with the intended check', async (t) => {
   const controls = EXPERIMENTS.find(({ name }) => name === 'negative-controls')!
   const rows = await controls.measure({ ...controls.takes, shrinkEach: 60 }, 1)

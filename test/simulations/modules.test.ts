@@ -50,7 +50,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   const stray = await call(['run', module('endless'), '--seed', '5'])
   for (const listener of listeners) process.on('unhandledRejection', listener)
   t.match(stray.out.join('\n'), /FAILED test[^]*at [\d.]+ s: stray/)
-  // Use a single worker thread, which seed 6 terminates.
+  // Use a single worker thread. The simulation terminates that thread when it runs seed 6.
   const inOne = ['--jobs', '1', '--wall', '60s']
   const lost = await call(['sweep', module('endless'), '--seeds', '5..7', ...inOne])
   t.equal(lost.code, 1)

@@ -7,7 +7,7 @@ export interface Called {
   readonly drawn: string[]
 }
 
-/** Runs `gyre sim ARGS…` and keeps what it says. */
+/** Runs `gyre sim` with the given arguments and captures its output. */
 export async function call(
   args: readonly string[],
   { columns = 0, signal = new AbortController().signal } = {},

@@ -41,7 +41,7 @@ const MODES: Readonly<Record<string, (world: SimulatedWorld) => ClusterRingOptio
 }
 
 for (const [mode, optionsOf] of Object.entries(MODES)) {
-  /** Runs a test with three members whose ring has settled. */
+  /** Runs a test with three members, after every slot of their ring has an owner. */
   const withRing = (
     test: (
       world: SimulatedWorld,

@@ -4,9 +4,9 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Tests rings of real clusters on virtual time.
+// Tests rings on complete clusters that run in virtual time.
 
-/** Calls `look` once per virtual millisecond until it is stopped. */
+/** Calls `look` once per virtual millisecond until the caller stops the polling. */
 function setTimesOf(world: SimulatedWorld, look: () => void): { stop(): void } {
   const state = { over: false }
   const turn = async (): Promise<void> => {

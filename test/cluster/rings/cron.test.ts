@@ -103,7 +103,7 @@ t.test(
       t.ok(b.ring.owned.length > 0)
       const again = await Promise.all(keys.map((key) => b.shouldRun(key)))
       t.notOk(again.some(Boolean), 'its clock is behind')
-      // These runs simulate a clock on b that is ahead, so that b passed their time before it
+      // Simulate a clock on member b that is ahead. By that clock, these runs were due before b
       // opened the ring.
       const missed = keys.map((key) => key.replace('10:00:00', '10:00:01'))
       t.ok((await Promise.all(missed.map((key) => a.shouldRun(key)))).every(Boolean))
@@ -153,8 +153,8 @@ t.test(
       const owner = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
       const others = all.filter((_, i) => i !== owner)
       const asked = others.map(({ shouldRun }) => shouldRun(keyAt(3)))
-      // The owner never requests the run, as if its clock were late, so the other members contact it
-      // after two seconds.
+      // The owner never requests the run, as if its clock were behind, so the other members contact
+      // the owner after two seconds.
       await world.sleep(1_999)
       world.kill(owner)
       t.equal((await Promise.all(asked)).filter(Boolean).length, 1)

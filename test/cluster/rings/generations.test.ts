@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Cluster, ClusterRing, ClusterRingOptions, GyreError } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 
-// Tests changing the options of a running ring in a rolling deploy.
+// Tests how the options of a running ring are changed in a rolling deploy.
 
 const OLD: ClusterRingOptions = { slots: 64 }
 const NEW: ClusterRingOptions = { slots: 256, replicas: 2, loadBound: 1.1, generation: 1 }
@@ -201,7 +201,7 @@ t.test('a ring can be closed while its options are changing', async (t) => {
   const majority = { mode: 'majority', voters: ['node-0', 'node-1'] } as const
   for (const [old, next, runMs, afterMs] of [
     [OLD, NEW, 3_000, 100],
-    // Voters wait until the leases that they granted have expired.
+    // The voters wait until the leases that they granted have expired.
     [
       { ...OLD, ...majority },
       { ...NEW, ...majority, stopAfterMs: 1_000, takeAfterMs: 1_200 },

@@ -5,7 +5,8 @@ import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.
 import { countersOf } from '../../../sim/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
-// Tests slots that had a second owner and stay with the first under a higher fencing token.
+// Tests the case in which a slot temporarily had two owners, and the original owner keeps the slot
+// under a higher fencing token.
 
 /** Extracts the function `change` from a file, without types and comments. */
 function recipeOf(file: string): string {
@@ -26,8 +27,8 @@ type Recipe = (
 ) => Change
 
 /**
- * Counts the carts that lose a confirmed item when the owners follow a recipe and one is
- * partitioned three times.
+ * Runs the given update logic on the owners while one owner is partitioned three times. Returns the
+ * number of shopping carts that lost a confirmed item.
  */
 async function lostCarts(t: Test, recipe: string): Promise<number> {
   const changeOf = new Function('ring, known, read, write', `${recipe}\nreturn change`) as Recipe

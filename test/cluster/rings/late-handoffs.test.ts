@@ -4,7 +4,7 @@ import type { ClusterRing, SlotContext } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
-// Tests handoffs and workers under unusual orders of events.
+// Tests handoffs and workers when events occur in an unusual order.
 
 const VOTERS = ['node-0', 'node-1', 'node-2']
 const MAJORITY = { mode: 'majority', voters: VOTERS } as const
@@ -15,7 +15,7 @@ t.test('state is transferred even if a lease expires during the handoff', async 
     const kept = new Map<number, string>()
     const carry = (ring: ClusterRing): void => {
       ring.carry({
-        // The hook takes longer than the next owner's lease lasts.
+        // The hook is still running when the next owner's lease expires.
         release: async ({ slot }) => {
           await world.sleep(4_000)
           return Buffer.from(`${slot}`)
@@ -73,7 +73,8 @@ t.test('a cached value is reloaded if both sides of a partition had an owner', a
     const load = (): Promise<string> => Promise.resolve(`version ${state.version}`)
     const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0, ttlMs: 3_600_000 }))
     const keys = Array.from({ length: 40 }, (_, i) => `${i}`)
-    // Let the members age, because recently started members yield their slots to others.
+    // Let some time pass first, because a member that has only just started yields its slots to
+    // other members.
     await world.sleep(70_000)
     for (const key of keys) await caches[0].get(key)
     const heal = world.partition([[0, 1, 2], [3]])

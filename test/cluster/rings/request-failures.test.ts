@@ -104,7 +104,7 @@ t.test('requests on a replaced channel end when their owner is declared dead', a
     const calls = [true, false].map((idempotent) => {
       return outcomeOf(rings[0].forward('do', key, NOTHING, { idempotent, timeoutMs: 30_000 }))
     })
-    // A timeout marks the channel as silent, and the next request replaces it.
+    // A timeout marks the channel as unresponsive, so the next request opens a new channel.
     await outcomeOf(rings[0].forward('do', key, NOTHING, { timeoutMs: 100 }))
     calls.push(outcomeOf(rings[0].forward('do', key, NOTHING, { timeoutMs: 30_000 })))
     t.same(await Promise.all(calls), ['ok', 'CALL_LOST', 'ok'])
@@ -153,7 +153,8 @@ t.test('a request is not resent if its connection recovers first', async (t) => 
     })
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slow = rings[0].forward('slow', key, NOTHING, IDEMPOTENT)
-    // The owner is paused just long enough to miss the ping that is sent after one quiet second.
+    // The owner is paused just long enough to miss the ping that is sent after one second without
+    // traffic.
     await world.sleep(900)
     world.stall(1, 1_300)
     await slow

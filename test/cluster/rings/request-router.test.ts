@@ -129,7 +129,7 @@ t.test('a rolling restart of all members fails no request', async (t) => {
 })
 
 t.test('a request survives the death of its owner only if it is idempotent', async (t) => {
-  // The option of the call overrides the option of the route.
+  // An option that is passed to the call overrides the same option on the route.
   for (const [ofRoute, ofCall] of [[true], [false], [false, true], [true, false]] as const) {
     const idempotent = ofCall ?? ofRoute
     const handled: string[] = []

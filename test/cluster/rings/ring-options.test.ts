@@ -9,7 +9,7 @@ import { simulate } from '../../../sim/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Tests the options of rings in real clusters on virtual time.
+// Tests ring options on complete clusters that run in virtual time.
 
 t.test('every member can look up owners, but only members with the role own slots', async (t) => {
   await simulate({ nodes: 3, seed: 5 }, async (world) => {

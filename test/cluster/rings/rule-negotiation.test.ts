@@ -31,8 +31,8 @@ const voters = ['a', 'b', 'c']
 const leases = { acquire: () => Promise.reject(new Error('down')) }
 
 /**
- * Each case has the options, the text and wire name hash that the first release sends for them, and
- * their binary encoding.
+ * Each case lists the ring options, the text that the first release sends for those options, the
+ * hash of the ring's name on the wire, and the binary encoding of the options.
  */
 const FIXED: [ClusterRingOptions, text: string, hash: string, data: string][] = [
   [{}, 'slots 1024', '8528abe5', ''],
@@ -80,7 +80,9 @@ const first = (rules: string, next = ''): RingPart => {
   return { name: 'jobs', rules, voters: '', since: 1, leaving: false, next }
 }
 
-/** Returns members with these ring entries as a peer sees them, after encoding and decoding. */
+/**
+ * Encodes and decodes these ring entries, and returns the announcements that a peer would receive.
+ */
 function announced(parts: readonly RingPart[]): Announcement[] {
   const all = parts.map((part, i) => {
     const traits = decodeTraits(encodeTraits({ ...NO_TRAITS, rings: [part] }))

@@ -2,7 +2,7 @@ import type { SlotContext } from '../../../lib/index.js'
 import { counts, withRings } from './with-rings.js'
 import t from 'tap'
 
-// Tests runs and workers in real clusters on virtual time.
+// Tests a ring's runs and workers on complete clusters that run in virtual time.
 
 t.test('each slot has one worker at a time, which runs on its owner', async (t) => {
   await withRings(3, {}, async (world, clusters, rings) => {

@@ -5,7 +5,7 @@ import type { ClusterRingOptions, SlotContext } from '../../../lib/index.js'
 import { OwnershipTermGenerator, termMs } from '../../../lib/ownership/model/term.js'
 import { withRings } from './with-rings.js'
 
-// Tests fencing tokens after a clock was wrong.
+// Tests how fencing tokens behave after a clock has been set to the wrong time.
 
 const MINUTE_MS = 60_000
 const VOTERS = ['node-0', 'node-1', 'node-2']

@@ -210,7 +210,8 @@ t.test('the state transfer hooks for one slot never overlap', async (t) => {
       acquire: carry('acquire', 9_000),
     })
     await world.sleep(1_000)
-    // The slots are taken over, and return while their `acquire` calls are still running.
+    // Other members take over the slots, and the slots move back while their `acquire` calls are
+    // still running.
     world.stall(0, 5_000)
     await world.until(() => rings[1].owned.length === 64, 8_000)
     await world.until(() => rings[0].owned.includes(owned[0]), 8_000)

@@ -10,11 +10,15 @@ import {
 } from '../../../lib/wire/index.js'
 import { type StatefulMember, forever, withState } from './stateful-members.js'
 
-// State transfer when its calls are malformed, fail, or reach a member of an earlier release.
+// Tests state transfer when its internal calls are malformed, fail, or reach a member that runs an
+// earlier release.
 
 type Call = (to: string, topic: string, body: Uint8Array) => Promise<Uint8Array> | undefined
 
-/** Lets `replace` answer the internal calls that a member makes. Undefined lets a call through. */
+/**
+ * Intercepts a member's internal calls with `replace`. If `replace` returns undefined, the call is
+ * sent as usual.
+ */
 function intercept({ exchange }: StatefulMember, replace: Call): void {
   const { messenger } = exchange.deps
   const call = messenger.callInternal.bind(messenger)

@@ -24,7 +24,7 @@ export class StatefulMember {
     cluster.on('fault', (error) => void this.faults.push(error))
   }
 
-  /** The slots that `STATE_LOST` faults have named, in ascending order. */
+  /** The slots that were reported in `STATE_LOST` faults, in ascending order. */
   get lost(): number[] {
     const losses = this.faults.filter(({ code }) => code === 'STATE_LOST')
     return losses.flatMap(({ slots }) => slots!).toSorted((a, b) => a - b)
@@ -34,7 +34,7 @@ export class StatefulMember {
     return this.faults.map(({ message }) => message)
   }
 
-  /** The owned slots that hold the text which `fill` has written. */
+  /** The owned slots that still hold the text written by `fill`. */
   get intact(): number[] {
     return this.ring.owned.filter((slot) => this.memory.get(slot) === `state ${slot}`)
   }
@@ -60,7 +60,7 @@ export class StatefulMember {
     for (const slot of this.ring.owned) this.memory.set(slot, `state ${slot}`)
   }
 
-  /** The internal side of the state transfer. */
+  /** The ring's internal state transfer object, exposed so that tests can inspect it. */
   get exchange(): any {
     return (this.ring as any).generation.exchange
   }

@@ -3,7 +3,10 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 
 type Test = (world: SimulatedWorld, clusters: Cluster[], rings: ClusterRing[]) => Promise<void>
 
-/** Runs a test with `nodes` members that have all opened the ring, once the ring has settled. */
+/**
+ * Starts `nodes` members, opens the ring on each of them, and runs the test once the ring has
+ * settled.
+ */
 export async function withRings(
   nodes: number,
   options: ClusterRingOptions | ((index: number) => ClusterRingOptions),
@@ -22,7 +25,7 @@ export async function withRings(
   })
 }
 
-/** Returns the distinct numbers of owners that the slots have. */
+/** Counts the owners of each slot, and returns the set of distinct counts. */
 export function counts(rings: readonly ClusterRing[]): Set<number> {
   const owners = new Map<number, number>()
   for (const ring of rings) {

@@ -55,7 +55,8 @@ t.test('gossip', async (t) => {
       const [calm, stormy] = [told(false), told(true)]
       t.equal(calm.length, Math.ceil(3 * Math.log(17)))
       t.equal(stormy.length, 2 * calm.length)
-      // Count only gossip packets, because a probe may go to a member that has already received one.
+      // Count only gossip packets, because a probe may go to a member that has already received a
+      // gossip packet.
       const rounds = calm.filter(({ packet }) => packet.body === undefined).map(({ to }) => to)
       t.ok(rounds.length > 6)
       t.equal(new Set(rounds).size, rounds.length)

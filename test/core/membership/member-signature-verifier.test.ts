@@ -10,7 +10,7 @@ import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from '../rig.js'
 const { ALIVE, FAULTY, LEFT, SUSPECT, ABSENT } = core
 const NAMES = ['a', 'b', 'c', 'd']
 
-/** Creates engines with signing identities that all know each other. */
+/** Creates engines that have signing identities and already know about each other. */
 function signed(names: readonly string[] = NAMES): Map<string, Rig> {
   const rigs = new Map(
     names.map((id) => {

@@ -15,7 +15,7 @@ function learn(rig: Rig, id: string, state: core.State, incarnation = 10): void 
   rig.deadline = rig.node.learn(rig.now, [record])
 }
 
-/** Lets members with new ids join and depart, one at a time. */
+/** Makes members with new ids join and depart, one at a time. */
 function replace(rig: Rig, from: number, to: number, state: core.State): void {
   for (let n = from; n < to; n++) {
     learn(rig, podId(n), ALIVE)

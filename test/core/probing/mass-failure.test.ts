@@ -9,8 +9,8 @@ const { SUSPECT } = core
 const names = 'bcdefghijklm'.split('')
 
 /**
- * Creates a node whose peers have all exited except `b`, so that their hosts refuse connections
- * immediately.
+ * Creates a node whose peers, except `b`, have all exited. The hosts of those peers refuse
+ * connections immediately.
  */
 function amongTheDead(): Rig {
   const rig = new Rig({ protocol: core.protocolOptions('lan') }).start(...names).quiet()

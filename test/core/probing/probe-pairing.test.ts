@@ -15,8 +15,8 @@ t.test(
   async (t) => {
     const PERIOD_MS = 500
     /**
-     * Creates the pairing for member `self` of `n`. Each member has discovered the others in a
-     * different order.
+     * Creates the probe pairing for member `self` in a cluster of `n` members. Each member has
+     * discovered the others in a different order.
      */
     const pairingOf = (n: number, self: number) => {
       const directory = new MemberDirectory()

@@ -190,8 +190,8 @@ t.test('evidence', async (t) => {
   )
 
   /**
-   * Returns how soon, and with what evidence, we accuse a member whose watch connection has closed
-   * and whose host refuses new connections.
+   * Closes the crash detection connection to a member whose host refuses new connections. Returns
+   * how soon the node accuses that member, and with what evidence.
    */
   const accused = (isFinished: boolean, others: readonly string[]) => {
     const rig = new Rig().start(...others).quiet()

@@ -237,8 +237,8 @@ t.test('large membership lists are synced page by page', async (t) => {
 
 t.test('a sync is requested when a mismatch outlasts the time that gossip needs', async (t) => {
   const agreement = new ViewComparator(PROFILES.lan)
-  // With 8 members, the limit is 7 transmissions. They take 3 rounds of 100 ms, and the margin adds
-  // 2 more.
+  // With 8 members, an update is transmitted at most 7 times. That takes 3 gossip rounds of 100 ms,
+  // and the safety margin adds 2 more rounds.
   t.notOk(agreement.observe(0, 7, EIGHT, peer))
   t.notOk(agreement.observe(499, 8, EIGHT, peer))
   t.ok(agreement.observe(500, 9, EIGHT, peer))

@@ -77,7 +77,7 @@ t.test('each check reports a violation that is staged for it', async (t) => {
       void reports.push(`${check} ${observer} ${subject} ${what}`),
   }
   const running = new Map(SAFETY.map((check) => [check.name, check.start(scene)]))
-  // Feed the checks events that contradict the actual state of the simulation.
+  // Send the checks some events that contradict the actual state of the simulation.
   world.run(1_000)
   world.truth.up[2] = 0
   const silent = running.get('S20')

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { planOf, run, shippedScenarios, type Scenario } from '../../../sim/index.js'
 
-// Regression seeds in which the engine behaves as designed, but in ways that a check could mistake
-// for a violation.
+// Regression tests for seeds in which the engine behaves as designed, but a check could mistake
+// that behaviour for a violation.
 const RUNS = [
   ['a partition outlasts the tombstone', 'short-memory', [744, 990, 2291, 2585, 3144]],
   ['a replayed datagram outlasts the tombstone', 'short-memory', [224, 2635]],

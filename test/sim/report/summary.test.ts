@@ -19,7 +19,10 @@ function told(plan: Partial<Plan>): string {
 interface Happened {
   readonly plan?: Partial<Plan>
   readonly faults?: readonly Fault[]
-  /** False deaths, each as [time, observer, subject, time of correction]. */
+  /**
+   * Cases in which a live member was declared faulty, each given as [time, observer, subject, time
+   * of correction].
+   */
   readonly wrongs?: readonly (readonly [number, number, number, number])[]
   readonly held?: readonly number[]
   readonly lives?: number

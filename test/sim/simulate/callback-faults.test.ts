@@ -5,7 +5,10 @@ import type { Fault, SimulatedWorld } from '../../../sim/index.js'
 
 const EMPTY = new Uint8Array()
 
-/** Runs `main` on a single member that owns one slot, 100 ms into a fault that lasts 2 s. */
+/**
+ * Runs `main` on a single member that owns one slot. The call starts 100 ms after the beginning of
+ * a fault that lasts 2 s.
+ */
 function during<T>(
   fault: Pick<Fault, 'kind' | 'with'>,
   main: (ring: ClusterRing, world: SimulatedWorld, cluster: Cluster) => Promise<T>,

@@ -3,8 +3,8 @@ import type { StateTransferHooks, Cluster } from '../../../lib/cluster/index.js'
 import { ClusterRing } from '../../../lib/cluster/rings/cluster-ring.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../../sim/index.js'
 
-// Each test injects a bug into ClusterRing, underneath the checks' wrappers, to show that a check
-// can fail.
+// Each test proves that a check can fail, by injecting a bug into `ClusterRing` below the wrappers
+// that the checks install.
 
 const RING = { slots: 8, drainMs: 200 }
 
@@ -127,7 +127,8 @@ t.test('R23 finds connections that stay open', async (t) => {
   const leaking = run(async (world, [, second]) => {
     const guest = world.processAt(1)
     await second.leave()
-    // The peer closes a connection that stays silent, so this one is registered without a peer.
+    // A peer would close a connection on which nothing is sent, so this connection is registered
+    // without a peer.
     guest.ends.add({} as never)
   })
   await t.rejects(leaking, { message: /^R23 .*1 connections are open, expected at most 0/ })
