@@ -96,7 +96,10 @@ t.test('a request whose body has been consumed by other code cannot be forwarded
     const headers: Record<string, string> = type === undefined ? {} : { 'content-type': type }
     t.match(await ask(all[0].port, 'POST', path, 'lost', headers), { status: 500 })
   }
-  t.match(faults, [/^multipart\/form-data: something has read/, /^a body without a type: /])
+  t.match(faults, [
+    /body of type "multipart\/form-data" because other code has already read it/,
+    /body of type "unknown" because/,
+  ])
 })
 
 t.test('a parsed body is serialised again according to its content type', async (t) => {

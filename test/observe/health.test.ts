@@ -141,5 +141,5 @@ t.test('/healthz reports stuck workers without failing', async (t) => {
   ring.reportStaleToken(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
   await once(one, 'fault')
   const { get } = await observed(t, one)
-  t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers of the ring jobs/ })
+  t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers of ring "jobs"/ })
 })

@@ -217,7 +217,10 @@ t.test('the drain, weight, traits, join, debug and leave commands act on a membe
   t.match(await act('join', stranger.self.endpoint), { code: 0, out: 'done' })
   await until(() => stranger.members.length === 3)
   await stranger.leave()
-  t.match(await act('join', '127.0.0.1:1'), { code: 1, err: /does not answer \[SEED_UNREACHED\]/ })
+  t.match(await act('join', '127.0.0.1:1'), {
+    code: 1,
+    err: /did not respond; .* \[SEED_UNREACHED\]/,
+  })
   const secret = await act('join', `file:${token}`)
   t.match(secret, { code: 64, err: /file: seeds are not allowed/ })
   t.notMatch(secret.err, TOKEN)
