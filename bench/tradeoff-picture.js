@@ -19,11 +19,13 @@ const COLOURS = { 8: '#1f6fb2', 32: '#b2571f' }
 const points = new Map()
 for (const { what, measured } of rows) {
   const [, n, name, metric] =
-    /^n (\d+), (.+?): (hang detected by all, median s|pause tolerated, s)$/.exec(what) ?? []
+    /^(\d+) nodes, (.+?): (median time until all members detect a hang|longest pause tolerated) \(s\)$/.exec(
+      what,
+    ) ?? []
   if (n === undefined) continue
   const key = `${n} ${name}`
   const point = points.get(key) ?? { n: Number(n), name }
-  point[metric.startsWith('hang') ? 'seconds' : 'pause'] = Number(measured)
+  point[metric.endsWith('hang') ? 'seconds' : 'pause'] = Number(measured)
   points.set(key, point)
 }
 const x = (pause) => LEFT + (pause / 4.5) * (WIDTH - LEFT - 30)
@@ -66,7 +68,7 @@ elements.push(
     `Each point is the median of ${parameters.crashes} trials and is labelled with its suspicionMult.`,
   ),
 )
-const deaths = rows.filter(({ what }) => what.includes('false deaths at 30'))
+const deaths = rows.filter(({ what }) => what.includes('false positives at 30'))
 const falseDeaths = deaths.reduce((sum, { measured }) => sum + Number(measured), 0)
 elements.push(
   text(LEFT + 100, 58, `False verdicts at 30 % packet loss, over all settings: ${falseDeaths}`),

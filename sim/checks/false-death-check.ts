@@ -5,7 +5,7 @@ import { NodePairTable } from './node-pair-table.js'
 
 export const falseDeathCheck: Check = {
   name: 'S25',
-  says: 'a running member is never declared faulty by a member that could reach it the whole time',
+  says: 'a running member is never declared faulty by a peer that has always been able to reach it',
   frequency: 'second',
   maxNodes: 64,
   start({ world, report }) {

@@ -102,7 +102,7 @@ const SETTLE_FAILURES: Readonly<Record<SettleCondition, readonly [check: string,
   alive: ['L4', 'some running members still do not consider each other alive'],
   equal: ['L3', 'the membership views still differ'],
   quiet: ['L8', 'rumours are still being gossiped'],
-  well: ['L9', 'a local health score is still above 0'],
+  well: ['L9', 'the local health score of a node has still not returned to 0'],
   owned: ['L10', 'the members still do not agree on one owner per slot'],
 }
 
@@ -142,7 +142,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L2',
-    says: 'no running member is declared faulty in a fault-free network with at most 1 % packet loss',
+    says: 'no running member is declared faulty if packet loss is at most 1 % and there are no other faults',
     evaluate({ plan, falseDeaths }, { report }) {
       const calm =
         hasOnlyFaults(plan, 'crash', 'leave', 'join', 'meta', 'step') && isLossAtMost(plan, 0.01)
@@ -177,7 +177,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L6',
-    says: 'every member sees a graceful leave, and the leave causes no suspicion',
+    says: 'when a member leaves gracefully, all other members learn that it has left and no member is suspected',
     evaluate({ plan, world, falseSuspects }, { report }) {
       if (!hasOnlyFaults(plan, 'leave') || !isLossAtMost(plan, 0) || plan.faults.length === 0)
         return
@@ -224,12 +224,12 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L10',
-    says: 'every slot ends up with exactly one live owner, which all members know',
+    says: 'every slot ends up with exactly one live owner, and all members agree on that owner',
     evaluate: requireSettled('owned'),
   },
   {
     name: 'L11',
-    says: 'a process that resumes after a stall sends no burst of datagrams and loses no timer',
+    says: 'a process that resumes after a stall does not send a burst of datagrams or lose any timers',
     evaluate({ asleep, burst, world }, { report }) {
       for (const index of asleep) report('L11', index, -1, 'the node has stopped sending probes')
       const most = 50 * (world.protocol.fanout + world.protocol.relays + 2) + 2 * world.nodes
@@ -239,7 +239,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L13',
-    says: 'a one-way link failure does not get a member declared faulty while healthy relays exist',
+    says: 'a one-way link failure does not cause a member to be declared faulty, as long as healthy relays are available',
     evaluate({ plan, falseDeaths }, { report }) {
       const narrow = plan.faults.every((fault) => {
         return fault.kind === 'cut' && fault.from?.length === 1 && fault.to?.length === 1
@@ -257,7 +257,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
       // that of probing.
       if (plan.ring !== undefined && plan.ring.mode !== 'available') return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {
-        const figures = `each node still sends ${Math.round(restBytes)} bytes per second, but probing needs only ${Math.round(quietBytes)}`
+        const figures = `each node still sends ${Math.round(restBytes)} bytes per second, but probing needs only ${Math.round(quietBytes)} bytes per second`
         report('L14', -1, -1, figures)
       }
     },

@@ -13,7 +13,7 @@ const MAX_TRACKED_REQUESTS = 4_096
 
 export const relayCheck: Check = {
   name: 'S8',
-  says: 'an indirect probe uses distinct relays other than the prober and the target, and every ack or nack matches a request',
+  says: 'the relays of an indirect probe are distinct and include neither the prober nor the target, and every ack or nack matches a request',
   frequency: 'packet',
   start({ world, report, decoder }) {
     /** The target of each indirect probe request, keyed by requester, relay and sequence number. */
@@ -29,10 +29,15 @@ export const relayCheck: Check = {
           'S8',
           source,
           relay,
-          `requested an indirect probe of "${target}", which is the requester or the relay itself`,
+          `the node requested an indirect probe of "${target}", which is the requester or the relay itself`,
         )
       if (requests.has(key))
-        report('S8', source, relay, 'sent the same indirect probe request to one relay twice')
+        report(
+          'S8',
+          source,
+          relay,
+          'the node sent the same indirect probe request to one relay twice',
+        )
       requests.set(key, target)
       if (requests.size > MAX_TRACKED_REQUESTS)
         requests.delete(requests.keys().next().value as string)
@@ -44,7 +49,12 @@ export const relayCheck: Check = {
         const { kind, sequence } = decoder.packet
         if (kind === core.PACKET.pingReq) recordRequest(source, target, bytes)
         if (kind === core.PACKET.nack && !requests.has(`${target} ${source} ${sequence}`)) {
-          report('S8', source, target, 'sent a nack that matches no indirect probe request')
+          report(
+            'S8',
+            source,
+            target,
+            'the node sent a nack that does not match any indirect probe request',
+          )
         }
       },
       arriving({ target }) {
@@ -60,7 +70,12 @@ export const relayCheck: Check = {
         const direct = sequence === probe.directSequence && from === probe.target
         const relayed = sequence === probe.relaySequence && probe.isRelay(from)
         if (!direct && !relayed)
-          report('S8', target, from, 'an ack completed a probe to which it did not belong')
+          report(
+            'S8',
+            target,
+            from,
+            'a probe was completed by an ack that belongs to a different probe',
+          )
       },
     }
   },
@@ -68,7 +83,7 @@ export const relayCheck: Check = {
 
 export const probeFairnessCheck: Check = {
   name: 'S9',
-  says: 'with m members, at most 2m − 1 regular probes pass between two pings exchanged with the same member',
+  says: 'in a cluster of m members, each node exchanges a ping with every peer at least once every 2m − 1 protocol periods',
   frequency: 'packet',
   maxNodes: 64,
   start({ world, report, decoder }) {
@@ -148,7 +163,7 @@ function isProbeCandidate(world: CheckedWorld, source: number, other: number): b
 
 export const localHealthCheck: Check = {
   name: 'S10',
-  says: 'the local health score stays within its range, and only a tick can worsen it',
+  says: 'the local health score stays within its range, and an incoming datagram never makes the score worse',
   frequency: 'packet',
   start({ world, report }): RunningCheck {
     let before = 0
@@ -177,7 +192,7 @@ export const localHealthCheck: Check = {
 
 export const buddySystemCheck: Check = {
   name: 'S12',
-  says: 'every ping to a suspected member tells that member about the suspicion',
+  says: 'every ping to a suspected member notifies that member of the suspicion',
   frequency: 'packet',
   start({ world, report, decoder }) {
     return {
@@ -189,7 +204,12 @@ export const buddySystemCheck: Check = {
           return
         const update = decoder.updateOf(world.id(target), bytes)
         if (update === undefined || core.stateOf(update.word) !== core.SUSPECT) {
-          report('S12', source, target, 'pinged a suspected member without including the suspicion')
+          report(
+            'S12',
+            source,
+            target,
+            'the node pinged a suspected member without notifying it of the suspicion',
+          )
         }
       },
     }

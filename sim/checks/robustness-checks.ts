@@ -22,7 +22,12 @@ export const sendLimitsCheck: Check = {
       },
       sent({ source, target, length }) {
         if (length <= world.protocolOf(source).mtuBytes) return
-        report('S11', source, target, `sent a datagram of ${length} bytes, which exceeds the MTU`)
+        report(
+          'S11',
+          source,
+          target,
+          `the node sent a datagram of ${length} bytes, which exceeds the MTU`,
+        )
       },
       second() {
         if (world.nodes > 256) return
@@ -66,7 +71,7 @@ export const malformedDatagramCheck: Check = {
 
 export const amplificationCheck: Check = {
   name: 'S18',
-  says: 'the response to an unknown sender is at most three times as large as its request',
+  says: 'the response to an unknown sender is at most three times as large as the request',
   frequency: 'packet',
   start({ world, report, decoder }) {
     let unknownSender = -1
@@ -90,7 +95,7 @@ export const amplificationCheck: Check = {
             'S18',
             target,
             source,
-            `sent ${responseBytes} bytes in response to ${length} bytes from an unknown sender`,
+            `the node sent ${responseBytes} bytes in response to ${length} bytes from an unknown sender`,
           )
         }
         unknownSender = -1

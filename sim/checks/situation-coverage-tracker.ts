@@ -18,7 +18,7 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
   'refuted in time': 'a suspected member refuted the suspicion before it expired',
   'revived too late': 'a member that had been declared faulty became alive again',
   'fully confirmed': 'a suspicion received enough confirmations to reach its minimum timeout',
-  'health stretched': 'a local health score above 0 extended a probe timeout',
+  'health stretched': 'a node extended its probe timeout because its local health was degraded',
   'two accusers': 'two members suspected the same member at the same time',
   'suspicion across a heal': 'a suspicion was still open when the faults ended',
   'restart unseen': 'a process restarted before any member had declared it faulty',

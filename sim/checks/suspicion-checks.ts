@@ -7,7 +7,7 @@ import { textAt, type DatagramDecoder } from './datagram-decoder.js'
 
 export const refutationCheck: Check = {
   name: 'S5',
-  says: 'a member raises its incarnation immediately when it is accused, and never without a reason',
+  says: 'a member raises its incarnation number as soon as it learns that it is suspected or declared faulty, and never raises the number without cause',
   frequency: 'packet',
   start({ world, report, decoder }) {
     let accusedIn = -1
@@ -47,7 +47,7 @@ export const refutationCheck: Check = {
             'S5',
             target,
             target,
-            `the member was accused in incarnation ${accusedIn}, but stayed in incarnation ${incarnation} instead of refuting`,
+            `the member was suspected or declared faulty in incarnation ${accusedIn}, but stayed in incarnation ${incarnation} instead of refuting the accusation`,
           )
         }
         const raised = incarnation > core.incarnationOf(before)
@@ -56,7 +56,7 @@ export const refutationCheck: Check = {
             'S5',
             target,
             target,
-            `the member raised its incarnation to ${incarnation} although the datagram contained no update about it`,
+            `the member raised its incarnation to ${incarnation} although the datagram contained no update about that member`,
           )
         }
       },
@@ -242,7 +242,7 @@ const MAX_LATENESS_MS = 2_000
 
 export const suspicionDeadlineCheck: Check = {
   name: 'S7',
-  says: 'a suspicion ends at its deadline, the deadline never moves later, and each accuser counts once',
+  says: 'a suspicion expires at its deadline, the deadline is never postponed, and each accuser is counted only once',
   frequency: 'second',
   start({ world, report }) {
     /**

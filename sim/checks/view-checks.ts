@@ -28,7 +28,7 @@ function createStatusHistory(world: CheckedWorld): NodePairTable {
 
 export const incarnationBoundCheck: Check = {
   name: 'S1',
-  says: 'no view contains a higher incarnation than the member has ever had',
+  says: 'no membership view lists a member with a higher incarnation number than that member has ever had',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
@@ -49,7 +49,7 @@ export const incarnationBoundCheck: Check = {
 
 export const monotonicStatusCheck: Check = {
   name: 'S2',
-  says: 'a node never reverts to an older status of a member, unless it has forgotten that member',
+  says: 'a node never replaces its record of a member with an older record, unless the node has forgotten that member',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -73,7 +73,7 @@ export const monotonicStatusCheck: Check = {
 
 export const stateOrderCheck: Check = {
   name: 'S3',
-  says: 'within one incarnation, the state of a member only advances from alive to suspect, faulty and left',
+  says: 'within one incarnation, the state of a member changes only in the order alive, suspect, faulty, left',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -123,7 +123,7 @@ export const announcedIncarnationCheck: Check = {
 
 export const resurrectionCheck: Check = {
   name: 'S13',
-  says: 'a forgotten member reappears only if it is running, or through a newer or long-delayed record',
+  says: 'a member that was removed from a view reappears only if it is running, or if a newer or long-delayed update about it arrives',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)
@@ -173,7 +173,7 @@ export const resurrectionCheck: Check = {
             'S13',
             observer,
             subject,
-            `a forgotten member reappeared from a stale record (its packed incarnation and state is ${word}, and the tombstone had ${buried})`,
+            `a forgotten member reappeared from a stale record (packed incarnation and state: ${word} in the record, ${buried} in the tombstone)`,
           )
         forgotten.set(observer, subject, UNKNOWN)
       },
@@ -183,7 +183,7 @@ export const resurrectionCheck: Check = {
 
 export const leaveIsFinalCheck: Check = {
   name: 'S14',
-  says: 'a member that has left keeps that state for the rest of its incarnation',
+  says: 'a member that has left stays in the "left" state until its incarnation number changes',
   frequency: 'change',
   start({ world, report }) {
     /** For each observer and member, the incarnation in which the observer saw the member leave. */

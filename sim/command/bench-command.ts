@@ -52,7 +52,7 @@ export function bench(
   else {
     const million = (events / 1e6).toFixed(1)
     terminal.out(
-      `averaging protocol, n = 10,000: ${million} M events per CPU second (reference value for PeerSim: ${PEERSIM_EVENTS_PER_SECOND / 1e6} M)`,
+      `averaging protocol on 10,000 nodes: ${million} million events per CPU second (reference value for PeerSim: ${PEERSIM_EVENTS_PER_SECOND / 1e6} million)`,
     )
   }
   return benchExitCode(ok)
@@ -89,8 +89,8 @@ function meetsGate(workload: Workload, speed: Speed): boolean {
 /** Formats the measured speed and memory use of one workload, together with its limits. */
 export function formatWorkload(workload: Workload, speed: Speed): string[] {
   const { nodes, crashes, least, megabytes } = workload
-  const what = `n = ${nodes.toLocaleString('en')}, ${crashes} crashes, ${workload.seconds} s`
-  const each = `${speed.relative.toFixed(2)} relative to machine speed (minimum ${least})`
+  const what = `${nodes.toLocaleString('en')} nodes, ${crashes} crashes, ${workload.seconds} s`
+  const each = `${speed.relative.toFixed(2)} after adjusting for machine speed (minimum ${least})`
   const rate = `${speed.rate.toFixed(1)} virtual seconds per CPU second, ${each}`
   const memory = `${Math.round(speed.megabytes)} MB${megabytes === Infinity ? '' : ` (limit ${megabytes})`}`
   const events = `${(speed.eventsPerSecond / 1e6).toFixed(2)} M events/s`

@@ -78,7 +78,7 @@ export function ownershipLines(
   const number = (value: number): string => value.toLocaleString('en')
   const covered = complete
     ? 'search complete'
-    : `state limit reached, search complete up to ${depth} moves`
+    : `state limit reached; the search is complete only to a depth of ${depth} moves`
   return [
     'ownership: handoff of one slot in a ring with 3 voters',
     `  limits: ${steps} gossip intervals; ${lost} lost, ${doubled} duplicated and ${late} delayed datagrams`,

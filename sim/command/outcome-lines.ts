@@ -22,10 +22,10 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
   const { name, nodes, profile } = plan
   const faults = plan.faults.length === 1 ? '1 fault' : `${plan.faults.length} faults`
   return [
-    `${name}: n = ${nodes}, ${profile}, seed ${seed}, ${faults}, ${virtualMs / 1_000} s`,
+    `${name}: ${nodes} nodes, profile ${profile}, seed ${seed}, ${faults}, ${virtualMs / 1_000} s`,
     ...(outcome.preludeMs === undefined
       ? []
-      : [`  The prelude ends at ${outcome.preludeMs / 1_000} s.`]),
+      : [`  The warm-up phase (prelude) ends at ${outcome.preludeMs / 1_000} s.`]),
     ...(recorder === undefined ? [] : summaryOf(outcome, recorder)).map(
       (sentence) => `  ${sentence}`,
     ),

@@ -38,7 +38,7 @@ export async function replayCommand(
   // The token has no trace hash if the original run was terminated, for example by `--wall`.
   if (hash !== '' && outcome.hash !== hash) {
     terminal.err(
-      `gyre sim: the replay differs from the original run: its trace hash is ${outcome.hash}, but the token has ${hash}`,
+      `gyre sim: the replay differs from the original run: its trace hash is ${outcome.hash}, but the hash in the token is ${hash}`,
     )
     return EXIT.chance
   }

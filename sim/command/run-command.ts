@@ -34,7 +34,10 @@ async function runTarget(
 ): Promise<number> {
   const plan = target.planFor(seed)
   if (flags.twins && plan.module !== undefined) {
-    throw new SimError('USAGE', '--twins is for scenarios and cannot be used with a simulation')
+    throw new SimError(
+      'USAGE',
+      '--twins applies only to scenarios and cannot be used with a simulation',
+    )
   }
   const outputs = prepareOutputs(flags, target)
   const { observers } = outputs

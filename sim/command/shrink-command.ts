@@ -19,7 +19,7 @@ export async function shrinkCommand(
 ): Promise<number> {
   const { plan, seed, check, expect } = tokenFrom(text)
   if (check === '')
-    throw new SimError('USAGE', 'cannot shrink this run, because no check failed in it')
+    throw new SimError('USAGE', 'cannot shrink this run, because it passes every check')
   const small = await shrink(plan, seed, check, expect)
   const outcome = await perform(small.plan, seed, { expect })
   const { hash } = outcome

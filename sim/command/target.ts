@@ -58,7 +58,7 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
     )
   }
   if (overrides.prelude !== undefined) {
-    throw new SimError('USAGE', `--prelude is for scenarios, and ${path} is a simulation`)
+    throw new SimError('USAGE', `--prelude applies only to scenarios, but ${path} is a simulation`)
   }
   const { sizes, loss, protocol } = parseSetFlags(overrides.sets)
   const [option] = Object.keys(protocol)

@@ -151,7 +151,7 @@ export class OwnershipModel implements Model<State> {
     const term = owner && state.members[owner].heldSlots.get(0)?.term
     if (term === undefined) return undefined
     if (term < state.lastTerm)
-      return `R7: ${owner} owns the slot with term ${term}, which is lower than the earlier term ${state.lastTerm}`
+      return `R7: ${owner} owns the slot with ownership term ${term}, which is lower than the earlier term ${state.lastTerm}`
     state.lastTerm = term
     return undefined
   }

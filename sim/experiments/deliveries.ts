@@ -112,7 +112,7 @@ async function runWorkload(seed: number): Promise<MessagingWorkload> {
 
 export const deliveries: E.Experiment = {
   name: 'deliveries',
-  says: 'counts deliveries for every messaging method under partitions, duplicated packets, crashes and restarts',
+  says: 'counts how often messages are delivered with each messaging method, in the presence of partitions, duplicated packets, crashes and restarts',
   source: 'gyre',
   expected: 'no process handles a broadcast, request or reliable message twice',
   takes: { runs: 30 },
@@ -128,11 +128,11 @@ export const deliveries: E.Experiment = {
       return [
         E.atLeast(`${way}: messages handled per run`, 100, sum((one) => one.all) / runs),
         way === 'send'
-          ? E.ungated(`${way}: handled twice`, twice)
-          : E.atMost(`${way}: handled twice`, 0, twice),
+          ? E.ungated(`${way}: messages handled twice`, twice)
+          : E.atMost(`${way}: messages handled twice`, 0, twice),
       ]
     })
     const missed = workloads.reduce((sum, one) => sum + one.missed, 0) / runs
-    return [...rows, E.ungated('broadcasts that a running member missed, %', missed)]
+    return [...rows, E.ungated('broadcasts missed by a running member (%)', missed)]
   },
 }

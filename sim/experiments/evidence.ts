@@ -80,7 +80,7 @@ export const evidence: E.Experiment = {
   says: 'measures how quickly refused connections reveal a killed process, and checks for false positives',
   source: 'gyre',
   expected:
-    'with 32 nodes, every member detects a kill within 1 s (p50); firewalls and restarts cause no false deaths',
+    'with 32 nodes, every member detects a killed process within 1 s (p50); firewalls and restarts cause no false positives',
   takes: { kills: 40, minutes: 10 },
   tiny: { kills: 2, minutes: 0.2 },
   measure({ kills, minutes }, seed) {
@@ -88,28 +88,48 @@ export const evidence: E.Experiment = {
     for (const nodes of [3, 8, 32, 128]) {
       const times = killDetectionTimes(nodes, kills, 0, seed)
       const most = nodes === 32 ? 1 : Infinity
-      rows.push(E.atMost(`n ${nodes}: kill detected by all members, p50 s`, most, E.median(times)))
       rows.push(
-        E.ungated(`n ${nodes}: kill detected by all members, p99 s`, E.percentile(times, 0.99)),
+        E.atMost(
+          `${nodes} nodes: median time until all members detect a killed process (s)`,
+          most,
+          E.median(times),
+        ),
+      )
+      rows.push(
+        E.ungated(
+          `${nodes} nodes: p99 time until all members detect a killed process (s)`,
+          E.percentile(times, 0.99),
+        ),
       )
     }
     const lossy = killDetectionTimes(32, kills, 0.1, seed)
-    rows.push(E.ungated('n 32, 10 % loss: kill detected by all members, p50 s', E.median(lossy)))
+    rows.push(
+      E.ungated(
+        '32 nodes, 10 % packet loss: median time until all members detect a killed process (s)',
+        E.median(lossy),
+      ),
+    )
     for (const loss of LOSS) {
       const deaths = falseDeathsWithFirewalls(8, minutes, loss, seed)
-      rows.push(E.atMost(`n 8, ${100 * loss} % loss, firewalls: false deaths`, 0, deaths))
+      rows.push(
+        E.atMost(
+          `8 nodes with firewalls and ${100 * loss} % packet loss: false positives`,
+          0,
+          deaths,
+        ),
+      )
     }
     // A paused process behind a rejecting firewall is indistinguishable from a dead one, so these
     // rows have no limit.
     for (const pauseMs of [250, 500, 1_000]) {
       const deaths = falseDeathsWithFirewalls(8, minutes, 0, seed, pauseMs)
       rows.push(
-        E.ungated(`n 8, firewalls combined with ${pauseMs} ms pauses: false deaths`, deaths),
+        E.ungated(`8 nodes with firewalls and ${pauseMs} ms pauses: false positives`, deaths),
       )
     }
     rows.push(
       E.atMost(
-        'n 8, restarts: false deaths of the restarted process',
+        '8 nodes: times that a restarted process was wrongly declared faulty',
         0,
         falseDeathsAfterRestart(8, kills, seed),
       ),

@@ -65,10 +65,10 @@ export function crashLatency(
 
 export const latency: E.Experiment = {
   name: 'lifeguard-latency',
-  says: 'measures the time until the first and the last member detect a crash (n = 128, α = 5, β = 6, K = 3)',
+  says: 'measures how long the first member and the last member take to detect a crash (128 nodes, α = 5, β = 6, K = 3)',
   source: `${PAPER}, table 5 (12.44 s and 12.90 s, quoted from memory); theoretical model`,
   expected:
-    'median 12.40 s for the first member and 12.84 s for all; p99 ≤ 19 s; at most 2 % slower than SWIM',
+    'the median detection time is 12.40 s for the first member and 12.84 s for all members; p99 is at most 19 s; Lifeguard is at most 2 % slower than SWIM',
   takes: { crashes: 580, nodes: 128 },
   tiny: { crashes: 12, nodes: 128 },
   measure({ crashes, nodes }, seed) {
@@ -76,11 +76,11 @@ export const latency: E.Experiment = {
     const swim = crashLatency(profile, nodes, crashes, seed, SWIM)
     const ratio = E.median(full) / E.median(swim.full)
     return [
-      E.within('first detection, median s', 12.4, E.median(first), 0.05),
-      E.within('detected by all, median s', 12.84, E.median(full), 0.05),
-      E.atMost('detected by all, p99 s', 19, E.percentile(full, 0.99)),
-      E.ungated('detected by all, p99.9 s', E.percentile(full, 0.999)),
-      E.atMost('median latency, Lifeguard / SWIM', 1.02, ratio),
+      E.within('median time to first detection (s)', 12.4, E.median(first), 0.05),
+      E.within('median time until all members detect the crash (s)', 12.84, E.median(full), 0.05),
+      E.atMost('p99 time until all members detect the crash (s)', 19, E.percentile(full, 0.99)),
+      E.ungated('p99.9 time until all members detect the crash (s)', E.percentile(full, 0.999)),
+      E.atMost('ratio of median detection times (Lifeguard to SWIM)', 1.02, ratio),
       E.ungated('crashes', full.length),
     ]
   },
@@ -90,7 +90,8 @@ export const alpha: E.Experiment = {
   name: 'lifeguard-alpha',
   says: 'measures how the suspicion multiplier α affects the time until every member detects a crash',
   source: `${PAPER}, table 7`,
-  expected: 'relative to α = 5, the latency is 84.3 % with α = 4 and 56.6 % with α = 2',
+  expected:
+    'the detection time falls to 84.3 % with α = 4 and to 56.6 % with α = 2, relative to α = 5',
   takes: { crashes: 200, nodes: 128 },
   tiny: { crashes: 30, nodes: 32 },
   measure({ crashes, nodes }, seed) {
@@ -99,8 +100,8 @@ export const alpha: E.Experiment = {
     }
     const five = fullOf(5)
     return [
-      E.near('α 4, % of α 5', 84.3, (100 * fullOf(4)) / five, 3),
-      E.near('α 2, % of α 5', 56.6, (100 * fullOf(2)) / five, 3),
+      E.near('detection time with α = 4, relative to α = 5 (%)', 84.3, (100 * fullOf(4)) / five, 3),
+      E.near('detection time with α = 2, relative to α = 5 (%)', 56.6, (100 * fullOf(2)) / five, 3),
     ]
   },
 }
@@ -176,10 +177,10 @@ function sumOverGrid(
 
 export const table4: E.Experiment = {
   name: 'lifeguard-table4',
-  says: 'counts false positives (FP), and those at healthy members (FP−), while some members are intermittently blocked',
+  says: 'counts all false positives (FP) and the false positives reported by healthy members (FP−) while some members are intermittently blocked',
   source: `${PAPER}, table 4`,
   expected:
-    'relative to SWIM, Lifeguard has 1.53 % FP and 1.89 % FP−, and LHA-Suspicion has 3.00 % and 6.71 %',
+    'Lifeguard produces 1.53 % as many false positives as SWIM (1.89 % at healthy members), and LHA-Suspicion alone produces 3.00 % (6.71 %)',
   takes: { blocked: 32, seconds: 120, nodes: 128 },
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
@@ -193,16 +194,21 @@ export const table4: E.Experiment = {
     }
     return [
       E.ungated('SWIM: false positives', swim.falseDeaths),
-      E.atMost('Lifeguard: FP, % of SWIM', 2, part(lifeguard), '1.53'),
-      E.atMost('Lifeguard: FP−, % of SWIM', 5, minus(lifeguard), '1.89'),
-      E.atMost('LHA-Suspicion: FP, % of SWIM', 5, part(lha), '3.00'),
+      E.atMost('Lifeguard: false positives relative to SWIM (%)', 2, part(lifeguard), '1.53'),
+      E.atMost(
+        'Lifeguard: false positives at healthy members, relative to SWIM (%)',
+        5,
+        minus(lifeguard),
+        '1.89',
+      ),
+      E.atMost('LHA-Suspicion: false positives relative to SWIM (%)', 5, part(lha), '3.00'),
     ]
   },
 }
 
 export const table6: E.Experiment = {
   name: 'lifeguard-table6',
-  says: 'measures the network traffic of Lifeguard in the runs of lifeguard-table4',
+  says: 'measures the network traffic of Lifeguard under the same conditions as the lifeguard-table4 experiment',
   source: `${PAPER}, table 6`,
   expected: 'Lifeguard sends 110.6 % of the messages and 98.0 % of the bytes that SWIM sends',
   takes: { blocked: 32, seconds: 120, nodes: 128 },
@@ -214,18 +220,18 @@ export const table6: E.Experiment = {
     const messages = (100 * lifeguard.datagrams) / swim.datagrams
     const bytes = (100 * lifeguard.bytes) / swim.bytes
     return [
-      E.atMost('messages, % of SWIM', 120, messages, '110.6'),
-      E.atMost('bytes, % of SWIM', 115, bytes, '98.0'),
+      E.atMost('messages sent relative to SWIM (%)', 120, messages, '110.6'),
+      E.atMost('bytes sent relative to SWIM (%)', 115, bytes, '98.0'),
     ]
   },
 }
 
 export const stalls: E.Experiment = {
   name: 'lifeguard-stalls',
-  says: 'counts false positives while some of 100 members stall intermittently for 5 minutes',
+  says: 'counts false positives in a 100-member cluster in which some members stall intermittently for 5 minutes',
   source: `${PAPER}, figure 1`,
   expected:
-    'SWIM reaches about 3,300 false positives; Lifeguard has none with up to 8 stalled members',
+    'SWIM produces up to about 3,300 false positives; Lifeguard produces none with up to 8 stalled members',
   takes: { seconds: 300, nodes: 100, most: 32 },
   tiny: { seconds: 16, nodes: 32, most: 16 },
   measure({ seconds, nodes, most }, seed) {
@@ -237,8 +243,12 @@ export const stalls: E.Experiment = {
       lifeguard: runWithAnomalies(nodes, count, spans, LIFEGUARD, seed).falseDeaths,
     }))
     return runs.flatMap(({ count, swim, lifeguard }) => [
-      E.ungated(`SWIM, ${count} stalled`, swim),
-      E.atMost(`Lifeguard, ${count} stalled`, count <= 8 ? 0 : 0.4 * Math.max(swim, 1), lifeguard),
+      E.ungated(`SWIM: false positives with ${count} stalled members`, swim),
+      E.atMost(
+        `Lifeguard: false positives with ${count} stalled members`,
+        count <= 8 ? 0 : 0.4 * Math.max(swim, 1),
+        lifeguard,
+      ),
     ])
   },
 }

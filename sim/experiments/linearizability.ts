@@ -205,8 +205,8 @@ export const linearizability: E.Experiment = {
         answered += operations.filter(({ end }) => end < Infinity).length
         odd += Number(unexplained(operations, COUNTER) !== undefined)
       }
-      const name = `${kind.mode}, ${kind.fenced ? 'fenced' : 'unfenced'}, by ${kind.by}`
-      const what = `${name}: non-linearizable histories, %`
+      const name = `${kind.mode} mode, ${kind.fenced ? 'with' : 'without'} fencing, via ${kind.by}`
+      const what = `${name}: non-linearizable histories (%)`
       const percent = (100 * odd) / runs
       rows.push(kind.fenced ? E.atMost(what, 0, percent) : E.ungated(what, percent))
       rows.push(

@@ -25,10 +25,10 @@ const CRASHES = [
 
 export const crash: E.Experiment = {
   name: 'memberlist-crash',
-  says: 'compares crash detection times with memberlist’s LAN defaults and with gyre’s lan profile',
+  says: 'compares crash detection times between memberlist’s LAN defaults and gyre’s "lan" profile',
   source: 'memberlist config.go; theoretical model',
   expected:
-    'memberlist’s defaults take from 5.7 s (8 nodes) to 13.7 s (1,000 nodes); lan takes at most half as long',
+    'with memberlist’s defaults, detection takes from 5.7 s (8 nodes) to 13.7 s (1,000 nodes); with the "lan" profile, it takes at most half as long',
   takes: { crashes: 300, largest: 1_000 },
   tiny: { crashes: 30, largest: 16 },
   measure({ crashes, largest }, seed) {
@@ -39,10 +39,20 @@ export const crash: E.Experiment = {
       const stock = crashLatency(reference, nodes, count, seed)
       const lan = crashLatency('lan', nodes, count, seed)
       return [
-        E.within(`n ${nodes}: first detection, median s`, first, E.median(stock.first), 0.07),
-        E.within(`n ${nodes}: detected by all, median s`, full, E.median(stock.full), 0.07),
+        E.within(
+          `${nodes} nodes: median time to first detection (s)`,
+          first,
+          E.median(stock.first),
+          0.07,
+        ),
+        E.within(
+          `${nodes} nodes: median time until all members detect the crash (s)`,
+          full,
+          E.median(stock.full),
+          0.07,
+        ),
         E.atMost(
-          `n ${nodes}: first detection with lan, median s`,
+          `${nodes} nodes: median time to first detection with the "lan" profile (s)`,
           0.5 * E.median(stock.first),
           E.median(lan.first),
         ),
@@ -56,7 +66,7 @@ export const lossMatrix: E.Experiment = {
   says: 'counts false positives per node per hour under packet loss, with no crashes',
   source: 'theoretical model',
   expected:
-    'at 1, 5, 10, 20, 30 and 40 % loss, memberlist-lan has 0, 0.03, 1.7, 7.1, 12 and 48 (64 nodes); lan has none up to 10 %',
+    'with 64 nodes at 1, 5, 10, 20, 30 and 40 % packet loss, the "memberlist-lan" profile produces 0, 0.03, 1.7, 7.1, 12 and 48 false positives per node per hour; the "lan" profile produces none at up to 10 % loss',
   takes: { minutes: 10, largest: 128 },
   tiny: { minutes: 1, largest: 16 },
   measure({ minutes, largest }, seed) {
@@ -70,9 +80,15 @@ export const lossMatrix: E.Experiment = {
             return recorder.falseDeaths / nodes / (minutes / 60)
           }
           const [stock, lan] = [rate(reference), rate('lan')]
-          const what = `n ${nodes}, loss ${100 * loss} %`
+          const what = `${nodes} nodes, ${100 * loss} % packet loss`
           const most = loss <= 0.1 ? 0 : 0.25 * stock
-          return [E.ungated(`${what}: memberlist-lan`, stock), E.atMost(`${what}: lan`, most, lan)]
+          return [
+            E.ungated(
+              `${what}: false positives per node per hour ("memberlist-lan" profile)`,
+              stock,
+            ),
+            E.atMost(`${what}: false positives per node per hour ("lan" profile)`, most, lan),
+          ]
         })
       })
   },
@@ -93,21 +109,30 @@ export const residue: E.Experiment = {
   says: 'measures how often gossip alone, without anti-entropy, fails to deliver a rumour to every member',
   source: 'theoretical model',
   expected:
-    'at 0, 10 and 30 % loss, memberlist-lan misses 5.1, 9.6 and 26.7 % with 8 nodes, and 1.4, 3.5 and 18.4 % with 64',
+    'with the "memberlist-lan" profile at 0, 10 and 30 % packet loss, 5.1, 9.6 and 26.7 % of rumours miss a member in an 8-node cluster, and 1.4, 3.5 and 18.4 % do so in a 64-node cluster',
   takes: { rumours: 2_000, largest: 1_000 },
   tiny: { rumours: 200, largest: 8 },
   measure({ rumours, largest }, seed) {
     return RESIDUE.filter(([nodes]) => nodes <= largest).flatMap(([nodes, ...expected]) => {
       const count = Math.ceil(rumours * Math.min(1, 256 / nodes))
       return [0, 0.1, 0.3].flatMap((loss, i) => {
-        const what = `n ${nodes}, loss ${100 * loss} %`
+        const what = `${nodes} nodes, ${100 * loss} % packet loss`
         const stock = missed(reference, nodes, loss, count, seed)
         const lan = missed('lan', nodes, loss, count, seed)
         const sigma = Math.sqrt((expected[i] * (1 - expected[i])) / count)
         const off = Math.max(0.2 * expected[i], 3 * sigma, 3 / count)
         return [
-          E.near(`${what}: memberlist-lan misses`, expected[i], stock, off),
-          E.atMost(`${what}: lan misses`, loss > 0.1 ? 0.001 + 3 / count : 0, lan),
+          E.near(
+            `${what}: fraction of rumours that miss a member ("memberlist-lan" profile)`,
+            expected[i],
+            stock,
+            off,
+          ),
+          E.atMost(
+            `${what}: fraction of rumours that miss a member ("lan" profile)`,
+            loss > 0.1 ? 0.001 + 3 / count : 0,
+            lan,
+          ),
         ]
       })
     })
@@ -159,10 +184,10 @@ const DEMERS = {
 
 export const demers: E.Experiment = {
   name: 'demers-tables',
-  says: 'measures the fraction of 1,000 sites that push gossip misses (residue), and its traffic, with a counter limit k',
+  says: 'measures the traffic of push gossip among 1,000 nodes and the fraction of nodes that a rumour never reaches (the residue), for several values of the counter limit k',
   source: 'Demers et al., PODC 1987, table 1',
   expected:
-    'for k = 1 to 5, the residue is 0.18, 0.037, 0.011, 0.0036, 0.0012, and the traffic is 1.7, 3.3, 4.5, 5.6, 6.7',
+    'for k = 1 to 5, the residue is 0.18, 0.037, 0.011, 0.0036 and 0.0012, and each node sends 1.7, 3.3, 4.5, 5.6 and 6.7 messages',
   takes: { runs: 400, nodes: 1_000 },
   tiny: { runs: 60, nodes: 1_000 },
   measure({ runs, nodes }, seed) {
@@ -172,9 +197,14 @@ export const demers: E.Experiment = {
       const expected = DEMERS.feedback[k - 1]
       const sigma = E.deviation(all.map(({ residue: left }) => left)) / Math.sqrt(runs)
       return [
-        E.near(`k ${k}: residue`, expected, part, Math.max(0.1 * expected, 4 * sigma)),
+        E.near(
+          `k = ${k}: fraction of nodes not reached`,
+          expected,
+          part,
+          Math.max(0.1 * expected, 4 * sigma),
+        ),
         E.within(
-          `k ${k}: traffic`,
+          `k = ${k}: messages per node`,
           DEMERS.traffic[k - 1],
           E.mean(all.map((one) => one.traffic)),
           0.1,

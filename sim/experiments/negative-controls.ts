@@ -46,10 +46,10 @@ const MAX_SHRUNK_NODES = 8
 
 export const negativeControls: E.Experiment = {
   name: 'negative-controls',
-  says: 'injects known bugs, and verifies that the checks detect each one and that its failing run shrinks',
+  says: 'injects known bugs, and verifies that the checks detect each bug and that each failing run can be reduced to a small example',
   source: 'gyre',
   expected:
-    'a small sweep finds every bug, and at least 90 % of the runs shrink to ≤ 5 faults and ≤ 8 nodes',
+    'every bug is found within a few seeds, and at least 90 % of the failing runs can be reduced to at most 5 faults and 8 nodes',
   takes: { seeds: 20, plants: PLANTS.length, shrinkEach: 1 },
   tiny: { seeds: 5, plants: 2 },
   async measure({ seeds, plants, shrinkEach }) {
@@ -77,7 +77,12 @@ export const negativeControls: E.Experiment = {
             : `${small.plan.faults.length} faults, ${small.plan.nodes} nodes`,
         ok: found !== undefined,
       })),
-      E.near('shrunk to ≤ 5 faults, ≤ 8 nodes, %', 100, (100 * little.length) / shrunk.length, 10),
+      E.near(
+        'failing runs reduced to at most 5 faults and 8 nodes (%)',
+        100,
+        (100 * little.length) / shrunk.length,
+        10,
+      ),
     ]
   },
 }

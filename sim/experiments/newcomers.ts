@@ -16,15 +16,22 @@ export const newcomers: E.Experiment = {
   source:
     'SWIM, DSN 2002, §4.3 (round-robin probing, with new members inserted at a random position)',
   expected:
-    'a new member is suspected no later than an established one, with both lan and memberlist-lan',
+    'after a crash, a new member is suspected as quickly as an established member, with both the "lan" and "memberlist-lan" profiles',
   takes: { nodes: 32, crashes: 100 },
   tiny: { nodes: 8, crashes: 12 },
   measure({ nodes, crashes }, seed) {
     return (['lan', 'memberlist-lan'] as const).flatMap((profile) => {
       const { young, old } = suspicionDelays(profile, nodes, crashes, seed)
       return [
-        E.ungated(`${profile}: established member suspected, mean s`, E.mean(old)),
-        E.atMost(`${profile}: new member suspected, mean s`, 1.1 * E.mean(old), E.mean(young)),
+        E.ungated(
+          `${profile}: mean time until a crashed established member is suspected (s)`,
+          E.mean(old),
+        ),
+        E.atMost(
+          `${profile}: mean time until a crashed new member is suspected (s)`,
+          1.1 * E.mean(old),
+          E.mean(young),
+        ),
       ]
     })
   },

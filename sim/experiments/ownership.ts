@@ -32,7 +32,7 @@ export const failover: E.Experiment = {
   says: 'measures how long slots have no owner, or two owners, after their owner dies',
   source: 'gyre',
   expected:
-    'unowned for at most 1 s (p50) and 2 s (p99) after a kill, or 3.5 s and 5.5 s after a host failure; never two owners',
+    'a slot has no owner for at most 1 s (p50) and 2 s (p99) after a process is killed, or 3.5 s and 5.5 s after a host fails; no slot ever has two owners',
   takes: { crashes: 40, largest: 64 },
   tiny: { crashes: 3, largest: 8 },
   measure({ crashes, largest }, seed) {
@@ -48,17 +48,17 @@ export const failover: E.Experiment = {
           const unowned = all.flatMap((one) => one.unowned)
           return [
             E.atMost(
-              `${name} failure, n ${nodes}: unowned, p50 s`,
+              `${name} failure, ${nodes} nodes: median time without an owner (s)`,
               usual,
               E.percentile(unowned, 0.5),
             ),
             E.atMost(
-              `${name} failure, n ${nodes}: unowned, p99 s`,
+              `${name} failure, ${nodes} nodes: p99 time without an owner (s)`,
               longest,
               E.percentile(unowned, 0.99),
             ),
             E.atMost(
-              `${name} failure, n ${nodes}: two owners, slot-seconds`,
+              `${name} failure, ${nodes} nodes: time with two owners, summed over all slots (s)`,
               0,
               E.mean(all.map((one) => one.dual)),
             ),
@@ -94,10 +94,10 @@ function failoverOf(
 
 export const fencing: E.Experiment = {
   name: 'fencing',
-  says: 'in majority mode, an owner pauses between its ownership check and its write',
+  says: 'counts stale writes in "majority" mode when an owner pauses between checking its ownership and writing',
   source: 'Kleppmann 2016, How to do distributed locking',
   expected:
-    'a short pause causes no stale writes; a long pause does, and fencing rejects all of them',
+    'a short pause causes no stale writes; a long pause causes stale writes, but fencing rejects all of them',
   takes: { runs: 30 },
   tiny: { runs: 2 },
   measure({ runs }, seed) {

@@ -98,15 +98,23 @@ export const partitionFamily: E.Experiment = {
         const healsWithin = reconnectMs / 1_000 + 2
         const long = longCut(nodes, minutes, seed)
         return [
-          E.atMost(`n ${nodes}: recovery from a ${minutes} min split, s`, healsWithin, long),
           E.atMost(
-            `n ${nodes}: safety violations in ${turn} runs`,
+            `${nodes} nodes: time to recover from a ${minutes}-minute partition (s)`,
+            healsWithin,
+            long,
+          ),
+          E.atMost(
+            `${nodes} nodes: safety violations in ${turn} runs`,
             0,
             unsafe.length,
             unsafe.join(' '),
           ),
-          E.atMost(`n ${nodes}: liveness violations`, 0, stuck.length, stuck.join(' ')),
-          E.atMost(`n ${nodes}: longest recovery, s`, healsWithin, Math.max(...heals) / 1_000),
+          E.atMost(`${nodes} nodes: liveness violations`, 0, stuck.length, stuck.join(' ')),
+          E.atMost(
+            `${nodes} nodes: longest recovery time (s)`,
+            healsWithin,
+            Math.max(...heals) / 1_000,
+          ),
         ]
       })
   },

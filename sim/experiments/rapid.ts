@@ -14,7 +14,7 @@ export const bootstrap: E.Experiment = {
   says: 'measures how long the cluster takes to converge when all members join through one seed simultaneously',
   source: `${PAPER}, §7.1`,
   expected:
-    'with 2,000 nodes, gyre takes at most 10 s; the paper reports 95 s for memberlist (1,858 view sizes) and 52 s for Rapid (4)',
+    'with 2,000 nodes, gyre converges within 10 s; the paper reports 95 s for memberlist (with 1,858 distinct view sizes) and 52 s for Rapid (with 4)',
   takes: { largest: 2_000 },
   tiny: { largest: 50 },
   measure({ largest }, seed) {
@@ -37,8 +37,8 @@ export const bootstrap: E.Experiment = {
         for (let at = 0; at < 600 && !all(); at++) world.run(100)
         const seconds = E.onlyIf(all(), world.now / 1_000 - 10)
         return [
-          E.atMost(`N ${nodes}: time to converge, s`, 10, seconds),
-          E.ungated(`N ${nodes}: distinct view sizes`, sizes.size),
+          E.atMost(`${nodes} nodes: time to converge (s)`, 10, seconds),
+          E.ungated(`${nodes} nodes: number of distinct cluster sizes observed`, sizes.size),
         ]
       })
   },
@@ -54,9 +54,9 @@ export const crash: E.Experiment = {
   measure({ nodes, crashes }, seed) {
     const { world, falseDeaths, seconds } = crashAtOnce(nodes, crashes, seed)
     return [
-      E.atMost(`time until every survivor sees ${nodes - crashes} members, s`, 15, seconds),
+      E.atMost(`time until every survivor sees ${nodes - crashes} members (s)`, 15, seconds),
       E.atMost('healthy members declared dead', 0, falseDeaths),
-      E.ungated('views equal', Number(world.viewsEqual())),
+      E.ungated('all membership views agree (1 = yes)', Number(world.viewsEqual())),
     ]
   },
 }
@@ -75,10 +75,10 @@ function crashAtOnce(nodes: number, crashes: number, seed: number) {
 
 export const bandwidth: E.Experiment = {
   name: 'rapid-bandwidth',
-  says: 'measures the KB/s that each member sends with a 1 s probe period, when idle and when 10 of 1,000 members crash',
+  says: 'measures the outgoing bandwidth of each member with a 1 s probe period, both when the cluster is idle and when 10 of 1,000 members crash',
   source: `${PAPER}, table 2`,
   expected:
-    'gyre sends at most 0.2 when idle and 8 at peak; the paper reports mean 0.54/0.64, p99 5.6/6.4 and max 7.4/8.0 for memberlist',
+    'gyre sends at most 0.2 KB/s when idle and 8 KB/s at peak; for memberlist, the paper reports 0.54/0.64 KB/s (mean), 5.6/6.4 KB/s (p99) and 7.4/8.0 KB/s (maximum)',
   takes: { nodes: 1_000, seconds: 60 },
   tiny: { nodes: 50, seconds: 10 },
   measure({ nodes, seconds }, seed) {
@@ -92,10 +92,10 @@ export const bandwidth: E.Experiment = {
     const extra = (E.mean(busy) - E.mean(quiet)) * seconds
     const hourly = E.mean(quiet) + (extra / events) * (nodes / 3_600)
     return [
-      E.atMost('idle, mean KB/s sent', 0.2, E.mean(quiet)),
-      E.atMost('one event per node per hour, mean KB/s', 0.3, hourly),
-      E.ungated('crashes, p99 KB/s', E.percentile(busy, 0.99)),
-      E.atMost('crashes, max KB/s', 8, Math.max(...busy)),
+      E.atMost('mean bandwidth when idle (KB/s)', 0.2, E.mean(quiet)),
+      E.atMost('mean bandwidth with one membership change per node per hour (KB/s)', 0.3, hourly),
+      E.ungated('p99 bandwidth after the crashes (KB/s)', E.percentile(busy, 0.99)),
+      E.atMost('peak bandwidth after the crashes (KB/s)', 8, Math.max(...busy)),
     ]
   },
 }
@@ -118,10 +118,10 @@ function rates(world: World, seconds: number): number[] {
 
 export const flipFlop: E.Experiment = {
   name: 'rapid-flip-flop',
-  says: 'checks whether views flap when 10 of 1,000 members receive no packets for 20 s out of every 40 s',
+  says: 'checks whether membership views flap when 10 of 1,000 members receive no packets for 20 s out of every 40 s',
   source: `${PAPER}, §7.2`,
   expected:
-    'gyre damps the flapping and removes no healthy member; in the paper, memberlist oscillates between 991 and 1,000',
+    'gyre damps the flapping and removes no healthy member; in the paper, memberlist oscillates between 991 and 1,000 members',
   // Changes in the first `settling` minutes are not counted, because flap damping needs time to
   // take effect.
   takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
@@ -150,7 +150,11 @@ export const flipFlop: E.Experiment = {
     const each = late / faulty / ((minutes - settling) / 5)
     return [
       E.atMost('healthy members removed', 0, recorder.falseDeathsSeenByHealthy),
-      E.atMost('view changes per faulty member per 5 minutes, after settling', 1, each),
+      E.atMost(
+        'membership changes per faulty member in 5 minutes, once the cluster has settled',
+        1,
+        each,
+      ),
     ]
   },
 }

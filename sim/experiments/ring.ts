@@ -18,9 +18,9 @@ function shares(ring: Ring): number[] {
 export const balance: E.Experiment = {
   name: 'ring-balance',
   says: 'measures how evenly slots are distributed across members, with and without the load bound',
-  source: 'theoretical model: relative deviation √((n−1)/(nV+1))',
+  source: 'theoretical model: relative deviation √((n−1)/(nV+1)) for n members with V slots each',
   expected:
-    'without the bound, the deviation matches the formula for V slots per member; with it, no member exceeds 1.25 times its share, rounded up',
+    'without the load bound, the deviation in load matches the theoretical model; with the bound, no member owns more than 1.25 times its fair share of slots, rounded up',
   takes: { trials: 20, largest: 1_000 },
   tiny: { trials: 2, largest: 10 },
   measure({ trials, largest }, seed) {
@@ -43,13 +43,13 @@ export const balance: E.Experiment = {
         const spread = (3 * expected) / Math.sqrt(2 * nodes * trials)
         return [
           E.near(
-            `n ${nodes}, V ${part.toFixed(1)}: deviation`,
+            `${nodes} nodes, ${part.toFixed(1)} slots per node: relative standard deviation of the load`,
             expected,
             E.mean(spreads),
             spread + 0.05 * expected,
           ),
           E.atMost(
-            `n ${nodes}, V ${part.toFixed(1)}: bounded, max share`,
+            `${nodes} nodes, ${part.toFixed(1)} slots per node: ratio of maximum to mean load with the load bound`,
             Math.ceil(1.25 * part) / part,
             greatest,
           ),
@@ -61,10 +61,10 @@ export const balance: E.Experiment = {
 
 export const bound: E.Experiment = {
   name: 'ring-bound',
-  says: 'measures the cost of the load bound c: slots that are not on their preferred member, and extra moves',
+  says: 'measures how many slots the load bound displaces from their preferred member, and how many extra slot moves the bound causes',
   source: 'theoretical model',
   expected:
-    'with c = 1.25, 0.15 % of the slots are displaced, and there are at most 2 % extra moves',
+    'a load bound of 1.25 displaces 0.15 % of the slots and causes at most 2 % more slot moves',
   takes: { nodes: 100, slots: 65_536, leaves: 10 },
   tiny: { nodes: 20, slots: 4_096, leaves: 3 },
   measure({ nodes, slots, leaves }, seed) {
@@ -88,13 +88,25 @@ export const bound: E.Experiment = {
       }
       const cap = Math.ceil((loadBound * slots) / (nodes - leaves))
       return [
-        E.atMost(`c ${loadBound}: most slots on one member`, cap, Math.max(...shares(ring))),
+        E.atMost(
+          `load bound ${loadBound}: maximum number of slots on one member`,
+          cap,
+          Math.max(...shares(ring)),
+        ),
         loadBound === 1.25
-          ? E.atMost(`c ${loadBound}: displaced slots, %`, 0.165, 100 * off, '0.15')
-          : E.ungated(`c ${loadBound}: displaced slots, %`, 100 * off),
+          ? E.atMost(`load bound ${loadBound}: displaced slots (%)`, 0.165, 100 * off, '0.15')
+          : E.ungated(`load bound ${loadBound}: displaced slots (%)`, 100 * off),
         loadBound === 1.25
-          ? E.atMost(`c ${loadBound}: extra moves, fraction`, 0.022, moved / owed - 1, '.02')
-          : E.ungated(`c ${loadBound}: extra moves, fraction`, moved / owed - 1),
+          ? E.atMost(
+              `load bound ${loadBound}: extra slot moves as a fraction of the necessary moves`,
+              0.022,
+              moved / owed - 1,
+              '.02',
+            )
+          : E.ungated(
+              `load bound ${loadBound}: extra slot moves as a fraction of the necessary moves`,
+              moved / owed - 1,
+            ),
       ]
     })
   },
@@ -104,7 +116,7 @@ export const order: E.Experiment = {
   name: 'ring-order',
   says: 'checks that slot placement does not depend on the order of joins and leaves',
   source: 'gyre',
-  expected: 'every order produces the same placement',
+  expected: 'every order of joins and leaves produces the same slot placement',
   takes: { orders: 1_000 },
   tiny: { orders: 30 },
   measure({ orders }, seed) {

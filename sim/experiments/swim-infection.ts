@@ -12,7 +12,7 @@ export const infection: E.Experiment = {
   says: 'measures how many protocol periods a piggybacked rumour needs to reach every member (λ = 3)',
   source: `${PAPER}, §5, figure 4; theoretical model`,
   expected:
-    'from 2.31 periods with 8 members to 4.98 with 128, 6.56 with 1,000 and 8.26 with 10,000',
+    'a rumour needs 2.31 protocol periods with 8 members, 4.98 with 128, 6.56 with 1,000 and 8.26 with 10,000',
   takes: { rumours: 1_000, largest: 10_000 },
   tiny: { rumours: 100, largest: 32 },
   measure({ rumours, largest }, seed) {
@@ -33,8 +33,13 @@ export const infection: E.Experiment = {
         const count = Math.min(rumours, most)
         const { periods, missed } = spread(nodes, count, seed)
         return [
-          E.within(`periods, N ${nodes}`, expected, periods, 0.05),
-          E.atMost(`rumours that missed a member, N ${nodes}`, 0, missed),
+          E.within(
+            `${nodes} nodes: protocol periods needed to reach every member`,
+            expected,
+            periods,
+            0.05,
+          ),
+          E.atMost(`${nodes} nodes: rumours that did not reach every member`, 0, missed),
         ]
       })
   },

@@ -14,7 +14,8 @@ export const load: E.Experiment = {
   name: 'swim-2002-load',
   says: 'counts the messages per member per protocol period, for several cluster sizes',
   source: `${PAPER}, §5, figure 2`,
-  expected: '2.0 sent and 2.0 received, independent of the cluster size N',
+  expected:
+    'each member sends 2.0 and receives 2.0 messages per protocol period, regardless of the cluster size',
   takes: { periods: 1_000 },
   tiny: { periods: 60 },
   measure({ periods }, seed) {
@@ -23,11 +24,11 @@ export const load: E.Experiment = {
     const slope = (runs[4].sent - runs[0].sent) / (sizes[4] - sizes[0])
     return [
       ...runs.flatMap(({ sent, received, spread: wide }, i) => [
-        E.near(`sent, N ${sizes[i]}`, 2, sent, 0.05),
-        E.near(`received, N ${sizes[i]}`, 2, received, 0.05),
-        E.near(`deviation, N ${sizes[i]}`, 1, wide, 0.1),
+        E.near(`${sizes[i]} nodes: messages sent per member per period`, 2, sent, 0.05),
+        E.near(`${sizes[i]} nodes: messages received per member per period`, 2, received, 0.05),
+        E.near(`${sizes[i]} nodes: standard deviation of the message count`, 1, wide, 0.1),
       ]),
-      E.near('slope in N', 0, slope, 0.002),
+      E.near('change in the message count per additional node', 0, slope, 0.002),
     ]
   },
 }
@@ -95,7 +96,8 @@ export const firstDetection: E.Experiment = {
   name: 'swim-2002-first-detection',
   says: 'measures how many rounds pass after a crash until some member pings the crashed member',
   source: `${PAPER}, §3.1`,
-  expected: '1/(1 − (1 − 1/(N−1))^(N−1)) rounds, which is 1.515 for N = 8 and 1.582 for N = 1,000',
+  expected:
+    'with N members, the first ping takes 1/(1 − (1 − 1/(N−1))^(N−1)) rounds, which is 1.515 for N = 8 and 1.582 for N = 1,000',
   takes: { crashes: 5_000, largest: 1_000 },
   tiny: { crashes: 800, largest: 32 },
   measure({ crashes, largest }, seed) {
@@ -104,7 +106,7 @@ export const firstDetection: E.Experiment = {
       .map((nodes) => {
         const expected = 1 / (1 - (1 - 1 / (nodes - 1)) ** (nodes - 1))
         return E.within(
-          `rounds, N ${nodes}`,
+          `${nodes} nodes: rounds until the crashed member is first pinged`,
           expected,
           roundsToFirstPing(nodes, crashes, seed),
           0.03,
@@ -139,20 +141,34 @@ function roundsToFirstPing(nodes: number, crashes: number, seed: number): number
 
 export const latency: E.Experiment = {
   name: 'swim-2002-latency',
-  says: 'measures the time from a crash to the first ping and the first suspicion, in protocol periods (T′)',
+  says: 'measures the time from a crash to the first ping and the first suspicion, in protocol periods',
   source: `${PAPER}, §3.1; theoretical model for unsynchronised periods`,
   expected:
-    'first ping after 1.0 T′ on average; first suspicion after 2.0 T′ (median 1.69), or at most 1.5 T′ with lan',
+    'on average, the first ping is sent after 1.0 protocol periods, and the first suspicion is raised after 2.0 periods (median 1.69), or within 1.5 periods with the "lan" profile',
   takes: { crashes: 4_000 },
   tiny: { crashes: 300 },
   measure({ crashes }, seed) {
     const swim = crashTimes(profile, crashes, seed)
     const lan = crashTimes('lan', crashes, seed)
     return [
-      E.within('first ping, mean in T′', 1, E.mean(swim.pings), 0.03),
-      E.within('first suspicion, mean in T′', 2, E.mean(swim.suspects), 0.03),
-      E.within('first suspicion, median in T′', 1.69, E.median(swim.suspects), 0.03),
-      E.atMost('lan: first suspicion, mean in T′', 1.5, E.mean(lan.suspects)),
+      E.within('mean time to the first ping (protocol periods)', 1, E.mean(swim.pings), 0.03),
+      E.within(
+        'mean time to the first suspicion (protocol periods)',
+        2,
+        E.mean(swim.suspects),
+        0.03,
+      ),
+      E.within(
+        'median time to the first suspicion (protocol periods)',
+        1.69,
+        E.median(swim.suspects),
+        0.03,
+      ),
+      E.atMost(
+        'mean time to the first suspicion with the "lan" profile (protocol periods)',
+        1.5,
+        E.mean(lan.suspects),
+      ),
     ]
   },
 }
@@ -182,9 +198,10 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
 
 export const falsePositive: E.Experiment = {
   name: 'swim-2002-false-positive',
-  says: 'measures the fraction of probes of healthy members that fail, by packet loss and number of relays k',
+  says: 'measures how often a probe of a healthy member fails, for several packet loss rates and numbers of relays',
   source: `${PAPER}, §3.1; formula`,
-  expected: '(1 − q²)(1 − q⁴)^k with q = 1 − loss',
+  expected:
+    'a probe fails with probability (1 − q²)(1 − q⁴)^k, where q is the packet delivery rate and k is the number of relays',
   takes: { probes: 1_000_000 },
   tiny: { probes: 4_000 },
   measure({ probes }, seed) {
@@ -206,7 +223,7 @@ export const falsePositive: E.Experiment = {
         const expected = (1 - q ** 2) * (1 - q ** 4) ** relays
         const sigma = Math.sqrt((expected * (1 - expected)) / probes)
         return E.near(
-          `loss ${100 * loss} %, k ${relays}`,
+          `${100 * loss} % packet loss, ${relays} relays: fraction of probes that fail`,
           expected,
           measured,
           4 * sigma + 1 / probes,
@@ -221,7 +238,7 @@ export const lossyJoins: E.Experiment = {
   says: 'measures how many of 17 members stay in the cluster under 10 % packet loss, with one relay per probe',
   source: `${PAPER}, §5.3`,
   expected:
-    'the paper reports 12 with suspicion and 2 to 4 without; lan keeps all 17 for 30 minutes',
+    'in the paper, 12 members remain with the suspicion mechanism and 2 to 4 remain without it; the "lan" profile keeps all 17 members for 30 minutes',
   takes: { minutes: 30 },
   tiny: { minutes: 3 },
   measure({ minutes }, seed) {
@@ -249,13 +266,17 @@ export const lossyJoins: E.Experiment = {
     return [
       // Unlike in the original SWIM, a member that is wrongly declared dead rejoins, so views
       // shrink less than in the paper.
-      E.ungated('smallest view without suspicion', without, '2…4'),
-      E.ungated('smallest view with suspicion', suspecting, '12'),
+      E.ungated('fewest members in any view, without the suspicion mechanism', without, '2…4'),
+      E.ungated('fewest members in any view, with the suspicion mechanism', suspecting, '12'),
       {
-        ...E.atMost('without suspicion, compared with suspicion', suspecting, without),
+        ...E.atMost(
+          'members remaining without the suspicion mechanism (must not exceed the number with it)',
+          suspecting,
+          without,
+        ),
         expected: 'fewer',
       },
-      E.near('lan: smallest view', 17, size('lan', {}), 0),
+      E.near('fewest members in any view, with the "lan" profile', 17, size('lan', {}), 0),
     ]
   },
 }

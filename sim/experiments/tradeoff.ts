@@ -94,7 +94,7 @@ export const tradeoff: E.Experiment = {
   says: 'measures how suspicionMult trades detection speed against tolerance of pauses and partitions',
   source: 'gyre',
   expected:
-    'lan detects a hang in half of memberlist’s time, and tolerates 30 % loss or a 2 s pause or partition',
+    'the "lan" profile detects a hung process twice as fast as memberlist, and tolerates 30 % packet loss, a 2 s pause or a 2 s partition',
   takes: { crashes: 100, minutes: 4, largest: 32 },
   tiny: { crashes: 4, minutes: 0.1, largest: 8 },
   measure({ crashes, minutes, largest }, seed) {
@@ -108,41 +108,55 @@ export const tradeoff: E.Experiment = {
         const pauseMs = longestTolerated((ms) => falseDeathsByPauses(world, ms, minutes, seed))
         const cutMs = longestTolerated((ms) => falseDeathsByPartitions(world, ms, minutes, seed))
         const { suspicionMult } = protocol
-        const what = `n ${nodes}, ${suspicionMult ? `lan × ${suspicionMult}` : profile}`
+        const what = `${nodes} nodes, ${suspicionMult ? `lan × ${suspicionMult}` : profile}`
         rows.push(
-          E.ungated(`${what}: hang detected by all, median s`, E.median(full)),
-          E.ungated(`${what}: hang detected by all, p99 s`, E.percentile(full, 0.99)),
-          E.ungated(`${what}: false deaths at 30 % loss`, lossy.falseDeaths),
-          E.ungated(`${what}: pause tolerated, s`, pauseMs / 1_000),
-          E.ungated(`${what}: partition tolerated, s`, cutMs / 1_000),
+          E.ungated(`${what}: median time until all members detect a hang (s)`, E.median(full)),
+          E.ungated(
+            `${what}: p99 time until all members detect a hang (s)`,
+            E.percentile(full, 0.99),
+          ),
+          E.ungated(`${what}: false positives at 30 % packet loss`, lossy.falseDeaths),
+          E.ungated(`${what}: longest pause tolerated (s)`, pauseMs / 1_000),
+          E.ungated(`${what}: longest partition tolerated (s)`, cutMs / 1_000),
         )
         return [E.median(full), lossy.falseDeaths, pauseMs, cutMs]
       }
       const goneS = (profile: core.ProfileName): number => {
         const { full } = crashLatency(profile, nodes, crashes, seed)
         const [median, p99] = [E.median(full), E.percentile(full, 0.99)]
-        const what = `n ${nodes}, ${profile}: host failure detected by all`
-        rows.push(E.ungated(`${what}, median s`, median), E.ungated(`${what}, p99 s`, p99))
+        const what = `${nodes} nodes, ${profile}: time until all members detect a host failure`
+        rows.push(
+          E.ungated(`${what} (median, in seconds)`, median),
+          E.ungated(`${what} (p99, in seconds)`, p99),
+        )
         return median
       }
       const [stockS] = measureProfile('memberlist-lan', {})
       for (const suspicionMult of [1, 2, 3, 5]) measureProfile('lan', { suspicionMult })
       const [lanS, lanFalse, lanPauseMs, lanCutMs] = measureProfile('lan', {})
       rows.push(
-        E.atMost(`n ${nodes}: hang detection time, lan / memberlist`, 0.5, lanS / stockS),
         E.atMost(
-          `n ${nodes}: host failure detection time, lan / memberlist`,
+          `${nodes} nodes: time to detect a hang with the "lan" profile, relative to memberlist`,
+          0.5,
+          lanS / stockS,
+        ),
+        E.atMost(
+          `${nodes} nodes: time to detect a host failure with the "lan" profile, relative to memberlist`,
           0.5,
           goneS('lan') / goneS('memberlist-lan'),
         ),
-        E.atMost(`n ${nodes}: lan, false deaths at 30 % loss`, 0, lanFalse),
         E.atMost(
-          `n ${nodes}: lan, shortfall from a 2 s pause, s`,
+          `${nodes} nodes: false positives at 30 % packet loss with the "lan" profile`,
+          0,
+          lanFalse,
+        ),
+        E.atMost(
+          `${nodes} nodes: amount by which the "lan" profile falls short of tolerating a 2 s pause (s)`,
           0,
           (TOLERATED_MS - lanPauseMs) / 1e3,
         ),
         E.atMost(
-          `n ${nodes}: lan, shortfall from a 2 s partition, s`,
+          `${nodes} nodes: amount by which the "lan" profile falls short of tolerating a 2 s partition (s)`,
           0,
           (TOLERATED_MS - lanCutMs) / 1e3,
         ),

@@ -17,12 +17,12 @@ export interface Figure {
 export const FIGURES: Readonly<Record<string, Figure>> = {
   detectionMs: {
     says: 'the longest time from a crash until all survivors had declared the member faulty',
-    label: 'crashes detected by all members within',
+    label: 'longest time until all members detected a crash',
     unit: 'ms',
   },
   hangMs: {
     says: 'the longest time from the start of a pause until all other members had declared the paused member faulty',
-    label: 'pauses detected by all members within',
+    label: 'longest time until all members detected a pause',
     unit: 'ms',
   },
   falseSuspects: {
@@ -37,12 +37,12 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
   },
   falselyDead: {
     says: 'the number of distinct running members that were declared faulty',
-    label: 'wrongly declared faulty',
+    label: 'distinct members wrongly declared faulty',
     unit: 'members',
   },
   healthyDeaths: {
     says: 'the number of times that a running member was declared faulty while it was reachable in both directions',
-    label: 'declared faulty while reachable',
+    label: 'reachable members declared faulty',
     unit: 'times',
   },
   healMs: {
@@ -56,12 +56,12 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'ms',
   },
   bytes: {
-    says: 'the bytes sent per node per second',
+    says: 'the number of bytes sent per node per second',
     label: 'bytes sent',
     unit: 'per node per second',
   },
   datagrams: {
-    says: 'the datagrams sent per node per second',
+    says: 'the number of datagrams sent per node per second',
     label: 'datagrams sent',
     unit: 'per node per second',
   },
@@ -76,8 +76,8 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'times',
   },
   unownedMs: {
-    says: 'the time without an owner, summed over all slots; the wait for the first owner counts only if it exceeds 10 s',
-    label: 'total slot time without an owner',
+    says: 'the total time that slots had no owner, summed over all slots; the initial wait for an owner is included only if it exceeds 10 s',
+    label: 'total time that slots had no owner',
     unit: 'ms',
   },
   unownedMaxMs: {
@@ -86,8 +86,8 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'ms',
   },
   dualMs: {
-    says: 'the time with two owners, summed over all slots',
-    label: 'total slot time with two owners',
+    says: 'the total time that slots had two owners, summed over all slots',
+    label: 'total time that slots had two owners',
     unit: 'ms',
   },
   dualMaxMs: {
@@ -102,7 +102,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
   },
   votersMs: {
     says: 'the longest time from a request to change the voters until all members knew the new voters',
-    label: 'voter changes completed within',
+    label: 'longest time to change the voters',
     unit: 'ms',
   },
   conflicts: {

@@ -51,7 +51,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'counts-the-dead',
-    says: 'members that were killed long ago are treated as the missing side of a partition',
+    says: 'members that were killed long ago are mistaken for the unreachable side of a network partition',
     finds: ['L15'],
     where: {
       nodes: 2,
@@ -63,7 +63,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'repair-never-ends',
-    says: 'a sync whose connection failed is treated as in progress forever',
+    says: 'a state sync stays marked as in progress forever after its connection fails',
     finds: ['L4'],
     where: SPLIT,
     plant: () => replace(SyncInitiator, 'failed', () => () => {}),

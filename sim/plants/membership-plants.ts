@@ -63,7 +63,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'stale-alive',
-    says: 'an alive update with an outdated incarnation is accepted',
+    says: 'an "alive" update with an outdated incarnation number is accepted',
     finds: ['S2', 'S3', 'S7', 'S17'],
     plant: () => {
       return interceptMerge((membership, member, word, held) => {
@@ -75,7 +75,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'compare-inverted',
-    says: 'the older of two updates about a member wins',
+    says: 'an older update about a member overrides a newer update',
     finds: ['S2', 'S3', 'S7'],
     plant: () => {
       return interceptMerge((membership, member, word, held) => {
@@ -98,7 +98,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'verdict-without-suspicion',
-    says: 'a failed probe declares its target faulty without a suspicion',
+    says: 'after a failed probe, the target is declared faulty without being suspected first',
     finds: ['S6', 'S3'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
@@ -123,7 +123,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'accuser-confirms-itself',
-    says: 'the first accuser can confirm its own suspicion',
+    says: 'the member that raised a suspicion can also be counted as confirming that suspicion',
     finds: ['S7'],
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
@@ -137,7 +137,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'suspicion-starts-over',
-    says: 'each confirmation postpones the deadline of a suspicion',
+    says: 'each confirmation of a suspicion postpones its deadline',
     finds: ['S7'],
     plant: () => {
       return replace(SuspicionTracker, 'shorten', (shorten) => {
@@ -223,7 +223,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'raises-others',
-    says: 'an accuser raises the incarnation of the accused member',
+    says: 'a node raises the incarnation number of a member that it suspects, which only that member may do',
     finds: ['S1', 'S4'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
@@ -236,7 +236,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'speaks-for-others',
-    says: 'a node that receives a packet from a suspect declares it alive in a new incarnation',
+    says: 'a node that receives a packet from a suspected member declares that member alive with a new incarnation number',
     finds: ['S4', 'S1'],
     plant: () => {
       return replace(PacketHandler, 'handleBody', (answer) => {
@@ -251,7 +251,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'believes-its-accusers',
-    says: 'a member that learns that it is suspected marks itself as suspect',
+    says: 'a suspected member marks itself as suspect when it learns of the suspicion',
     finds: ['S5'],
     plant: () => {
       return replace(LocalMemberRecord, 'merge', (merge) => {
@@ -266,7 +266,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'believes-verdicts',
-    says: 'a node accepts a faulty verdict from another node without probing the member itself',
+    says: 'a node accepts a report that a member is faulty without first probing that member',
     finds: ['S25'],
     where: {
       nodes: 8,

@@ -32,7 +32,7 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'remembers-the-last',
-    says: 'the placement depends on the number of earlier membership changes',
+    says: 'slot placement depends on the number of earlier membership changes',
     finds: ['R1'],
     where: CALM,
     plant: () => {
@@ -60,21 +60,21 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'one-hash-for-all',
-    says: 'the hash of the participant list does not depend on the participants',
+    says: 'the hash of the ring member list stays the same when the members change',
     finds: ['R6'],
     where: AVAILABLE,
     plant: () => afterChange((ringMembers) => void (ringMembers.hash = 'same')),
   },
   {
     name: 'a-slot-for-nobody',
-    says: 'the placement leaves one slot unassigned',
+    says: 'one slot is never assigned to a member',
     finds: ['R2'],
     where: AVAILABLE,
     plant: () => afterChange((ringMembers) => void (ringMembers.ring.held[0] = 0xffff)),
   },
   {
     name: 'all-for-one',
-    says: 'the placement assigns all slots to one member, ignoring the load bound',
+    says: 'all slots are assigned to one member, regardless of the load bound',
     finds: ['R5'],
     where: AVAILABLE,
     plant: () =>

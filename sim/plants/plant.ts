@@ -38,7 +38,10 @@ export function replace(
 ): () => void {
   const methods = target.prototype as Methods
   const original = methods[name]
-  assert(typeof original === 'function', `there is a method ${name} to plant a bug in`)
+  assert(
+    typeof original === 'function',
+    `cannot inject the bug because the method "${name}" does not exist`,
+  )
   methods[name] = make(original) as Methods[string]
   return () => void (methods[name] = original)
 }

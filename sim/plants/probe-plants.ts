@@ -28,7 +28,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'ack-ends-any-probe',
-    says: 'any ack completes the pending probe',
+    says: 'a pending probe accepts any ack, even an ack for a different probe',
     finds: ['S8'],
     plant: () => {
       return replace(FailureDetector, 'ack', () => {

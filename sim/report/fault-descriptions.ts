@@ -22,7 +22,7 @@ export interface AppliedFault {
  * the number of nodes.
  */
 const TEMPLATES: Readonly<Record<FaultKind, string>> = {
-  crash: '{nodes} [crashes with its host|crash with their hosts]',
+  crash: '{nodes} [suffers a host crash|suffer host crashes]',
   kill: '{nodes} [is|are] killed',
   refuse: 'a firewall refuses connections to {nodes}',
   address: '{nodes} [advertises|advertise] a wrong address',
@@ -30,7 +30,7 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   power: '{nodes} [loses|lose] power',
   port: '{nodes} [restarts|restart] on another port',
   join: '{nodes} {join}',
-  takeover: '{nodes} [restarts|restart] on the address of node {of}',
+  takeover: '{nodes} [restarts|restart] at the address of node {of}',
   leave: '{nodes} [leaves|leave]',
   withdraw: '{nodes} [hands off its slots and leaves|hand off their slots and leave]',
   meta: '{nodes} [changes its|change their] metadata',
@@ -39,7 +39,7 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   suspend: '{nodes} [is|are] suspended',
   freeze: '{nodes} [is|are] frozen, including [its|their] clocks,',
   slow: '{nodes} [is|are] slow',
-  cpu: '{nodes} [is|are] short of CPU',
+  cpu: '{nodes} [is|are] starved of CPU time',
   jitter: '{nodes} [has|have] delayed timers',
   drift: '{nodes} [has a drifting clock|have drifting clocks]',
   step: '{nodes} [has its wall clock|have their wall clocks] changed',
@@ -47,7 +47,7 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   weight: '{nodes} [has|have] a different weight',
   partition: '{sides}',
   bridge: 'the two halves of the cluster can reach each other only through {nodes}',
-  majorities: 'each node can reach only a majority made up of its neighbours',
+  majorities: 'each node can reach only its nearest neighbours, which form a majority',
   isolate: '{nodes} [is|are] cut off {way}',
   nat: '{nodes} [is|are] behind a NAT',
   swizzle: '{nodes} [is|are] cut off one by one',

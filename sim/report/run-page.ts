@@ -83,7 +83,7 @@ export function runPage(
 }
 
 const CHARTS = '<div class="charts"></div>'
-const ZOOM = `<p class="hint">Drag across a chart below to zoom all timelines to that period.
+const ZOOM = `<p class="hint">Drag across a chart below to zoom in on that period in all timelines.
   <button id="whole" type="button">reset zoom</button></p>`
 
 function sectionOf([id, name, body]: Section): string {

@@ -188,7 +188,7 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
     return one.ok ? { name } : { name, failure: { rule: formatBudgetResult(one), details: '' } }
   })
   const missing = unmet.map((situation): TestCase => {
-    const details = 'no run reached this situation; use more seeds or stronger faults'
+    const details = 'this situation did not occur in any run; use more seeds or stronger faults'
     return {
       name: `${scenario} covers: ${situation}`,
       failure: { rule: 'a required situation never occurred', details },

@@ -42,6 +42,6 @@ export function problemsAfterPrelude(world: World, owners: SimulatedRing | undef
   const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)
   return [
     ...unmet.map(([rest]) => `the condition "${rest}" is not met`),
-    ...outvoted.map(({ id }) => `${id} considers itself in a minority`),
+    ...outvoted.map(({ id }) => `${id} believes that it is on the minority side of a partition`),
   ]
 }

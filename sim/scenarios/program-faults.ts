@@ -56,17 +56,21 @@ function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes'])
 
 /** The definitions of the faults that affect the application code of a process. */
 export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
-  misbehave: onPrograms('misbehave', 'the callbacks that the program passes to gyre misbehave', {
-    how: { ...ms('how the callbacks misbehave', 0), unit: MISBEHAVIOURS },
-    callbacks: { ...ms('the callbacks that are affected', 0), unit: CALLBACKS },
-    ms: ms('the delay of a slow call or a late registration', 200),
-    rate: { ...rate, says: 'the fraction of calls that are affected', usual: 1 },
-  }),
+  misbehave: onPrograms(
+    'misbehave',
+    'application callbacks that are passed to gyre misbehave, for example by throwing errors or running slowly',
+    {
+      how: { ...ms('how the callbacks misbehave', 0), unit: MISBEHAVIOURS },
+      callbacks: { ...ms('the callbacks that are affected', 0), unit: CALLBACKS },
+      ms: ms('how long a slow callback takes, or how late a callback is registered', 200),
+      rate: { ...rate, says: 'the fraction of calls that are affected', usual: 1 },
+    },
+  ),
   weight: onPrograms(
     'weight',
-    'the weight of the member changes temporarily, and a weight of 0 drains all its slots',
+    'the weight of the member changes temporarily; a weight of 0 moves all its slots to other members',
     {
-      weight: count('the temporary weight', 0, 100, 0),
+      weight: count('the weight of the member while the fault is active', 0, 100, 0),
     },
   ),
 }
@@ -78,6 +82,6 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
 export function checkEngineFault(kind: string): void {
   if (!Object.hasOwn(PROGRAM_FAULTS, kind)) return
   const reason =
-    'a scenario runs no application code; pass it in the faults option of simulate() instead'
+    'scenarios do not run application code; pass the fault in the "faults" option of simulate() instead'
   throw new SimError('USAGE', `cannot inject the fault "${kind}" because ${reason}`)
 }

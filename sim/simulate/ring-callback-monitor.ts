@@ -203,7 +203,7 @@ export class RingCallbackMonitor {
         ledger.packed.set(value.length, digests.add(digestOf(value)))
       }
       if (hook === 'acquire' && !record.open(tenure, digest)) {
-        this.fail('R20', slot, 'acquire received a state that had already arrived')
+        this.fail('R20', slot, 'the acquire hook received the same transferred state twice')
       }
     })
   }

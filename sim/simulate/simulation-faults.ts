@@ -29,7 +29,7 @@ export function simulationFaults(options: Options.SimulateOptions, seed: number)
   if (program === undefined && starting !== undefined) {
     throw new SimError(
       'USAGE',
-      `the fault "${starting}" starts processes, so it requires the program option`,
+      `the fault "${starting}" starts processes, so it requires the "program" option`,
     )
   }
   // Shorten any fault that would last beyond `durationMs`.

@@ -169,9 +169,9 @@ export class SlotChecks {
       const path = ring && findRetainedState(ring, ledger.packed)
       const stranded = [...ledger.slots].find(([, slot]) => slot.isInTransit)
       const what = [
-        path && `a transferred state is retained in ${path}`,
+        path && `transferred slot state is still held in ${path}`,
         stranded && `the state of slot ${stranded[0]} was released but never acquired`,
-        pendingCalls > 0 && !isWorking && `${pendingCalls} runs or requests are still queued`,
+        pendingCalls > 0 && !isWorking && `${pendingCalls} tasks or requests are still queued`,
       ].find(Boolean)
       if (what) return { index: instance.index, what: `ring "${ledger.name}": ${what}` }
     }
@@ -180,7 +180,10 @@ export class SlotChecks {
       // each direction. Two more are allowed for syncs in progress.
       const allowed = cluster?.closed === false ? 4 * (cluster.members.length - 1) + 2 : 0
       if (alive && ends.size > allowed) {
-        return { index, what: `${ends.size} connections are open, expected at most ${allowed}` }
+        return {
+          index,
+          what: `${ends.size} connections are open, but at most ${allowed} were expected`,
+        }
       }
     }
     return undefined

@@ -127,7 +127,7 @@ export class SlotStateLedger {
         index,
         isReported: this.reportedMs >= atRiskMs,
         isAvoidable: this.hookFailedMs < fromMs,
-        what: `the state that node ${index} had at ${atRiskMs} ms did not arrive at ${where}`,
+        what: `the slot state that node ${index} held at ${atRiskMs} ms never reached ${where}`,
       }
     })
   }

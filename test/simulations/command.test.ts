@@ -40,7 +40,7 @@ t.test('run prints the result of a scenario or an experiment', async (t) => {
     'local',
   ])
   t.equal(plain.code, 0)
-  t.match(plain.out.join('\n'), /crash: n = 6, local, seed 5[^]*detectionMs[^]*pass/)
+  t.match(plain.out.join('\n'), /crash: 6 nodes, profile local, seed 5[^]*detectionMs[^]*pass/)
   const json = JSON.parse((await call(['run', 'leave', '--json', '--twins'])).out[0])
   t.match(json, {
     plan: { name: 'leave' },
@@ -55,7 +55,10 @@ t.test('run prints the result of a scenario or an experiment', async (t) => {
   )
   const experiment = await call(['run', 'swim-2002-load', '--set', 'tiny=true'])
   t.equal(experiment.code, 0)
-  t.match(experiment.out.join('\n'), /expected: 2.0 sent[^]*sent, N 8[^]*pass/)
+  t.match(
+    experiment.out.join('\n'),
+    /expected: each member sends 2.0[^]*8 nodes: messages sent[^]*pass/,
+  )
   const outside = await call([
     'run',
     'memberlist-crash',
@@ -64,7 +67,7 @@ t.test('run prints the result of a scenario or an experiment', async (t) => {
     '--set',
     'largest=8',
   ])
-  t.match(outside.out.join('\n'), /n 8: first detection/)
+  t.match(outside.out.join('\n'), /8 nodes: median time to first detection/)
   const numbers = JSON.parse(
     (await call(['run', 'ring-order', '--set', 'orders=2', '--json'])).out[0],
   )
@@ -199,7 +202,7 @@ t.test('explore reports its coverage and finds minimal counterexamples', async (
   t.equal(calm.code, 0)
   t.match(
     calm.out.join('\n'),
-    /5\d\d states, .* search complete up to \d+ moves[^]*no violations found[^]*1 runs .* none/,
+    /5\d\d states, .* search is complete only to a depth of \d+ moves[^]*no violations found[^]*1 runs .* none/,
   )
   const found = await call([...few, '--plant', 'no-refute'])
   t.equal(found.code, 1)
@@ -342,7 +345,7 @@ t.test('run writes every kind of output file', async (t) => {
   const report = read('report')
   t.match(
     report,
-    /What failed[^]*S12[^]*class="lead"[^]*Measurements[^]*Run details[^]*Messages that preceded S12/,
+    /What failed[^]*S12[^]*class="lead"[^]*Measurements[^]*Run details[^]*Messages that preceded the failure of check S12/,
   )
   const passed = ['run', 'crash', '--seed', '3', '--set', 'nodes=90', '--quiet']
   await call([

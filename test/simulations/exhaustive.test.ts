@@ -68,7 +68,7 @@ t.test('the model reports a term that is lower than an earlier one', async (t) =
   const model = new OwnershipModel(CALM)
   t.equal(model.broken(model.start), undefined)
   const later = { ...model.copy(model.start), lastTerm: 2n ** 62n }
-  t.match(model.broken(later), /^R7: a owns the slot with term/)
+  t.match(model.broken(later), /^R7: a owns the slot with ownership term/)
 })
 
 for (const [plant, bounds] of Object.entries({

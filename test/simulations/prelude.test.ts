@@ -70,7 +70,7 @@ t.test('a replay token repeats the prelude', async (t) => {
   const startS = Number(outcome.preludeMs) / 1_000
   t.equal(code, 0)
   t.match(out.join('\n'), `trace ${outcome.hash}`)
-  t.match(out.join('\n'), `The prelude ends at ${startS} s.`)
+  t.match(out.join('\n'), `The warm-up phase (prelude) ends at ${startS} s.`)
   t.match(out.join('\n'), `${startS + 2} s`)
 })
 
@@ -79,7 +79,7 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   t.same(JSON.parse(out[0]).plan.prelude, PRELUDES.short)
   const rejected = [
     ['crash', 'old', /--prelude: expected short or long, got "old"/],
-    ['jobs.sim.js', 'long', /--prelude is for scenarios/],
+    ['jobs.sim.js', 'long', /--prelude applies only to scenarios/],
     ['negative-controls', 'long', /does not accept --prelude/],
   ] as const
   for (const [name, prelude, message] of rejected) {

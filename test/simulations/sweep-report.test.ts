@@ -48,7 +48,7 @@ sometimes: [two accusers]`
   )
   t.match(
     page,
-    /crashes detected by all members within[^]*class="gate above"[^]*per-run limit 1 ms: exceeded[^]*p50 limit 9 s: met/,
+    /longest time until all members detected a crash[^]*class="gate above"[^]*per-run limit 1 ms: exceeded[^]*p50 limit 9 s: met/,
   )
   t.notMatch(page, '<b>mine')
   t.match(
@@ -170,7 +170,7 @@ t.test('the replay command in a report reproduces the same run', async (t) => {
   }
   const passed = /gyre sim replay (\S+?)</.exec(read('report'))?.[1] ?? ''
   t.match((await call(['replay', passed])).out.at(-1), /^ {2}pass$/)
-  t.match(await call(['shrink', passed]), { code: 64, err: [/no check failed in it/] })
+  t.match(await call(['shrink', passed]), { code: 64, err: [/it passes every check/] })
   // Replaying a differential check such as S24 must also execute the comparison runs.
   const twins = encodeToken({ ...decodeToken(passed), check: 'S24' })
   t.match((await call(['replay', twins])).out.at(-1), /S24 did not fail/)

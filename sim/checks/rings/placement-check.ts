@@ -55,7 +55,7 @@ export class PlacementCheck {
           'R6',
           node.index,
           known.node.index,
-          'the two nodes see the same participants, but computed different placements',
+          'the two nodes see the same ring members, but computed different slot placements',
         )
       }
     }
@@ -75,7 +75,7 @@ export class PlacementCheck {
         'R3',
         node.index,
         subject,
-        `"${id}" is still in the placement although it is considered faulty or departed`,
+        `"${id}" is still included in the slot placement although it is considered faulty or departed`,
       )
     }
     const loads = [...node.ring.loads().values()]
@@ -85,7 +85,7 @@ export class PlacementCheck {
         'R2',
         node.index,
         -1,
-        `the placement assigns only ${total} of ${node.ring.slots} slots`,
+        `the slot placement covers only ${total} of ${node.ring.slots} slots`,
       )
     }
     const most = maxLoad(node.ring.slots, participants.length)
@@ -142,7 +142,7 @@ export class PlacementCheck {
         'R1',
         node.index,
         -1,
-        'the placement differs from that of a new ring with the same participants',
+        'the slot placement differs from the one that a new ring with the same members would compute',
       )
   }
 

@@ -125,7 +125,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
         'R10',
         node.index,
         subject,
-        `took over ${slots.length} slots from "${from}", although that member is still considered alive`,
+        `the node took over ${slots.length} slots from "${from}", although that member is still considered alive`,
       )
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
@@ -140,7 +140,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
         'R9',
         node.index,
         subject,
-        `took over slot ${slot} from "${from}", but the slot should have gone to its first replica, "${replica}"`,
+        `the node took over slot ${slot} from "${from}", but the slot should have gone to its first replica, "${replica}"`,
       )
     }
   }

@@ -332,7 +332,7 @@ export class SlotOwnershipCheck {
           )
         }
         if (term < this.lastTerm[slot]) {
-          const what = `the member owns slot ${slot} with term ${term}, which is lower than the earlier term ${this.lastTerm[slot]}`
+          const what = `the member owns slot ${slot} with ownership term ${term}, which is lower than the earlier term ${this.lastTerm[slot]}`
           this.report('R7', member.index, -1, what)
         }
       }
@@ -354,7 +354,7 @@ export class SlotOwnershipCheck {
   private checkTakeover(member: CheckedMember, slots: readonly number[], from: string): void {
     const subject = this.checkedRing.world.engine(member.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(member.index, subject) !== true) return
-    const what = `took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
+    const what = `the node took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
     this.report('R14', member.index, subject, what)
   }
 
@@ -428,7 +428,7 @@ export class SlotOwnershipCheck {
         'R16',
         -1,
         -1,
-        `the owner of slot ${slot} lost it to a higher claim, but no conflict was reported`,
+        `the owner of slot ${slot} lost the slot to a higher-priority claim, but no conflict was reported`,
       )
     }
   }
@@ -445,7 +445,7 @@ export class SlotOwnershipCheck {
         'R13',
         index,
         -1,
-        `the member keeps slot ${slot} although it knows that "${holder}" has a higher claim`,
+        `the member still owns slot ${slot} although it knows that "${holder}" has a higher-priority claim`,
       )
     }
   }
@@ -468,7 +468,7 @@ export class SlotOwnershipCheck {
         'R7',
         member.index,
         -1,
-        `slot ${slot} was acquired with term ${term}, which is not higher than the earlier term ${this.lastTerm[slot]}`,
+        `slot ${slot} was acquired with ownership term ${term}, which is not higher than the earlier term ${this.lastTerm[slot]}`,
       )
     }
     if (term > this.lastTerm[slot]) this.lastTerm[slot] = term

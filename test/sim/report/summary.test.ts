@@ -144,7 +144,7 @@ t.test('the summary has a sentence for each kind of fault', async (t) => {
   t.match(first({ kind: 'store' }), /^The lease store is unreachable from/)
   t.match(
     first({ kind: 'takeover', nodes: [1], with: { of: 2 } }),
-    /^Node 1 restarts on the address of node 2 at/,
+    /^Node 1 restarts at the address of node 2 at/,
   )
   const sides = (...groups: number[][]): string => first({ kind: 'partition', groups })
   t.match(sides([0], [1, 2, 3, 4, 5, 6, 7]), /^Node 0 is cut off from all others/)
@@ -165,7 +165,7 @@ t.test('similar faults share one sentence, and many faults are only counted', as
   const each = [at(1_000, 'crash', 1), at(2_000, 'crash', 2)]
   t.equal(
     said({ faults: each })[0],
-    'Nodes 1–2 crash with their hosts one after another between 1 s and 2 s.',
+    'Nodes 1–2 suffer host crashes one after another between 1 s and 2 s.',
   )
   const uneven = [at(1_000, 'meta', 1, 4), at(2_000, 'meta', 2)]
   t.equal(said({ faults: uneven })[0], 'Nodes 1–2, 4 change their metadata between 1 s and 2 s.')

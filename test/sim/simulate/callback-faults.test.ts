@@ -110,5 +110,8 @@ t.test('a scenario rejects the faults that need a program', async (t) => {
   const built = scenario({ name: 'engines', nodes: 2 })
     .at(1, 'misbehave', { nodes: [0] })
     .build()
-  t.throws(() => run(planOf(built, 1), 1), { code: 'USAGE', message: /runs no application code/ })
+  t.throws(() => run(planOf(built, 1), 1), {
+    code: 'USAGE',
+    message: /do not run application code/,
+  })
 })

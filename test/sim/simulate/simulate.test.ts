@@ -282,7 +282,7 @@ t.test('The safety checks', async (t) => {
     await t.rejects(simulate({ nodes: 4, seed: 3 }, cutOff), {
       code: 'UNSAFE',
       message:
-        /^S5 \(.* immediately when it is accused, .*\) at \d+ ms, node-\d about node-\d: .*; seed 3$/,
+        /^S5 \(.* as soon as it learns that it is suspected or declared faulty, .*\) at \d+ ms, node-\d about node-\d: .*; seed 3$/,
     })
     t.ok(await simulate({ nodes: 4, seed: 3, checks: false }, cutOff), 'unless they are off')
   })

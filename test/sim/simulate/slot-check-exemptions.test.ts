@@ -133,7 +133,9 @@ t.test('a slot whose handoff is cancelled must be reopened with its released sta
     return ledger.losses(20).map(({ what }) => what)
   }
   t.same(lossesAfter(digestOf(Buffer.from('cart'))), [])
-  t.same(lossesAfter(undefined), ['the state that node 0 had at 10 ms did not arrive at any owner'])
+  t.same(lossesAfter(undefined), [
+    'the slot state that node 0 held at 10 ms never reached any owner',
+  ])
 })
 
 t.test('a second acquire overwrites the state that its owner holds', async (t) => {

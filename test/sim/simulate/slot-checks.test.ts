@@ -64,7 +64,7 @@ t.test('a graceful leave passes all slot checks', async (t) => {
 
 t.test('R21 finds a state that a planned handoff drops', async (t) => {
   plantInCarrier(t, dropsState)
-  await t.rejects(run(leave), { code: 'UNSAFE', message: /^R21 .*ring "carts".*did not arrive/ })
+  await t.rejects(run(leave), { code: 'UNSAFE', message: /^R21 .*ring "carts".*never reached/ })
 })
 
 t.test('R20 finds an unreported loss after an unplanned fault', async (t) => {
@@ -86,7 +86,7 @@ t.test('R20 finds a state that arrives twice', async (t) => {
       real.acquire(...args)
     },
   }))
-  await t.rejects(run(leave), { message: /^R20 .*had already arrived/ })
+  await t.rejects(run(leave), { message: /^R20 .*the same transferred state twice/ })
 })
 
 t.test('R22 finds a worker that is never started', async (t) => {
@@ -101,7 +101,7 @@ t.test('R23 finds a state that is kept after its transfer', async (t) => {
       return real.acquire(own, state)
     },
   }))
-  await t.rejects(run(leave), { message: /^R23 .*retained in ring\.kept\[\]/ })
+  await t.rejects(run(leave), { message: /^R23 .*still held in ring\.kept\[\]/ })
 })
 
 t.test('R23 finds a state that is released without a handoff', async (t) => {
@@ -120,7 +120,7 @@ t.test('R23 finds a state that is released without a handoff', async (t) => {
 t.test('R23 finds a run that stays in the queue', async (t) => {
   plant(t, 'run', () => new Promise(() => {}))
   const queued = run((_, [first]) => void first.ring('carts', RING).run('key', () => {}))
-  await t.rejects(queued, { message: /^R23 .*1 runs or requests are still queued/ })
+  await t.rejects(queued, { message: /^R23 .*1 tasks or requests are still queued/ })
 })
 
 t.test('R23 finds connections that stay open', async (t) => {
@@ -131,7 +131,9 @@ t.test('R23 finds connections that stay open', async (t) => {
     // without a peer.
     guest.ends.add({} as never)
   })
-  await t.rejects(leaking, { message: /^R23 .*1 connections are open, expected at most 0/ })
+  await t.rejects(leaking, {
+    message: /^R23 .*1 connections are open, but at most 0 were expected/,
+  })
 })
 
 t.test('R24 finds a hook that is called while it still runs', async (t) => {

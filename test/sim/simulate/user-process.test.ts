@@ -355,7 +355,7 @@ t.test('every kind of process fault can be injected into a user simulation', asy
   const needs = { nodes: 2, faults: [{ kind: 'join', atMs: 1 }] } as const
   await t.rejects(
     simulate(needs, async () => {}),
-    { code: 'USAGE', message: /requires the program option/ },
+    { code: 'USAGE', message: /requires the "program" option/ },
   )
   const alone = { nodes: 2, swarm: { kinds: ['meta'] } } as const
   await t.rejects(
