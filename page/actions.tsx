@@ -5,7 +5,7 @@ import { Id } from './id.tsx'
 const ACTIONS = {
   drain: 'Drain all slots from this member',
   weight: 'Change the weight of this member',
-  forget: 'Forget a faulty member permanently',
+  forget: 'Permanently remove (forget) a faulty member',
   leave: 'Make this member leave the cluster',
 } as const
 

@@ -32,7 +32,7 @@ const WORDS: Readonly<Record<string, (change: Change) => string>> = {
   forgotten: () => 'was forgotten by an operator',
   weight: ({ weight }) => (weight === 0 ? 'was drained' : `changed its weight to ${weight}`),
   alone: () => 'cannot reach any other member',
-  superseded: () => 'lost its id to another process',
+  superseded: () => 'was replaced by another process with the same id',
   closed: () => 'shut down',
 }
 

@@ -59,7 +59,7 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
       {drained.length > 0 && (
         <p>
           <b>No slots assigned (weight 0):</b> <Ids ids={drained.map(({ id }) => id)} />. If a
-          member was drained, undo that with <code>gyre weight 1</code>. Otherwise its service is
+          member was drained, restore it with <code>gyre weight 1</code>. Otherwise, its service is
           unhealthy, so check the agent's log.{' '}
           {drained.some(({ id }) => id === status.id) && (
             <button onClick={() => act({ action: 'weight', of: '1' })}>Undo drain…</button>
@@ -71,8 +71,8 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
       )}
       {status.open && (
         <p>
-          <b>Open to the network:</b> any process that can reach a member can join. Create a key
-          with <code>gyre keygen FILE</code> and pass it to each member with{' '}
+          <b>Open to the network:</b> any process that can reach a member can join the cluster.
+          Create a key with <code>gyre keygen FILE</code> and pass it to each member with{' '}
           <code>--key-file FILE</code>.
         </p>
       )}

@@ -65,8 +65,8 @@ export function checkOption(
   const [min, max] = spec.range
   const fits = typeof value === 'number' && value >= min && value <= max
   if (fits && (!spec.whole || Number.isInteger(value))) return
-  const kind = spec.whole ? 'a whole number' : 'a number'
-  const message = `${name}: expected ${kind} in ${min}…${max}, got ${formatValue(value)}`
+  const kind = spec.whole ? 'an integer' : 'a number'
+  const message = `${name}: expected ${kind} from ${min} to ${max}, got ${formatValue(value)}`
   throw new GyreError('BAD_OPTION', message)
 }
 
@@ -95,7 +95,7 @@ export function checkOptionNames<Options extends object>(
 ): void {
   const prefix = context === '' ? '' : `${context}: `
   if (typeof options !== 'object' || options === null) {
-    throw new GyreError('BAD_OPTION', `${prefix}expected an object with options, got ${options}`)
+    throw new GyreError('BAD_OPTION', `${prefix}expected an options object, got ${options}`)
   }
   // Check own properties only. Otherwise a polluted `Object.prototype` would make every call fail.
   for (const name of Object.keys(options)) {

@@ -80,7 +80,7 @@ function describeEvent(event: AgentEvent): string {
     case 'keys':
       return `changed its encryption keys: ${event.op} ${event.key}`
     case 'alone':
-      return 'is alone because no other member responds'
+      return 'is isolated because no other member is responding'
     case 'superseded':
       return `is shutting down because the process at ${event.by} has taken over its id`
     case 'fault':

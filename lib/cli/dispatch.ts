@@ -37,7 +37,7 @@ These commands query a member on its cluster port or its admin server (--member 
   gyre status      show the members, rings and problems of a running cluster
   gyre top         show the cluster's status, refreshed every second
   gyre links       show which members can reach each other, and by which path
-  gyre explain     show why a member is alive, suspect, faulty or left
+  gyre explain     explain a member's state (alive, suspect, faulty or left)
   gyre keys        list or rotate the encryption keys of a running cluster
 
 These commands require a member that runs an admin server (--observe):

@@ -98,7 +98,7 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
     isTried ||= status !== undefined
   }
   if (endpoints.length === 0) {
-    report.fail(['no address of another member was found', 'specify a seed with --seed'])
+    report.fail(['could not find the address of any other member', 'specify a seed with --seed'])
   }
   return report.hasPassed ? 0 : 1
 }
@@ -170,9 +170,9 @@ async function checkDatagrams(
     isShort
       ? [
           `datagrams of ${LONG} bytes do not reach ${at}, but smaller ones do`,
-          'lower the protocol.mtuBytes option to a size that the network delivers',
+          'lower the protocol.mtuBytes option to a datagram size that the network can deliver',
         ]
-      : [`${at} does not respond over UDP`, 'allow UDP traffic on that port in both directions'],
+      : [`${at} is not responding over UDP`, 'allow UDP traffic on that port in both directions'],
   )
 }
 
@@ -232,5 +232,5 @@ function adviceFor(at: Endpoint, error: GyreError, { cluster }: OutsideOptions):
   }
   const help = 'start the member, or allow TCP traffic on its port'
   const mayBeForbidden = process.platform === 'darwin' && !isLoopback(at)
-  return [`${at} does not respond over TCP`, mayBeForbidden ? `${help}; ${LOCAL_NETWORK}` : help]
+  return [`${at} is not responding over TCP`, mayBeForbidden ? `${help}; ${LOCAL_NETWORK}` : help]
 }

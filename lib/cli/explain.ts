@@ -8,7 +8,7 @@ import { MemberClient } from './admin/member-client.js'
 import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { encodeSegment } from './admin/admin-commands.js'
 
-export const EXPLAIN_HELP: string = `gyre explain [ID] — show why a member is alive, suspect, faulty or left
+export const EXPLAIN_HELP: string = `gyre explain [ID] — explain a member's state (alive, suspect, faulty or left)
 
 Prints the recent probes and suspicions that the queried member has recorded about another member.
 
@@ -48,7 +48,7 @@ export function explanationLines(explanation: Explanation): string[] {
   const lines = [reasonOf(explanation)]
   if (suspicion !== undefined) {
     const { agoMs, leftMs, accusers } = suspicion
-    const rest = `faulty in ${Math.max(0, leftMs)} ms unless it refutes`
+    const rest = `the member will be declared faulty in ${Math.max(0, leftMs)} ms unless it refutes the suspicion`
     lines.push(`suspected ${agoMs} ms ago by ${accusers.join(', ')}; ${rest}`)
   }
   const earlier = events.length - EVENTS_SHOWN

@@ -51,13 +51,13 @@ export async function init(
   gyre: string = ownFolder(),
 ): Promise<number> {
   const { positionals } = parse(args, {})
-  if (positionals.length !== 1) throw new UsageError('expected one folder')
+  if (positionals.length !== 1) throw new UsageError('expected one folder name as the argument')
   const folder = resolve(positionals[0])
   const name = basename(folder)
   // The name must be valid both as an npm package name and as a Kubernetes resource name.
   if (!/^[a-z]([a-z0-9-]{0,48}[a-z0-9])?$/.test(name)) {
     throw new UsageError(
-      `expected a folder name of up to 50 lowercase letters, digits and inner hyphens that starts with a letter, got "${name}"`,
+      `expected a folder name of up to 50 lowercase letters, digits and hyphens (starting with a letter and not ending with a hyphen), got "${name}"`,
     )
   }
   try {

@@ -9,7 +9,7 @@ import { withFlagName } from './flag-errors.js'
 
 /** The warning for a cluster that any process can join because it has no encryption keys. */
 export const UNAUTHENTICATED_WARNING =
-  "any process that can reach a member can join; create a key with 'gyre keygen FILE' and pass it to each member with --key-file"
+  "any process that can reach a member can join the cluster; create a key with 'gyre keygen FILE' and pass it to each member with --key-file"
 
 /**
  * Creates a file that only its owner can read. Returns the reason if the permissions could not be

@@ -11,9 +11,9 @@ export const KEYS_HELP: string = `gyre keys — list or rotate the encryption ke
 
   gyre keys list        Show how many members use each key, and which members lack it.
   gyre keys rotate      Install a new key, switch to it, and remove all other keys.
-  gyre keys install     Make all members accept traffic that is encrypted with a key.
+  gyre keys install     Install a key on all members, so that they accept traffic encrypted with it.
   gyre keys use         Make all members encrypt with an installed key. Other keys stay valid.
-  gyre keys remove      Remove a key that is not in use from all members.
+  gyre keys remove      Remove an unused key from all members.
 
 ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's current keys, one per line. Required.

@@ -29,7 +29,7 @@ type Colour = keyof typeof COLOURS
 
 /** The explanation shown for live members whose weight is 0. */
 const IDLE =
-  "weight is 0, so no slots are assigned; the member was drained (undo with 'gyre weight 1') or its service is unhealthy"
+  "weight is 0, so no slots are assigned; either the member was drained (undo with 'gyre weight 1') or its service is unhealthy"
 
 /**
  * Renders a status as lines that show the problems, the rings and a table of members. Members that

@@ -406,7 +406,7 @@ export class SwimNode {
     if (own > this.membership.clock.maxIncarnation(now) - SKEW_SECONDS_MAX / 2) {
       throw new GyreError(
         'META_TOO_OFTEN',
-        'cannot change the metadata because it has been changing too often; change it at most once per second',
+        'cannot change the metadata because it has been updated too frequently; limit updates to one per second',
       )
     }
     this.membership.own.setMeta(now, meta)

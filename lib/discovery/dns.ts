@@ -104,7 +104,7 @@ function unresolvedError(seed: string, cause: unknown): GyreError {
   return new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${describeSystemError(cause)}`, { cause })
 }
 
-const NO_SERVICE = 'the SRV records list no available service'
+const NO_SERVICE = 'the SRV records do not list any available targets'
 /** Timeout and number of attempts for direct DNS queries. */
 const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 }
 

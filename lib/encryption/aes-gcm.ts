@@ -20,7 +20,11 @@ export function deriveKey(key: Buffer, salt: Uint8Array, purpose: string): Buffe
  * virtual machine is restored from a snapshot.
  */
 export function nonceOf(count: number, seconds: number = 0): Buffer {
-  assert(Number.isInteger(count) && count < MAX_COUNT, 'a count of 48 bits', count)
+  assert(
+    Number.isInteger(count) && count < MAX_COUNT,
+    'the nonce counter to be an integer that fits in 48 bits',
+    count,
+  )
   const nonce = Buffer.alloc(NONCE_BYTES)
   nonce.writeUInt32BE(seconds, 0)
   nonce.writeUIntBE(count, NONCE_BYTES - 6, 6)

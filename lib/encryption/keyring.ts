@@ -36,7 +36,7 @@ export function parseKey(given: string | Uint8Array): Key {
   const exact = text === undefined || bytes.toString('base64') === plain
   if (bytes.length !== KEY_BYTES || !exact) {
     const got = text === undefined ? `${bytes.length} bytes` : `${text.length} characters`
-    const expected = 'expected 32 bytes in base64 (gyre keygen)'
+    const expected = 'expected 32 bytes in base64 (create a key with gyre keygen)'
     throw new OptionError('keys', `${expected}, got ${got}`)
   }
   const digestOf = (purpose: string): Buffer => {

@@ -25,7 +25,10 @@ export function hashKey(key: RingKey): number {
     if (key.length > MAX_KEY_BYTES) throw tooLong(key.length)
     return typeof key === 'string' ? hashText(key) : hash32(key, 0, key.length, 0)
   }
-  throw new GyreError('BAD_KEY', `expected a string, bytes or a safe integer, got ${typeof key}`)
+  throw new GyreError(
+    'BAD_KEY',
+    `expected the routing key to be a string, a Uint8Array or a safe integer, got ${typeof key}`,
+  )
 }
 
 /**
@@ -59,7 +62,10 @@ function hashText(text: string): number {
 function hashWideText(text: string): number {
   const length = utf8Length(text)
   if (length < 0)
-    throw new GyreError('BAD_KEY', 'expected a well-formed string, got a lone surrogate')
+    throw new GyreError(
+      'BAD_KEY',
+      'expected the routing key to be well-formed Unicode, got a string with a lone surrogate',
+    )
   if (length > MAX_KEY_BYTES) throw tooLong(length)
   const bytes = new Uint8Array(length)
   utf8Write(text, bytes, 0)
@@ -67,12 +73,18 @@ function hashWideText(text: string): number {
 }
 
 function tooLong(length: number): GyreError {
-  return new GyreError('BAD_KEY', `expected at most ${MAX_KEY_BYTES} bytes, got ${length}`)
+  return new GyreError(
+    'BAD_KEY',
+    `expected a routing key of at most ${MAX_KEY_BYTES} bytes, got ${length}`,
+  )
 }
 
 function hashInteger(key: number): number {
   if (!Number.isSafeInteger(key)) {
-    throw new GyreError('BAD_KEY', `expected a safe integer, got ${key}`)
+    throw new GyreError(
+      'BAD_KEY',
+      `expected a numeric routing key to be a safe integer, got ${key}`,
+    )
   }
   const low = key | 0
   const high = Math.floor(key / 4_294_967_296) | 0

@@ -103,7 +103,7 @@ export function ringOptions(options: RingOptions, of: string = ''): Required<Rin
   const { slots } = rest
   if (!Number.isInteger(Math.log2(slots))) {
     const name = of === '' ? 'slots' : `${of}: slots`
-    throw bad(`${name}: expected a power of two in 1…65536, got ${slots}`)
+    throw bad(`${name}: expected a power of two from 1 to 65536, got ${slots}`)
   }
   if (typeof seed !== 'string' || utf8Length(seed) < 0) {
     throw bad(`seed: expected a well-formed string, got ${String(seed)}`)
@@ -120,7 +120,7 @@ export function checkRingMember({ id, weight = 1, zone = '', host = '' }: RingMe
     throw bad(`id: expected a non-empty, well-formed string, got ${JSON.stringify(id)}`)
   }
   if (!(typeof weight === 'number' && weight >= 0 && weight <= 1e6)) {
-    throw bad(`weight of ${id}: expected a number in 0…1000000, got ${weight}`)
+    throw bad(`weight of ${id}: expected a number from 0 to 1000000, got ${weight}`)
   }
   for (const [name, text] of Object.entries({ zone, host })) {
     if (typeof text === 'string' && utf8Length(text) >= 0) continue

@@ -262,7 +262,7 @@ export class Ring {
     checkOptionNames(CHANGE_NAMES, change)
     const { add = [], remove = [], weights = {} } = change
     if (!Array.isArray(remove))
-      throw bad(`remove: expected a list of ids, got ${formatValue(remove)}`)
+      throw bad(`remove: expected a list of member ids, got ${formatValue(remove)}`)
     for (const id of [...remove, ...Object.keys(weights)]) {
       if (!this.present.has(id)) throw bad(`expected a member of the ring, got ${id}`)
     }
@@ -291,7 +291,7 @@ export class Ring {
     for (const [id, { handle }] of this.present) names[handle] = id
     assert(
       this.present.size === 0 || firsts.every((handle) => names[handle] !== undefined),
-      'an owner for each slot',
+      'every slot to have an owner',
     )
     let held = firsts
     if (stride > 1) {
@@ -321,7 +321,7 @@ export class Ring {
     for (const member of members) {
       checkRingMember(member)
       const { id, weight = 1, zone, host } = member
-      if (wanted.has(id)) throw bad(`expected distinct ids, got ${JSON.stringify(id)} twice`)
+      if (wanted.has(id)) throw bad(`expected distinct member ids, got ${JSON.stringify(id)} twice`)
       wanted.set(id, { id, weight, zone, host })
     }
     for (const [id, { weight }] of wanted) if (weight === 0) wanted.delete(id)
@@ -331,7 +331,10 @@ export class Ring {
 
   private checkSlot(slot: number): void {
     if (Number.isInteger(slot) && slot >= 0 && slot < this.slots) return
-    throw new GyreError('BAD_KEY', `expected a slot in 0…${this.slots - 1}, got ${slot}`)
+    throw new GyreError(
+      'BAD_KEY',
+      `expected a slot number from 0 to ${this.slots - 1}, got ${slot}`,
+    )
   }
 }
 

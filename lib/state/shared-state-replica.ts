@@ -41,7 +41,11 @@ export class SharedStateReplica {
   /** Stores a newer version of an entry. */
   put(fact: Fact): void {
     const old = this.facts.get(fact.key)
-    assert(fact.version > (old?.version ?? 0), 'a version above the one that is held', fact.version)
+    assert(
+      fact.version > (old?.version ?? 0),
+      'the new version of the entry to be higher than the stored version',
+      fact.version,
+    )
     if (old !== undefined) this.count(old, -1)
     // Delete and reinsert the key to keep the map in version order, so that the oldest tombstone is
     // found first.

@@ -222,7 +222,9 @@ function isKey(key: unknown): boolean {
 
 function checkKey(key: unknown): void {
   if (isKey(key)) return
-  throw badOption(`state: expected a key of 1…${MAX_KEY_BYTES} bytes of UTF-8, got ${String(key)}`)
+  throw badOption(
+    `state: expected a key of 1 to ${MAX_KEY_BYTES} bytes of UTF-8, got ${String(key)}`,
+  )
 }
 
 function sameBytes(one: Uint8Array, other: Uint8Array): boolean {

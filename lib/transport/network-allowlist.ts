@@ -35,7 +35,7 @@ export class NetworkAllowlist {
     const most = version === 6 ? 128 : 32
     const prefix = bits === undefined ? most : Number(bits)
     if (version === 0 || prefix > most) {
-      const description = `networks: expected addresses such as 10.0.0.0/8, got ${String(network)}`
+      const description = `networks: expected address ranges such as 10.0.0.0/8, got ${String(network)}`
       throw badOption(description)
     }
     this.list.addSubnet(ip, prefix, version === 6 ? 'ipv6' : 'ipv4')

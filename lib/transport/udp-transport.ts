@@ -310,7 +310,7 @@ function sourceOf({ family, address, port }: RemoteInfo): Endpoint {
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is in use',
-  EADDRNOTAVAIL: 'no interface has this address',
+  EADDRNOTAVAIL: 'no network interface has this address',
   EACCES: 'permission denied',
 }
 

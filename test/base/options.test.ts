@@ -14,12 +14,12 @@ t.test('each profile is complete and valid, and invalid overrides are rejected',
   t.equal(protocolOptions().relays, 3)
   const wrong: [object, RegExp][] = [
     [{ periodMs: 250 }, /probeTimeoutMs \+ relayBudgetMs < periodMs, got 150 \+ 100 >= 250/],
-    [{ periodMs: 5 }, /periodMs: expected a number in 10…60000, got 5/],
+    [{ periodMs: 5 }, /periodMs: expected a number from 10 to 60000, got 5/],
     [{ periodMs: NaN }, /got NaN/],
     [{ periodMs: '500' }, /got "500"/],
-    [{ relays: 1.5 }, /relays: expected a whole number in 0…16, got 1.5/],
+    [{ relays: 1.5 }, /relays: expected an integer from 0 to 16, got 1.5/],
     [{ mtuBytes: 100 }, /mtuBytes/],
-    [{ relays: null }, /relays: expected a whole number in 0…16, got null/],
+    [{ relays: null }, /relays: expected an integer from 0 to 16, got null/],
     [{ forward: 1 }, /forward: expected true or false, got 1/],
     [{ rumourBudget: 'log' }, /rumourBudget: expected "ln" or "swim" or "memberlist", got "log"/],
     [{ periodMS: 500 }, /unknown protocol option "periodMS"/],
@@ -37,11 +37,11 @@ t.test('option values are validated, and missing options get their defaults', as
   } as const
   t.same(resolveOptions(rows, {} as { size?: number; order?: string }), { size: 4, order: 'up' })
   const wrong: [object, RegExp][] = [
-    [{ size: 0 }, /^size: expected a whole number in 1…8, got 0$/],
+    [{ size: 0 }, /^size: expected an integer from 1 to 8, got 0$/],
     [{ size: 1.5 }, /got 1.5/],
     [{ size: NaN }, /got NaN/],
     [{ size: '3' }, /got "3"/],
-    [{ size: null }, /^size: expected a whole number in 1…8, got null$/],
+    [{ size: null }, /^size: expected an integer from 1 to 8, got null$/],
     [{ size: undefined, order: 'left' }, /^order: expected "up" or "down", got "left"$/],
   ]
   for (const [options, message] of wrong) {

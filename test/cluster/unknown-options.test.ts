@@ -63,8 +63,10 @@ t.test(
       await t.rejects(ring.settled({ timeoutMs: '5' } as never), {
         message: /timeoutMs: .*got "5"/,
       })
-      await t.rejects(ring.settled(500 as never), { message: /an object with options, got 500/ })
-      t.throws(() => ring.plan({ remove: 'b' } as never), { message: /a list of ids, got "b"/ })
+      await t.rejects(ring.settled(500 as never), { message: /an options object, got 500/ })
+      t.throws(() => ring.plan({ remove: 'b' } as never), {
+        message: /a list of member ids, got "b"/,
+      })
       t.throws(() => cluster.setTraits({ weight: '2' } as never), { message: /weight.*got "2"/ })
     })
   },

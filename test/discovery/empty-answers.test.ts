@@ -19,7 +19,7 @@ t.test('a swarm without connections reports the cause', async (t) => {
   const cause = (size: number, nodes: string[]): string => {
     return noPeersError({ peers: { size }, dht: { toArray: () => nodes } }).message
   }
-  t.match(cause(0, []), /the DHT does not respond/)
+  t.match(cause(0, []), /the DHT is not responding/)
   t.match(cause(0, ['node']), /no peers are announced/)
   t.match(cause(2, ['node']), /none is connected.*relayThrough/)
 })

@@ -96,7 +96,7 @@ t.test('The gyre command', async (t) => {
     silent.start({ datagram: () => {}, stream: (stream) => stream.close() })
     t.match(await call('explain', '--member', silent.endpoint), {
       code: 1,
-      errors: [/did not return an explanation/],
+      errors: [/did not return a valid response to the explain request/],
     })
   })
 
@@ -164,7 +164,7 @@ t.test('gyre agent', async (t) => {
     const text = terminal.lines.join('\n')
     t.match(text, /is ready at 127\.0\.0\.1:\d+, live members: 1/)
     t.match(text, /owns 1024 slots of ring "jobs" \(\+1024 −0\)/)
-    t.match(text, /is alone because no other member responds/)
+    t.match(text, /is isolated because no other member is responding/)
     t.match(text, /reported an error: seed no-such-host/)
     t.match(text, /has left/)
   })

@@ -42,7 +42,9 @@ t.test('gyre demo', async (t) => {
     await until(() => page() !== undefined)
     const url = page()?.replace('status page: ', '')
     t.match(await (await fetch(`${url}status`)).json(), { id: 'member-1' })
-    await until(() => terminal.errors.includes('the cluster keeps running until you press Ctrl-C'))
+    await until(() =>
+      terminal.errors.includes('the cluster will keep running until you press Ctrl-C'),
+    )
     terminal.interrupt()
     t.equal(await running, 0, terminal.errors.join('\n'))
     t.equal(terminal.lines.length, 1, 'the rest is for people')

@@ -82,9 +82,9 @@ t.test('gyre doctor lists the checks that pass, and suggests a fix for each fail
   t.match(await examine('--bind', '192.0.2.1:80'), /FAIL +cannot bind.*\n +choose one of this/)
   t.match(
     await examine(),
-    /^1\nFAIL +no address of another member was found\n +specify a seed with --seed$/,
+    /^1\nFAIL +could not find the address of any other member\n +specify a seed with --seed$/,
   )
-  t.match(await examine('--seed', '127.0.0.1:1'), /FAIL.*does not respond over TCP/)
+  t.match(await examine('--seed', '127.0.0.1:1'), /FAIL.*is not responding over TCP/)
   t.match(await examine('--seed', 'nowhere.invalid:1'), /FAIL +seed nowhere.invalid:1: E/)
 })
 
@@ -99,7 +99,7 @@ t.test(
     const closed = await join(t, { transport: narrow(0) })
     t.match(
       await examine('--seed', closed.self.endpoint),
-      /does not respond over UDP\n +allow UDP traffic/,
+      /is not responding over UDP\n +allow UDP traffic/,
     )
     const other = await join(t, { cluster: 'shop' })
     t.match(

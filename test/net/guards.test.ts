@@ -252,7 +252,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
       for (const key of ['a}b', '{}bar', 'foo{}{bar}']) {
         const refused = {
           code: 'BAD_OPTION',
-          message: /^Redis Cluster requires a hash tag.*CROSSSLOT/,
+          message: /^on Redis Cluster, a guarded key must contain a hash tag.*CROSSSLOT/,
         }
         await t.rejects(guard.run(key, '5', 'SET', 'x'), refused, key)
       }

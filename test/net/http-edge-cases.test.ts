@@ -261,8 +261,8 @@ t.test('the error explains why no owner was found', async (t) => {
     seeking.failure.message,
     `no owner of slot ${ring.slotOf('x')} of ring "web" accepted the request within 300 ms: ` +
       'this member is the designated owner, but its ownership is not confirmed (1×), ' +
-      '"m0" rejected it and named no other owner (1×), ' +
-      '"m0" rejected it and redirected to "m7" (2×)',
+      '"m0" rejected the request and did not name another owner (1×), ' +
+      '"m0" rejected the request and redirected to "m7" (2×)',
   )
 })
 

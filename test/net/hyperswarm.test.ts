@@ -324,5 +324,5 @@ t.test('a swarm that stays alone backs off, and then reports the cause', async (
   const start = performance.now()
   await until(() => lookups === 5, 30_000)
   t.ok(performance.now() - start > 1_700, 'four waits of 255 ms take at most 1,530 ms')
-  t.match((await swarm.seeds.find()).failures, [{ message: /the DHT does not respond/ }])
+  t.match((await swarm.seeds.find()).failures, [{ message: /the DHT is not responding/ }])
 })

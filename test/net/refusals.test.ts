@@ -15,7 +15,7 @@ t.test('Rejected options and joins', async (t) => {
   t.test('an invalid option is rejected immediately, and the error names it', async (t) => {
     const wrong: [object, string, RegExp][] = [
       [{ sedes: [] }, 'BAD_OPTION', /unknown option "sedes"/],
-      [{ id: '' }, 'BAD_ID', /1…128 bytes of UTF-8, got ""/],
+      [{ id: '' }, 'BAD_ID', /1 to 128 bytes of UTF-8, got ""/],
       [{ id: 'é'.repeat(65) }, 'BAD_ID', /got 130 bytes/],
       [{ id: 7 }, 'BAD_ID', /got 7/],
       [{ cluster: '' }, 'BAD_OPTION', /cluster/],

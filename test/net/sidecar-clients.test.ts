@@ -171,7 +171,7 @@ t.test('a wrong health check path is reported immediately', async (t) => {
   await until(() => lines.length > 0, 1_000)
   await sleep(600)
   t.same(lines, [
-    'gyre: the health check /health returned status 404; the service gets no slots until its health check returns a 2xx status',
+    'gyre: the health check /health returned status 404; the service will not be assigned any slots until its health check returns a 2xx status',
   ])
   const asked = performance.now()
   const answer = await fetch(`http://${sidecar.endpoint}/`)

@@ -248,7 +248,7 @@ t.test('binding fails with a clear error if the UDP or TCP port is in use', asyn
   t.ok(await isFreeForStreams(socket.address().port), 'nothing is left of the try')
   await t.rejects(bindUdp(parseEndpoint('192.0.2.1:0')), {
     code: 'BIND_FAILED',
-    message: /no interface has this address/,
+    message: /no network interface has this address/,
   })
 })
 

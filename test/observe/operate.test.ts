@@ -188,7 +188,7 @@ t.test('the drain, weight, traits, join, debug and leave commands act on a membe
   const { all, dir, token, ask, act } = await operated(t, 2)
   t.match(await ask('drain'), {
     code: 64,
-    err: /token is missing or wrong; pass it with --token-file/,
+    err: /token is missing or wrong; pass the admin token with --token-file/,
   })
   const open = observe(all[1])
   t.teardown(() => open.close())
@@ -222,7 +222,7 @@ t.test('the drain, weight, traits, join, debug and leave commands act on a membe
     err: /did not respond; .* \[SEED_UNREACHED\]/,
   })
   const secret = await act('join', `file:${token}`)
-  t.match(secret, { code: 64, err: /file: seeds are not allowed/ })
+  t.match(secret, { code: 64, err: /seeds of the form file:PATH are not allowed/ })
   t.notMatch(secret.err, TOKEN)
 
   const report = pathTo(dir, 'report.json')

@@ -49,7 +49,7 @@ t.test('the status page explains a crash and what to do about it', { skip }, asy
   others[2].child.kill('SIGKILL')
   await page.getByRole('status').getByText('m3 is missing').waitFor()
   await titled(page, 'gyre: m3 is missing')
-  await page.getByText(/What to do: restart it at 127\.0\.0\.1:\d+/).waitFor()
+  await page.getByText(/What to do: restart the member at 127\.0\.0\.1:\d+/).waitFor()
   await page.getByRole('listitem').getByText('m3 was declared faulty').waitFor()
   await page.getByText('all slots are settled').waitFor()
   // The first focusable button must belong to the faulty member, so that it is easy to reach by

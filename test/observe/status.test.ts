@@ -51,7 +51,7 @@ t.test(
     await until(() => all[0].member('m2')?.state === 'faulty')
     t.match(await ask(...member), {
       code: 1,
-      out: /\nm2 is missing.*; restart it[^]*\n +m2 +faulty/,
+      out: /\nm2 is missing.*; restart the member[^]*\n +m2 +faulty/,
     })
     const silent = await bindUdp(parseEndpoint('127.0.0.1:0'))
     t.teardown(() => silent.close())

@@ -301,13 +301,13 @@ t.test('a rejected update leaves the ring unchanged', async (t) => {
   const ring = ringOf(many(3))
   const before = ring.assignment()
   const wrong: [{ id: string; weight?: number }[], RegExp][] = [
-    [[...many(4), { id: 'm0' }], /distinct ids, got "m0" twice/],
+    [[...many(4), { id: 'm0' }], /distinct member ids, got "m0" twice/],
     [[{ id: '' }], /non-empty/],
     [[{ id: '\ud800' }], /well-formed/],
-    [[{ id: 'x', weight: -1 }], /weight of x.*in 0…1000000/],
+    [[{ id: 'x', weight: -1 }], /weight of x.*from 0 to 1000000/],
     [[{ id: 'x', weight: -1 }], /got -1/],
     [[{ id: 'x', weight: NaN }], /got NaN/],
-    [[{ id: 'x', weight: 1e7 }], /in 0…1000000/],
+    [[{ id: 'x', weight: 1e7 }], /from 0 to 1000000/],
     [[{ id: 'x', zone: 5 } as never], /zone of x: expected a well-formed string, got 5/],
     [[{ id: 'x', host: '\ud800' } as never], /host of x/],
     [many(65_536), /at most 65535 members/],
@@ -320,24 +320,24 @@ t.test('a rejected update leaves the ring unchanged', async (t) => {
 
 t.test('options that are out of range are rejected with the expected range', async (t) => {
   const wrong: [object, RegExp][] = [
-    [{ slots: 1_000 }, /power of two in 1…65536, got 1000/],
+    [{ slots: 1_000 }, /power of two from 1 to 65536, got 1000/],
     [{ slots: 131_072 }, /slots/],
     [{ slots: 0 }, /slots/],
-    [{ replicas: 0 }, /replicas: expected a whole number in 1…8/],
+    [{ replicas: 0 }, /replicas: expected an integer from 1 to 8/],
     [{ replicas: 1.5 }, /got 1.5/],
-    [{ loadBound: 0.9 }, /loadBound: expected a number in 1…100/],
+    [{ loadBound: 0.9 }, /loadBound: expected a number from 1 to 100/],
     [{ loadBound: NaN }, /got NaN/],
     [{ seed: 5 }, /seed/],
     [{ seed: '\ud800' }, /seed/],
     [{ placement: 'jump' }, /placement: expected "rendezvous" or "vnodes", got "jump"/],
-    [{ placement: 'vnodes', points: 0 }, /points: expected a whole number in 1…1000, got 0/],
+    [{ placement: 'vnodes', points: 0 }, /points: expected an integer from 1 to 1000, got 0/],
   ]
   for (const [options, message] of wrong) {
     t.throws(() => new Ring(options), { code: 'BAD_OPTION', message })
   }
   const ring = new Ring({ slots: 4 })
   for (const slot of [-1, 4, 1.5]) {
-    t.throws(() => ring.ownerOfSlot(slot), { code: 'BAD_KEY', message: /0…3/ })
+    t.throws(() => ring.ownerOfSlot(slot), { code: 'BAD_KEY', message: /from 0 to 3/ })
     t.throws(() => ring.ownersOfSlot(slot), { code: 'BAD_KEY' })
   }
 })

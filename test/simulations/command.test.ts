@@ -269,7 +269,10 @@ t.test('invalid usage prints a one-line error and exits with code 64', async (t)
     [['run', 'crash', '--set', 'nodes='], /--set nodes: expected a number, got ""/],
     [['run', 'crash', '--set', 'color=red'], /--set: expected one of nodes/],
     [['run', 'crash', '--set', 'network.loss=2'], /expected a fraction from 0 to 1/],
-    [['run', 'crash', '--set', 'protocol.periodMs=1'], /periodMs: expected a number in 10…60000/],
+    [
+      ['run', 'crash', '--set', 'protocol.periodMs=1'],
+      /periodMs: expected a number from 10 to 60000/,
+    ],
     [['run', 'crash', '--set', 'protocol.forward=2'], /forward: expected true or false/],
     [['run', 'crash', '--set', 'protocol.rumourBudget=x'], /rumourBudget/],
     [['run', 'crash', '--profile', 'moon'], /profile: expected one of local/],

@@ -187,7 +187,7 @@ sometimes: [refuted in time]
         'timeline: [{ slow: { nodes: 1, ms: 9h } }]',
         /ms: expected a duration from 0 to 3600000 ms/,
       ],
-      ['options: { periodMs: 1 }', /x.yaml:1:22: periodMs: expected a number in/],
+      ['options: { periodMs: 1 }', /x.yaml:1:22: periodMs: expected a number from/],
       ['options: { probeTimeoutMs: 9000 }', /x.yaml:1:\d+: .*probeTimeoutMs/],
       ['budget: { bytes: 3 }', /bytes: expected a mapping/],
     ]

@@ -206,7 +206,8 @@ export class ParsedRequestBody implements Body {
     if (typeof body === 'string') return Buffer.from(body)
     if (/[/+]json$/.test(type) && body !== undefined) return Buffer.from(JSON.stringify(body))
     if (type === FORM) return Buffer.from(new URLSearchParams(fieldsOf('', body)).toString())
-    const message = 'other code has already read it; install httpOnRing before any body parser'
+    const message =
+      'other middleware has already read the body; install httpOnRing before any body parser'
     throw new GyreError(
       'BAD_OPTION',
       `cannot forward a request body of type "${type || 'unknown'}" because ${message}`,

@@ -106,7 +106,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   leave(): void {
-    if (this.isEndless) this.abort('this member has left')
+    if (this.isEndless) this.abort('this member has left the cluster')
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {

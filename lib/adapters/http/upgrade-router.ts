@@ -62,7 +62,7 @@ class UpgradedSocketTracker {
         if (typeof done === 'function')
           process.nextTick(
             done,
-            new Error('the connection was closed so that the client reconnects'),
+            new Error('the connection was closed to make the client reconnect'),
           )
         return false
       }

@@ -12,7 +12,9 @@ export function noPeersError({ peers, dht }: Pick<Hyperswarm, 'peers' | 'dht'>):
     return error(`peers are announced under the topic, but none is connected; ${advice}`)
   }
   if (dht.toArray().length === 0) {
-    return error('the DHT does not respond; check its bootstrap nodes and outbound UDP')
+    return error(
+      'the DHT is not responding; check its bootstrap nodes and that outbound UDP is allowed',
+    )
   }
   return error('no peers are announced under the topic')
 }

@@ -41,19 +41,23 @@ const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string
   [
     'probesRelayed',
     'probes_relayed',
-    'Probes that succeeded only through another member or over TCP.',
+    'Probes that succeeded only when relayed through another member or sent over TCP.',
   ],
   [
     'accusations',
     'accusations',
-    'Suspicions of other members that this member raised or confirmed.',
+    'Number of times this member suspected another member of having failed, or confirmed such a suspicion.',
   ],
-  ['refutations', 'refutations', 'Times this member refuted a suspicion that it had failed.'],
-  ['verdicts', 'verdicts', 'Times this member declared another member faulty.'],
+  [
+    'refutations',
+    'refutations',
+    'Number of times this member refuted a suspicion that it had failed.',
+  ],
+  ['verdicts', 'verdicts', 'Number of times this member declared another member faulty.'],
   [
     'lateTicks',
     'late_ticks',
-    'Times a protocol timer fired late because the event loop was delayed.',
+    'Number of times a protocol timer fired late because the event loop was delayed.',
   ],
   ['droppedMalformed', 'dropped_malformed', 'Datagrams dropped because they could not be decoded.'],
   [
@@ -61,7 +65,7 @@ const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string
     'dropped_key',
     'Datagrams and connections dropped because no installed key could decrypt them.',
   ],
-  ['droppedReplay', 'dropped_replay', 'Datagrams dropped as replays.'],
+  ['droppedReplay', 'dropped_replay', 'Datagrams dropped by replay protection.'],
   [
     'droppedDamaged',
     'dropped_damaged',
@@ -255,7 +259,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_down',
     type: 'gauge',
-    help: `1 for each faulty member (at most ${MAX_NAMED_MEMBERS} are listed), and 0 after that member rejoins, leaves or is forgotten.`,
+    help: `1 while the labelled member is faulty, and 0 after it rejoins, leaves or is removed. At most ${MAX_NAMED_MEMBERS} members are listed.`,
     samples: downMemberSamples,
   },
   {
@@ -311,7 +315,7 @@ const ALL: readonly Family[] = [
   ),
   seconds(
     'gyre_suspicion_seconds',
-    'Time for which members remained suspect, in seconds.',
+    'Time that members spent in the suspect state, in seconds.',
     'suspicionMs',
   ),
   ...COUNTS.map(([count, name, help]): Family => {
@@ -351,7 +355,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_ring_minority',
     type: 'gauge',
-    help: "1 if this member sees too few of the ring's members or voters to be in the majority, otherwise 0.",
+    help: "1 if this member cannot reach a majority of the ring's members or voters, otherwise 0.",
     samples: (cluster) => byRing(cluster, ({ minority }) => Number(minority)),
   },
   {
@@ -369,7 +373,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_ring_conflicts_total',
     type: 'counter',
-    help: 'Times another member claimed a slot that this member owned.',
+    help: 'Number of times another member claimed a slot that this member owned.',
     samples: (cluster) => byRing(cluster, ({ conflicts }) => conflicts),
   },
 ]

@@ -45,7 +45,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     if (of.startsWith('file:'))
       throw new GyreError(
         'BAD_OPTION',
-        'file: seeds are not allowed in a join action; use another kind of seed',
+        'seeds of the form file:PATH are not allowed in a join action; use another kind of seed, such as HOST:PORT',
       )
     return cluster.join(of)
   },
@@ -108,7 +108,7 @@ export class OperatorActions {
     }
     if (mode !== undefined)
       throw fail(`${tokenFile} is world-readable; run: chmod 600 ${tokenFile}`)
-    if (this.token.length < 16) throw fail('expected a token of at least 16 characters')
+    if (this.token.length < 16) throw fail('expected an admin token of at least 16 characters')
   }
 
   /**
@@ -124,7 +124,8 @@ export class OperatorActions {
     if (!Object.hasOwn(ACTIONS, name)) return [404, `unknown action "${name}"`]
     if (request.readableDidRead) return [500, BODY_ALREADY_READ]
     const body = await bodyOf(request)
-    if (body === undefined) return [413, `expected a body of at most ${MAX_BODY_BYTES} bytes`]
+    if (body === undefined)
+      return [413, `expected a request body of at most ${MAX_BODY_BYTES} bytes`]
     const operator = request.headers['gyre-operator']?.toString()
     const of = query.get('of') ?? ''
     const { cluster, setTraits } = this

@@ -255,7 +255,7 @@ function planOf(ring: ClusterRing, query: URLSearchParams): PlanSummary {
   if (query.size > MAX_PLAN_CHANGES) {
     throw new GyreError(
       'BAD_OPTION',
-      `expected at most ${MAX_PLAN_CHANGES} changes, got ${query.size}`,
+      `expected at most ${MAX_PLAN_CHANGES} membership changes in one plan, got ${query.size}`,
     )
   }
   const weights = query.getAll('weight').map((text): [string, number] => {

@@ -158,7 +158,7 @@ export class AdminClient {
     if (answer.ok) return answer
     const why = (await answer.text()).trim()
 
-    const advice = answer.status === 401 ? '; pass it with --token-file' : ''
+    const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
     const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
     throw new GyreError(code, `${this.url.host} rejected the request: ${why}${advice}`)
   }

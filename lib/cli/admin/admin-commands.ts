@@ -58,7 +58,7 @@ const REPEATABLE = { type: 'string', multiple: true } as const
 export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   ring: {
     usage: 'NAME',
-    summary: 'show how many slots of a ring each member owns and should own',
+    summary: "show each member's current and target number of slots in a ring",
     run: (admin, { args }) => admin.get(`rings/${encodeSegment(args.NAME)}`),
     lines: ({ name, mode, slots, settled, unowned, moving, shares }: RingStatus) => {
       const standing = `${moving} moving away from this member, ${unowned} without an owner`
@@ -83,9 +83,9 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
     summary: 'preview how many slots a membership change would move',
     flags: { remove: REPEATABLE, add: REPEATABLE, weight: REPEATABLE },
     flagHelp: [
-      '--remove ID           Assume that this member leaves. Can be repeated.',
-      '--add ID              Assume that a member with this id joins. Can be repeated.',
-      '--weight ID:N         Assume that this member has weight N. Can be repeated.',
+      '--remove ID           Simulate removing the member with this id. Can be repeated.',
+      '--add ID              Simulate adding a member with this id. Can be repeated.',
+      '--weight ID:N         Simulate giving the member with this id the weight N. Can be repeated.',
     ],
     run: (admin, { args, flags }) => {
       const changes = new URLSearchParams()
@@ -204,7 +204,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   forget: {
     usage: 'ID',
-    summary: 'declare that a faulty member has left and will not return',
+    summary: 'permanently remove a faulty member that will not return',
     flags: { 'send-secret': { type: 'boolean' } },
     flagHelp: [
       "--send-secret         Send the operator's secret instead of a signature. Only members",
@@ -234,7 +234,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
     },
     flagHelp: [
       '--zone NAME           Set the zone. An empty value removes it.',
-      '--host NAME           Set the name of the host. An empty value removes it.',
+      '--host NAME           Set the host name. An empty value removes it.',
       '--role NAME           Replace the current roles. Can be repeated.',
       '--meta TEXT           Replace the metadata.',
     ],
@@ -246,7 +246,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
         if (value !== undefined) query.set(name, name === 'meta' ? '' : String(value))
       }
       if (query.size === 0)
-        throw new UsageError('traits: specify at least one of --zone, --host, --role and --meta')
+        throw new UsageError('traits: specify at least one of --zone, --host, --role or --meta')
       return admin.act(`traits?${query}`, meta as string | undefined)
     },
   },
@@ -363,7 +363,7 @@ export const COMMON_HELP: string = `\
   --at HOST:PORT        Alias for --member.
   --token-file FILE     File with the admin token. Required for actions and for reading state
                         values.
-  --operator-file FILE  File with the operator's secret. Required only to forget a member of a
+  --operator-file FILE  File with the operator's secret. Required only for 'gyre forget' in a
                         cluster that uses signed identities.
   --json                Print JSON instead of text.`
 

@@ -80,7 +80,7 @@ export class DemoRunner {
   }
 
   private async linger(): Promise<void> {
-    this.deps.display.log('the cluster keeps running until you press Ctrl-C')
+    this.deps.display.log('the cluster will keep running until you press Ctrl-C')
     while (!this.deps.interrupted.aborted) await pause(50)
   }
 
@@ -152,7 +152,7 @@ export class DemoRunner {
     const since = unixNow()
     leaver.handle.leave()
     await this.until('the leaving member has left', () => leaver.state === 'left')
-    await this.settle('every slot has one owner after the leave')
+    await this.settle('every slot has one owner after the member has left')
     const unownedMs = round(this.ledger.gapsSince(since).unownedMs)
     this.deps.display.log(
       `${leaver.id} has left, and no slot was without an owner for more than ${unownedMs} ms`,
@@ -166,7 +166,7 @@ export class DemoRunner {
     await this.until('the new member is ready', () => joiner.readyAt > 0)
     const owned = (): number => this.ledger.loads().get(joiner.id) ?? 0
     await this.until('the new member owns slots', () => owned() > 0)
-    await this.settle('every slot has one owner after the join')
+    await this.settle('every slot has one owner after the new member has joined')
     const settledMs = round(Math.max(0, this.lastChangeAt - joiner.readyAt))
     this.deps.display.log(`${joiner.id} has joined and owns ${owned()} slots after ${settledMs} ms`)
     await pause(this.options.pauseMs)

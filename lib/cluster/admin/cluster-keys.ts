@@ -26,7 +26,7 @@ type Step = 'install' | 'use' | 'only' | 'remove'
 
 const NO_KEY = new Uint8Array(0)
 const FAULTY_MEMBER_REASON =
-  'the member is unreachable and would be locked out if it comes back; use force to change keys without it'
+  'the member is unreachable and would be locked out if it comes back; to change the keys anyway, use the force option (--force)'
 
 export interface KeyOptions {
   /**

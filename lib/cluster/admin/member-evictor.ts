@@ -85,10 +85,10 @@ function operatorSigner(
   if (proof.length === PROOF_BYTES) {
     if (identity.isOperators(proof, text)) return { prove: () => proof }
     throw badOption(
-      `operator: the signature is not the operator's or does not match the current incarnation of "${id}"; sign again`,
+      `operator: the signature was not made with the operator's key or does not match the current incarnation of "${id}"; create a new signature`,
     )
   }
   const operator = new SigningIdentity({ secret: given })
   if (operator.publicKey === identity.operator) return operator
-  throw badOption('operator: the secret does not match the operator public key of this cluster')
+  throw badOption("operator: the secret does not match the operator's public key for this cluster")
 }

@@ -75,7 +75,7 @@ export function askExplanation(
     if (explanation) return explanation
     throw new GyreError(
       'SEED_UNREACHED',
-      `${member} did not return an explanation; check that it is a running gyre member`,
+      `${member} did not return a valid response to the explain request; check that it is a running gyre member`,
       { endpoint: member },
     )
   })

@@ -275,7 +275,7 @@ function viewsDiffer(message: string, sinceMs: number, members: readonly string[
     message,
     sinceMs,
     effect: 'members on different sides of a partition may do the same work twice',
-    help: 'compare their views with gyre status --all, and check that firewalls between them allow UDP and TCP',
+    help: "compare the members' views with gyre status --all, and check that the firewalls between the members allow UDP and TCP",
     members,
   }
 }
@@ -305,7 +305,7 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
   if (phase === 'closed') {
     const message = `${id} has shut down`
     const effect =
-      'other members have taken over its work, and this status is from the time of the shutdown'
+      "other members have taken over this member's work; the status shown was recorded at shutdown"
     return [
       toTrouble({
         ...PROBLEM_DEFAULTS,
@@ -326,9 +326,9 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       ...PROBLEM_DEFAULTS,
       code: 'ALONE',
       alert: 'GyreAlone',
-      message: `${id} is alone because no other member responds`,
+      message: `${id} is isolated because no other member is responding`,
       effect: 'the rest of the cluster may be running without this member',
-      help: 'check its seeds, the cluster name and the encryption key, and that its port is open for UDP and TCP',
+      help: "check the member's seeds, cluster name and encryption key, and make sure that its port is open for UDP and TCP",
       members: [id],
     })
   }
@@ -339,7 +339,7 @@ export function diagnose(seen: DiagnosedStatus): Trouble[] {
       urgent: false,
       alert: 'GyreSlow',
       message: `${id} is slow or has a poor network connection`,
-      effect: 'it may detect failures late, and may wrongly be declared faulty',
+      effect: 'the member may be slow to detect failures and may be wrongly declared faulty',
       help: 'check that member for packet loss, high CPU load or a blocked event loop',
       members: [id],
     })
@@ -372,7 +372,8 @@ function memberProblems({ members: all, rings }: DiagnosedStatus): Problem[] {
     urgent: false,
     message: `${formatIds(members)} ${members.length > 1 ? 'are' : 'is'} not responding`,
     sinceMs: Math.max(...doubtful.map((one) => one.sinceMs)),
-    effect: 'work on a suspect member is delayed until it responds or another member takes over',
+    effect:
+      'work assigned to a suspect member is delayed until that member responds or another member takes over',
     help: 'wait a few seconds for the suspicion to be confirmed or refuted',
     members,
   }
@@ -415,11 +416,13 @@ function faultyMembersProblem(
   const more = lost.length > MAX_NAMED_MEMBERS ? `: ${formatIds(members)}` : ''
   const isOwned = rings.every(({ unowned }) => unowned === 0)
   const isTaken = rings.every(({ mode, unowned }) => unowned === 0 || mode === 'available')
-  const lacking = isTaken ? 'other members are taking over their slots' : 'some slots have no owner'
+  const lacking = isTaken
+    ? 'other members are taking over the affected slots'
+    : 'some slots have no owner'
   const work = isOwned ? 'work continues, and every slot has an owner' : lacking
   const isTwice = rings.some(({ mode }) => mode === 'available')
-  const twice = isTwice ? ', and the same work is done twice' : ''
-  const cut = `if this is a network partition, they are still running${twice}`
+  const twice = isTwice ? ' and the same work is being done twice' : ''
+  const cut = `if this is a network partition, the missing members are still running${twice}`
   return {
     ...PROBLEM_DEFAULTS,
     code: 'MEMBERS_FAULTY',
@@ -428,8 +431,8 @@ function faultyMembersProblem(
     sinceMs,
     effect: isOne ? work : `${work}; ${cut}`,
     help: isOne
-      ? `restart it at ${endpoint}, or if it will not return, run gyre forget ${shellQuote(id)}`
-      : 'check whether they are running; if so, fix the network and they will rejoin, otherwise restart them',
+      ? `restart the member at ${endpoint}; if it is permanently gone, run gyre forget ${shellQuote(id)}`
+      : 'restart the missing members if they have stopped; if they are still running, fix the network so that they can rejoin',
     members,
   }
 }
@@ -448,10 +451,10 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
     const starts =
       missing.length > 0
         ? voterHelp
-        : 'wait a few seconds, because voters grant no leases just after they start'
+        : 'wait a few seconds, because voters do not grant leases immediately after starting'
     const takeover = minority
-      ? 'this member is in a minority and waits minorityWaitMs before taking over; if the missing members are dead, run gyre forget'
-      : 'wait a few seconds for other members to take them over'
+      ? 'this member can reach only a minority of the members, so it delays taking over slots (minorityWaitMs); if the missing members are dead, run gyre forget'
+      : 'wait a few seconds for other members to take over these slots'
     const help = {
       available: comesBack ? takeover : 'start a member that joins this ring',
       majority: starts,
@@ -476,9 +479,9 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'WORKERS_STUCK',
       ring: name,
-      message: `${ring.stuckWorkers} of the workers of ring "${name}" did not stop within drainMs`,
-      effect: 'they may overlap with the workers that replaced them',
-      help: 'restart this member, and pass own.signal or a timeout to everything that workers await',
+      message: `${ring.stuckWorkers} of the workers of ring "${name}" did not stop within the drain timeout (drainMs)`,
+      effect: 'these workers may still be running alongside their replacements',
+      help: "restart this member; to prevent a recurrence, pass the worker's abort signal (own.signal) or a timeout to every operation that a worker awaits",
     })
   }
   if (storeDown) {
@@ -487,8 +490,9 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       code: 'STORE_DOWN',
       ring: name,
       message: `the lease store of ring "${name}" is not responding`,
-      effect: 'its slots lose their owners within seconds, and no other member can take them over',
-      help: 'restore the lease store, and the members will recover automatically',
+      effect:
+        "the ring's slots will lose their owners within seconds, and no other member can take them over",
+      help: 'restore the lease store; the members will then recover automatically',
     })
   }
   if (minority && voters.length > 0) {
@@ -509,9 +513,9 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       message: `this member sees fewer than half of the members of ring "${name}"`,
       effect:
         mode === 'available'
-          ? 'if the missing members are still running, they own the same slots and work is done twice'
+          ? 'if the missing members are still running, they own the same slots as this member, so work is being done twice'
           : 'if the missing members are still running, they have taken over the slots of this member',
-      help: 'check the network to the missing members; if they are dead, restart them or run gyre forget',
+      help: 'check network connectivity to the missing members; if they are dead, restart them or run gyre forget',
       members: all.filter(isFaulty).map(({ id }) => id),
     })
   }

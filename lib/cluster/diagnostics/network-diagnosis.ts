@@ -190,7 +190,7 @@ export class NetworkDiagnosis {
    */
   private rejectedHandoffFaults(): NetworkFault[] {
     return [...new Set(this.deps.rings.refusers)].map((member) => {
-      const sentence = `${member} rejects slots from this member because their terms are a day ahead of its clock; synchronise the clocks`
+      const sentence = `${member} rejects slots from this member because the timestamps of their ownership terms are a day ahead of its own clock; synchronise the clocks`
       return { code: 'CLOCK_SKEW', member, sentence }
     })
   }
@@ -225,7 +225,9 @@ export class NetworkDiagnosis {
     const [[, seconds]] = clocks
     const apart = `${formatDuration(seconds)} ${seconds > 0 ? 'behind' : 'ahead of'} the clock`
     const help =
-      clocks.length > 1 ? `s of ${names}; correct it` : ` of ${names}; correct whichever is wrong`
+      clocks.length > 1
+        ? `s of ${names}; correct this member's clock`
+        : ` of ${names}; correct whichever clock is wrong`
     return [{ code: 'CLOCK_SKEW', member, sentence: `the clock of this member is ${apart}${help}` }]
   }
 
@@ -257,7 +259,7 @@ export class NetworkDiagnosis {
       const holder = holders.get(endpoint)
       if (holder === undefined) holders.set(endpoint, id)
       else {
-        const sentence = `two members advertise the same address ${endpoint} (${holder} and ${id}); give each its own advertise address`
+        const sentence = `two members advertise the same address ${endpoint} (${holder} and ${id}); give each member its own advertised address`
         faults.push({ code: 'ADDRESS_SHARED', member: id, sentence })
       }
     }
@@ -274,7 +276,7 @@ export class NetworkDiagnosis {
     const other = others.every((one) => isIpv6(one.endpoint) !== isIpv6(endpoint))
     const version = `IPv${isIpv6(endpoint) ? 4 : 6}`
     const fault = (code: NetworkFault['code'], what: string, help: string): NetworkFault[] => {
-      const versions = `, because they use ${version}; bind it to an ${version} address`
+      const versions = `, because they use ${version}; bind this member to an ${version} address`
       return [{ code, member, sentence: `${what}${other ? versions : `; ${help}`}` }]
     }
     if (streams) {
@@ -293,7 +295,7 @@ export class NetworkDiagnosis {
     return fault(
       'NOT_REACHED',
       what,
-      `correct the advertise address, or open port ${port} for UDP and TCP`,
+      `correct the advertised address, or open port ${port} for UDP and TCP`,
     )
   }
 
@@ -308,7 +310,7 @@ export class NetworkDiagnosis {
       if (state === 'suspect') return this.present.filter((fault) => fault.member === member)
       const { port } = splitEndpoint(endpoint)
       if (dialer.hasStandby(member)) {
-        const help = `correct its advertise address, or open its port ${port}`
+        const help = `correct that member's advertised address, or open its port ${port}`
         const sentence = `${member} cannot be reached by any member at ${endpoint}; ${help}`
         return [{ code: 'NOT_REACHED', member, sentence }]
       }

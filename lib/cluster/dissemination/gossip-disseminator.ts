@@ -110,8 +110,7 @@ export class GossipDisseminator {
     const ask = (origin: string): void => void this.joinOffsets.ask(origin)
     const skipped = (origin: string): void => {
       const what = `some ordered broadcasts from "${origin}" did not arrive in time`
-      const effect =
-        'so later ones are delivered without them; reload any state that is built from them'
+      const effect = 'so they were skipped; reload any state that is built from these broadcasts'
       deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
     }
     this.orderedDelivery = new OrderedDelivery({ runtime, handOn, ask, skipped })

@@ -331,7 +331,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
   if (typeof cluster !== 'string' || utf8Length(cluster) < 1 || utf8Length(cluster) > 128) {
     throw new OptionError(
       'cluster',
-      `expected a name of 1…128 bytes, got ${JSON.stringify(cluster)}`,
+      `expected a name of 1 to 128 bytes, got ${JSON.stringify(cluster)}`,
     )
   }
   if (options.snapshot !== undefined && typeof options.snapshot !== 'string') {
@@ -341,7 +341,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     throw badOption('transport: expected a function that opens a transport')
   }
   if (!Array.isArray(seeds))
-    throw new OptionError('seeds', `expected a list of host:port, got ${String(seeds)}`)
+    throw new OptionError('seeds', `expected a list of host:port addresses, got ${String(seeds)}`)
   const { zone, host, weight = 1, roles = [] } = options
   const traits = { meta, zone, host, weight, roles, rings: [], speaks: 1 }
   encodeTraits(traits)
@@ -377,13 +377,13 @@ export function resolveSettings(options: ClusterOptions): Settings {
 
 function isMixed({ unencrypted = 'refuse', keys, keyring }: ClusterOptions): boolean {
   if (unencrypted !== 'allow' && unencrypted !== 'refuse') {
-    throw new OptionError('unencrypted', `expected allow or refuse, got ${String(unencrypted)}`)
+    throw new OptionError('unencrypted', `expected "allow" or "refuse", got ${String(unencrypted)}`)
   }
   const isAllowed = unencrypted === 'allow'
   if (isAllowed && keys === undefined && keyring === undefined) {
     throw new OptionError(
       'unencrypted',
-      'also requires encryption keys (the keys option, or --key-file)',
+      'this option also requires encryption keys (the keys option, or --key-file)',
     )
   }
   return isAllowed
@@ -407,7 +407,7 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
   if (held === undefined)
     throw new OptionError(
       'keyring',
-      `${path} does not exist yet, so the first start needs keys (the keys option, or --key-file)`,
+      `${path} does not exist yet, so you must provide encryption keys for the first start (the keys option, or --key-file)`,
     )
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)
@@ -432,7 +432,10 @@ function keysOf(given: NonNullable<ClusterOptions['keys']>): Key[] {
 export function advertisedEndpoint(settings: Settings, bound: Endpoint): Endpoint {
   const { ip, port } = splitEndpoint(settings.advertise ?? bound)
   if (ip === '0.0.0.0' || ip === '::') {
-    throw new OptionError('advertise', `expected an address that others can reach, got ${ip}`)
+    throw new OptionError(
+      'advertise',
+      `expected an address that other members can reach, got ${ip}`,
+    )
   }
   return endpointOf(ip, port === 0 ? splitEndpoint(bound).port : port)
 }
@@ -455,5 +458,5 @@ function checkId(id: unknown): void {
   const length = typeof id === 'string' ? utf8Length(id) : -1
   if (length >= 1 && length <= 128) return
   const got = typeof id === 'string' && length > 0 ? `${length} bytes` : JSON.stringify(id)
-  throw new GyreError('BAD_ID', `expected an id of 1…128 bytes of UTF-8, got ${got}`)
+  throw new GyreError('BAD_ID', `expected a member id of 1 to 128 bytes of UTF-8, got ${got}`)
 }

@@ -65,7 +65,7 @@ function parseSnapshot(text: string, cluster: string): SnapshotContent {
     Number.isSafeInteger(termMs) &&
     Array.isArray(endpoints)
   if (!known) throw new Error('unknown snapshot format')
-  if (name !== cluster) throw new Error(`it belongs to the cluster "${String(name)}"`)
+  if (name !== cluster) throw new Error(`the file belongs to the cluster "${String(name)}"`)
   return {
     incarnation: incarnation as number,
     genesis: genesis as number,
@@ -100,7 +100,7 @@ function termsAsDigits(_name: string, value: unknown): unknown {
 function parsePins(found: object): TrustedKeys {
   const keys = Object.entries(found)
   if (keys.every(([, key]) => /^[A-Za-z0-9+/]{43}=$/.test(String(key)))) return found as TrustedKeys
-  throw new Error('pins: invalid public key')
+  throw new Error('the "pins" field contains an invalid public key')
 }
 
 /**

@@ -71,7 +71,7 @@ export class HandlerRegistry {
     try {
       await handler(new M.ReceivedMessage(ended, { topic, from, kind, body }))
     } catch (error) {
-      this.deps.notifier.fault(error, `the handler of ${topic}`)
+      this.deps.notifier.fault(error, `the handler for topic "${topic}"`)
     } finally {
       this.delivering.delete(ended)
     }
@@ -125,7 +125,7 @@ export class HandlerRegistry {
       const { code, message, cause } = error
       return code === 'HANDLER_FAILED' ? thrownReply(cause) : failedReply(code, message)
     }
-    this.deps.notifier.fault(error, `the handler of ${topic}`)
+    this.deps.notifier.fault(error, `the handler for topic "${topic}"`)
     return thrownReply(error)
   }
 

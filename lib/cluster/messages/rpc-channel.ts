@@ -145,7 +145,11 @@ export class RpcChannel {
     const isIdle = this.waiting.size === 0
     // Check that the byte count returns to zero. Leaked bytes would count towards the limit
     // forever, and eventually every call would be rejected as `BUSY`.
-    assert(!isIdle || this.bytes === 0, 'no bytes under way without a call', this.bytes)
+    assert(
+      !isIdle || this.bytes === 0,
+      'the count of in-flight bytes to be 0 when no call is pending',
+      this.bytes,
+    )
     return isIdle
   }
 

@@ -234,7 +234,7 @@ export class RingRegistry {
 
   private open(name: string, wanted: ClusterRingOptions): ClusterRing {
     if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
-      const message = `expected a ring name of 1…${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
+      const message = `expected a ring name of 1 to ${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
       throw new GyreError('BAD_OPTION', message)
     }
     const { id, roster, runtime } = this.deps

@@ -41,7 +41,7 @@ export class VoterReconfigurer {
     const length = Buffer.byteLength(ids.join(''))
     if (length > MAX_VOTER_ID_BYTES) {
       throw badOption(
-        `${of}: voters: expected ids of at most ${MAX_VOTER_ID_BYTES} bytes in total, got ${length}`,
+        `${of}: voters: expected member ids of at most ${MAX_VOTER_ID_BYTES} bytes in total, got ${length}`,
       )
     }
     const change = this.last.then(() => this.changeTo([...ids], options))

@@ -97,7 +97,11 @@ export class LocalMemberRecord {
    */
   bumpIncarnation(now: number, above: number): void {
     const incarnation = Math.max(W.incarnationOf(this.word), above) + 1
-    assert(incarnation <= W.MAX_INCARNATION, 'an incarnation of 30 bits', incarnation)
+    assert(
+      incarnation <= W.MAX_INCARNATION,
+      'the incarnation number to fit in 30 bits',
+      incarnation,
+    )
     this.set(now, W.wordOf(incarnation, W.ALIVE))
   }
 

@@ -270,6 +270,6 @@ export function encodeAhead(record: RecordAhead): Uint8Array {
   writer.begin({ label: 0, from: id, mtuBytes: writer.bytes.length }, 0, 0)
   const from = writer.length
   const fits = writer.update(table, member, 0)
-  assert(fits, 'a record that fits into a packet', meta.length)
+  assert(fits, 'the member record to fit in one packet', meta.length)
   return writer.bytes.slice(from, writer.length)
 }

@@ -326,7 +326,11 @@ export class Membership {
     const old = this.table.word(member)
     this.journal?.changed(now, member, W.stateOf(old), W.stateOf(word), accuser)
     this.journal?.endSuspicion(now, this.suspicions.of(member))
-    assert(W.outranks(word, old), 'a word above the one that is held', word)
+    assert(
+      W.outranks(word, old),
+      'the new member status to take precedence over the stored status',
+      word,
+    )
     this.view.replace(this.table.hash(member), this.table.hashHigh(member), old, word)
     this.table.setWord(member, word)
     this.updateLiveness(now, member, old, word)

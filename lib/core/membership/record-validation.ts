@@ -12,7 +12,10 @@ export function checkId(id: string): void {
   const length = utf8Length(id)
   if (length >= 1 && length <= MAX_ID_BYTES) return
   const got = length < 0 ? 'a lone surrogate' : `${length} bytes`
-  throw new GyreError('BAD_ID', `expected an id of 1…${MAX_ID_BYTES} bytes of UTF-8, got ${got}`)
+  throw new GyreError(
+    'BAD_ID',
+    `expected a member id of 1 to ${MAX_ID_BYTES} bytes of UTF-8, got ${got}`,
+  )
 }
 
 /**

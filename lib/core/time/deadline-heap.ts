@@ -50,7 +50,7 @@ export class DeadlineHeap {
   }
 
   remove(entry: number): void {
-    assert(this.heap.length > 0, 'a deadline for each entry')
+    assert(this.heap.length > 0, 'the deadline heap to be non-empty')
     const last = this.heap.pop() as number
     if (last !== entry) {
       this.siftUp(last, this.entries[entry + POSITION])

@@ -46,7 +46,7 @@ export class DenseMemberTable implements MemberTable {
   }
 
   add(member: MemberIndex): void {
-    assert(!this.full, 'room in the member table')
+    assert(!this.full, 'the member table to have room for another member')
     while (member >= this.capacity) this.grow()
     this.bound = Math.max(this.bound, member + 1)
     this.size++

@@ -161,7 +161,11 @@ export class OutgoingHandoffs {
   split(handoff: Handoff, drained: readonly number[]): void {
     const { id, prepared, to, term } = handoff
     const slots = handoff.slots.filter((slot) => drained.includes(slot))
-    assert(slots.length === drained.length, 'slots that belong to the draining handoff', drained)
+    assert(
+      slots.length === drained.length,
+      'every drained slot to belong to the handoff in progress',
+      drained,
+    )
     handoff.slots = handoff.slots.filter((slot) => !drained.includes(slot))
     if (handoff.slots.length === 0) this.byId.delete(id)
     this.add({ id: ++this.count, prepared, to, slots, phase: 'drained', term })

@@ -60,7 +60,11 @@ export class LeaseGrantTable {
       for (const slot of slots) {
         const grant = this.grants[slot] ?? NO_GRANT
         if (isRenewal(grant, asker, term) || this.canReplace(grant, now, { term, giver, floor })) {
-          assert(term >= grant.term, 'a grant whose term is not below the previous one', term)
+          assert(
+            term >= grant.term,
+            'the term of a lease grant to be at least that of the previous grant',
+            term,
+          )
           this.grants[slot] = { holder: asker, term, until: now + this.options.takeAfterMs }
           granted.push(slot)
         } else seen = highestOf(seen, grant.term, floor)

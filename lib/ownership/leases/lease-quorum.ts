@@ -194,7 +194,7 @@ export class LeaseQuorum {
       if (!claimed || !isAsked || !this.votersOf(slot).flat().includes(voter)) return false
       claimed.grants.set(voter, Math.max(asked.sentAt, claimed.grants.get(voter) ?? -Infinity))
       const until = this.grantedUntil(slot, claimed.grants)
-      assert(until <= latest, 'a lease no longer than stopAfterMs from now', until)
+      assert(until <= latest, 'the lease to expire within stopAfterMs', until)
       claimed.until = Math.max(claimed.until, until)
       return claimed.until > now
     })

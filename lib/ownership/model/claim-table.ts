@@ -70,7 +70,11 @@ export class ClaimTable {
    */
   merge(slot: number, holder: string | undefined, term: Term): boolean {
     // Check the range explicitly, because typed arrays silently ignore out-of-bounds writes.
-    assert(slot < this.slots, 'a slot of the ring', slot)
+    assert(
+      slot < this.slots,
+      'the slot number to be less than the number of slots in the ring',
+      slot,
+    )
     if (term <= this.terms[slot]) return false
     const index = this.indexOf(holder)
     // The table of holder ids is full. A real ring cannot have this many members, so some of the

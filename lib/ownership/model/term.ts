@@ -95,7 +95,7 @@ export class OwnershipTermGenerator {
     // caught up, because other members might reject it until then.
     const isDue = this.earlierMs <= this.acceptedMs - EARLIER_MARGIN_MS
     const ms = Math.max(this.timeMs, this.lastMs + 1, isDue ? this.earlierMs + 1 : 0)
-    assert(ms < MAX_TERM_MS, 'a time of 43 bits', ms)
+    assert(ms < MAX_TERM_MS, 'the timestamp to fit in 43 bits', ms)
     return (BigInt(ms) << ID_BITS) | this.mark
   }
 

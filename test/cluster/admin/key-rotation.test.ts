@@ -108,9 +108,12 @@ t.test('the unencrypted option requires keys and a valid value', async (t) => {
   for (const [options, message] of [
     [
       { unencrypted: 'allow' },
-      /^unencrypted: also requires encryption keys \(the keys option, or --key-file\)$/,
+      /^unencrypted: this option also requires encryption keys \(the keys option, or --key-file\)$/,
     ],
-    [{ unencrypted: 'yes', keys: newKey() }, /^unencrypted: expected allow or refuse, got yes$/],
+    [
+      { unencrypted: 'yes', keys: newKey() },
+      /^unencrypted: expected "allow" or "refuse", got yes$/,
+    ],
   ] as const) {
     await t.rejects(joinCluster(options as ClusterOptions), { code: 'BAD_OPTION', message })
   }

@@ -108,7 +108,7 @@ t.test('a member is reached', async (t) => {
         /^node-0 NOT_REACHED: node-3 cannot be reached by any member at/,
         /^node-1 NOT_REACHED: node-3 cannot be reached by any member at/,
         /^node-2 NOT_REACHED: node-3 cannot be reached by any member at/,
-        /^node-3 NOT_REACHED: other members cannot reach this member at .*; correct the advertise address/,
+        /^node-3 NOT_REACHED: other members cannot reach this member at .*; correct the advertised address/,
       ])
       const states = clusters.flatMap(({ members }) => members.map(({ state }) => state))
       t.same(new Set(states), new Set(['alive']), 'and it stays alive')

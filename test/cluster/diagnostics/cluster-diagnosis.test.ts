@@ -46,16 +46,20 @@ const CASES: readonly (readonly [
 ])[] = [
   [{}],
   [{ phase: 'closed' }, ['CLOSED', true, /^a has shut down/]],
-  [{ alone: true }, ['ALONE', true, /^a is alone/]],
+  [{ alone: true }, ['ALONE', true, /^a is isolated/]],
   [{ health: 2 }],
   [{ health: 3 }, ['SLOW', false, /^a is slow/]],
   [
     { members: [a, b, lost('c', 5_000)] },
-    ['MEMBERS_FAULTY', true, /^c is missing.*every slot has an owner.*restart it at 10.*forget c$/],
+    [
+      'MEMBERS_FAULTY',
+      true,
+      /^c is missing.*every slot has an owner.*restart the member at 10.*forget c$/,
+    ],
   ],
   [
     { members: [a, lost('b', 9_000), lost('c', 5_000)], rings: [ringOf({ unowned: 1 })] },
-    ['MEMBERS_FAULTY', true, /^c is missing other members are taking over their slots/],
+    ['MEMBERS_FAULTY', true, /^c is missing other members are taking over the affected slots/],
     ['MEMBERS_FAULTY', true, /^b is missing/],
     ['SLOTS_UNOWNED', false, /^one slot of ring "jobs" has no owner .* wait a few seconds/],
   ],
@@ -68,7 +72,7 @@ const CASES: readonly (readonly [
     [
       'MEMBERS_FAULTY',
       true,
-      /^c and d are missing .* they are still running check whether they are running/,
+      /^c and d are missing .* the missing members are still running restart the missing members if they have stopped/,
     ],
   ],
   [
@@ -114,7 +118,7 @@ const CASES: readonly (readonly [
   ],
   [
     { rings: [ringOf({ mode: 'majority', unowned: 40, voters })] },
-    ['SLOTS_UNOWNED', true, /voters grant no leases just after they start/],
+    ['SLOTS_UNOWNED', true, /voters do not grant leases immediately after starting/],
   ],
   [
     { rings: [ringOf({ mode: 'lease', unowned: 2, storeDown: true })] },
@@ -128,7 +132,7 @@ const CASES: readonly (readonly [
   ],
   [
     { rings: [ringOf({ minority: true })] },
-    ['MINORITY', true, /they own the same slots and work is done twice/],
+    ['MINORITY', true, /they own the same slots as this member, so work is being done twice/],
   ],
   [
     { rings: [ringOf({ minority: true, mode: 'lease' })] },

@@ -146,7 +146,7 @@ t.test('every member reports a member that is unreachable at its advertised addr
         /^other members cannot reach this member at 10\.99\.0\.1:7946; correct the adv/,
       ])
       t.match(sentences(clusters[0]), [
-        /^node-2 cannot be reached by any member at 10\.99\.0\.1:7946; correct its adv/,
+        /^node-2 cannot be reached by any member at 10\.99\.0\.1:7946; correct that member's adv/,
       ])
       t.equal(lines.filter((line) => line.includes('other members cannot reach')).length, 1)
     },
@@ -227,7 +227,7 @@ t.test('a mismatch between IPv4 and IPv6 is reported as the cause of a fault', a
     return judged.present.map(({ sentence }) => sentence)
   }
   t.same(await judge('[fd00::1]', { datagrams: false, streams: true }), [
-    'other members can reach this member over TCP only, because they use IPv4; bind it to an IPv4 address',
+    'other members can reach this member over TCP only, because they use IPv4; bind this member to an IPv4 address',
   ])
   t.same(await judge('10.0.0.1', { datagrams: true, streams: true }), [
     'c responds over TCP only; it uses IPv6 and this member uses IPv4, so bind both to the same IP version',
@@ -246,7 +246,10 @@ t.test('a member reports that its clock is wrong until the clock is corrected', 
     for (const apart of ['30 hours ahead of', '60 minutes behind']) {
       await world.until(() => clusters[0].faults.length > 0, 35_000)
       t.match(sentences(clusters[0]).join(), `the clock of this member is ${apart} the clocks of `)
-      t.match(sentences(clusters[0]).join(), /node-[12] and node-[12]; correct it$/)
+      t.match(
+        sentences(clusters[0]).join(),
+        /node-[12] and node-[12]; correct this member's clock$/,
+      )
       await world.until(() => clusters[0].faults.length === 0, 35_000)
     }
     t.same(clusters.slice(1).flatMap(codes), [])
@@ -306,8 +309,8 @@ t.test('in a cluster of two, both members report clock skew', async (t) => {
     const clusters = await world.joinAll()
     await world.until(() => clusters.every(({ faults }) => faults.length > 0), 180_000)
     t.same(clusters.flatMap(sentences), [
-      'the clock of this member is 100 seconds behind the clock of node-1; correct whichever is wrong',
-      'the clock of this member is 100 seconds ahead of the clock of node-0; correct whichever is wrong',
+      'the clock of this member is 100 seconds behind the clock of node-1; correct whichever clock is wrong',
+      'the clock of this member is 100 seconds ahead of the clock of node-0; correct whichever clock is wrong',
     ])
     world.kill(1)
     await world.until(() => clusters[0].faults.length === 0, 20_000)

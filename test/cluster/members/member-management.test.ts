@@ -32,11 +32,11 @@ t.test(
       const one = await world.join(0)
       const wrong: [object, RegExp][] = [
         [{ roles: 'web' }, /roles: expected an array of strings, got "web"/],
-        [{ roles: [''] }, /roles: expected a string of 1…128 bytes, got ""/],
+        [{ roles: [''] }, /roles: expected a string of 1 to 128 bytes, got ""/],
         [{ zone: 'x'.repeat(129) }, /zone/],
-        [{ host: 5 }, /host: expected a string of 1…128 bytes, got 5/],
+        [{ host: 5 }, /host: expected a string of 1 to 128 bytes, got 5/],
         [{ meta: 'text' }, /meta: expected a Uint8Array/],
-        [{ meta: new Uint8Array(1_025) }, /in all, got 1028/],
+        [{ meta: new Uint8Array(1_025) }, /in total, got 1028/],
       ]
       for (const [traits, message] of wrong) {
         t.throws(() => one.setTraits(traits), { code: 'BAD_OPTION', message })
@@ -121,7 +121,7 @@ for (const isSigned of [false, true]) {
         for (const wrong of [signed(other, incarnation), signed(secret, incarnation - 1)]) {
           t.throws(
             () => a.forget('node-3', wrong),
-            bad(/signature is not the operator.* current incarnation of "node-3"/),
+            bad(/signature was not made with the operator.* current incarnation of "node-3"/),
           )
         }
         if (isSigned) a.forget('node-3', signed(secret, incarnation))
@@ -179,7 +179,7 @@ t.test('the public key that is pinned to a member id survives a restart', async 
   const changed = readFileSync(snapshot, 'utf8').replace(/"node-1":"[^"]*"/, '"node-1":"me"')
   writeFileSync(snapshot, changed)
   readSnapshot(snapshot, 'gyre', { fault: (error) => void faults.push(String(error)) })
-  t.match(faults, [/pins: invalid public key/])
+  t.match(faults, [/the "pins" field contains an invalid public key/])
 })
 
 t.test('a member whose public key is removed from the trusted list is evicted', async (t) => {

@@ -123,13 +123,13 @@ t.test('invalid ring options are rejected with a descriptive message', async (t)
       ],
       [{ mode: 'lease' }, /mode "lease" requires a lease store/],
       [{ leases }, /the leases option requires mode "lease"/],
-      [{ stopAfterMs: 5 }, /ring "x": stopAfterMs: expected a number in 100…600000, got 5/],
+      [{ stopAfterMs: 5 }, /ring "x": stopAfterMs: expected a number from 100 to 600000, got 5/],
       [{ takeAfterMs: 500 }, /takeAfterMs: expected at least 2001 \(stopAfterMs \+ 1\), got 500/],
       [{ batchMs: -1 }, /batchMs/],
-      [{ batchMs: null as never }, /batchMs: expected a number in .*, got null/],
+      [{ batchMs: null as never }, /batchMs: expected a number from .*, got null/],
       [{ mode: null as never }, /mode: expected .*, got null/],
-      [{ takeAfterMs: null as never }, /takeAfterMs: expected a number in .*, got null/],
-      [{ stopAfterMs: null as never }, /stopAfterMs: expected a number in .*, got null/],
+      [{ takeAfterMs: null as never }, /takeAfterMs: expected a number from .*, got null/],
+      [{ stopAfterMs: null as never }, /stopAfterMs: expected a number from .*, got null/],
       [{ slots: null as never }, /slots: expected/],
       [{ drainMs: NaN }, /drainMs/],
       [{ role: '' }, /role: expected a non-empty string, got ""/],
@@ -139,7 +139,10 @@ t.test('invalid ring options are rejected with a descriptive message', async (t)
       t.throws(() => one.ring('x', options), { code: 'BAD_OPTION', message })
     }
     for (const name of ['', 'x'.repeat(65), 5 as unknown as string]) {
-      t.throws(() => one.ring(name), { code: 'BAD_OPTION', message: /a ring name of 1…64 bytes/ })
+      t.throws(() => one.ring(name), {
+        code: 'BAD_OPTION',
+        message: /a ring name of 1 to 64 bytes/,
+      })
     }
     const many = {
       replicas: 2,

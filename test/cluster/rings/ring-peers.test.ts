@@ -56,11 +56,14 @@ t.test('an invalid topic, body or handler is rejected', async (t) => {
     const bad = { code: 'BAD_OPTION' }
     // The topic "state" is reserved, because a handler for it would break state transfer.
     for (const topic of ['', 'a:b', 'a_b', 'state', 'x'.repeat(65), undefined as never]) {
-      t.throws(() => peers.handle(topic, () => {}), { ...bad, message: /topic: expected 1…64/ })
+      t.throws(() => peers.handle(topic, () => {}), { ...bad, message: /topic: expected 1 to 64/ })
       await t.rejects(peers.request(cluster.id, topic, NOTHING), bad)
       await t.rejects(peers.requestAll(topic, NOTHING), bad)
     }
-    t.throws(() => peers.handle('a', 'b' as never), { ...bad, message: /expected a function/ })
+    t.throws(() => peers.handle('a', 'b' as never), {
+      ...bad,
+      message: /expected a handler function/,
+    })
     await t.rejects(peers.request(cluster.id, 'a', 'text' as never), bad)
     await t.rejects(peers.requestAll('a', 'text' as never), bad)
     await t.rejects(peers.request('nobody', 'a', NOTHING), { code: 'UNKNOWN_MEMBER' })

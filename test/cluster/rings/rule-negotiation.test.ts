@@ -175,7 +175,7 @@ t.test(
         message: /has the options \(generation 1, slots 1024\) here/,
       })
       t.match(mismatchError('jobs', 'slots 1024', other), {
-        message: /differ in an option from another gyre release;/,
+        message: /the difference is in an option that only some gyre releases support\);/,
       })
     }
     // The generation is still readable when other fields are unknown.

@@ -306,7 +306,7 @@ t.test('the table stores endpoints and copies of metadata', async (t) => {
   t.equal(table.findId('b'), NO_MEMBER)
   table.add(directory.enterId('b'))
   t.ok(table.full)
-  t.throws(() => table.add(directory.enterId('c')), { message: /room in the member table/ })
+  t.throws(() => table.add(directory.enterId('c')), { message: /the member table to have room/ })
 })
 
 t.test('the membership hash is independent of order and ignores tombstones', async (t) => {

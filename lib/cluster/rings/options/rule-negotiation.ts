@@ -164,8 +164,12 @@ export function mismatchError(
   const there = `(${other.rules}) on "${other.member.id}"`
   // The text format includes only the options that existed in the first release of gyre, so
   // different rules can have the same text.
-  const why = rules === other.rules ? ', which differ in an option from another gyre release' : ''
-  const advice = 'use the same options on every member, or raise generation to change them'
+  const why =
+    rules === other.rules
+      ? ' (the difference is in an option that only some gyre releases support)'
+      : ''
+  const advice =
+    'use the same options on every member, or increase the generation option to roll out new ones'
   return new GyreError(
     'RING_MISMATCH',
     `ring "${name}" has the options (${rules}) here but ${there}${why}; ${advice}`,

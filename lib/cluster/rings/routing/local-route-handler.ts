@@ -45,7 +45,9 @@ export class LocalRouteHandler {
         'the hedge option requires idempotent: true, because a hedged request may be handled twice',
       )
     if (hedge && exclusive) {
-      throw badOption('hedge: cannot be combined with exclusive, because a replica holds no lock')
+      throw badOption(
+        'hedge: cannot be combined with exclusive, because the replica that receives a hedged request does not hold the lock on the key',
+      )
     }
     this.window = exclusive ? (queueMax as number) + 1 : (inFlightMax as number)
   }

@@ -157,8 +157,9 @@ export class KeyLocks {
       // If the holder's work has not started yet, the holder is waiting for a slot handoff.
       // Handoffs have their own timeouts and fault reports, so just restart the timer.
       if (lock.holder === undefined) return this.restartReport(lock, request)
-      const what = `has been blocked by one exclusive run for drainMs (${drainMs} ms)`
-      const hint = 'check whether that run hangs, or awaits a nested exclusive run of the same key'
+      const what = `has been locked by the same exclusive run for longer than ${drainMs} ms (drainMs)`
+      const hint =
+        'check whether that run is stuck or is awaiting a nested exclusive run for the same key'
       notifier.fault(this.error('DEADLINE', request, `${what}; ${hint}`))
     })
   }
@@ -171,7 +172,7 @@ export class KeyLocks {
   private deadlocked(request: LockRequest): GyreError {
     const what = 'was still locked by the enclosing exclusive run when the caller stopped waiting'
     const hint =
-      'the nested run did not start. Exclusive runs are not reentrant, so do not await it'
+      'the nested run did not start; exclusive runs are not reentrant, so do not await one inside another for the same key'
     return this.error('DEADLINE', request, `${what}, and ${hint}`)
   }
 

@@ -109,7 +109,11 @@ export class OwnedSlots {
     const { activeRuns, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
     const owns = slots.map((slot) => {
       const before = this.owned.get(slot)
-      assert(reason === 'kept' || before === undefined, 'a slot that was not ours', slot)
+      assert(
+        reason === 'kept' || before === undefined,
+        'a newly acquired slot that this member did not already own',
+        slot,
+      )
       const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)
       const own = new OwnedSlot({ ownership, runtime, slot, term, runs, before })
       this.owned.set(slot, own)

@@ -103,7 +103,7 @@ export class SlotDrainer {
   }
 
   private get overdue(): string {
-    return `did not finish within drainMs (${this.drainMs} ms); continuing without it`
+    return `did not finish within drainMs (${this.drainMs} ms); continuing without waiting for it`
   }
 
   /**

@@ -168,7 +168,7 @@ export class SlotWorkers {
       const message =
         `the worker for ${listed.join(', ')}${others} of ring "${ring}" is still running ${drainMs} ms ` +
         '(drainMs) after its signal was aborted, and may overlap with the next worker; ' +
-        'pass own.signal or a timeout to everything that it awaits'
+        "pass the worker's abort signal (own.signal) or a timeout to every operation that the worker awaits"
       this.deps.notifier.fault(new GyreError('HANDLER_FAILED', message, { ring, slots }))
     })
   }

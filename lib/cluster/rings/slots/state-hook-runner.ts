@@ -78,7 +78,7 @@ export class StateHookRunner {
   /** @throws GyreError `BAD_OPTION` if a hook is missing */
   register(hooks: StateTransferHooks): RegisteredHooks {
     if (typeof hooks?.release !== 'function' || typeof hooks.acquire !== 'function') {
-      throw badOption('carry: expected an object with the functions release and acquire')
+      throw badOption('carry: expected an object with release() and acquire() methods')
     }
     return { hooks, inContext: captureContext(this.runtime) }
   }

@@ -62,7 +62,7 @@ const LOSS_REASONS: Partial<Record<Reason, string>> = {
     'the handoff took place while this member had no state transfer hooks; register them with ring.carry()',
   superseded: 'another member took over without a handoff (superseded)',
   leave:
-    'this member left, or the generation changed, without a handoff; use ring.finalize() to save the state',
+    "no handoff took place when this member left or the ring's generation changed; use ring.finalize() to save the state",
 }
 
 /**
@@ -160,7 +160,7 @@ export class StateTransfer {
       return this.inOrder(own.slot, async () => {
         const { status, state, free } = (await arrival) ?? {}
         if (status === 'incomplete') {
-          this.deps.faults.stateLost([own.slot], `it did not arrive completely from "${from}"`)
+          this.deps.faults.stateLost([own.slot], `the state was not fully received from "${from}"`)
         }
         await earlier
         await this.unpack(own, custody, state)
@@ -232,7 +232,7 @@ export class StateTransfer {
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
       if (custody.packed !== undefined && !(await this.deps.exchange.sender.send(transfer))) {
-        const why = `it could not be sent to "${transfer.to}", which is unreachable or has not called ring.carry()`
+        const why = `the state could not be sent to "${transfer.to}", which is unreachable or has not called ring.carry()`
         custody.failure = { why, cause: transfer.cause }
       }
       custody.transfer = transfer
@@ -260,7 +260,10 @@ export class StateTransfer {
    */
   finalizedLate(slot: number): void {
     if (this.custody.get(slot)?.holder === undefined) return
-    this.deps.faults.stateLost([slot], 'an overdue finalize hook has run while the slot was in use')
+    this.deps.faults.stateLost(
+      [slot],
+      'a finalize hook that had timed out completed while the slot was in use again',
+    )
   }
 
   /**
@@ -352,7 +355,7 @@ export class StateTransfer {
       if (!isOpen || custody.blockedBy === undefined) return
       this.deps.faults.stateLost(
         [own.slot],
-        'an overdue hook has finished, so the slot starts empty',
+        'a hook that had timed out finished late, so the slot was reset to an empty state',
       )
       await this.unpack(own, custody)
     })

@@ -44,7 +44,7 @@ export class TimedHookRunner {
     const earlier = running.get(slot)
     if (earlier !== undefined) await waitAtMost(runtime, drainMs, earlier)
     if (running.has(slot)) {
-      const skipped = 'was skipped, because an earlier call is still running'
+      const skipped = 'was skipped because an earlier call is still running'
       return { status: 'overdue', problem: skipped, blockedBy: earlier as Promise<void> }
     }
     let result: HookResult<Awaited<T>> | undefined
