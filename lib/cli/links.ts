@@ -20,7 +20,7 @@ Each cell shows how the member in that row reaches the member in that column:
   ok                    Directly, over both UDP and TCP.
   TCP only              UDP is blocked, so all traffic uses TCP.
   detour                Direct TCP connections fail, so traffic takes a fallback path.
-  outbound only         The member accepts no inbound traffic, so it is reachable only over
+  if it calls           The member accepts no inbound traffic, so it is reachable only over
                         connections that it opens itself.
 
 The lines below the table explain which port or link to fix. With more than 16 members, the table
@@ -30,7 +30,7 @@ has columns only for members that have a problem. The exit code is 1 if a member
 const PATH_LABELS: Readonly<Partial<Record<NetworkFault['code'], string>>> = {
   NO_DATAGRAMS: 'TCP only',
   NO_STREAMS: 'detour',
-  NOT_REACHED: 'outbound only',
+  NOT_REACHED: 'if it calls',
 }
 const MAX_COLUMNS = 16
 
