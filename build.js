@@ -76,8 +76,9 @@ const preserveModuleUrls = {
 }
 
 /**
- * Small packages that every program needs. They are bundled, because resolving and loading them separately takes
- * a quarter of gyre's import time. They remain dependencies because of their types.
+ * Small packages that gyre always loads. They are bundled, because resolving and loading them
+ * separately takes a quarter of gyre's import time. They remain in package.json because gyre's type
+ * declarations refer to them.
  */
 const INLINED_PACKAGES = ['protobufjs/minimal.js', 'dgram-as-promised']
 /** Packages that the bundle replaces with a smaller stub, each with the stub's source. */

@@ -41,8 +41,9 @@ function isInstalled(folder, paths, locked) {
 }
 
 function install(folder) {
-  // Without --include=dev, NODE_ENV=production would omit the build and test tools. No dependency needs
-  // its install script, and gyre's own `prepare` script would only build what the caller builds next.
+  // Without --include=dev, NODE_ENV=production would omit the build and test tools.
+  // --ignore-scripts is safe, because no dependency needs its install script, and the caller builds
+  // gyre itself afterwards.
   const command = 'npm ci --include=dev --ignore-scripts --no-audit --no-fund'
   console.error(`Installing the dependencies in ${join(folder, 'package.json')}: ${command}`)
   // Windows needs a shell to run npm.cmd. Output goes to stderr, because stdout may be parsed as JSON.
@@ -73,7 +74,7 @@ function installExtras(folder) {
   if (!isLinked && isInstalled('.', direct, locked)) return
   const required = Object.keys(locked).filter((path) => path !== '' && !locked[path].optional)
   if (!isInstalled(folder, required, locked)) install(folder)
-  // `npm ci` and `npm install` remove the links, so they are checked on every call.
+  // `npm ci` and `npm install` remove the links, so check the links every time this script runs.
   for (const path of direct) {
     link(folder, path)
     // Windows cannot link files without administrator rights. Only tests that need Linux run these commands.

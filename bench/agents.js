@@ -11,7 +11,10 @@ import { ProcessCluster } from './process-cluster.js'
 import { formatNumber, median, percentile, sleep, table } from './report.js'
 import { findSerfVersion, SerfProcess } from './serf-process.js'
 
-/** Delay between the starts of two clusters, so that one does not slow down the other's start. */
+/**
+ * Delay between starting one cluster and the next, so that they do not slow each other down during
+ * startup.
+ */
 const STAGGER_MS = 3_000
 
 /**

@@ -27,7 +27,7 @@ const RATIOS = {
 }
 const ROUNDS = 4
 
-/** Sizes that limit the `forward` benchmark to its throughput test, to save time. */
+/** Parameters that limit the `forward` benchmark to its throughput test, to save time. */
 const SHORT = { seconds: 1, sequentialRequests: 100, steadyRate: 0, burst: 0, largeRequests: 0 }
 
 async function forwardingRatio() {

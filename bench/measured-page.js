@@ -48,7 +48,10 @@ function wrap(text) {
   return text.split('\n\n').map(wrapParagraph).join('\n\n')
 }
 
-/** States when, where and with which versions a run was measured. Older runs lack some of these facts. */
+/**
+ * Describes when, where and with which versions a run was measured. Older runs lack some of these
+ * details.
+ */
 function describeRun(run, peers = []) {
   const { date, node, platform, cpu, cores, memoryGb } = run.environment
   const machine =
@@ -83,7 +86,10 @@ function renderPage() {
   return ['# Benchmarks', wrap(INTRODUCTION), ...sections, handwritten].join('\n\n')
 }
 
-/** Returns the rows of the README's table, which include the results in which gyre is worse. */
+/**
+ * Returns the rows of the README's performance table, including the measurements in which gyre does
+ * worse than the alternatives.
+ */
 function headlineRows() {
   const [gyre, ...peers] = listSystems(latestRun('agents').agents)
   const [shardingRun, forwardRun] = [latestRun('sharding'), latestRun('forward')]

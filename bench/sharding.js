@@ -12,7 +12,10 @@ const MEMBER = new URL('./sharding-member.js', import.meta.url)
 const hasEffect = existsSync(new URL('./peers/node_modules', import.meta.url))
 /** Keys that are used to check whether all members agree on the owners. */
 const PROBE_KEYS = Array.from({ length: 24 }, (_, i) => `user ${i}`)
-/** Keys from which the throughput test picks up to 128 that belong to one member. */
+/**
+ * Candidate keys for the throughput test, which selects up to 128 keys that belong to the same
+ * member.
+ */
 const LOAD_KEYS = Array.from({ length: 300 }, (_, i) => `user ${i}`)
 /**
  * Settings that speed up the failover of @effect/cluster, which by default checks for dead

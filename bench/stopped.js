@@ -1,6 +1,6 @@
-// Checks that paused processes do not cause false verdicts. Some members are repeatedly paused with
-// SIGSTOP, and one member blocks its own event loop. A member that keeps running must never be
-// declared faulty.
+// Checks that paused processes do not cause healthy members to be declared faulty. Some members are
+// repeatedly paused with SIGSTOP, and one member blocks its own event loop. A member that keeps
+// running must never be declared faulty.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
@@ -68,8 +68,8 @@ export async function benchStopped(sizes = {}) {
 }
 
 /**
- * Returns each faulty verdict as a pair of ids: the member that reported it and the member that it
- * concerns.
+ * Returns a pair of ids for each time that a member was declared faulty: the reporting member and
+ * the reported member.
  */
 function listVerdicts(agents) {
   return agents.flatMap(({ id, events }) => {

@@ -9,7 +9,7 @@ const ACTIONS = {
   leave: 'Make this member leave the cluster',
 } as const
 
-/** An action with which a button elsewhere on the page fills in the form. */
+/** A request to prefill the action form. Buttons elsewhere on the page create these requests. */
 export interface ActionRequest {
   readonly action: keyof typeof ACTIONS
   /** The action's argument, which is a weight or a member id. Empty if the action takes none. */

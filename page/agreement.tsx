@@ -11,8 +11,8 @@ const COLUMNS = 30
 export function Agreement({ agreed: { views, silent } }: { readonly agreed: AgreementReport }) {
   const told = views.flatMap(({ observers, states }) => (states ? [{ observers, states }] : []))
   const ids = [...new Set(told.flatMap(({ states }) => Object.keys(states)))].toSorted()
-  // Treat an unknown member as faulty, because members that joined after a crash have never seen
-  // the crashed one.
+  // Treat an unknown member as faulty, because a member that joined after a crash has never seen
+  // the crashed member.
   const seen = (state: string = 'faulty'): string => state
   const disputed = ids.filter((id) => new Set(told.map(({ states }) => seen(states[id]))).size > 1)
   return (

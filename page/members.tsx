@@ -58,7 +58,10 @@ export function MemberHistory({ id }: { readonly id: string }) {
   )
 }
 
-/** A ring's table column, with the slots that each member owns and its fair share by weight. */
+/**
+ * The data for one ring's column in the member table: the slots that each member owns, and the
+ * member's fair share by weight.
+ */
 interface Column {
   readonly ring: RingStatus
   readonly owned: ReadonlyMap<string, number>
@@ -115,8 +118,8 @@ function stateOf({ state, degraded, weight, sinceMs }: MemberStatus): string {
     weight === 0 ? 'drained' : 'alive',
     degraded && 'slow',
     weight !== 0 && weight !== 1 && `weight ${weight}`,
-    // Omit the duration for a drained member, because it measures time alive rather than time
-    // drained.
+    // Omit the duration for a drained member, because `sinceMs` measures how long the member has
+    // been alive, not how long it has been drained.
     weight !== 0 && sinceMs < NEW_MS && `for ${formatDuration(sinceMs)}`,
   ]
   return traits.filter(Boolean).join(', ')

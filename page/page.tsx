@@ -50,15 +50,16 @@ function Page() {
     }
     return 1_000
   }, true)
-  // Poll the agreement separately from the status, because one hung member delays it by seconds.
+  // Poll the agreement report separately from the status, because a single hung member delays that
+  // report by several seconds.
   usePolling(async () => {
     const told = await read<AgreementReport>('agreement').catch(() => undefined)
     setAgreed(told)
     const asked = told?.views.reduce((sum, { observers }) => sum + observers.length, 0)
     return everyMs(asked ?? 0)
   })
-  // Fetch the other members' URLs in advance, so that they can be offered if this member stops
-  // responding.
+  // Fetch the URLs of the other members' status pages in advance, so that the page can link to them
+  // if this member stops responding.
   usePolling(async () => {
     const told = await read<Pages>('pages').catch(() => undefined)
     if (told) setPages(told)

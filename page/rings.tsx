@@ -39,7 +39,7 @@ function WhatIf({ ring }: { readonly ring: RingStatus }) {
   )
 }
 
-/** Describes by how much the most loaded member exceeds its fair share. */
+/** Describes how far the member with the most load exceeds its fair share of slots. */
 function balanceOf(ring: RingStatus, members: readonly MemberStatus[]): string {
   const { owned, fair } = columnOf(ring, members)
   const parts = [...fair].flatMap(([id, due]) => (due > 0 ? [(owned.get(id) ?? 0) / due] : []))

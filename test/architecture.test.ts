@@ -7,7 +7,7 @@ import * as untypedRules from '../rules.js'
 import { SUITES } from './suites.js'
 
 // These tests check the source tree against the architecture that rules.js describes. Each test
-// collects the offenders against one rule and expects the list to be empty.
+// collects the violations of one rule and expects the list to be empty.
 
 interface Layer {
   readonly name: string
@@ -35,7 +35,10 @@ function listTypeScriptFiles(folder: string): string[] {
   return paths.filter((path) => path.endsWith('.ts')).map((path) => `${folder}/${path}`)
 }
 
-/** Returns what a file imports. Files are given as paths from the root, and packages by name. */
+/**
+ * Returns the imports of a file. Imported files are given as paths from the repository root, and
+ * packages by name.
+ */
 function parseImports(file: string): string[] {
   const matches = read(file).matchAll(
     /^(?:import|export)\b[^'"]*?from '([^']+)'|import\('([^']+)'\)|^import '([^']+)'/gms,
@@ -143,7 +146,8 @@ t.test('within a layer, a folder imports only the folders that are listed before
     const missing = order
       .filter((name) => !folders.includes(name))
       .map((name) => `${root}/${name} is listed in rules.js but does not exist`)
-    // Files directly in the root may import every folder, so they rank last.
+    // Files directly in the layer's folder may import all of its subfolders, so those files come
+    // last in the order.
     const rankOf = (file: string): number => {
       const index = order.findIndex((name) => isInside(file, `${root}/${name}`))
       return index === -1 ? order.length : index
@@ -192,7 +196,8 @@ t.test('every test file is run by CI, directly or through a group file', async (
   const started = suites.flatMap(({ phases }) => phases.flatMap(({ files }) => files))
   const run = new Set([...started, ...started.flatMap(importsOf)])
   const isRun = (file: string): boolean => {
-    // A group that no suite starts loses nothing if the suites start each of its files.
+    // A group file only imports other test files. It does not need to be in a suite if all of those
+    // files are.
     const members = importsOf(file).filter((target) => target.endsWith('.test.ts'))
     const isGroup = members.length > 0 && members.length === importsOf(file).length
     return run.has(file) || (isGroup && members.every((member) => run.has(member)))
@@ -201,7 +206,8 @@ t.test('every test file is run by CI, directly or through a group file', async (
   t.same(offenders, [])
 })
 
-// The coverage report lists only the files that were loaded, so it would not notice such a file.
+// The coverage report lists only the files that were loaded, so it would not reveal a source file
+// that nothing imports.
 t.test('every source file is imported by a test, directly or indirectly', async (t) => {
   // These files are started as a process or as a worker thread, and are never imported.
   const entryPoints = [

@@ -1,5 +1,5 @@
-// Tells tap which files to measure. Only the sources in lib/ and sim/ count, because dist/, which some
-// tests run in child processes, contains the same code.
+// Tells tap which files to measure coverage for. Only the sources in lib/ and sim/ are measured.
+// Some tests run dist/ in child processes, but dist/ contains the same code.
 import { readdirSync } from 'node:fs'
 
 const sources = ['lib', 'sim'].flatMap((dir) => {
@@ -8,8 +8,8 @@ const sources = ['lib', 'sim'].flatMap((dir) => {
 })
 
 /**
- * Tests that the long suite only repeats with more rounds. The quick suite already measures their
- * coverage, and measuring it again would slow them down.
+ * Tests that the long suite merely repeats with more iterations. The quick suite already measures
+ * their coverage, and measuring it again would slow them down.
  */
 const REPEATED_TESTS = /\/(fuzz|liars|many-rings)\./
 

@@ -8,7 +8,7 @@ import * as untypedRules from '../rules.js'
 import './base/children.js'
 
 // These tests check that the documentation matches the code, and that the npm package contains the
-// right files. Each test collects the offenders against one rule and expects the list to be empty.
+// right files. Each test collects the violations of one rule and expects the list to be empty.
 
 const { LAYERS } = untypedRules as {
   readonly LAYERS: readonly { readonly name: string; readonly description: string }[]
@@ -59,7 +59,10 @@ function anchorsOf(file: string): string[] {
   })
 }
 
-/** Whether a reference of the form `path` or `path#anchor` leads nowhere. */
+/**
+ * Whether a reference of the form `path` or `path#anchor` points to a file or heading that does not
+ * exist.
+ */
 function isDead(reference: string): boolean {
   const [path, anchor] = reference.split('#')
   if (!existsSync(path)) return true

@@ -1,5 +1,6 @@
-// Does once what every test process would otherwise do for itself. It builds tap's Test class for the
-// plugins in package.json, and fills the cache of TypeScript files whose types have been stripped.
+// Performs setup once, so that each test process does not have to repeat it. The script builds
+// tap's Test class for the plugins in package.json, and fills the cache of TypeScript files with
+// their types stripped.
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

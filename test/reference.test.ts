@@ -25,7 +25,10 @@ function section(name: string, heading: string): string {
   return sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
 }
 
-/** Returns the first group of every match. It throws if a refactoring has left nothing to match. */
+/**
+ * Returns the first capture group of every match. Throws if there is no match, so that a
+ * refactoring cannot silently disable a test.
+ */
 function findAll(text: string, pattern: RegExp): string[] {
   const found = [...text.matchAll(pattern)].map(([, name]) => name)
   if (found.length === 0) throw new Error(`${pattern} matches nothing`)
@@ -43,7 +46,10 @@ function differences(inCode: readonly string[], inPage: readonly string[]): stri
 /** Matches the bold name at the start of a list entry. */
 const ENTRY = /^- \*\*`([\w-]+)`\*\*/gm
 
-/** The entry points whose exports the API page lists. The page points elsewhere for the other three. */
+/**
+ * The exports that the API reference page must list. Three entry points are excluded, because they
+ * are documented on other pages.
+ */
 const DOCUMENTED_EXPORTS = [...ENTRY_POINTS.keys()]
   .filter((name) => !['gyre/core', 'gyre/transport', 'gyre/sim'].includes(name))
   .flatMap(exportsOf)
@@ -56,7 +62,10 @@ const OPTIONS = OPTION_GROUPS.flatMap(({ title, options, specs }) => {
   }))
 })
 
-/** Removes the differences that formatting causes, which saves running Prettier in this test. */
+/**
+ * Normalises text so that formatting differences are ignored, which avoids running Prettier in this
+ * test.
+ */
 function withoutFormatting(markdown: string): string {
   return markdown.replaceAll(/[\s\\]/g, '').replaceAll(/-{3,}/g, '---')
 }

@@ -1,5 +1,5 @@
-// This group runs the faster simulations in one process for `npm run test:systems`.
-// `npm run test:long` runs each of these files separately, with all of its rounds.
+// This group runs the faster simulations in one process for `npm run test:systems`. `npm run
+// test:long` runs each of these files separately, with the full number of iterations.
 import './cluster/dissemination/broadcast-tree.test.js'
 import './ownership/claims.test.js'
 import './sim/runs/run.test.js'

@@ -8,10 +8,10 @@ import { project, run as compile, TSC } from './consumers/project.js'
 import { BLOCKS, DOCUMENTS } from './documents/blocks.js'
 import { runBlock } from './documents/run-block.js'
 
-// Documents show code that works: each block is compiled against the built package, and run. Names that a block does
-// not declare stand for the reader's own code.
+// Checks that the code in the documentation works, by compiling each code block against the built
+// package and running it. Names that a block does not declare stand for the reader's own code.
 
-/** What blocks take for granted, if they do not make it themselves. */
+/** Type declarations for the variables that code blocks may use without declaring them. */
 const GLOBALS = `
 import type { Cluster, ClusterRing, SlotContext } from 'gyre'
 declare global {
@@ -20,9 +20,15 @@ declare global {
   const own: SlotContext
 }
 `
-/** Names of the reader's own code, such as `show`, and packages without types. */
+/**
+ * Matches the compiler errors that are expected, because they concern either the reader's own
+ * names, such as `show`, or packages without types.
+ */
 const READERS = /error TS(2304|2552|18004|7016|2307)/
-/** In JavaScript only what is not there at all, or is called with too little, counts. */
+/**
+ * Matches the only compiler errors that count in JavaScript blocks, which are unknown properties,
+ * unknown exports and wrong numbers of arguments.
+ */
 const MISSING = /error TS(2339|2551|2554|2305|2724|2353)/
 
 t.test('code in documents compiles', async (t) => {
@@ -58,7 +64,8 @@ t.test('each block runs, on four simulated members', async (t) => {
   t.ok(left.length <= 2, 'few are not run')
   for (const block of BLOCKS) {
     const { where, notRun, needsSockets } = block
-    // Sockets, and the programs of the README, are in test/long/snippets.test.ts and test/net/examples.test.ts.
+    // test/long/snippets.test.ts runs the blocks that need sockets, and test/net/examples.test.ts
+    // runs the README's programs.
     if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
     await t.resolves(runBlock(block), where)
   }
@@ -110,10 +117,16 @@ t.test('commands in documents exist, with their flags', async (t) => {
   }
 })
 
-/** Forms that one of sh, zsh, cmd and PowerShell does not know, or takes for something else. */
+/**
+ * Matches shell syntax that at least one of sh, zsh, cmd and PowerShell rejects or interprets
+ * differently.
+ */
 const NOT_EVERYWHERE = /^\w+=|^(export|source) |\$|[`;|&*<~]|\\$|(^| )#|\/tmp\/|^npm .* -- /
 
-/** Commands in blocks of `sh`, and in the comment with which an example begins. Text in double quotes is left out. */
+/**
+ * Extracts the shell commands from `sh` code blocks and from the usage comment at the top of an
+ * example. Double-quoted strings are removed from the commands.
+ */
 function commandsIn(text: string): string[] {
   const blocks = [...text.matchAll(/^ *```sh\n([^]*?)\n *```$/gm)].flatMap(([, lines]) =>
     lines.split('\n'),

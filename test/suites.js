@@ -14,10 +14,16 @@ const filesIn = (...folders) => {
 /** Top-level test files that are too slow for `npm test`. The long suite runs them instead. */
 const SLOW_FILES = ['test/cluster-slow.test.ts', 'test/sim-slow.test.ts', 'test/snippets.test.ts']
 
-/** A group for `npm run test:systems`. The long suite runs its files separately, with all rounds. */
+/**
+ * The group file that `npm run test:systems` runs. The long suite runs the group's files
+ * separately, with the full number of iterations.
+ */
 const SIMULATIONS_GROUP = 'test/simulations.test.ts'
 
-/** Files in test/long that do not depend on real time, and can therefore share the machine. */
+/**
+ * Files in test/long that do not depend on real time, and can therefore run in parallel with other
+ * tests.
+ */
 const LOAD_TOLERANT_FILES = [
   'test/long/aged-cluster.test.ts',
   'test/long/consumers.test.ts',
@@ -60,7 +66,7 @@ export const SUITES = {
       { files: realTimeFiles, tapFlags: ['--timeout=1800', '--serial=test/long'] },
     ],
   },
-  // The tests of the product that run on every supported operating system and Node.js version.
+  // The product tests that run on every supported operating system and Node.js version.
   systems: {
     phases: [
       {

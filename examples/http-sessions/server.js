@@ -15,7 +15,8 @@ const options = readOptions({
 })
 
 /**
- * The visit count of each visitor. Counts only increase, so the higher of two counts is the newer.
+ * The visit count of each visitor. Counts only increase, so if two copies differ, the higher count
+ * is the more recent one.
  */
 const visits = new Map()
 const mergeCounts = (entries) => {

@@ -10,7 +10,7 @@ import {
   type Witness,
 } from '../../sim/index.js'
 
-// These tests check that programs that use names from earlier releases keep working.
+// These tests check that the API names from earlier releases still work.
 
 t.test('the deprecated packet and evidence constants equal their replacements', async (t) => {
   const { GOSSIP, PING, ACK, PING_REQ, NACK, MESSAGE, REFUSED, UNHEARD } = core

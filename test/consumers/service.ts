@@ -1,5 +1,5 @@
-// A typical user program. test/net/projects.test.ts compiles it with the settings that users'
-// projects have.
+// A typical user program. test/net/projects.test.ts compiles it with compiler settings that are
+// common in users' projects.
 import { SwimNode } from 'gyre/core'
 import { runsOnRing } from 'gyre/cron'
 import { sqlGuard } from 'gyre/guards'

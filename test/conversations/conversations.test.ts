@@ -240,7 +240,8 @@ t.test('a watch connection that closes unexpectedly is reported and reopened', a
   t.same([opener.receiveTimeoutMs, watches.open], [Infinity, 1])
   opener.receive(2_000, undefined, line)
   t.same([heard, watches.open], [[first], 0])
-  // A watch that never connected is not reported to the engine.
+  // If a crash detection connection was never established, its failure is not reported to the
+  // engine.
   dialer.dialled[1].opener.failed(2_000, EVIDENCE.refused)
   watches.tick(1_599)
   t.equal(dialer.dialled.length, 2)

@@ -1,20 +1,25 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** A piece of JavaScript or TypeScript that a document shows. */
+/** A JavaScript or TypeScript code block in the documentation. */
 export interface Block {
   /** The document and the line on which the block starts, such as `docs/guides/http.md:8`. */
   readonly where: string
   readonly code: string
   readonly isTyped: boolean
-  /** Why it is not run: a comment `<!-- not run: … -->` stands before it. */
+  /**
+   * The reason why the block is not run, taken from a `<!-- not run: … -->` comment before the
+   * block.
+   */
   readonly notRun: string | undefined
-  /** The name under which the reader is told to save it: it is a whole program. */
+  /**
+   * If the block is a complete program, the file name under which the reader is told to save it.
+   */
   readonly savedAs: string | undefined
-  /** Whether it needs real sockets, such as those of a database or an HTTP server. */
+  /** Whether the block needs real sockets, for example to reach a database or an HTTP server. */
   readonly needsSockets: boolean
 }
 
-/** The documents that have blocks for users. */
+/** The paths of the user documentation files that are searched for code blocks. */
 export const DOCUMENTS: readonly string[] = [
   'README.md',
   ...(readdirSync('docs', { recursive: true }) as string[])
@@ -24,12 +29,14 @@ export const DOCUMENTS: readonly string[] = [
 
 const BLOCK = /^( *)```(js|ts)\n([^]*?)^ *```$/gm
 const NOT_RUN = /<!-- not run: (.+) -->\s*$/
-/** The last words before a block that is a file: “Save this as `jobs.mjs`”. */
+/**
+ * Matches the instruction that introduces a complete program, such as “Save this as `jobs.mjs`”.
+ */
 const SAVED = /[Ss]ave this as `([\w.]+)`(?:(?!```)[^])*$/
 const SOCKETS =
   /from '(?:node:http|pg|@redis\/client)'|127\.0\.0\.1:8500|\bclient\b|\bevaluate\b|\bsigning\b/
 
-/** All blocks of the documents, in order. */
+/** All code blocks in the documentation, in the order in which they appear. */
 export const BLOCKS: readonly Block[] = DOCUMENTS.flatMap((name) => {
   const text = readFileSync(name, 'utf8')
   return [...text.matchAll(BLOCK)].map((found): Block => {

@@ -1,9 +1,10 @@
-// What a reader has around the blocks of documents that need real sockets: preloaded into the process of each block.
+// Sets up the variables and servers that a documentation code block assumes the reader already has.
+// This file is preloaded into the process of each block that needs real sockets.
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { joinCluster } from 'gyre'
 
-/** A server on loopback; returns its port. */
+/** Starts an HTTP server on the loopback interface and returns its port. */
 async function serve(handle) {
   const server = createServer(handle).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -13,14 +14,15 @@ async function serve(handle) {
 const text = 'tea'
 const port = process.env.SERVICE_PORT
 const cluster = await joinCluster({ id: 'api-1', meta: Buffer.from(`127.0.0.1:${port}`) })
-// A store of leases that does not answer, say.
+// Fail the test on any fault, such as a lease store that does not respond.
 cluster.on('fault', (error) => {
   throw error
 })
 const names = { cluster, text, body: text, id: 7, result: text }
 names.app = (_request, response) => response.end('the app answers')
 
-// Objects with ETags, as S3 keeps them.
+// A minimal stand-in for an object store such as S3. It reports every object as missing and accepts
+// every write.
 names.url = `http://127.0.0.1:${await serve((request, response) => {
   response.writeHead(request.method === 'HEAD' ? 404 : 200).end()
 })}/report`
@@ -43,7 +45,10 @@ await work.settled()
 await work.run('user 42', (own) => (names.own = own))
 Object.assign(globalThis, names)
 
-/** Called after the last line of a block: is what it has started at work? Then the process ends. */
+/**
+ * Runs after the last line of a code block. It checks that the ring and the HTTP server that the
+ * block started are working, and then exits the process.
+ */
 globalThis.finish = async (ring) => {
   await ring?.settled()
   if (port !== undefined) {

@@ -7,12 +7,17 @@ import ts from 'typescript'
 import { rounds } from '../base/rounds.js'
 import type { Block } from './blocks.js'
 
-// Runs blocks of documents in virtual time. Most are parts of a service: three members run each of them at the same
-// time, so that handlers are there on all, as in production.
+// Runs the documentation's code blocks in virtual time. Most blocks are part of a service, so all
+// members run the block concurrently. As in production, every member then has the block's handlers.
 
-/** The members: blocks send messages to `api-2`, and name them as voters. */
+/**
+ * The ids of the simulated members. Code blocks use these ids as message recipients and as voters.
+ */
 const IDS = ['api-1', 'api-2', 'api-3', 'api-4']
-/** How long a block goes on after its last line, in virtual milliseconds: its listeners and loops run meanwhile. */
+/**
+ * How long the simulation continues after a block's last line, in virtual milliseconds. This gives
+ * the block's listeners and workers time to run.
+ */
 const AFTERWARDS_MS = rounds(10_000, 2_000)
 
 const nothing = (): void => {}
@@ -21,7 +26,10 @@ const untilAborted = (signal: AbortSignal): Promise<unknown> => {
   return new Promise((resolve) => signal.addEventListener('abort', resolve))
 }
 
-/** The reader's own code and data, by the names that blocks have for them. Add those of a new block here. */
+/**
+ * Stubs for the functions and data that code blocks expect the reader to supply, keyed by name. If
+ * a new block uses another such name, add a stub here.
+ */
 const READERS: Readonly<Record<string, unknown>> = {
   book: () => ({ paid: true }),
   bytes,
@@ -38,12 +46,12 @@ const READERS: Readonly<Record<string, unknown>> = {
   writeReport: nothing,
 }
 
-/** Names that blocks have for a ring which they do not open themselves. */
+/** The variable names by which code blocks refer to a ring without opening it. */
 const RINGS = ['ring', 'jobs', 'users']
 
 type Program = (names: Readonly<Record<string, unknown>>) => Promise<unknown>
 
-/** The block as a function of the names that it takes for granted. */
+/** Compiles a code block into an async function that receives the block's undeclared variables. */
 function programOf({ code, isTyped }: Block, names: readonly string[]): Program {
   const [target, module] = [ts.ScriptTarget.ES2022, ts.ModuleKind.ESNext]
   const compilerOptions = { target, module, verbatimModuleSyntax: true }
@@ -63,14 +71,18 @@ const declares = ({ code }: Block, name: string): boolean => {
   return new RegExp(`\\bconst ${name}\\b`).test(code)
 }
 
-/** Runs a block as the document shows it. Rejects with what it throws, and with the first `fault`. */
+/**
+ * Runs a code block exactly as it appears in the documentation. Rejects if the block throws or if a
+ * member emits a `fault` event.
+ */
 export async function runBlock(block: Block): Promise<void> {
   if (block.code.includes("from 'gyre/sim'")) return runSimulation(block)
   const dir = mkdtempSync(join(tmpdir(), 'gyre-block-'))
   try {
     await simulate({ nodes: IDS.length, seed: 1 }, async (world) => {
       const faults: Error[] = []
-      // A program that joins by itself has an id of its own: one process runs it.
+      // A block that joins the cluster itself chooses its own member id, so only one process runs
+      // it.
       const count = declares(block, 'cluster') ? 1 : IDS.length
       let joined = 0
       let begin!: () => void
@@ -79,7 +91,8 @@ export async function runBlock(block: Block): Promise<void> {
         const cluster = await memberFor(block, node, dir)
         cluster?.on('fault', (error) => void faults.push(error))
         const names = { ...READERS, ...(cluster && (await ringsFor(block, cluster))), cluster }
-        // A request of one must find the handlers of the others.
+        // Start the block on all members together, so that one member's request finds a handler on
+        // the others.
         if (++joined === count) begin()
         await all
         await programOf(block, Object.keys(names))({ load, ...names })
@@ -94,16 +107,23 @@ export async function runBlock(block: Block): Promise<void> {
   }
 }
 
-/** The member that a block takes for granted; undefined: it joins by itself. */
+/**
+ * Starts the member that a code block refers to as `cluster`. Returns undefined if the block joins
+ * the cluster itself.
+ */
 function memberFor(block: Block, node: SimulatedNode, dir: string): Promise<Cluster> | undefined {
   if (declares(block, 'cluster')) return undefined
   const id = IDS[node.index]
-  // Writing takes real time, so only those get a snapshot that need one.
+  // Writing a snapshot takes real time, so snapshots are enabled only for blocks that change the
+  // voters.
   const snapshot = block.code.includes('changeVoters') ? join(dir, id) : undefined
   return node.join({ id, minMembers: IDS.length, snapshot })
 }
 
-/** Opens the rings that a block takes for granted; resolves once they have owners. */
+/**
+ * Opens the rings that a code block uses without declaring them, and resolves once their slots have
+ * owners.
+ */
 async function ringsFor(block: Block, cluster: Cluster): Promise<Record<string, unknown>> {
   const wanted = RINGS.filter((name) => {
     return new RegExp(`(?<![\\w.'])${name}\\.`).test(block.code) && !declares(block, name)
@@ -113,7 +133,7 @@ async function ringsFor(block: Block, cluster: Cluster): Promise<Record<string, 
   return Object.fromEntries(wanted.map((name, at) => [name, rings[at]]))
 }
 
-/** A block that makes a simulation of its own, or is a file for `gyre sim`. */
+/** Runs a code block that starts its own simulation or exports a simulation for `gyre sim`. */
 async function runSimulation(block: Block): Promise<void> {
   const made = await programOf(block, Object.keys(READERS))({ load, ...READERS })
   if (made === undefined) return

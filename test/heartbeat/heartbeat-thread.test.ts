@@ -177,7 +177,8 @@ t.test(
       driver: { node, loop: { input: (act) => act(0) } },
       cluster: 'gyre',
       identity: undefined,
-      // This simulates metadata that is too large unless it refers to all rings at once.
+      // Simulate member metadata that exceeds the size limit when only one ring is marked as
+      // hanging, but fits when all rings are marked.
       traits: { hanging: (names) => (names.length === 1 ? undefined : Buffer.from(names.join())) },
       waits: () => [
         ['quick', 100],

@@ -246,8 +246,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   }
   const clients = Promise.all(Array.from({ length: CLIENTS }, client))
 
-  // Faults and configuration changes start one after another, and several can be active at the same
-  // time.
+  // Faults and configuration changes are started one at a time, but several can be active at once.
   const done = {}
   const under = new Set()
   const cuts = new Set()

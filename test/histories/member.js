@@ -107,9 +107,9 @@ const RINGS = {
 }
 
 /**
- * The intervals during which this member owned each key, on the monotonic clock that all processes
- * share. An interval starts at a time read after `owns()` and ends at a time read before `owns()`,
- * so it never overstates ownership.
+ * The intervals during which this member owned each key, measured on the monotonic clock that all
+ * processes share. The start time is read after calling `owns()` and the end time before calling
+ * it, so an interval never overstates ownership.
  */
 const spans = new Map()
 const ended = []
@@ -145,8 +145,8 @@ for (const [name, { options, write }] of Object.entries(RINGS)) {
       const isFresh = held?.token === token || (careless && held !== undefined)
       return [...(isFresh ? held.ids : await read()), added]
     }).catch((error) => {
-      // If a clock was ahead earlier, the store may have seen a higher token than any that the
-      // members would generate.
+      // If a clock was ahead in the past, the store may have seen a higher fencing token than the
+      // members would generate on their own.
       if (error.code === 'STALE_TOKEN') ring.reportStaleToken(error.seen)
       throw error
     })

@@ -71,8 +71,9 @@ t.test('every example starts', async (t) => {
     const [code] = await ended
     const printed = String(first[0])
     t.ok(first[0] instanceof Buffer && !failure.includes('Error'), `${file}: ${printed}${failure}`)
-    // Services leave the cluster and exit with 0. The other two examples print before they install
-    // signal handlers, so their exit code is not checked.
+    // Examples that run as services must leave the cluster and exit with code 0. The other two
+    // examples print their first line before they install signal handlers, so their exit code is
+    // not checked.
     if (printed.startsWith('{"ready":true')) t.equal(code, 0, file)
   }
 })

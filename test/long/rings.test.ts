@@ -3,7 +3,8 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import '../base/children.js'
 
-// Sweeps the ring scenarios with the built package. `npm run test:soak` sweeps each of them with 1,000 seeds.
+// Runs each ring scenario with many seeds, using the built package. `npm run test:soak` runs each
+// scenario with 1,000 seeds.
 
 const run = promisify(execFile)
 const RINGS = [
@@ -18,8 +19,8 @@ const RINGS = [
 
 for (const name of RINGS) {
   t.test(`the scenario ${name} passes with every seed`, async (t) => {
-    // The fault-free scenario needs more seeds, because a bug that caused double ownership showed
-    // in only one run in twenty.
+    // The fault-free scenario needs more seeds, because a past bug that caused double ownership
+    // appeared in only one run in twenty.
     const seeds = name === 'planned' ? 100 : 16
     const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--json']
     const args = ['dist/lib/cli/main.js', ...sweep]

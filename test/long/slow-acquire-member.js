@@ -23,7 +23,8 @@ ring.carry({
   },
   acquire: async ({ slot }, state) => {
     await sleep(ACQUIRE_MS)
-    // A slot that opens without its state gets a new origin, even if no request touches the slot.
+    // A slot that is acquired without its state gets a new random `origin` id. The test can
+    // therefore detect lost state even if no request uses the slot.
     states.set(slot, state ? JSON.parse(String(state)) : { origin: randomUUID(), count: 0 })
   },
 })
@@ -43,7 +44,8 @@ function request() {
 }
 
 const commands = {
-  // On a busy machine, members that open the ring together can claim the same slots at first.
+  // On a busy machine, members that open the ring at the same time may initially claim the same
+  // slots, so the test can discard those early problems.
   forgetProblems: () => problems.splice(0),
   start: () => void (timer = setInterval(request, REQUEST_INTERVAL_MS)),
   stop: () => {

@@ -57,7 +57,8 @@ t.test(title, { timeout: 600_000 }, async (t) => {
 
   const reports: Report[] = []
   for (const [index, id] of IDS.entries()) {
-    // As behind a load balancer, the member finishes its own requests before it leaves.
+    // Let the member finish its in-flight requests before it leaves, as it would behind a load
+    // balancer.
     await command(members[index], 'stop')
     reports.push(await command(members[index], 'leave'))
     members[index].disconnect()

@@ -51,8 +51,8 @@ export function mutantsOf(file) {
   const visit = (node) => {
     if (ts.isTypeNode(node) || ts.isInterfaceDeclaration(node) || ts.isImportDeclaration(node))
       return
-    // Skip assertions. They never fail in a correct program, so no test could detect that one was
-    // weakened.
+    // Do not mutate assertions. They never fail in a correct program, so no test could detect a
+    // weakened assertion.
     const call = ts.isExpressionStatement(node) ? node.expression : node
     if (ts.isCallExpression(call) && call.expression.getText(source) === 'assert') return
     if (ts.isBinaryExpression(node)) {

@@ -1,6 +1,6 @@
-// Sweeps the built-in scenarios, starting with those of the given layer, then simulates clusters of
-// user processes and members that lie. Exits with 1 as soon as a run fails or a scenario exceeds
-// its budget.
+// Runs the built-in scenarios with several seeds, starting with the scenarios of the given layer.
+// It then simulates clusters of user processes and malicious members. Exits with 1 as soon as a run
+// fails or a scenario exceeds its budget.
 import { newIdentity } from '../../lib/encryption/index.js'
 import { planOf, run, shippedScenarios, simulate } from '../../sim/index.js'
 import { spentOf } from '../../sim/runs/budget.js'
@@ -85,8 +85,8 @@ await simulate({ nodes: 7, seed: 1 }, async (world) => {
   await world.until(all(6), 30_000)
 }).catch((error) => fail(error.message))
 
-// When two processes start with the same id in the same second, one must shut down, and all members
-// must agree on which.
+// When two processes start with the same id in the same second, one of them must shut down, and all
+// members must agree on which process survives.
 await simulate({ nodes: 4, seed: 1 }, async (world) => {
   const [first, second] = [await world.join(0), await world.join(3)]
   const twins = await Promise.all([1, 2].map((i) => world.join(i, { id: 'twin' })))

@@ -56,8 +56,8 @@ async function attacker(
     const { ip, port } = splitEndpoint(parseEndpoint(to.self.endpoint))
     const sum = Buffer.alloc(4)
     sum.writeUInt32BE(crc32(bytes))
-    // Datagrams for an encrypted cluster are recordings, so they are sent unchanged, without a
-    // checksum.
+    // For an encrypted cluster, the test replays recorded datagrams, so it sends them unchanged and
+    // adds no checksum.
     socket.send(to.keys === undefined ? Buffer.concat([bytes, sum]) : bytes, port, ip)
   }
   return { socket, heard, send }

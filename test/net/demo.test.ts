@@ -91,8 +91,8 @@ t.test('gyre demo', async (t) => {
     t.match(JSON.parse(terminal.lines[0]), { kill: { falseFaulty: 1 }, ok: false })
   })
 
-  // Runs the demo with mock members that report a broken cluster, with false failure detections and
-  // doubly owned slots.
+  // Run the demo with mock members that report a broken cluster, in which healthy members are
+  // declared faulty and slots have two owners.
   const runBroken = async (
     waitedMs: number,
   ): Promise<{ readonly code: number; readonly outcome: Outcome }> => {

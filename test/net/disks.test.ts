@@ -26,8 +26,8 @@ function call(command: string, ...args: string[]): void {
 }
 
 /**
- * An ext4 file system in an image file. It commits only once a minute, so the image contains only
- * explicitly synced data.
+ * An ext4 file system in an image file. The file system commits its journal only once a minute, so
+ * the image contains only data that was explicitly synced.
  */
 class TestDisk {
   readonly at: string

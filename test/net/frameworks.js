@@ -1,5 +1,5 @@
-// The same small service in each framework, as a `node:http` listener. It responds with the length
-// of the request body.
+// Implements the same small service in each web framework, as a `node:http` listener. The service
+// responds with the length of the request body.
 import { getRequestListener } from '@hono/node-server'
 import 'reflect-metadata'
 import { All, Controller, Req, Res } from '@nestjs/common'

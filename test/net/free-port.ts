@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /**
- * The range lies below the ephemeral ports (32,768 and above on Linux), because an outgoing
- * connection could take an ephemeral port before the test binds it. Each process starts at a
- * different offset.
+ * The range of ports that tests may use. It is below the ephemeral ports (32,768 and above on
+ * Linux), because an outgoing connection could take an ephemeral port before the test binds it.
+ * Each process starts at a different offset in the range.
  */
 const [FIRST, COUNT] = [12_000, 20_000]
 let next = (process.pid * 101) % COUNT

@@ -14,7 +14,7 @@ import { joinCluster, newIdentity, newKey } from '../../lib/index.js'
 import { several } from '../base/systems.js'
 import { until } from './until.js'
 
-// Tests the `thread` option, with which a process remains a member while its event loop is blocked
+// Tests the `thread` option, which keeps a process in the cluster while its event loop is blocked
 // for several seconds.
 
 const HANGS = `

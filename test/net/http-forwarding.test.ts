@@ -17,7 +17,8 @@ import { until } from './until.js'
 import { pathOf, webNode, webNodes, type WebNode } from './web-nodes.js'
 import '../base/children.js'
 
-// Tests what one member forwards to another, byte for byte where that matters.
+// Tests the HTTP data that one member forwards to another, comparing it byte for byte where
+// necessary.
 
 t.teardown(() => agent.destroy())
 
@@ -205,8 +206,8 @@ t.test('a member that has left still forwards requests', async (t) => {
   const [{ cluster, ring, port }, other] = all
   const path = pathOf(ring, 'm1')
   t.match(await ask(port, 'POST', path, '{}'), { status: 200 })
-  // Raise the owner's incarnation, so that what the leaving member has cached about the owner is
-  // out of date.
+  // Raise the owner's incarnation, so that the leaving member's cached information about the owner
+  // becomes stale.
   const { incarnation } = cluster.member('m1') as Member
   other.cluster.setTraits({ weight: 2 })
   await until(() => (cluster.member('m1')?.incarnation ?? 0) > incarnation)

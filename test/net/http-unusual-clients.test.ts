@@ -88,8 +88,8 @@ t.test(
     gone.destroy()
     joinSockets({ socket: gone, head: Buffer.of(), upgrade: 'websocket' }, far, 101, {})
     t.ok(far.destroyed)
-    // HTTP requires a 101 response to name the protocol, so the client's offer is used if the service
-    // names none.
+    // HTTP requires a 101 response to name the new protocol. If the service does not name one, gyre
+    // uses the protocol that the client requested.
     const said: string[] = []
     const write = (part: unknown, _encoding: unknown, done: () => void): void => {
       said.push(String(part))

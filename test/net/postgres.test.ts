@@ -119,7 +119,8 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       await until(acts)
       await server.down()
       await until(async () => !(await acts()))
-      // `check()` reads the clock directly, whereas the signal is aborted only at the next tick.
+      // `check()` reads the clock directly, but the abort signals fire only at the ring's next
+      // tick, so wait for them.
       await until(() => signals.every(({ aborted }) => aborted))
       await sleep(1_000)
       t.notOk(await acts())

@@ -52,8 +52,8 @@ export interface PostgresServer {
 }
 
 /**
- * Starts a PostgreSQL server. If `primary` is given, the new server is a standby with a copy of its
- * data.
+ * Starts a PostgreSQL server. If `primary` is given, the new server is a standby with a copy of the
+ * primary's data.
  */
 export async function startPostgres(primary?: PostgresServer): Promise<PostgresServer> {
   const bin = binaries() as string
@@ -89,8 +89,8 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
     up,
     hang(hangs) {
       const parent = server.pid as number
-      // Suspend the parent first, so that it neither forks new children nor reaps old ones while
-      // their pids are in use here.
+      // Suspend the parent process first, so that it cannot fork or reap children while this code
+      // is using the children's pids.
       process.kill(parent, 'SIGSTOP')
       const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8')
       const all = [...children.trim().split(' ').map(Number), parent]

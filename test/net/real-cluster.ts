@@ -2,7 +2,7 @@ import { joinCluster, type Cluster, type ClusterOptions } from '../../lib/index.
 import type { Test } from 'tap'
 import { until } from './until.js'
 
-// Starts a member on real sockets, and closes it when the test ends.
+// Helpers that start members on real sockets and close them when the test ends.
 
 export async function join(t: Test, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await joinCluster({ profile: 'local', ...options })

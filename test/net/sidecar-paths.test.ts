@@ -11,8 +11,8 @@ import { raw } from './raw.js'
 import { join } from './real-cluster.js'
 import { until } from './until.js'
 
-// Tests the protection of the paths through which an agent transfers slot state. A client that
-// could reach these paths could read, erase or forge the state of all users.
+// Tests that clients cannot reach the HTTP paths through which an agent transfers slot state. A
+// client with access to these paths could read, erase or forge the state of all users.
 
 const inner = new PrivatePathMatcher(['/slots/acquire', '/slots/release'])
 

@@ -256,7 +256,7 @@ t.test('an unreachable service is unhealthy, and its clients get an error respon
   const to = { port: (front.address() as AddressInfo).port }
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 503)
   await t.rejects(once(request({ ...to, headers: UPGRADE }).end(), 'response'))
-  // A service that was healthy until now gives 502 instead of 503.
+  // If the service was healthy before this request, the agent responds with 502 instead of 503.
   gone.isHealthy = true
   t.equal((await fetch(`http://127.0.0.1:${to.port}/`)).status, 502)
   here.close()
@@ -417,7 +417,8 @@ t.test('one agent serves several local instances, and checks the health of each'
   const again = new FakeTerminal()
   const lost = run(['agent', '--config', path, '--json'], again)
   await until(() => again.lines.length > 0 && again.events('ready').length > 0)
-  // Wait before reusing the id, because either process may win if both start in the same second.
+  // Wait before reusing the member id. If two processes start with the same id in the same second,
+  // either of them may win the conflict.
   await sleep(2_000)
   await join(t, { id: 'web-3', seeds: [`127.0.0.1:${port}`], keys })
   t.equal(await lost, 1, 'whoever runs it shall start it again')

@@ -15,14 +15,13 @@ import {
 import { simulate } from '../../sim/index.js'
 import { until } from './until.js'
 
-// Simulates behaviour of Windows that affects more than one module. See
-// docs/reference/platforms.md.
+// Simulates Windows behaviour that affects more than one module. See docs/reference/platforms.md.
 
 const run = promisify(execFile)
 
 /**
- * Makes `path.relative` return backslashes, and makes `cpSync` copy nothing without a filter, as it
- * does under `C:\Users\é`.
+ * Imitates two Windows behaviours: `path.relative` returns backslashes, and `cpSync` copies nothing
+ * unless it is given a filter, as happens under `C:\Users\é`.
  */
 const AS_ON_WINDOWS = `
 import fs from 'node:fs'

@@ -27,7 +27,7 @@ const INSTRUCTION = new RegExp(
   'g',
 )
 
-/** Returns a port whose next two ports are free. */
+/** Returns a port number for which the following two ports are free. */
 async function basePort(): Promise<number> {
   for (;;) {
     const [first, second] = [await freePort(), await freePort()]
@@ -35,7 +35,10 @@ async function basePort(): Promise<number> {
   }
 }
 
-/** Returns another key in the same slot, which can be requested without changing the key's cart. */
+/**
+ * Returns a different key in the same slot, so that the test can query the slot without changing
+ * the original key's cart.
+ */
 function neighbourOf(key: string): string {
   const ring = new Ring({ slots: 64 })
   const candidates = Array.from({ length: 2_000 }, (_, index) => `probe-${index}`)

@@ -5,9 +5,10 @@ import { NetworkNamespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
 /**
- * Connects hosts to one bridge and unplugs the first host twice. An outage of 2 s must not get any
- * member declared faulty. In an outage of `cutMs`, the host must be declared faulty and later
- * rejoin, and no other member may be declared faulty by the connected hosts.
+ * Connects several hosts to one bridge and unplugs the first host twice. The first outage lasts 2 s
+ * and must not cause any member to be declared faulty. The second lasts `cutMs`. During that
+ * outage, the connected hosts must declare only the unplugged host faulty, and it must rejoin
+ * afterwards.
  */
 export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number): Promise<void> {
   const hub = new NetworkNamespace(t)

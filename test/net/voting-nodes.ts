@@ -22,8 +22,8 @@ export const MAJORITY_OPTIONS = {
 
 /**
  * Creates a folder for snapshots, which is removed after the members that write to it have stopped.
- * The folder is in memory if possible, because a disk that other tests keep busy can be slower than
- * an owner may wait for new voters.
+ * The folder is in memory if possible, because a write to a disk that other tests keep busy can
+ * take longer than an owner is allowed to wait for new voters.
  */
 export function directory(t: Test): string {
   const parent = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()

@@ -112,8 +112,8 @@ class Shop {
   }
 
   /**
-   * Expects that a PromQL expression has a result at the current time, in which all of `labels` are
-   * set.
+   * Expects a PromQL expression to return a result at the current time, and expects that result to
+   * have all of the given labels.
    */
   yields(expr: string, labels: readonly string[]): void {
     const marked = labels.reduce((inner, label) => {
@@ -138,8 +138,9 @@ class Shop {
   }
 
   /**
-   * Returns the recorded series in promtool's format. It adds healthy clusters with the same name
-   * in other jobs and namespaces, which the rules must keep apart.
+   * Returns the recorded series in promtool's format. The result also includes healthy clusters
+   * with the same name in other jobs and namespaces, to check that the alert rules do not mix up
+   * clusters.
    */
   series(): object[] {
     const neighbours = [

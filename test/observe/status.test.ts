@@ -85,8 +85,8 @@ t.test('gyre status and gyre links report network faults and slots with two owne
     member: string,
     sentence: string = told4,
   ): void => {
-    // The distant `dueAt` postpones the next diagnosis, so that the injected fault is not
-    // overwritten.
+    // Setting `dueAt` far in the future postpones the next diagnosis, which would overwrite the
+    // injected fault.
     Object.assign(componentsOf(all[by]).networkFaults, {
       present: [{ code, member, sentence }],
       dueAt: 1e15,
@@ -130,7 +130,7 @@ t.test('gyre status and gyre links report network faults and slots with two owne
   inbound.statusAsJson = async () => Buffer.from('')
   t.match(await ask('links'), { code: 1, err: /^no response from m2: / })
 
-  // In a large cluster, the table has columns only for members that some member cannot reach.
+  // In a large cluster, a member gets a column in the table only if another member cannot reach it.
   const first = componentsOf(all[0]).inbound
   const status = first.status()
   const lost = Array.from({ length: 15 }, (_, i): MemberStatus => {

@@ -23,7 +23,10 @@ interface Report {
   readonly faults: readonly string[]
   readonly rings: readonly {
     readonly owned: readonly number[]
-    /** The origin of the state of each owned slot; null until `acquire` has run. */
+    /**
+     * For each owned slot, the random id that its state received when it was created. The id is
+     * null until `acquire` has run.
+     */
     readonly origins: readonly (string | null)[]
     readonly owners: readonly string[]
   }[]
@@ -62,7 +65,7 @@ async function reportOf({ child }: Member): Promise<Report> {
   return report
 }
 
-/** Whether every slot of every ring has exactly one owner, and all members agree on it. */
+/** Whether every slot of every ring has exactly one owner, and all members agree on the owners. */
 async function isWhole(members: readonly Member[]): Promise<boolean> {
   const reports = await Promise.all(members.map(reportOf))
   return reports.every(({ rings, members: seen }) => {
@@ -78,7 +81,10 @@ async function isWhole(members: readonly Member[]): Promise<boolean> {
   })
 }
 
-/** Identifies the state of every slot of every ring. */
+/**
+ * Returns the origin id of each slot's state, for every ring. A changed id means that the state was
+ * lost.
+ */
 async function originsOf(members: Iterable<Member>): Promise<Record<string, string | null>> {
   const reports = await Promise.all([...members].map(reportOf))
   const entries = reports.flatMap(({ rings }) => {
@@ -90,7 +96,8 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
 }
 
 for (const commit of RELEASES) {
-  // A complete rollback is tested for the latest release, to which operators are most likely to return.
+  // A complete rollback is tested only for the latest release, because that is the release to which
+  // operators are most likely to roll back.
   const rolledBack = commit === RELEASES.at(-1) ? IDS : ['b']
   t.test(
     `members of ${nameOf(commit)} are updated and rolled back without a failed request or a lost state`,

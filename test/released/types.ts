@@ -6,9 +6,9 @@ import { MADE_BY_GYRE } from './releases.js'
 // but accepts the removal of an option.
 
 /**
- * Whether the program reads or writes values of a type. A type that it reads may gain fields and
- * union members. A type that it writes (options, arguments and callback results) must not require
- * more than before.
+ * Whether a user program reads or writes values of a type. A type that programs read may gain
+ * fields and union members. A type that programs write (options, arguments and callback results)
+ * must not become stricter.
  */
 type Side = 'reads' | 'writes'
 
@@ -22,7 +22,10 @@ const OPEN = ts.TypeFlags.TypeParameter | ts.TypeFlags.Index | ts.TypeFlags.Cond
 
 class TypeComparison {
   readonly #checker: ts.TypeChecker
-  /** The symbols that the old build exports. Programs can refer to no other types by name. */
+  /**
+   * The symbols that the old build exports. These are the only types that programs can refer to by
+   * name.
+   */
   readonly #exported: ReadonlySet<ts.Symbol>
   readonly #seen = new Map<string, string[]>()
   readonly #ids = new Map<ts.Type, number>()
@@ -254,8 +257,8 @@ function isNamed({ symbol }: ts.Type): boolean {
 }
 
 /**
- * Whether programs only pass back values of this type that they got from gyre. Such a type may gain
- * required fields.
+ * Whether gyre creates the values of this type, so that programs only pass them back. Such a type
+ * may gain required fields.
  */
 function isMadeByGyre(type: ts.Type): boolean {
   const isClass = Boolean(type.symbol && type.symbol.flags & ts.SymbolFlags.Class)

@@ -104,7 +104,7 @@ export class SessionClient {
 
 const textOf = ({ lines, parts }) => [...lines, parts.map(({ text }) => text).join('')].join('\n')
 
-/** Logs in and visits a page with the session cookie, and also without it. */
+/** Logs in, and then visits a page both with and without the session cookie. */
 async function login(places) {
   const client = new SessionClient(places)
   const seen = [

@@ -74,7 +74,8 @@ const children = new Set()
 process.on('exit', () => children.forEach((child) => child.kill('SIGKILL')))
 
 /**
- * Starts a program. The returned `ended` promise resolves with the end of its output when it exits.
+ * Starts a program. When the program exits, the returned `ended` promise resolves with the last
+ * part of its output.
  */
 function start([command, ...args]) {
   const child = spawn(command, args.map(String), { stdio: ['ignore', 'pipe', 'pipe'] })

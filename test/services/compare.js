@@ -113,7 +113,7 @@ async function visitAll(copies, signal) {
 
 /**
  * Runs a browser page behind a load balancer. The page cannot choose its route, so its failures are
- * reported for both.
+ * reported for both routes.
  */
 async function visitAsPage(copies, signal) {
   const failures = await visitInPage(await balancerOf(copies), signal)

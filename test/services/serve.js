@@ -11,7 +11,8 @@ const { listener } = await import(file)
 const server = createServer()
 
 /**
- * Joins the cluster. Following docs/guides/http.md, a member creates only session ids that it owns.
+ * Joins the cluster. As docs/guides/http.md recommends, the member generates only session ids that
+ * map to its own slots.
  */
 async function join() {
   const { joinCluster } = await import('../../dist/lib/index.js')

@@ -13,8 +13,9 @@ interface Outcome {
 }
 
 /**
- * Blocks new connections to and from node-2 while open ones keep working. `channels` lists the
- * connections that are open and idle when the outage starts, as pairs of caller and target.
+ * Blocks new connections to and from node-2, while existing connections keep working. `channels`
+ * lists the connections that are open and idle when the outage starts, as pairs of caller and
+ * target.
  */
 function blockNewConnections(
   channels: readonly (readonly number[])[],

@@ -62,7 +62,7 @@ t.test('a relay path expires after a while and is discovered again', async (t) =
     await world.sleep(5_000)
     for (const id of ['node-2', 'node-3', 'node-2']) {
       t.equal(Buffer.from(await ask(id)).toString(), id)
-      // Wait long enough for the path to expire and for the idle channel to close.
+      // Wait long enough for the fallback path to expire and for the idle channel to close.
       await world.sleep(150_000)
     }
   })

@@ -15,7 +15,7 @@ function cpu(nodes: number[], share: number, atMs: number, forMs: number): Fault
 t.test('an overloaded cluster recovers within ten seconds after the cause has gone', async (t) => {
   const nodes = 32
   const callers = Array.from({ length: nodes - 1 }, (_, i) => i + 1)
-  // Every member has a twentieth of a core, except that node-0 has almost none for three seconds.
+  // Every member gets 5 % of a CPU core, and node-0 gets almost no CPU time for three seconds.
   const faults = [
     cpu(callers, 0.05, 8_000, 50_000),
     cpu([0], 0.003, 10_000, 3_000),
@@ -164,7 +164,7 @@ t.test('fallback attempts stop when the target is declared faulty', async (t) =>
     const [caller, target] = await world.joinAll()
     await world.sleep(10_000)
     const { dialer: paths } = componentsOf(caller).messenger
-    // The greeting fails only after the member has been declared faulty.
+    // Make the connection handshake fail, but only after the target has been declared faulty.
     const connecting = paths.connect(target.id, async () => {
       world.kill(1)
       await world.sleep(4_000)

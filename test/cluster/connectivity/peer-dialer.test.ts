@@ -58,7 +58,8 @@ async function ask(clusters: readonly Cluster[], timeoutMs: number = 3_000): Pro
 t.test('a member is reached', async (t) => {
   t.test('via a relay if the direct link is cut, even with a large body', async (t) => {
     await inNetwork([{ kind: 'cut', from: [0], to: [3] }], async (world, clusters) => {
-      // An idle channel is checked only every five seconds, so wait until the cut has been noticed.
+      // An idle channel is checked only every five seconds, so wait until the broken link has been
+      // detected.
       await world.sleep(2_000)
       t.same(await ask(clusters), [])
       const much = new Uint8Array(3_000_000).fill(7)

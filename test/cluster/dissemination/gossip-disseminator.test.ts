@@ -299,7 +299,8 @@ t.test('malformed payloads are counted and have no effect', async (t) => {
     const strange = { run: 1, since: 0, upto: 1, facts: [] }
     driver.post('node-1', encodeUserPacket({ facts: [{ owner: 'nobody', ...strange }] }))
     driver.post('nobody', junk)
-    // This payload claims that node-0 has more state, but node-0 returns none when it is fetched.
+    // This payload claims that node-0 has more shared state, but node-0 returns nothing when that
+    // state is requested.
     const boast = { owner: 'node-0', run: a.self.incarnation, since: 5, upto: 9, facts: [] }
     driver.post('node-1', encodeUserPacket({ facts: [boast] }))
     const long = { key: 'k', version: 6, value: new Uint8Array(1), deleted: false }

@@ -47,8 +47,8 @@ t.test('a new member does not wait for broadcasts that were sent before it joine
       say(second, text)
       await world.sleep(1_000)
     }
-    // The first member joins after the earlier broadcasts have expired, and the second while they
-    // are still retained.
+    // One new member joins after the earlier broadcasts have expired. A second member joins while
+    // the other members still store those broadcasts.
     for (const [node, forMs] of [
       [2, 40_000],
       [3, 1_000],

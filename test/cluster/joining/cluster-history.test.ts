@@ -33,7 +33,8 @@ for (const pauseMs of [0, 5_000]) {
       world.crash(1)
       await world.sleep(pauseMs)
       await join(1, 'staging-2', [3])
-      // This join is gossiped to the reused address, unless the crash has been detected.
+      // Unless the crash has already been detected, gossip about this join is sent to the crashed
+      // member's address, which the other cluster has reused.
       await join(2, 'prod-3', [0])
       await world.sleep(25_000)
       t.same([ids(prod), ids(staging)], ['prod-1 prod-3', 'staging-1 staging-2'])

@@ -237,7 +237,7 @@ t.test(
       await end
     }
     await callsDuring(work, (call) => {
-      // Wait until both writes have finished, the one from `keep()` and the one from `stop()`.
+      // Wait until the writes from both `keep()` and `stop()` have finished.
       if (call === 'sync of the folder' && ++synced === 2) noteEnd()
       return call === 'rename' ? hangs : undefined
     })

@@ -320,7 +320,7 @@ t.test('an RPC channel', async (t) => {
           const reply = await stream.receive(1_000)
           const message = reply && decodeStream(reply)
           if (message && 'channelOpened' in message) refusals.push(message.channelOpened.refusal)
-          // Kind 9 stands for a kind of call that only a future version knows.
+          // Call kind 9 represents a kind that only a future version would recognise.
           const call = { id: 1, kind: 9, topic: 't', body: bytes(''), timeoutMs: 1_000 }
           stream.send(encodeStream({ call }))
           await world.sleep(50)
