@@ -12,8 +12,8 @@ export type CheckFrequency = 'change' | 'packet' | 'second' | 'end'
 /** A failed check in a simulation run. */
 export interface Violation {
   /**
-   * The name of the check, such as `S11`, `R8` or `L4`. The name is `gate` if a measured figure
-   * exceeded its limit. `gyre sim list` describes all checks.
+   * The name of the check, such as `S11`, `R8` or `L4`. The name is `gate` if a metric exceeded its
+   * limit. `gyre sim list` describes all checks.
    */
   readonly check: string
   /** The virtual time of the violation, in milliseconds. */
@@ -61,8 +61,8 @@ export interface CheckContext {
 }
 
 /**
- * The state of one check during one run. In addition to the observer hooks, it is called once per
- * virtual second and at the end of the run.
+ * The state of one check during one run. In addition to the observer hooks, a check can have hooks
+ * that are called once per virtual second and at the end of the run.
  */
 export interface RunningCheck extends Observer {
   second?(): void

@@ -18,8 +18,8 @@ const BLOCKING_FAULTS: ReadonlySet<string> = new Set([
 /** Time allowed for members to find each other again, in addition to the reconnect interval. */
 const RECONNECT_MARGIN_MS = 2_000
 /**
- * Time allowed for a few survivors to detect that most hosts are gone. Detection is slow in that
- * case, because no other member confirms the suspicions.
+ * Time allowed for a few survivors to detect that most hosts have failed. Detection is slow after
+ * such a failure, because too few members remain to confirm the suspicions.
  */
 const MASS_FAILURE_DETECTION_MS = 40_000
 
@@ -93,8 +93,8 @@ export class ConnectivityTracker implements RunningCheck {
     )
     const mayBeApart = now - this.changedMs <= knownMs
     if (mayBeApart && !this.areViewsCorrect(up)) this.wrongViewMs = now
-    // A member that is left alone waits for other members to return, so the cluster is not treated
-    // as stable.
+    // A cluster with fewer than two running members is not treated as stable, because a lone member
+    // waits for its peers to return.
     if (up.length < 2) this.changedMs = now
   }
 

@@ -15,8 +15,8 @@ export const counterCheck: Check = {
         datagrams[source]++
         bytes[source] += length
         const { counters } = world.engine(source)
-        // The engine's counters may be higher than the totals here, because they include datagrams
-        // sent to addresses at which there is no node.
+        // The engine's counters may exceed the totals that this check has observed, because the
+        // engine also counts datagrams sent to addresses where no node exists.
         if (counters.datagramsSent >= datagrams[source] && counters.bytesSent >= bytes[source])
           return
         const counted = `${counters.datagramsSent} datagrams with ${counters.bytesSent} bytes`

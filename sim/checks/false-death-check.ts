@@ -11,17 +11,18 @@ export const falseDeathCheck: Check = {
   start({ world, report }) {
     const tracker = new NodePairHealthTracker(world)
     /**
-     * Holds 1 if the observer's current suspicion of the subject began during a disturbance, and 0
-     * otherwise.
+     * For each pair of nodes, 1 if the observer began to suspect the subject while a fault was
+     * affecting either node or their link, and 0 otherwise.
      */
     const disturbed = new NodePairTable(world.nodes, 0)
     /**
-     * The time at which the observer learned of the subject again after forgetting it, or Infinity
-     * while the subject is still forgotten.
+     * For each pair of nodes, the time at which the observer rediscovered the subject after
+     * removing it from the member table. The value is Infinity until the subject is rediscovered.
      */
     const forgottenUntil = new NodePairTable(world.nodes, -Infinity)
-    // A member sends no refutation to an accuser whose tombstone has expired. A suspicion that began in a
-    // partition longer than `tombstoneMs` can therefore run out after the partition has healed.
+    // Once a suspect has removed its accuser from the member table, it no longer sends refutations
+    // to that accuser. If a partition lasts longer than `tombstoneMs`, a suspicion can therefore
+    // expire unrefuted even after the partition has healed.
     const couldNotRefute = (observer: number, subject: number): boolean =>
       disturbed.get(observer, subject) === 1 &&
       world.now - forgottenUntil.get(subject, observer) < AFTERMATH_MS

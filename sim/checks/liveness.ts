@@ -48,7 +48,7 @@ export interface RunSummary {
  * - `equal`: all membership views are equal.
  * - `quiet`: no rumours are left to gossip.
  * - `well`: every local health score is back to 0.
- * - `owned`: every slot has its owner.
+ * - `owned`: every slot has an owner.
  */
 export type SettleCondition = 'alive' | 'equal' | 'quiet' | 'well' | 'owned'
 
@@ -253,8 +253,8 @@ export const LIVENESS: readonly LivenessCheck[] = [
     name: 'L14',
     says: 'traffic returns to its idle level after an overload',
     evaluate({ plan, restBytes, quietBytes, restedMs }, { report }) {
-      // In the other ring modes, owners renew their leases continuously, so traffic stays above
-      // that of probing.
+      // Skip rings that are not in `available` mode. Their owners renew leases continuously, so the
+      // traffic never drops to the level of probing alone.
       if (plan.ring !== undefined && plan.ring.mode !== 'available') return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {
         const figures = `each node still sends ${Math.round(restBytes)} bytes per second, but probing needs only ${Math.round(quietBytes)} bytes per second`

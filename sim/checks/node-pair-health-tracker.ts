@@ -2,14 +2,12 @@ import * as core from '../../lib/core/index.js'
 import type { CheckedWorld, RunningCheck } from './check.js'
 
 /**
- * How long a disturbance can still have an effect after it ends. Within this time, every suspicion
- * that it caused is refuted or expires.
+ * How long a fault can still affect the cluster after the fault has ended. Within this time, every
+ * suspicion caused by the fault is refuted or expires.
  */
 export const AFTERMATH_MS = 3_000
 
-/**
- * Process faults that can make other members suspect the process, or make the process suspect them.
- */
+/** The faults that can cause false suspicions, either of the affected process or by it. */
 const DEGRADING_FAULTS = ['slow', 'cpu', 'jitter', 'drift', 'refuse', 'address']
 
 /**
@@ -24,8 +22,8 @@ export class NodePairHealthTracker implements RunningCheck {
    */
   private readonly linkDisturbedAt: Float64Array
   /**
-   * For each pair of nodes, the time since which both have known each other, or Infinity if they
-   * have not met.
+   * For each pair of nodes, the time at which both had discovered each other, or Infinity if that
+   * has not happened yet.
    */
   private readonly metAt: Float64Array
   /** For each node, the last time at which it started or was affected by a process fault. */

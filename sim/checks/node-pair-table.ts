@@ -1,11 +1,11 @@
 /**
  * Stores one number for each pair of an observing node and an observed member (the subject). Memory
- * is allocated only for subjects that have been written.
+ * is allocated for a subject only when a value is first stored for it.
  */
 export class NodePairTable {
   private readonly columns = new Map<number, Float64Array>()
   private readonly defaultValue: number
-  /** For each observer, the value of all subjects that have never been written. */
+  /** For each observer, the value to return for subjects that have no stored value. */
   private readonly initial: Float64Array
 
   constructor(nodes: number, initial: number) {

@@ -95,8 +95,8 @@ export const probeFairnessCheck: Check = {
     const regularProbes = (index: number): number =>
       probes[index] - world.engine(index).counters.resets
     /**
-     * The observer's count of regular probes at the time when it last probed the subject, received
-     * a ping from the subject, or changed the subject's state.
+     * For each pair of nodes, how many regular probes the observer had sent when it last dealt with
+     * the subject, that is, probed the subject, was pinged by it, or changed its state.
      */
     const last = new NodePairTable(world.nodes, 0)
     let ticking = -1
@@ -110,8 +110,8 @@ export const probeFairnessCheck: Check = {
       },
       fault(name, concerned, begins) {
         if (name !== 'address' || begins) return
-        // While the nodes advertised a wrong address, this check could not see the probes sent to
-        // them, so the count restarts now.
+        // The `address` fault has ended. This check could not see the probes sent to the wrong
+        // addresses, so restart the probe count for the affected nodes.
         for (const source of world.running()) {
           for (const index of concerned) last.set(source, index, regularProbes(source))
         }

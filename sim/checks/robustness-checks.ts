@@ -1,16 +1,16 @@
 import * as core from '../../lib/core/index.js'
 import type { Check } from './check.js'
 
-// Safety checks that bound what a node sends and stores, and that limit the effect of malformed or
-// reordered input.
+// Safety checks that verify that a node sends and stores only a bounded amount of data, and that it
+// tolerates malformed or reordered input.
 
 export const sendLimitsCheck: Check = {
   name: 'S11',
   says: 'no datagram exceeds the MTU, and no rumour is sent more often than its retransmit budget allows',
   frequency: 'second',
   start({ world, report }) {
-    // The retransmit budget depends on how many members an engine knows. Corrupted packets can
-    // invent members, so that count can exceed the number of nodes.
+    // The retransmit limit depends on how many members an engine knows. Corrupted packets can
+    // introduce members that do not exist, so the member count can exceed the number of nodes.
     const peakMemberCounts = new Int32Array(world.nodes).fill(world.nodes)
     return {
       booted: (index) => void (peakMemberCounts[index] = world.nodes),
@@ -107,8 +107,8 @@ export const amplificationCheck: Check = {
 /** Maximum number of scheduled events per node. Healthy runs stay far below this limit. */
 const MAX_ENTRIES_PER_NODE = 1_000
 /**
- * Number of nodes that are checked per second. Rotating through the nodes is enough, because a
- * queue that grows without bound is still too large when its turn comes.
+ * Number of nodes that are checked per second. Checking the nodes in rotation is sufficient,
+ * because a queue that grows without bound will still be too large when its node is checked.
  */
 const NODES_PER_SECOND = 1_000
 
@@ -195,8 +195,8 @@ export const mergeOrderCheck: Check = {
       const epochSeconds = 2 ** 29
       const fresh = { incarnation: 1, epochSeconds, seed: [1, 2] as const, outbox: NULL_OUTBOX }
       const reader = new core.SwimNode({ protocol, ...options, ...fresh })
-      // An unknown member is only added by a record in which it is alive or suspect, so every
-      // member is introduced as alive first.
+      // An engine adds an unknown member only from an alive or suspect record, so introduce every
+      // member as alive first.
       reader.learn(0, introductions)
       reader.learn(0, records)
       return `${reader.viewLow} ${reader.viewHigh}`

@@ -4,13 +4,14 @@ import type { CheckContext } from './check.js'
 
 /**
  * Verifies that no member of one cluster ever learns of a member of another cluster (S27). Register
- * the returned observer with `observeAll`, so that it also sees the extra processes of a prelude.
+ * the returned observer with `observeAll`, so that it also sees the temporary processes of the
+ * warm-up phase.
  */
 export function separationCheck(world: World, report: CheckContext['report']): Observer {
   return {
     changed(observer, subject) {
-      // Member indexes beyond the last process belong to members that corrupted packets have
-      // invented.
+      // An index beyond the last process refers to a non-existent member that a corrupted packet
+      // introduced.
       if (subject >= world.capacity || world.clusterOf(observer) === world.clusterOf(subject))
         return
       const what = `"${world.id(observer)}" has learned of "${world.id(subject)}", which belongs to another cluster (${world.clusterOf(subject)})`

@@ -43,7 +43,8 @@ export class SituationCoverageTracker implements RunningCheck {
   /** True while an engine is handling a datagram or a tick. */
   private isHandlingInput = false
   /**
-   * The number of open suspicions across all nodes. While it is 0, the scan in `second` is skipped.
+   * The number of active suspicions across all nodes. The per-second scan is skipped while this
+   * number is 0.
    */
   private openSuspicions = 0
 

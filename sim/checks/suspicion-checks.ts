@@ -65,8 +65,8 @@ export const refutationCheck: Check = {
 }
 
 /**
- * The number of members whose TCP pings to a host must go unanswered before a suspicion may end
- * early.
+ * The number of members that must get no response to a TCP ping before the suspicion timeout of the
+ * target may be shortened.
  */
 const MIN_UNANSWERED_MEMBERS = 3
 
@@ -103,14 +103,14 @@ export const suspicionTimeoutCheck: Check = {
     const since = new NodePairTable(world.nodes, -1)
     const minTimeoutMs = new NodePairTable(world.nodes, 0)
     /**
-     * The subject's start count when the suspicion began, which identifies the suspected process
-     * instance.
+     * For each suspicion, how many times the suspected process had been started when the suspicion
+     * began. This count identifies the process instance under suspicion.
      */
     const boots = new NodePairTable(world.nodes, 0)
     const unheard = new UnansweredPingTracker(world)
     /**
-     * The number of live members when the suspicion began. It determines how many unanswered pings
-     * are needed as evidence.
+     * For each suspicion, the number of live members when the suspicion began. The cluster size
+     * determines how many unanswered pings are needed as evidence.
      */
     const live = new NodePairTable(world.nodes, 0)
     /**
@@ -120,7 +120,8 @@ export const suspicionTimeoutCheck: Check = {
     const declaredFaulty = new Set<string>()
     /**
      * The nodes behind a firewall that refuses connections. A paused process behind such a firewall
-     * looks as if it had exited, so an early verdict is allowed (see docs/internals/protocol.md).
+     * looks as if it had exited, so it may be declared faulty early (see
+     * docs/internals/protocol.md).
      */
     const refusing = new Set<number>()
     /**
@@ -131,8 +132,8 @@ export const suspicionTimeoutCheck: Check = {
     let [rejects, rejectedMs] = [0, -Infinity]
     return {
       unheard: (source, target) => {
-        // A process's last connection attempts can fail after it has exited. Those failures are not
-        // evidence.
+        // Ignore connection attempts that fail after the connecting process has exited, because
+        // they are not evidence about the target.
         if (world.up(source)) unheard.record(source, target)
       },
       fault(name, nodes, begins) {
@@ -172,8 +173,8 @@ export const suspicionTimeoutCheck: Check = {
         const askingMs = probeTimeoutMs + relayBudgetMs + 3 * gossipIntervalMs
         const least = Math.min(
           minTimeoutMs.get(observer, subject),
-          // If another node has already declared the subject faulty, the observer only waits for
-          // its own verification probe.
+          // If another node has already declared the subject faulty, the observer may do so too
+          // after waiting just long enough to verify the report.
           isKnown ? askingMs : Infinity,
           unheard.hasEnoughEvidence(observer, subject, live.get(observer, subject))
             ? unheardMult * periodMs
@@ -202,8 +203,8 @@ export const suspicionTimeoutCheck: Check = {
 }
 
 /**
- * Records, for each member and incarnation, which nodes got no response to a TCP ping from that
- * member's host.
+ * Records, for each member and incarnation, which nodes sent a TCP ping to that member and got no
+ * response from its host.
  */
 class UnansweredPingTracker {
   private readonly world: CheckedWorld

@@ -136,12 +136,12 @@ export const resurrectionCheck: Check = {
     const tombstoneAtLocal = new NodePairTable(world.nodes, 0)
     const delays = new NetworkDelayTracker(world)
     /**
-     * The incarnations that reappeared because the network delayed a record. Gossip then spreads
-     * them like any other update.
+     * The incarnations of removed members that reappeared because the network delivered an old
+     * record late. Gossip then spreads the old record like any other update.
      */
     const delayed = new Set<string>()
-    // A tombstone protects for only `tombstoneMs`, so a record that a fault delays for longer may
-    // legitimately bring the member back.
+    // A tombstone blocks stale records only for `tombstoneMs`. A record that the network delays for
+    // longer may legitimately bring the removed member back.
     const wasDelayed = (observer: number, subject: number, word: number): boolean => {
       const ageMs = world.clockOf(observer) - tombstoneAtLocal.get(observer, subject)
       if (ageMs < world.protocolOf(observer).tombstoneMs) return false
@@ -207,7 +207,7 @@ export const leaveIsFinalCheck: Check = {
   },
 }
 
-/** For each state, the states that the next event about the same member may report. */
+/** For each member state, the states to which the member may change next. */
 const NEXT_STATES: readonly (readonly core.Standing[])[] = [
   /* alive */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],
   /* suspect */ [core.ALIVE, core.SUSPECT, core.FAULTY, core.LEFT],

@@ -3,14 +3,14 @@ export const EXIT = {
   pass: 0,
   safety: 1,
   /**
-   * The result is inconclusive: a sweep never reached a required situation, or a shrunk run did not
-   * fail.
+   * The result is inconclusive, because a sweep never reached a required situation or because the
+   * run to be shrunk did not fail.
    */
   unknown: 2,
   liveness: 3,
   /** The run is not deterministic: repeating it produced a different trace. */
   chance: 4,
-  /** A measured figure is outside its limit. */
+  /** A metric is outside its limit. */
   gate: 5,
   usage: 64,
   internal: 70,

@@ -40,7 +40,10 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
   ]
 }
 
-/** Formats each failed check as the rule that was broken, followed by its findings. */
+/**
+ * Formats each failed check as a description of the violated rule, followed by the individual
+ * violations.
+ */
 function failureLines(violations: Outcome['violations']): string[] {
   return failuresOf(violations).flatMap(({ check, rule, found }) => {
     const told = found.slice(0, MAX_FINDINGS_SHOWN).flatMap((one) => formatFinding(one).split('\n'))

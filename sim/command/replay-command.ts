@@ -21,8 +21,8 @@ export function tokenFrom(text: string | undefined): Token {
 }
 
 /**
- * Implements `gyre sim replay`, which repeats the run in a replay token and verifies that the trace
- * is identical.
+ * Implements `gyre sim replay`, which repeats the run that a replay token describes and verifies
+ * that the trace is identical.
  */
 export async function replayCommand(
   text: string | undefined,

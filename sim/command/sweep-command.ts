@@ -41,7 +41,8 @@ export async function sweepCommand(
   // The built-in simulations have no such state.
   const isolated = module !== undefined && !USER_CODE_SWEEPS.has(module)
   const swept: RunSummary[] = []
-  // Measure the CPU time of the whole process, because a worker thread cannot measure only its own.
+  // Measure the CPU time of the whole process, because CPU time cannot be measured per worker
+  // thread.
   const before = process.cpuUsage()
   const progress = createProgressBar(ours.length, terminal, flags)
   const stop = terminal.interrupted

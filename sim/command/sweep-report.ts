@@ -27,7 +27,7 @@ export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluat
 
 /**
  * Returns the exit code for a sweep. If there are several kinds of failure, the most serious one
- * decides.
+ * determines the code.
  */
 export function sweepExitCode(
   { interrupted, runs }: SweepReport,

@@ -17,7 +17,8 @@ export interface Target {
   /** Builds the plan for one seed. Throws a `USAGE` error if a command-line override is invalid. */
   readonly planFor: (seed: number) => Plan
   /**
-   * Upper limits on the figures of each run. `budget` has the limits on statistics over all runs.
+   * Upper limits on the metrics of each individual run. Limits on statistics across all runs are in
+   * `budget`.
    */
   readonly expect: Readonly<Record<string, number>>
   readonly budget: Budget
@@ -27,7 +28,7 @@ export interface Target {
 
 /**
  * Resolves a command-line argument to a scenario, a simulation or an experiment. Throws a `USAGE`
- * error if there is none.
+ * error if the argument matches none of these.
  */
 export async function targetOf(
   name: string | undefined,

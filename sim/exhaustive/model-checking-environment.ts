@@ -2,14 +2,15 @@ import type { OwnershipHost, RingMessage, RingView, SlotWork } from '../../lib/o
 import { IDS, type PendingHook, type Id, type State } from './ownership-state.js'
 
 /**
- * The wall clock of member `a` is one minute ahead, so its terms are higher than those of the other
- * members.
+ * How far the wall clock of member `a` is ahead. The offset makes the ownership terms of `a` higher
+ * than those of the other members.
  */
 const SKEW_MS = 60_000
 
 /**
  * Provides the network, the application hooks and the membership view for the members of the
- * ownership model. All of them operate on the `state` that is currently being modified.
+ * ownership model. Every method operates on `state`, the model state that the search is currently
+ * modifying.
  */
 export class ModelCheckingEnvironment {
   state!: State
@@ -56,8 +57,8 @@ export class ModelCheckingEnvironment {
   }
 
   /**
-   * Returns a member's view of the ring. The slot is placed on `a` at first and on `b` later. If
-   * that member is considered dead, the slot is placed on the first remaining member.
+   * Returns a member's view of the ring. The slot is assigned to `a` at first and to `b` later. If
+   * the assigned member is considered dead, the slot goes to the first remaining member.
    */
   viewOf(id: Id): RingView {
     const present = (): Id[] => IDS.filter((other) => other === id || other !== this.state.gone)

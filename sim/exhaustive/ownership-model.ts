@@ -18,9 +18,9 @@ const WARM_UP_STEPS = 14
 /** The number of time steps between a placement change and the start of the planned handoff. */
 const PLACEMENT_DELAY_STEPS = 3
 /**
- * The kinds of messages that never give a member the right to act for the slot. While such a
- * message is in flight, its delivery is the only possible move. Exploring every order of these
- * messages too would need about a hundred times as many states.
+ * The kinds of messages that never grant ownership of the slot. The search always delivers these
+ * messages immediately, because exploring every order of delivery would need about a hundred times
+ * as many states.
  */
 const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 
@@ -90,7 +90,7 @@ export class OwnershipModel implements Model<State> {
     return hashOf({ ...state, members }, this.shared)
   }
 
-  /** Yields every move that is possible in this state. */
+  /** Yields every transition that is possible from this state. */
   *moves(state: State): Generator<Move<State>> {
     const { messages, pendingHooks, remaining, dueAt, gone, cutOff, now } = state
     const news = messages.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
@@ -117,8 +117,8 @@ export class OwnershipModel implements Model<State> {
     for (const [i, { who, what }] of pendingHooks.entries()) {
       yield [`${who} has ${what}`, (next) => this.finish(next, i)]
     }
-    // Members that are due at the same time tick in a fixed order. Messages can still arrive
-    // before, between and after those ticks.
+    // If several members have a tick due at the same time, they tick in a fixed order. Messages can
+    // still arrive before, between and after those ticks.
     const ticking = IDS.find((id) => dueAt[id] >= 0 && dueAt[id] <= now)
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
@@ -137,8 +137,8 @@ export class OwnershipModel implements Model<State> {
   }
 
   /**
-   * Checks that at most one member acts for the slot (R8), and that its term is not lower than any
-   * earlier term (R7).
+   * Checks that at most one member acts as the slot's owner (R8), and that the ownership term never
+   * decreases (R7).
    */
   broken(state: State): string | undefined {
     const acting = IDS.filter((id) => {
@@ -228,8 +228,8 @@ export class OwnershipModel implements Model<State> {
   }
 
   /**
-   * Starts the member as a new process, which remembers neither its slots nor its promises as a
-   * voter.
+   * Starts the member as a new process, which has no record of the slots it owned or the votes it
+   * granted.
    */
   private boot(state: State, id: Id): void {
     state.boots++

@@ -32,12 +32,12 @@ export interface InFlightMessage {
   readonly from: Id
   readonly to: Id
   readonly message: RingMessage
-  /** The message must be delivered before time advances beyond this value. */
+  /** The latest time at which the message may be delivered. */
   readonly dueAt: number
 }
 
 /**
- * An application hook that a member has yet to complete during a handoff. The hook either prepares
+ * An application hook that is still running on a member during a handoff. The hook either prepares
  * for an incoming slot or drains the work of an outgoing slot.
  */
 export interface PendingHook {
@@ -76,6 +76,6 @@ export interface State {
   cutOff: Id | ''
   remaining: { -readonly [name in keyof Bounds]: number }
   boots: number
-  /** The highest term under which any member has acted for the slot. */
+  /** The highest term in which any member has acted as the slot's owner. */
   lastTerm: Term
 }

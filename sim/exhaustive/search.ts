@@ -22,9 +22,9 @@ export interface Model<S> {
 export interface Searched {
   /** The number of distinct states that were visited. */
   readonly states: number
-  /** The number of moves that were tried. */
+  /** The number of state transitions that were tried. */
   readonly moves: number
-  /** The length of the longest sequence of moves that was explored. */
+  /** The length of the longest sequence of transitions that was explored. */
   readonly depth: number
   /** True if every reachable state was visited. */
   readonly complete: boolean
@@ -85,8 +85,8 @@ class BreadthFirstSearch<S> {
   }
 
   /**
-   * Tries every move in a state and adds the unvisited successors to `next`. Returns the first
-   * violation, if there is one.
+   * Tries every transition from a state and adds the unvisited successor states to `next`. Returns
+   * the first violation, if there is one.
    */
   expand({ state, before, name }: Reached<S>, next: Reached<S>[]): Searched['failure'] {
     const { model, seen } = this

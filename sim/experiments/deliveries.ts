@@ -6,12 +6,15 @@ import * as E from './experiment.js'
 const NODES = 6
 const SEND_UNTIL_MS = 50_000
 /**
- * Extra time after the last message, because a member that missed a broadcast can fetch it from its
- * peers for 30 s.
+ * How long to wait after the last message is sent. A member that missed a broadcast can still fetch
+ * it from its peers for 30 s.
  */
 const REPAIR_WAIT_MS = 35_000
 
-/** One function for each messaging method. The key is also the topic that the method sends to. */
+/**
+ * A send function for each of the cluster's messaging methods. Each function uses its own key in
+ * this table as the topic.
+ */
 const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Buffer) => unknown>> =
   {
     broadcast: (from, _to, body) => from.broadcast('broadcast', body),
@@ -20,7 +23,10 @@ const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Bu
     send: (from, to, body) => from.send(to, 'send', body),
   }
 
-/** One process instance: when it joined, and how often it handled each message, by topic. */
+/**
+ * Records when one process instance joined, and how many times it handled each message on each
+ * topic.
+ */
 interface ProcessRecord {
   readonly node: SimulatedNode
   readonly sinceMs: number
@@ -67,8 +73,8 @@ class MessagingWorkload {
   }
 
   /**
-   * Counts the messages that were handled on a topic, and those that one process instance handled
-   * more than once.
+   * Returns the number of messages handled on a topic, and the number that the same process
+   * instance handled more than once.
    */
   handled(way: string): { all: number; twice: number } {
     const counts = this.processes.flatMap(({ handled }) => [
@@ -78,8 +84,8 @@ class MessagingWorkload {
   }
 
   /**
-   * The percentage of broadcasts that were missed by members which ran from before the broadcast
-   * until the end.
+   * The percentage of broadcasts that were not delivered. Only members that ran from before the
+   * broadcast until the end of the experiment are counted.
    */
   get missed(): number {
     let [due, missed] = [0, 0]

@@ -7,8 +7,8 @@ import { World } from '../world/world.js'
 export class DetectionRecorder implements Observer {
   readonly world: World
   /**
-   * For each member, the times in milliseconds at which other members marked it as suspect.
-   * `faulty` is the same for the faulty state.
+   * For each member, the times in milliseconds at which other members marked it as suspect. The
+   * `faulty` map holds the times at which they marked it as faulty.
    */
   private readonly suspects = new Map<number, number[]>()
   private readonly faulty = new Map<number, number[]>()
@@ -58,8 +58,8 @@ export class DetectionRecorder implements Observer {
   }
 
   /**
-   * Returns the seconds from `sinceMs` until all `observers` members had declared the member
-   * faulty, or NaN if some have not.
+   * Returns the number of seconds from `sinceMs` until the given number of `observers` had declared
+   * the member faulty, or NaN if fewer have done so.
    */
   fullyFaulty(subject: number, sinceMs: number, observers: number): number {
     const times = this.faulty.get(subject) ?? []

@@ -1,6 +1,6 @@
 /**
- * One row of an experiment's result: the expected and measured values, the pass condition (`gate`),
- * and whether it was met.
+ * One row of an experiment's result table. It holds the expected and measured values, the pass
+ * condition (`gate`), and whether that condition was met.
  */
 export interface Row {
   readonly what: string
@@ -74,7 +74,10 @@ export function ungated(what: string, measured: number, expected = ''): Row {
   return { what, expected, measured: formatNumber(measured), gate: '', ok: true }
 }
 
-/** Returns `value` if the condition holds. Otherwise returns NaN, which fails every limit. */
+/**
+ * Returns `value` if the condition holds. Otherwise returns NaN, which makes the result row fail
+ * regardless of its limit.
+ */
 export function onlyIf(holds: boolean, value: number): number {
   return holds ? value : NaN
 }

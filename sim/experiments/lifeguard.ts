@@ -13,8 +13,8 @@ const profile = 'lifeguard-2018'
 type Protocol = Partial<core.ProtocolOptions>
 
 /**
- * The three configurations that the paper compares: plain SWIM, LHA-Suspicion alone, and full
- * Lifeguard.
+ * The three configurations that the Lifeguard paper compares: plain SWIM, SWIM with only the
+ * dynamic suspicion timeout (LHA-Suspicion), and full Lifeguard.
  */
 const SWIM: Protocol = { healthMax: 0, buddy: false, confirmations: 0, suspicionMaxMult: 1 }
 const LHA_SUSPICION: Protocol = { healthMax: 0, buddy: false }
@@ -27,8 +27,8 @@ const LIFEGUARD: Protocol = {}
 const MAX_CRASHES_PER_WORLD = 4
 
 /**
- * Measures the seconds from each crash until the first member (`first`) and the last member
- * (`full`) declare it faulty.
+ * Measures the number of seconds from each crash until the crashed member is declared faulty by the
+ * first survivor (`first`) and by all survivors (`full`).
  */
 export function crashLatency(
   name: core.ProfileName,
@@ -147,8 +147,8 @@ function runWithAnomalies(
 }
 
 /**
- * Pairs of blocked and unblocked durations in milliseconds. They are a subset of those used in the
- * paper.
+ * The anomaly patterns to test, each given as the time blocked and the time unblocked in
+ * milliseconds. They are a subset of the patterns in the Lifeguard paper.
  */
 const GRID = [
   [2_048, 4],

@@ -31,13 +31,13 @@ interface CounterConfig {
   readonly mode: 'available' | 'majority' | 'lease'
   readonly fenced: boolean
   /**
-   * How clients reach the owner: by `forward` from any member, or by `run`, which succeeds only on
-   * the owner.
+   * How clients reach the owner of a key. `forward` works from any member, whereas `run` succeeds
+   * only on the owner itself.
    */
   readonly by: 'forward' | 'run'
 }
 
-/** Error codes which guarantee that the addition was not applied. */
+/** Error codes which guarantee that the counter was not changed. */
 const REJECTION_CODES = ['NOT_OWNER', 'NO_HANDLER', 'CLOSED']
 
 /**
@@ -47,9 +47,9 @@ const REJECTION_CODES = ['NOT_OWNER', 'NO_HANDLER', 'CLOSED']
 type Add = (key: string, amount: number) => Promise<number>
 
 /**
- * Implements one member of a counter service. The owner of a key caches its total in memory, and
- * writes each new total to the store before it responds. `change` is an exact copy of the recipe in
- * the documentation, and a test verifies that.
+ * Implements one member of a counter service. The owner of a key caches the key's total in memory,
+ * and writes each new total to the store before responding. The `change` function is copied from
+ * the documentation, and a test verifies that the two copies match.
  */
 export function countersOf(
   { store }: Pick<SimulatedNode, 'store'>,

@@ -217,8 +217,9 @@ export const demers: E.Experiment = {
 const PURPOSE = 0x64656d65
 
 /**
- * Simulates rumour mongering. In each round, every active site pushes the rumour to one random
- * site. A site stops after k consecutive pushes to sites that already knew the rumour.
+ * Simulates the rumour-mongering protocol of Demers et al. In each round, every active site pushes
+ * the rumour to one random site. A site stops after k consecutive pushes to sites that already knew
+ * the rumour.
  */
 function rumourMonger(nodes: number, k: number, seed: number) {
   const known = new Uint8Array(nodes)

@@ -7,8 +7,8 @@ import { swarmFaults, USUAL_KINDS } from '../scenarios/swarm.js'
 import * as E from './experiment.js'
 
 /**
- * Returns the random fault plan that is used to search for injected bugs. Without an injected bug,
- * gyre must pass it.
+ * Returns the plan of random faults that is used to expose injected bugs. If no bug is injected,
+ * the plan must pass all checks.
  */
 export function bugSearchPlan(seed: number): Plan {
   const nodes = 8

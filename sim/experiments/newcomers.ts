@@ -3,8 +3,8 @@ import { World } from '../world/world.js'
 import * as E from './experiment.js'
 
 /**
- * How long a new member runs before it crashes, counted from when every member knows it, in
- * milliseconds.
+ * How long a new member keeps running after all other members have discovered it, in milliseconds.
+ * The member then crashes.
  */
 const SHORT_LIFE_MS = 100
 /** Timeout for each step (join, suspicion and removal), in milliseconds. */

@@ -166,7 +166,8 @@ function countWrites(seed: number, pauseMs: number): WriteCounts {
     const node = owners.node(0) as SimulatedRingMember
     const checked = [...node.ownership.heldSlots.values()].filter(({ slot }) => node.acts(slot))
     world.stall(0, pauseMs)
-    // The node resumes after its ownership check, so it writes without checking again.
+    // The node was paused between its ownership check and its write, so on resuming it writes
+    // without checking again.
     world.after(pauseMs * 1_000, () => {
       for (const { slot, term } of checked) write(slot, term)
     })

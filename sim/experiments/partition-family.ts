@@ -78,8 +78,8 @@ export const partitionFamily: E.Experiment = {
         const heals: number[] = []
         let turn = 0
         for (const sides of cuts(nodes)) {
-          // Choose complete, one-way and partial partitions in roughly the ratio 69 : 29 : 2,
-          // following the cited study.
+          // Choose complete, one-way and partial partitions in roughly the ratio 69 : 29 : 2, as
+          // reported by the study that this experiment cites as its source.
           const kind = turn % 50 === 4 ? 2 : turn % 10 < 7 ? 0 : 1
           const faults = [...faultsOf(sides, kind, nodes), ...events(turn, nodes)]
           const plan: Plan = {

@@ -86,8 +86,9 @@ export const bandwidth: E.Experiment = {
     const quiet = rates(world, seconds)
     for (let i = 0; i < Math.max(1, nodes / 100); i++) world.crash(i)
     const busy = rates(world, seconds)
-    // Estimate the traffic at one membership event per node per hour. That is `nodes` / 3,600
-    // events per second, each of which adds the traffic of one crash.
+    // Estimate the traffic for a churn rate of one membership change per node per hour. That is
+    // `nodes` / 3,600 changes per second, and each change is assumed to cause as much traffic as
+    // one crash.
     const events = Math.max(1, nodes / 100)
     const extra = (E.mean(busy) - E.mean(quiet)) * seconds
     const hourly = E.mean(quiet) + (extra / events) * (nodes / 3_600)

@@ -71,7 +71,8 @@ function spread(nodes: number, rumours: number, seed: number) {
     for (const origin of new Set(origins)) world.setMeta(origin, new Uint8Array(1))
     world.run(periodMs * (12 + 2 * Math.log(nodes)))
     for (const origin of new Set(origins)) {
-      // The expected count is `nodes`, because the originating member also observes its own change.
+      // A rumour that reached everyone is counted `nodes` times, because the member that started it
+      // also observes the change.
       missed += Number(heard.get(origin) !== nodes)
       periods.push(Math.ceil(((last.get(origin) as number) - start) / 1_000 / periodMs))
     }

@@ -53,8 +53,8 @@ function loadOf(nodes: number, periods: number, seed: number) {
   }
   sums.received = total(world, 'datagramsReceived') - received
   const each = nodes * periods
-  // The number of pings that a member receives per period is binomial. This is its exact standard
-  // deviation, which is close to 1.
+  // The number of pings that a member receives per period follows a binomial distribution. Compute
+  // the exact standard deviation of that distribution, which is close to 1.
   const exact = Math.sqrt(1 - 1 / (nodes - 1))
   return {
     sent: sums.sent / each,
@@ -264,8 +264,8 @@ export const lossyJoins: E.Experiment = {
     const without = size(profile, { suspicionMult: 0 })
     const suspecting = size(profile, { suspicionMult: 2 })
     return [
-      // Unlike in the original SWIM, a member that is wrongly declared dead rejoins, so views
-      // shrink less than in the paper.
+      // In gyre, unlike in the original SWIM, a member that is wrongly declared dead rejoins.
+      // Membership views therefore shrink less than in the paper.
       E.ungated('fewest members in any view, without the suspicion mechanism', without, '2…4'),
       E.ungated('fewest members in any view, with the suspicion mechanism', suspecting, '12'),
       {

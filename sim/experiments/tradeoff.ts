@@ -81,8 +81,8 @@ function falseDeathsByPauses(
 }
 
 /**
- * Returns the longest tested duration that caused no false deaths, or 0 if even the shortest one
- * did.
+ * Returns the longest tested duration at which no live member was declared faulty, or 0 if that
+ * happened even at the shortest duration.
  */
 function longestTolerated(killed: (ms: number) => number): number {
   const first = PAUSES.findIndex((ms) => killed(ms) > 0)

@@ -21,7 +21,7 @@ export interface Unexplained<I, O> {
   readonly key: string
   /** The longest valid sequence of operations that was found. */
   readonly explained: readonly Operation<I, O>[]
-  /** The operation that cannot follow that sequence. */
+  /** The operation that cannot validly follow the sequence in `explained`. */
   readonly odd: Operation<I, O>
 }
 
@@ -53,7 +53,8 @@ export function unexplained<S, I, O>(
 }
 
 /**
- * An operation that has been added to the order, together with the previous state for backtracking.
+ * An operation that has been appended to the candidate order, together with the previous state for
+ * backtracking.
  */
 interface Step<S> {
   readonly index: number
@@ -61,9 +62,10 @@ interface Step<S> {
 }
 
 /**
- * Searches for a valid order of the operations on one key by backtracking. Completed operations are
- * tried first. An operation without a response may have taken effect at any time after it began, or
- * never, so such operations are tried last. Of several identical ones, only the earliest is tried.
+ * Uses backtracking to search for a valid order of the operations on one key. Completed operations
+ * are tried first. An operation without a response may have taken effect at any time after it
+ * began, or never, so such operations are tried last. If several of them are identical, only the
+ * earliest is tried.
  */
 class LinearizationSearch<S, I, O> {
   private readonly ended: readonly Operation<I, O>[]
@@ -72,7 +74,10 @@ class LinearizationSearch<S, I, O> {
   private readonly inputs: readonly string[]
   private readonly model: Model<S, I, O>
   private readonly done: Uint8Array
-  /** The combinations of ordered operations and resulting state that have already been explored. */
+  /**
+   * The search states that have already been explored. Each is identified by the set of operations
+   * ordered so far and the resulting model state.
+   */
   private readonly tried = new Set<string>()
   private readonly steps: Step<S>[] = []
   private best: readonly number[] = []
@@ -123,8 +128,8 @@ class LinearizationSearch<S, I, O> {
       const isOpen = index >= ended.length
       if (isOpen && this.isRepeated(index)) continue
       const next = model.step(state, input, isOpen ? undefined : output)
-      // Skip an operation that has no response and does not change the state, because it cannot
-      // explain anything.
+      // Skip an operation that has no response and does not change the state, because including it
+      // cannot make any other operation valid.
       if (next === undefined || (isOpen && model.keyOf(next) === model.keyOf(state))) continue
       done[index] = 1
       const key = `${this.signature()} ${model.keyOf(next)}`

@@ -31,8 +31,8 @@ export interface NetworkOptions {
   /** The one-way latency between two sites. Defaults to `latency`. */
   readonly siteLatency?: Latency | undefined
   /**
-   * The factor by which packets to a node with a higher index take longer than packets in the
-   * opposite direction.
+   * Makes latency asymmetric. The latency of packets from a lower to a higher node index is
+   * multiplied by this factor.
    *
    * @default 1
    */
@@ -129,9 +129,9 @@ export class Network {
   }
 
   /**
-   * Decides whether a packet is delivered. The caller must set its source, target, bytes, length
-   * and time. If the result is true, the packet arrives after `packet.delayUs`, and each entry of
-   * `packet.copies` is the additional delay of one duplicate.
+   * Decides whether a packet is delivered. The caller must first set the packet's source, target,
+   * bytes, length and time. If this method returns true, the packet arrives after `packet.delayUs`,
+   * and each entry of `packet.copies` is the additional delay of one duplicate.
    */
   judge(packet: Packet): boolean {
     packet.count = ++this.sent[packet.source]

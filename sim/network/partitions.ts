@@ -71,8 +71,8 @@ export type NatKind = 'full-cone' | 'restricted' | 'port-restricted' | 'symmetri
 export function nat(nodes: readonly number[], kind: NatKind, mappingMs: number): Rule {
   const behind = new Set(nodes)
   /**
-   * For each node behind a NAT, the time of its last packet to each peer. The key -1 stands for any
-   * peer.
+   * For each node behind a NAT, the time at which it last sent a packet to each peer. The key -1
+   * stands for any peer.
    */
   const opened = new Map<number, Map<number, number>>()
   const open = (node: number, peer: number, time: number): boolean => {

@@ -51,9 +51,9 @@ export interface Links extends Direction {
 }
 
 /**
- * Creates a firewall rule that applies `verdict` to every packet on the given links. `bars` returns
- * whether a TCP connection is prevented, given whether the firewall filters the path from the
- * client to the server (`there`) and the return path (`back`).
+ * Creates a firewall rule that applies `verdict` to every packet on the given links. The `bars`
+ * callback decides whether the firewall prevents a TCP connection. Its arguments indicate whether
+ * the client-to-server path (`there`) and the return path (`back`) are filtered.
  */
 function firewall(
   links: Links,
@@ -82,9 +82,9 @@ export function blockUdp(links: Links): Rule {
 }
 
 /**
- * Blocks TCP and passes UDP datagrams. If `open` is `lost`, every TCP segment is dropped. If it is
- * `stay`, only connection attempts are dropped, so existing connections and those opened from the
- * other side keep working.
+ * Blocks TCP and passes UDP datagrams. If `open` is `lost`, every TCP segment is dropped. If `open`
+ * is `stay`, only connection attempts are dropped, so existing connections and connections opened
+ * in the opposite direction keep working.
  */
 export function blockTcp(links: Links, open: 'lost' | 'stay'): Rule {
   return firewall(

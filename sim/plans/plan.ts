@@ -132,8 +132,8 @@ export interface Plan {
    */
   readonly clusters: number
   /**
-   * If true, each process periodically tries to reach missing members, as a real cluster does with
-   * its seeds.
+   * If true, each process periodically tries to reach missing members, in the same way that a real
+   * member periodically contacts its seeds.
    */
   readonly seeds: boolean
   /**
@@ -157,8 +157,8 @@ export interface Plan {
   /** The ring that the nodes open. By default, they open no ring. */
   readonly ring?: RingPlan | undefined
   /**
-   * A history of restarts and replacements to simulate before the first fault. All times in the
-   * plan are relative to its end.
+   * A warm-up phase of restarts and replacements that is simulated before the first fault. All
+   * times in the plan are measured from the end of this phase.
    */
   readonly prelude?: Prelude | undefined
   /** The path of a user's simulation module to run with the settings in this plan. */

@@ -1,10 +1,11 @@
 /**
- * A history of restarts and replacements that ages a cluster before the first fault of a scenario.
+ * A warm-up phase of restarts and replacements that runs before the first fault of a scenario, so
+ * that the cluster resembles a long-running deployment.
  */
 export interface Prelude {
   /**
-   * The number of restarts under an unchanged id. Each node restarts three times in a row before
-   * the next node does.
+   * The number of restarts in which a node keeps its id. Each node restarts three times in a row,
+   * and then it is the next node's turn.
    */
   readonly restarts: number
   /** The number of members that join under a new id and are then killed. */
@@ -24,5 +25,5 @@ export const PRELUDES: Readonly<Record<'short' | 'long', Prelude>> = {
   long: { restarts: 24, replacements: 200, leaves: 100, reuses: 8 },
 }
 
-/** Maximum value of each count in a prelude. */
+/** Maximum value of each field of a `Prelude`. */
 export const MAX_PRELUDE_COUNT = 5_000

@@ -6,8 +6,8 @@ import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'
 import { AVAILABLE, CALM, MAJORITY } from './ring-plans.js'
 
-// Injected bugs in the code that connects the protocol engine and slot ownership to connections and
-// timers. Production and the simulator share that code.
+// Injected bugs in the I/O layer, which handles connections and timers for the membership and
+// ownership protocols. This layer is the same in production and in the simulator.
 
 /**
  * Partitions the cluster into two halves for long enough that only a full sync can reunite them.

@@ -128,8 +128,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
         return function (at, known, accuser) {
-          // Skip the duplicate check while there is only one accuser, so that this accuser can
-          // confirm its own suspicion.
+          // The injected bug skips the duplicate check while there is only one accuser, which lets
+          // that accuser confirm its own suspicion.
           return known > 1 && isKnown.call(this, at, known, accuser)
         }
       })
@@ -204,7 +204,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     name: 'left-revived',
     says: 'an update from the same incarnation revives a member that has left',
     finds: ['S14', 'S2', 'S3'],
-    // Two members leave while other members suspect them in the same incarnation.
+    // In this plan, two members leave while they are suspected, so the leave and the suspicion have
+    // the same incarnation.
     where: {
       faults: [
         { kind: 'loss', atMs: 1_000, forMs: 20_000, with: { rate: 0.5 } },

@@ -9,7 +9,9 @@ export interface Plant {
   readonly says: string
   /** The names of the checks that can detect the bug. At least one of them must fail. */
   readonly finds: readonly string[]
-  /** The plan that exposes the bug. Only needed if the default random faults do not expose it. */
+  /**
+   * The plan that exposes the bug. It is needed only if the default random faults are not enough.
+   */
   readonly where?: Partial<Plan>
   /** Injects the bug and returns a function that removes it. */
   plant(): () => void
@@ -27,8 +29,8 @@ export type Internals = any
  * Replaces a method with the result of `make`, which receives the original method. Returns a
  * function that restores the original.
  *
- * To make this possible, gyre's classes use TypeScript's `private` instead of `#private` methods,
- * which cannot be replaced. Benchmarks showed no difference in speed.
+ * gyre's classes use TypeScript's `private` modifier because `#private` methods cannot be replaced
+ * in this way. Benchmarks showed no difference in speed between the two.
  */
 export function replace(
   target: { readonly prototype: object },

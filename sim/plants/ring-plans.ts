@@ -40,8 +40,8 @@ export const OLD_VOTERS: Partial<Plan> = {
   nodes: 3,
   durationMs: 40_000,
   faults: [
-    // Nodes 1 and 2 take over the slots of node 0, and are killed before node 0 learns their terms.
-    // Only the restarted voter can remember those terms.
+    // Nodes 1 and 2 take over the slots of node 0, and are killed before node 0 learns the new
+    // ownership terms. Only the voter that restarts can still know those terms.
     { kind: 'isolate', atMs: 12_000, forMs: 15_000, nodes: [0] },
     { kind: 'kill', atMs: 26_900, nodes: [1, 2] },
     { kind: 'restart', atMs: 30_000, nodes: [1] },

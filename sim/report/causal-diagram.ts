@@ -76,9 +76,8 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
 }
 
 /**
- * Returns the messages that could have influenced a node before `end`. Working backwards in time,
- * these are the messages that reached the node, and those that had previously reached their
- * senders.
+ * Returns the messages that could have influenced a node before `end`. These are the messages that
+ * the node received and, recursively, the messages that their senders had received earlier.
  */
 function causalPast(messages: readonly Message[], node: number, end: number): Message[] {
   const reachedBy = new Map<number, number>([[node, end]])

@@ -12,7 +12,7 @@ export interface Line {
 export interface Chart {
   readonly title: string
   readonly unit: string
-  /** Whether the x-axis is the run's virtual time. Such charts zoom together. */
+  /** Whether the x-axis shows virtual time. All charts with a time axis zoom together. */
   readonly overTime: boolean
   /** The x values, in seconds. */
   readonly xs: readonly number[]

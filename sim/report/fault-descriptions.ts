@@ -5,8 +5,8 @@ import { withDefaults } from '../scenarios/fault-spec.js'
 import type { FaultSpan } from './run-event-recorder.js'
 
 /**
- * Maximum number of sentences about faults. If more would be needed, the faults are only counted by
- * kind.
+ * Maximum number of sentences that describe the faults in a run's summary. If more would be needed,
+ * the summary only gives the number of faults of each kind.
  */
 const MAX_FAULT_SENTENCES = 4
 
@@ -18,8 +18,8 @@ export interface AppliedFault {
 
 /**
  * A sentence template for each kind of fault. `{nodes}`, `{sides}` and `{links}` are replaced by
- * the fault's targets, and other placeholders by its arguments. `[singular|plural]` is resolved by
- * the number of nodes.
+ * the fault's targets, and other placeholders by its arguments. In `[singular|plural]`, the number
+ * of nodes determines which form is used.
  */
 const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   crash: '{nodes} [suffers a host crash|suffer host crashes]',
@@ -113,8 +113,8 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
   const played = all.filter((one) => {
     return affectedNodes(one).length > 0 || !TEMPLATES[one.fault.kind].includes('{nodes}')
   })
-  // Combine faults that differ only in their target nodes into one sentence. Voter changes stay
-  // separate, because each one replaces the previous list.
+  // Combine faults that differ only in their target nodes into one sentence. Changes of voters are
+  // not combined, because each change replaces the previous list of voters.
   const groups = new Map<string, AppliedFault[]>()
   for (const one of played) {
     const apart = one.fault.kind === 'voters' ? one.faultSpan.nodes : []

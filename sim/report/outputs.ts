@@ -20,7 +20,8 @@ export interface OutputFiles {
   readonly perfetto?: string
   readonly pcap?: string
   /**
-   * The result file of another run, which the report compares with. This file is read, not written.
+   * The result file of another run, against which the report compares this run. Unlike the other
+   * files, it is read rather than written.
    */
   readonly diff?: string
 }
@@ -31,8 +32,8 @@ export interface Outputs {
   readonly about: ScenarioInfo
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
   /**
-   * The recorded events of the run. Large clusters are not recorded unless an output file requires
-   * it.
+   * The recorded events of the run. For large clusters, events are recorded only if an output file
+   * needs them.
    */
   events?: RunEventRecorder
   recorder?: MessageRecorder

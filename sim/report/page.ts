@@ -8,8 +8,8 @@ import { STYLE } from './style.js'
 const MAX_FINDINGS_SHOWN = 10
 
 /**
- * The content of a report page. `title` is plain text and is escaped, but the other fields are
- * inserted as they are.
+ * The content of a report page. `title` is plain text and is escaped. The other fields are inserted
+ * without escaping.
  */
 export interface PageContent {
   readonly title: string
@@ -44,8 +44,8 @@ export function commandOf(command: string): string {
 }
 
 /**
- * Renders each failed check as its rule and a list of findings, with links that zoom the timeline
- * to each finding.
+ * Renders each failed check as the violated rule and a list of violations. Each violation has a
+ * link that zooms the timeline to the time when it occurred.
  */
 export function failedChecks(violations: Outcome['violations']): string {
   return failuresOf(violations)

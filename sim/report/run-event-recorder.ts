@@ -25,7 +25,10 @@ export interface StateChange {
   readonly to: core.Standing
 }
 
-/** A false positive: `observer` declared `subject` faulty although it was running. */
+/**
+ * A false positive, in which `observer` declared `subject` faulty while `subject` was still
+ * running.
+ */
 export interface FalseDeath {
   readonly atMs: number
   readonly observer: number
@@ -47,9 +50,8 @@ export class RunEventRecorder implements Observer {
     []
   readonly falseDeaths: FalseDeath[] = []
   /**
-   * The pairs in which an observer currently considers a running member faulty, keyed by `observer
-   * × nodes + subject`. The value is undefined if the member really had died and has since
-   * restarted.
+   * The cases in which an observer currently considers a running member faulty, keyed by `observer
+   * × nodes + subject`. The value is undefined if the member did die and has since restarted.
    */
   readonly heldFaulty: Map<number, FalseDeath | undefined> = new Map<
     number,

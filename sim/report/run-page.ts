@@ -11,7 +11,7 @@ import { summaryOf } from './summary.js'
 import { tableOf } from './table.js'
 import { faultTimeline, seconds, stateTimeline } from './timelines.js'
 
-/** The fields of another run's result file that `--diff` compares with. */
+/** The fields that the `--diff` flag reads from the result file of another run. */
 export interface ComparedRun {
   readonly hash?: string
   readonly seed?: number

@@ -13,8 +13,8 @@ import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 /** The kinds of fault that pause a process temporarily. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
 /**
- * A false death is still attributed to a fault for this long after the fault ends, because rumours
- * take time to spread.
+ * If a running member is wrongly declared dead within this time after a fault ends, the summary
+ * still blames that fault, because rumours take time to spread.
  */
 const LATE_MS = 1_000
 
@@ -26,8 +26,8 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
   const { plan, virtualMs } = outcome
   const played = appliedFaults(events.faultSpans, outcome)
   const faults = describeFaults(played, plan, virtualMs)
-  // Do not claim that a user's simulation had no faults, because its code may have injected some
-  // directly.
+  // Do not claim that a user's simulation had no faults, because the test code may have injected
+  // faults directly.
   const calm =
     plan.module === undefined
       ? [`The cluster runs for ${formatDuration(virtualMs)} without faults.`]
@@ -155,8 +155,8 @@ function describePartitions(
 }
 
 /**
- * Returns the most recent matching fault for each false death, or undefined if any false death has
- * no matching fault.
+ * For each case in which a running member was declared dead, returns the most recent fault that
+ * explains it. Returns undefined if any case has no such fault.
  */
 function causesOf(
   falseDeaths: readonly FalseDeath[],

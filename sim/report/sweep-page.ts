@@ -22,8 +22,8 @@ const BARS = 60
 const [WIDTH, HEIGHT] = [600, 48]
 
 /**
- * Renders the HTML report of a sweep: failed runs, required situations that never occurred, and the
- * distribution of each figure.
+ * Renders the HTML report of a sweep. The report shows the failed runs, the required situations
+ * that never occurred, and the distribution of each metric.
  */
 export function sweepPage(report: SweepReport, judged: SweepEvaluation): string {
   const { scenario, seeds, runs } = report
@@ -39,7 +39,7 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
     ),
   ]
   const alarm = `<section id="failed" class="alarm"><h2>What failed</h2>${alarms.join('\n')}</section>`
-  // List the figures that have a limit first.
+  // Metrics that have a limit are listed first.
   const isBound = (name: string): boolean => {
     return name in (report.expect ?? {}) || spent.some(({ figure }) => figure === name)
   }
@@ -72,7 +72,7 @@ function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string
   return `${runs.length.toLocaleString('en')} runs, ${came}.${rest}${part}`
 }
 
-/** Renders the runs that first failed on the given check, each with its replay command. */
+/** Renders the runs whose first failure was the given check, each with its replay command. */
 function failedRuns(check: string, runs: readonly FailedRun[]): string {
   const items = runs.slice(0, MAX_FAILED_RUNS).map(({ seed, first, token }) => {
     const says = `seed ${seed}, ${formatLocation(first)}: ${first.what}`
@@ -88,8 +88,8 @@ function failedRuns(check: string, runs: readonly FailedRun[]): string {
 }
 
 /**
- * Renders the histogram and the limits of one figure. Returns an empty list if no run measured the
- * figure.
+ * Renders the histogram and the limits of one metric. Returns an empty list if no run measured the
+ * metric.
  */
 function figureDistribution(
   name: string,
@@ -202,8 +202,8 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
 }
 
 /**
- * Renders a sweep as CSV. Each row has a seed, its verdict, the first check that failed, and its
- * figures.
+ * Renders a sweep as CSV. Each row contains the seed, the verdict, the first failed check and the
+ * metrics of one run.
  */
 export function sweepCsv({ runs }: SweepReport): string {
   const names = Object.keys(FIGURES).filter((name) => runs.some(({ figures }) => name in figures))

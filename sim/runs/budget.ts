@@ -15,12 +15,15 @@ export interface BudgetResult {
   readonly figure: string
   readonly part: Statistic
   readonly most: number
-  /** The measured value, or undefined if no run measured this figure. */
+  /** The measured value, or undefined if no run measured this metric. */
   readonly got: number | undefined
   readonly ok: boolean
 }
 
-/** Compares statistics over the figures of many runs with the limits in the scenario's `budget`. */
+/**
+ * Computes statistics of each metric across many runs, and compares them with the limits in the
+ * scenario's `budget`.
+ */
 export function spentOf(
   budget: Budget,
   runs: readonly Readonly<Record<string, number>>[],

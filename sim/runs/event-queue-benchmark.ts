@@ -9,8 +9,8 @@ export function cpuSeconds(): number {
 }
 
 /**
- * Benchmarks the bare event queue with the averaging protocol that is used to measure the PeerSim
- * simulator. In each cycle, every node sends a message to one random node.
+ * Benchmarks the event queue on its own, using the same workload as the PeerSim simulator's
+ * averaging benchmark. In each cycle, every node sends a message to one random node.
  */
 export class EventQueueBenchmark {
   private readonly wheel = new TimingWheel()

@@ -3,8 +3,8 @@ import type { Outcome } from './outcome.js'
 import { run } from './run.js'
 
 /**
- * Only this many datagrams at the start of a run are candidates for being lost, duplicated or
- * delayed.
+ * The number of datagrams, counted from the start of a run, that the search may drop, duplicate or
+ * delay.
  */
 const DATAGRAMS = 16
 /** The times at which a process fault can be injected, in milliseconds. */

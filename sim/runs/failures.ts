@@ -1,6 +1,8 @@
 import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
 
-/** Rules for failures that do not come from the simulator's safety and liveness checks. */
+/**
+ * Descriptions of the failures that do not come from the simulator's safety and liveness checks.
+ */
 const OTHER_RULES: Readonly<Record<string, string>> = {
   gate: 'every measurement stays within the limit that the scenario sets',
   test: 'the simulation code does not throw an exception',

@@ -6,7 +6,7 @@ import { encodeToken } from './token.js'
 
 /**
  * The overall result of a run. `gate` means that all safety and liveness checks passed, but a
- * figure exceeded its limit.
+ * metric exceeded its limit.
  */
 export type Verdict = 'pass' | 'safety' | 'liveness' | 'gate'
 
@@ -21,8 +21,8 @@ export interface Outcome {
   /** A hash of the complete trace. Identical runs have the same hash. */
   readonly hash: string
   /**
-   * A hash of the membership changes only. It is the same for runs whose views changed identically
-   * at the same times.
+   * A hash of the membership changes only. Two runs have the same hash if their membership views
+   * changed in the same way at the same times.
    */
   readonly story: string
   readonly virtualMs: number
@@ -31,21 +31,21 @@ export interface Outcome {
    */
   readonly preludeMs?: number
   readonly events: number
-  /** The measured figures by name, such as `detectionMs` or `falseDeaths`. */
+  /** The metrics of the run, keyed by names such as `detectionMs` or `falseDeaths`. */
   readonly figures: Readonly<Record<string, number>>
-  /** The upper limits that the scenario sets on its figures, by name. */
+  /** The upper limits that the scenario sets on the metrics, keyed by metric name. */
   readonly expect: Readonly<Record<string, number>>
   /** The detailed measurements and time series, which reports use. */
   readonly measures: RunMeasurements
 }
 
-/** Formats one figure of a run with its unit, such as `3.4 s`. */
+/** Formats one metric of a run with its unit, such as `3.4 s`. */
 export function formatMeasured({ figures, measures }: Outcome, name: string): string {
   const said = formatFigure(name, figures[name])
   return name === 'healMs' && measures.isOpen ? `not recovered after ${said}` : said
 }
 
-/** Returns a violation for each figure that exceeds its limit. */
+/** Returns a violation for each metric that exceeds its limit. */
 export function gateViolations(
   figures: Outcome['figures'],
   expect: Readonly<Record<string, number>>,

@@ -4,16 +4,19 @@ import type { WorldOptions } from '../world/world-options.js'
 
 /** Each node is restarted this many times in a row, to simulate a crash loop. */
 const RESTARTS_IN_A_ROW = 3
-/** The length of one step, in probe periods: long enough to join, or to detect a killed process. */
+/**
+ * The length of one warm-up step, in probe periods. A step is long enough for a process to join, or
+ * for the cluster to detect a killed process.
+ */
 const STEP_PERIODS = 5
 /**
- * How long a foreign cluster uses each recycled address before the next step, in reconnect
- * intervals.
+ * How long the warm-up waits after a second cluster has taken over the address of a killed member,
+ * in reconnect intervals.
  */
 const REUSE_RECONNECTS = 3
 /**
- * Idle time at the end of the warm-up, so that rings do not treat its deaths as recent when the
- * scenario starts.
+ * Idle time at the end of the warm-up, so that rings no longer treat the members killed during the
+ * warm-up as recent failures when the scenario starts.
  */
 const QUIET_MS = 15_000
 
@@ -23,9 +26,10 @@ export function extrasOf({ replacements, leaves, reuses }: Prelude): WorldOption
 }
 
 /**
- * Gives a cluster the history of a long-running deployment. The restarts come first, because a
- * restart erases a node's tombstones. Additional processes then join and exit one at a time, so
- * that the scenario's nodes remember all of them. `pass` advances virtual time.
+ * Runs the warm-up phase, which gives a cluster the history of a long-running deployment. The
+ * restarts come first, because a restart erases a node's tombstones. Temporary processes then join
+ * and exit one at a time, so that the regular nodes hold a tombstone for each of them. The `pass`
+ * callback advances virtual time.
  */
 export function playPrelude(world: World, prelude: Prelude, pass: (ms: number) => void): void {
   const { restarts, replacements, leaves, reuses } = prelude

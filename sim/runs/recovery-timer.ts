@@ -39,8 +39,8 @@ export class RecoveryTimer {
   }
 
   /**
-   * The recovery time in milliseconds, or the time elapsed so far if recovery is incomplete. It is
-   * undefined if there has been no partition, or one is still active.
+   * The recovery time in milliseconds, or the time elapsed so far if recovery is incomplete. The
+   * value is undefined if there has been no partition or if a partition is still active.
    */
   get ms(): number | undefined {
     if (this.endedMs === undefined) return undefined
@@ -60,8 +60,8 @@ function areAlive(world: CheckedWorld): boolean {
     const { started, liveCount } = world.engine(index)
     const count = counts.get(world.clusterOf(index)) as number
     if (!started || liveCount < count) return false
-    // A higher count may include dead members that have not been detected yet, so check each
-    // running member individually.
+    // If the node counts more live members than are running, its count may include dead members
+    // that it has not detected yet. In that case, check each running member individually.
     return liveCount === count || up.every((other) => isAlive(world, index, other))
   })
 }

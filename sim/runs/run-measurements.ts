@@ -29,8 +29,8 @@ export class RunMeasurements implements RunningCheck {
   falseSuspects = 0
   falseDeaths = 0
   /**
-   * Number of false deaths that occurred while the two members could reach each other in both
-   * directions.
+   * Number of times that a running member was declared faulty even though it could communicate with
+   * the observer in both directions.
    */
   healthyDeaths = 0
   /** The largest number of datagrams that a node sent in the first 100 ms after a stall. */
@@ -44,8 +44,8 @@ export class RunMeasurements implements RunningCheck {
   readonly deaths: { readonly node: number; readonly atMs: number; readonly seenMs: number[] }[] =
     []
   /**
-   * Number of view changes per second. The next three series count false deaths, bytes sent and
-   * datagrams sent.
+   * Number of membership view changes per second. The next three series count the members wrongly
+   * declared faulty, the bytes sent and the datagrams sent.
    */
   readonly changes: TimeSeries = new TimeSeries()
   readonly falsePositives: TimeSeries = new TimeSeries()
@@ -125,7 +125,10 @@ export class RunMeasurements implements RunningCheck {
     this.openDeaths.set(node, death)
   }
 
-  /** Excludes all traffic so far from the figures. Called after the warm-up phase (the prelude). */
+  /**
+   * Excludes all traffic sent so far from the metrics. This method is called after the warm-up
+   * phase (the prelude).
+   */
   skipTraffic(): void {
     for (const index of this.world.running()) {
       const { counters } = this.world.engine(index)
@@ -164,14 +167,14 @@ export class RunMeasurements implements RunningCheck {
   }
 
   /**
-   * Whether the cluster has not yet recovered from a partition. If so, `healMs` is only the time
-   * elapsed so far.
+   * True if the cluster is still recovering from a partition. In that case, `healMs` is only the
+   * time elapsed so far.
    */
   get isOpen(): boolean {
     return this.recovery.isOpen
   }
 
-  /** The figures measured so far, by name. `gyre sim run` prints the same figures. */
+  /** The metrics measured so far, keyed by name. `gyre sim run` prints the same metrics. */
   get figures(): Record<string, number> {
     const {
       falseSuspects,
@@ -222,7 +225,7 @@ export class RunMeasurements implements RunningCheck {
 }
 
 /**
- * Whether the incarnation of `subject` that `observer` knows belongs to a process that has exited
+ * Returns true if the observer's record of `subject` refers to a process instance that has exited
  * or is leaving.
  */
 export function isGone(world: MeasuredWorld, observer: number, subject: number): boolean {

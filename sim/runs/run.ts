@@ -32,11 +32,14 @@ export interface RunOptions {
   readonly scheduler?: WorldOptions['scheduler']
   readonly layout?: WorldOptions['layout']
   readonly idOf?: WorldOptions['idOf']
-  /** Upper limits on the measured figures, by name. A figure above its limit is a violation. */
+  /**
+   * Upper limits on the metrics, keyed by name. A metric above its limit is reported as a
+   * violation.
+   */
   readonly expect?: Readonly<Record<string, number>>
   /**
-   * Names of checks. The run stops as soon as one of them fails, which leaves its figures
-   * incomplete.
+   * The names of the checks that stop the run as soon as one of them fails. The metrics of a
+   * stopped run are incomplete.
    */
   readonly until?: readonly string[]
 }
@@ -50,8 +53,8 @@ const MAX_IDLE_MEASUREMENTS = 3
 const RING_CHECK_INTERVAL_MS = 100
 
 /**
- * Whether the plan delivers corrupted datagrams. If so, only the checks that hold despite
- * corruption are run.
+ * Returns true if the plan lets corrupted datagrams reach the nodes. Such a run uses only the
+ * checks that must pass despite corruption.
  */
 function corruptsDatagrams(plan: Plan): boolean {
   return plan.faults.some(({ kind, with: w }) => kind === 'truncate' || w?.checksum === 'none')
@@ -173,8 +176,7 @@ class ScenarioRunner {
   }
 
   /**
-   * Runs the warm-up phase with the safety checks enabled. Figures and reports cover only the time
-   * after it.
+   * Runs the warm-up phase with the safety checks enabled. Metrics and reports exclude this phase.
    */
   private runPrelude(prelude: Prelude): void {
     const { plan, world, owners, checks } = this
@@ -329,7 +331,7 @@ class ScenarioRunner {
     // gossip.
     const idBytes = Math.max(...up.map((index) => world.id(index).length), 0)
     const quietBytes = (2 * (40 + 2 * idBytes) * 1_000) / world.protocol.periodMs
-    // The last remaining member has no peer to probe, so it is not reported as having stopped.
+    // A member that is alone has no peer to probe, so do not report that it has stopped probing.
     const alone = stays.filter(Boolean).length < 2
     return {
       restBytes: sent / Math.max(1, up.length) / seconds,

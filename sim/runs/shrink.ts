@@ -26,7 +26,7 @@ export async function shrink(
   plan: Plan,
   seed: number,
   check: string,
-  /** The limits on the figures. They are required when `check` is `gate`. */
+  /** The limits on the metrics. This argument is required when `check` is `gate`. */
   expect?: Readonly<Record<string, number>>,
 ): Promise<Shrunk> {
   const search = new PlanShrinker(plan, seed, check, expect)
@@ -35,7 +35,8 @@ export async function shrink(
   while (before !== search.best) {
     before = search.best
     await dropFaults(search)
-    // Do not remove nodes from a user's simulation, because its code may depend on their number.
+    // Do not remove nodes from a user's simulation, because the test code may depend on the number
+    // of nodes.
     for (const nodes of plan.module === undefined ? smallerNodeCounts(search.best.nodes) : []) {
       if (await search.attempt(withNodes(search.best, nodes))) break
     }
@@ -75,7 +76,8 @@ class PlanShrinker {
   }
 
   /**
-   * Runs a candidate. If it fails in the same way, it becomes the best plan and the result is true.
+   * Runs a candidate plan. If the candidate fails in the same way as the original plan, it becomes
+   * the best plan so far and this method returns true.
    */
   async attempt(candidate: Plan | undefined): Promise<boolean> {
     if (candidate === undefined || this.runs >= MAX_RUNS) return false
@@ -105,8 +107,8 @@ class PlanShrinker {
   }
 
   /**
-   * Runs a user's simulation in a new thread, so that its modules are reloaded, and returns its
-   * first violation.
+   * Runs a user's simulation and returns the first violation. The run uses a new thread, so that
+   * the user's modules are loaded afresh.
    */
   private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
     const found: Violation[] = []
@@ -125,8 +127,8 @@ class PlanShrinker {
 }
 
 /**
- * Removes groups of faults as long as the plan still fails. It starts with all faults, and halves
- * the group size down to single faults.
+ * Removes groups of faults as long as the plan still fails. The first group contains all faults,
+ * and the group size is then halved repeatedly down to a single fault.
  */
 async function dropFaults(search: PlanShrinker): Promise<void> {
   for (let size = search.best.faults.length; size >= 1; size >>= 1) {
@@ -166,8 +168,9 @@ function withNodes(plan: Plan, nodes: number): Plan {
 }
 
 /**
- * Returns a shorter plan, or undefined if there is none. The duration is halved until it ends 1 s
- * after the last fault, and after that the start times of the faults are halved.
+ * Returns a shorter plan, or undefined if the plan cannot be shortened. The duration is halved
+ * until the plan ends 1 s after its last fault. From then on, the start times of the faults are
+ * halved instead.
  */
 function shorter(plan: Plan): Plan | undefined {
   const last = Math.max(0, ...plan.faults.map(({ atMs }) => atMs))

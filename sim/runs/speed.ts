@@ -21,9 +21,9 @@ export interface Workload {
 export const WORKLOAD_PERIOD_MS = 1_000
 
 /**
- * The workloads of `gyre sim bench`. The limits are based on these measurements on two shared
- * cores, in the same order: relative speeds of 94 to 134, 8.7 to 11.3, 1.2 to 1.7, 1.5, 0.09 and
- * 0.06, and memory use of 82, 95, 134, 171, 753 and 839 MB.
+ * The workloads of `gyre sim bench`. The limits are based on measurements on two shared cores. In
+ * the order of the list below, the relative speeds were 94 to 134, 8.7 to 11.3, 1.2 to 1.7, 1.5,
+ * 0.09 and 0.06, and the memory use was 82, 95, 134, 171, 753 and 839 MB.
  */
 export const WORKLOADS: readonly Workload[] = [
   { name: '100', nodes: 100, crashes: 1, seconds: 3_000, least: 70, megabytes: Infinity },
@@ -40,8 +40,8 @@ export interface Speed {
   /** Virtual seconds per CPU second. */
   readonly rate: number
   /**
-   * `rate` normalised for machine speed: it is divided by the millions of events per CPU second
-   * that the bare event queue achieves.
+   * The simulation speed, normalised so that different machines can be compared. It is `rate`
+   * divided by the speed of the event queue benchmark, in millions of events per CPU second.
    */
   readonly relative: number
   readonly eventsPerSecond: number

@@ -23,8 +23,8 @@ export function steadyStateConditions(
   return {
     alive,
     equal: alive && all((members) => world.viewsEqual(members)),
-    // Nodes that are alone are exempt, because they have no peer to gossip with and no probes to
-    // improve their health score.
+    // A node without peers is exempt, because it can neither gossip its remaining rumours nor
+    // improve its health score by probing.
     quiet: engines.every((one) => one.rumourCount === 0 || one.liveCount === 1),
     well: engines.every((one) => one.health === 0 || one.liveCount === 1),
     owned: owners === undefined || whyNotConverged(owners) === undefined,
@@ -38,7 +38,8 @@ export function steadyStateConditions(
 export function problemsAfterPrelude(world: World, owners: SimulatedRing | undefined): string[] {
   const unmet = Object.entries(steadyStateConditions(world, owners)).filter(([, isMet]) => !isMet)
   const ring = owners?.all() ?? []
-  // A single member cannot tell the death of its only peer from a partition.
+  // Check the `minority` flag only if all nodes started together. Otherwise a member may have had
+  // just one peer, and it cannot distinguish that peer's death from a partition.
   const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)
   return [
     ...unmet.map(([rest]) => `the condition "${rest}" is not met`),

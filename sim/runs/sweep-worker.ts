@@ -2,8 +2,8 @@ import { parentPort } from 'node:worker_threads'
 import { sweepAfterLoading, type RunSummary, type SweepJob } from './sweep.js'
 
 /**
- * A message from a worker thread: it is ready for work, a run is starting, or a run has finished
- * with this result.
+ * A message from a worker thread. `ready` means that the thread can accept work, `begins` means
+ * that a run is starting, and a `RunSummary` is the result of a finished run.
  */
 export type SweepWorkerMessage = 'ready' | 'begins' | RunSummary
 

@@ -6,7 +6,10 @@ import { simulationOf } from './module-run.js'
 import { perform } from './perform.js'
 import { tokenOf, type Verdict } from './outcome.js'
 
-/** The part of a run's outcome that a sweep retains. */
+/**
+ * A short summary of one run. A sweep stores this summary instead of the full outcome to save
+ * memory.
+ */
 export interface RunSummary {
   readonly seed: number
   readonly verdict: Verdict
@@ -34,7 +37,7 @@ export interface SweepReport {
   readonly sometimes: readonly string[]
   readonly met: readonly string[]
   /**
-   * Upper limits on the figures of each run. The field is missing from result files written by
+   * Upper limits on the metrics of each run. The field is missing from result files written by
    * early versions.
    */
   readonly expect?: Readonly<Record<string, number>>
@@ -43,8 +46,8 @@ export interface SweepReport {
 }
 
 /**
- * The result of the conditions on a whole sweep. They are not evaluated for a single shard, which
- * has too few runs.
+ * The result of evaluating the conditions that apply to a sweep as a whole. These conditions are
+ * not evaluated for a single shard, because one shard has too few runs.
  */
 export interface SweepEvaluation {
   /** The required situations that did not occur in any run. */
@@ -100,8 +103,8 @@ export interface SweepJob {
 }
 
 /**
- * Like `sweepOne`, but calls `begins` once the user's module is loaded. Loading can take longer
- * than a run, so it must not count towards the run's time limit.
+ * Works like `sweepOne`, but calls `begins` once the user's module is loaded. Loading can take
+ * longer than the run itself, so the loading time must not count towards the run's time limit.
  */
 export async function sweepAfterLoading(
   { plan, seed, expect }: SweepJob,

@@ -8,7 +8,7 @@ export interface Token {
   readonly seed: number
   /** The name of the check that failed, or an empty string if the run passed. */
   readonly check: string
-  /** The upper limits on the run's figures. */
+  /** The upper limits on the run's metrics. */
   readonly expect?: Readonly<Record<string, number>>
   /**
    * The trace hash of the original run. A replay with a different hash has not reproduced the run.
@@ -17,9 +17,9 @@ export interface Token {
 }
 
 /**
- * The version of the token format. Increase it whenever the same plan and seed produce a different
- * run than in the last release, so that old tokens are rejected. `npm run released` detects such
- * differences.
+ * The version of the token format. Increase the version whenever the same plan and seed produce a
+ * different run from the one in the last release, so that old tokens are rejected. `npm run
+ * released` detects such differences.
  */
 const VERSION = 3
 const PREFIX = 'gyre'

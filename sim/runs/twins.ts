@@ -78,8 +78,8 @@ function startsProcesses(plan: Plan): boolean {
 }
 
 /**
- * Turns a clock step into a step of 0 seconds. Removing the fault instead would shift the indexes
- * of the other faults, and so change their random draws.
+ * Neutralises a wall-clock adjustment by changing its size to 0 seconds. Removing the fault instead
+ * would shift the indexes of the other faults, which would change their random numbers.
  */
 function withoutStep(fault: Fault): Fault {
   return fault.kind === 'step' ? { ...fault, with: { ...fault.with, seconds: 0 } } : fault

@@ -6,8 +6,8 @@ import { sweepOne, type RunSummary, type SweepJob } from './sweep.js'
 /** Options for executing the runs of a sweep. */
 export interface PoolOptions {
   /**
-   * Number of threads. With 1, the runs use the current thread unless another option requires a
-   * worker.
+   * Number of threads. If this is 1, the runs execute in the current thread unless another option
+   * requires a worker thread.
    */
   readonly jobs: number
   /**
@@ -24,8 +24,8 @@ export interface PoolOptions {
 }
 
 /**
- * Time allowed for loading a user's simulation when a time limit applies. After that, the run is
- * reported as hung.
+ * Time allowed for loading a user's simulation when a time limit applies. If loading takes longer,
+ * the run is reported as hung.
  */
 const LOAD_TIMEOUT_MS = 30_000
 

@@ -3,7 +3,10 @@ import type { Faultable } from '../world/faultable.js'
 import { FAULTS } from './faults.js'
 import { NETWORK_FAULTS } from './network-faults.js'
 
-/** A simulation into which faults can be injected, and which notifies its observers of them. */
+/**
+ * A simulation that supports fault injection and notifies its observers when a fault begins or
+ * ends.
+ */
 export type FaultyWorld = Faultable & {
   noteFault(name: string, nodes: readonly number[], begins: boolean): void
 }
@@ -26,8 +29,8 @@ export class FaultScheduler {
   }
 
   /**
-   * Schedules a fault. `salt` makes its random numbers independent of those of other faults of the
-   * same kind.
+   * Schedules a fault. Each fault needs a different `salt`, so that two faults of the same kind use
+   * independent random numbers.
    */
   schedule(fault: Fault, salt: number): void {
     const { world } = this

@@ -17,7 +17,10 @@ export interface Entry {
   readonly forMs?: Span
   readonly everyMs?: number
   readonly untilMs?: number
-  /** Injects the fault into each of these nodes in turn, `everyMs` apart. Replaces `nodes`. */
+  /**
+   * Injects the fault into each of these nodes in turn, at intervals of `everyMs`. This field is
+   * used instead of `nodes`.
+   */
   readonly each?: readonly number[]
   readonly nodes?: NodeSet
   readonly from?: NodeSet
@@ -39,8 +42,8 @@ export interface Scenario {
   readonly expected: string
   readonly plan: Omit<Plan, 'faults' | 'name'>
   /**
-   * The minimum number of nodes. If set, the seed selects a number between this value and
-   * `plan.nodes`.
+   * The minimum number of nodes. If this field is set, each run picks a random number of nodes
+   * between this value and `plan.nodes`.
    */
   readonly nodesLeast?: number
   /** The voters of the ring in mode `majority`. */
@@ -113,8 +116,8 @@ class SeededRandomPicker {
   }
 
   /**
-   * Selects a duration from a range. `what` distinguishes the ranges within one entry, so that they
-   * are independent.
+   * Picks a random duration from a range. Pass a different `what` for each range in a timeline
+   * entry, so that the durations are independent.
    */
   msOf(span: Span, turn: number, what: number): number {
     if (typeof span === 'number') return span

@@ -30,7 +30,7 @@ export const DISTURBING_KINDS: readonly FaultKind[] = [
   'address',
 ]
 
-/** Faults that block all packets of one protocol, or of both, on some links. */
+/** Faults that block UDP, TCP or all traffic on some links. */
 const BLOCKING_KINDS: readonly FaultKind[] = ['cut', 'noudp', 'notcp', 'reject']
 
 /** Faults that affect the links between nodes. */
@@ -44,7 +44,7 @@ export const LINK_KINDS: readonly FaultKind[] = [
   'reorder',
 ]
 
-/** The kinds of faults that a swarm selects from by default. */
+/** The kinds from which random faults are chosen by default. */
 export const USUAL_KINDS: readonly FaultKind[] = [
   'crash',
   'kill',
@@ -65,7 +65,8 @@ const PURPOSE = 0x73776172
 
 /**
  * The amounts, in seconds, by which a random fault shifts a wall clock. Several shifts in a row
- * must total less than a day, because a process whose clock is off by more cannot join.
+ * must total less than a day, because a process cannot join if its clock is wrong by more than a
+ * day.
  */
 const CLOCK_STEPS_SECONDS: readonly number[] = [3, 600, 10_800]
 
@@ -108,8 +109,8 @@ function randomFault(swarm: Swarm, nodes: number, seed: number, i: number): Faul
 }
 
 /**
- * Chooses how many nodes a fault affects. Half of all faults affect at most three nodes, and the
- * rest affect any number short of all nodes.
+ * Chooses how many nodes a fault affects. Half of the faults affect at most three nodes. The other
+ * half can affect any number of nodes, but never all of them.
  */
 function sizeOf(nodes: number, at: number): number {
   const few = Math.max(1, Math.min(3, nodes >> 2))

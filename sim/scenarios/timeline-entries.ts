@@ -9,7 +9,7 @@ export const KINDS: readonly FaultKind[] = Object.keys(FAULTS) as FaultKind[]
 interface TimelineLimits {
   /** The number of nodes. Every node index must be lower than this. */
   readonly nodes: number
-  /** The duration of the fault phase in milliseconds. Every fault must begin before it ends. */
+  /** The duration of the fault phase in milliseconds. Every fault must begin within this phase. */
   readonly durationMs: number
 }
 
@@ -78,8 +78,8 @@ function groupsOf(
 }
 
 /**
- * Parses the value of a fault, which is either a mapping of its nodes and arguments or just its
- * nodes.
+ * Parses the YAML value of a fault. The value is either a mapping with the target nodes and
+ * arguments, or just the target nodes.
  */
 function readTargetsAndArguments(
   value: YamlValue,

@@ -7,7 +7,7 @@ type Remover = () => void
 
 interface ActiveFault {
   readonly fault: ResolvedFault
-  /** Resumes the calls that hang until the fault ends. */
+  /** Functions that resume the calls blocked by this fault. They are called when the fault ends. */
   readonly resumes: (() => void)[]
 }
 
@@ -58,21 +58,26 @@ export class CallbackFaultInjector {
       if (how === 'throw') throw error
       return Promise.reject(error)
     }
-    // Real code can stall either before or after it takes effect, so choose one of the two at
+    // A real callback can stall either before or after doing its work, so choose between the two at
     // random.
     if (this.draw() < 0.5) return this.wait(how, active).then(call)
     return Promise.resolve(call()).finally(() => this.wait(how, active))
   }
 
   /**
-   * Delays a worker's exit if a fault is active. The worker may have started long before the fault.
+   * Delays the exit of a worker if a `slow` or `hang` fault is active at that moment. This lets a
+   * fault affect workers that started before the fault began.
    */
   stop(): Promise<void> | undefined {
     const picked = this.pick(['workers'], ['slow', 'hang'])
     return picked && this.wait(picked.how, picked.active)
   }
 
-  /** Registers a callback, possibly late, and lets later faults replace the registration. */
+  /**
+   * Registers a user's callback by calling `add`, and returns a function that unregisters it. If a
+   * `late` fault is active, the registration is delayed. A later fault may also unregister the
+   * callback and register it again.
+   */
   register(groups: readonly string[], add: () => Remover): Remover {
     const instance = this.current()
     const late = this.pick(groups, ['late'])
@@ -88,8 +93,8 @@ export class CallbackFaultInjector {
       const removeOld = remove
       removeOld()
       remove = add()
-      // Call the old remover a second time, to verify that doing so does not remove the new
-      // registration.
+      // Call the old unregister function a second time, to verify that a repeated call does not
+      // remove the new registration.
       removeOld()
     }
     const registration = { groups, replace }

@@ -8,15 +8,18 @@ import { CARRIER_HOOKS, intercept, wrapCarrier } from './interception.js'
 export const TRUSTED_LISTENERS: WeakSet<object> = new WeakSet()
 
 /**
- * Makes the listeners and handlers that a program registers on a cluster subject to injected
- * faults.
+ * Wraps the listeners and handlers that a program registers on a cluster, so that faults can be
+ * injected into them.
  */
 export function injectIntoCluster(cluster: Cluster, injector: CallbackFaultInjector): void {
   injectIntoListeners(cluster, injector)
   injectIntoHandlers(cluster, 'handle', injector)
 }
 
-/** Makes the listeners, handlers, hooks and workers of a ring subject to injected faults. */
+/**
+ * Wraps the listeners, handlers, hooks and workers of a ring, so that faults can be injected into
+ * them.
+ */
 export function injectIntoRing(ring: ClusterRing, injector: CallbackFaultInjector): void {
   injectIntoListeners(ring, injector)
   injectIntoHandlers(ring, 'handle', injector)

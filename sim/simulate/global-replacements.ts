@@ -3,8 +3,9 @@ import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { currentContext, type ProcessContext } from './process-context.js'
 
-// Replacements for Node.js globals, for code that runs in a simulated process. Each factory takes
-// the real function, and the replacement calls it for code outside a simulation.
+// Replacements for Node.js globals, for code that runs in a simulated process. Each factory
+// receives the real function, which the replacement falls back to when it is called from outside a
+// simulation.
 
 /**
  * The handle returned by the virtual `setTimeout`. It has the same methods as a Node.js `Timeout`.
@@ -156,8 +157,8 @@ export function virtualHrtime(real: typeof process.hrtime): typeof process.hrtim
 }
 
 /**
- * Returns a replacement for a socket method that throws inside a simulation. Real sockets work in
- * real time, so they would make the run nondeterministic.
+ * Returns a replacement for a socket method. The replacement throws if it is called inside a
+ * simulation, because real sockets work in real time and would make the run nondeterministic.
  */
 export function forbiddenSocketCall(what: string, real: AnyFunction): AnyFunction {
   return function (this: unknown, ...args: unknown[]) {

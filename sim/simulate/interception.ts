@@ -27,8 +27,9 @@ export function wrapCarrier(
 }
 
 /**
- * Calls a callback and reports its outcome to `settled`. The caller receives the same kind of result as
- * without this function. In particular, a lazy thenable still starts only when the caller awaits it.
+ * Calls a callback and reports its outcome to `settled`. The caller gets the same kind of return
+ * value as it would from calling the callback directly. In particular, a lazy thenable still starts
+ * only when the caller awaits it.
  */
 export function observeCall(
   call: Call,

@@ -34,7 +34,8 @@ export class OwnershipMonitor {
   }
 
   /**
-   * Returns a factory for a node's ownership drivers, which registers each driver with the checks.
+   * Returns a factory that creates a node's ownership drivers and registers each driver with the
+   * checks.
    */
   driverFactoryOf(index: number): OwnershipDriverFactory {
     return (surroundings, of) => this.createDriver(index, surroundings, of)
@@ -64,8 +65,8 @@ export class OwnershipMonitor {
   }
 
   /**
-   * Reports a member's routed requests to the ownership check when they fail without reaching a
-   * handler.
+   * Monitors the requests that a member routes to slot owners. A request that fails without
+   * reaching a handler is reported to the ownership check.
    */
   watch(index: number, cluster: Cluster): void {
     this.requests.watch(cluster, (name, slot, waitedMs) => {
@@ -164,8 +165,8 @@ interface MonitoredRing {
 }
 
 /**
- * An ownership driver that also lets the checks ask whether its member may currently act as a
- * slot's owner.
+ * An `OwnershipProtocolRunner` that also lets the checks query whether the member may currently act
+ * as a slot's owner.
  */
 class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements CheckedMember {
   readonly index: number

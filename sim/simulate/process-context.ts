@@ -23,8 +23,8 @@ export interface ProcessContext {
 const storage = new AsyncLocalStorage<ProcessContext>()
 
 /**
- * Runs a function in the context of a simulated process. The context propagates to all async work
- * that it starts.
+ * Runs a function in the context of a simulated process. The context propagates to all asynchronous
+ * work that the function starts.
  */
 export function runIn<T>(context: ProcessContext, code: () => T): T {
   return storage.run(context, code)

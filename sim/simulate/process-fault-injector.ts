@@ -7,7 +7,8 @@ import type { Memory } from '../world/world-options.js'
 import type { UserProcessManager } from './user-process-manager.js'
 
 /**
- * Delay before an exited process is restarted, as a supervisor would do, in virtual milliseconds.
+ * Delay before an exited process is restarted, in virtual milliseconds. The automatic restart
+ * simulates a process supervisor.
  */
 const RESTART_MS = 5_000
 

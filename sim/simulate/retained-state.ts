@@ -3,13 +3,16 @@ import { SimulationKernel } from '../world/simulation-kernel.js'
 import { UserProcess } from './user-process.js'
 import { digestOf } from './slot-state-ledger.js'
 
-/** Shorter states, such as `{}`, could equal unrelated bytes by chance. */
+/**
+ * Minimum size of a serialised slot state for the leak search. A shorter state, such as `{}`, could
+ * match unrelated bytes by chance.
+ */
 const MIN_STATE_BYTES = 8
 
 /**
- * Searches the objects that are reachable from `root` for one of the packed states, and returns the path to
- * it. The search follows fields, maps and sets, so it does not depend on where gyre keeps a state. It cannot
- * see variables of closures.
+ * Searches the objects reachable from `root` for a serialised slot state that should have been
+ * freed, and returns the path to that state. The search follows fields, maps and sets, so it works
+ * wherever gyre stores the state. Variables captured by closures cannot be searched.
  */
 export function findRetainedState(
   root: object,
@@ -34,7 +37,9 @@ export function findRetainedState(
   return undefined
 }
 
-/** Reads the own fields without calling getters, which could have side effects. */
+/**
+ * Reads an object's own fields without calling getters, because getters could have side effects.
+ */
 function fieldsOf(object: object): [string, unknown][] {
   const descriptors = Object.entries(Object.getOwnPropertyDescriptors(object))
   return descriptors.map(([name, { value }]) => [name, value])

@@ -9,8 +9,8 @@ import { digestOf, type Tenure } from './slot-state-ledger.js'
 import { RingStateLedger } from './ring-state-ledger.js'
 
 /**
- * Tracks one `each` worker: its latest call for each slot, and since when each slot has been
- * without a running call.
+ * Tracks a worker that was registered with `each`. For every slot, it records the worker's latest
+ * call and how long the worker has been idle.
  */
 interface WatchedWorker {
   readonly calls: Map<number, { readonly own: SlotContext; readonly atMs: number }>
@@ -31,7 +31,8 @@ export class RingCallbackMonitor {
   /** Number of run callbacks and request handlers that are still executing. */
   runningWork = 0
   /**
-   * The time since which the member has had no state transfer hooks, or Infinity while it has them.
+   * The time since which the member has had no state transfer hooks registered, or Infinity while
+   * hooks are registered.
    */
   withoutCarrierMs: number
   private readonly report: Report
@@ -39,7 +40,7 @@ export class RingCallbackMonitor {
   private readonly workers = new Set<WatchedWorker>()
   /** When gyre last emitted a `fault` event for each slot. */
   private readonly lastFaultMs = new Map<number, number>()
-  /** When the first of the current series of `acquire` attempts started, by slot. */
+  /** For each slot, the time of the first `acquire` attempt in the current series of retries. */
   private readonly firstAttemptMs = new Map<number, number>()
   private readonly runningHooks = new Set<string>()
 
@@ -88,8 +89,8 @@ export class RingCallbackMonitor {
   }
 
   /**
-   * Reports a violation for each open slot whose worker has not been running since `quietSinceMs`
-   * or earlier.
+   * Reports a violation for each open slot whose worker has been idle since `quietSinceMs` or
+   * earlier.
    */
   checkProgress(isOpen: (slot: number) => boolean, quietSinceMs: number): void {
     for (const { calls, idleSinceMs } of this.workers) {
@@ -182,8 +183,8 @@ export class RingCallbackMonitor {
     const packed = hook === 'release' ? record.pack(tenure, startMs) : undefined
     const firstMs = (hook === 'acquire' && this.firstAttemptMs.get(slot)) || startMs
     let isOverdue = false
-    // While a hook is close to or over its `drainMs` limit, losing this slot's state does not count
-    // as avoidable.
+    // Mark the hook as overdue once it has used 90% of `drainMs`. gyre is allowed to lose the
+    // slot's state when a hook is that slow.
     const cancel = instance.after(firstMs + 0.9 * ledger.drainMs - startMs, () => {
       isOverdue = true
       record.hookFailedMs = Infinity
@@ -192,7 +193,8 @@ export class RingCallbackMonitor {
       cancel()
       this.runningHooks.delete(running)
       ledger.hookMs = this.nowMs
-      // With exponential backoff, an attempt in the second half of drainMs may be the last one.
+      // A failed `acquire` is certain to be retried only in the first half of `drainMs`. After
+      // that, exponential backoff may leave no time for another attempt.
       const isRetried = hook === 'acquire' && this.nowMs - firstMs < ledger.drainMs / 2
       if (isOverdue || (!succeeded && !isRetried)) record.hookFailedMs = this.nowMs
       if (hook === 'acquire') this.firstAttemptMs.set(slot, succeeded ? 0 : firstMs)
@@ -213,7 +215,10 @@ export class RingCallbackMonitor {
   }
 }
 
-/** Returns a remover that always calls `remove`, and calls `removed` only the first time. */
+/**
+ * Wraps the unregister function `remove`. The wrapper calls `remove` every time, but calls
+ * `removed` only the first time.
+ */
 function once(remove: () => void, removed: () => void): () => void {
   let isRemoved = false
   return () => {

@@ -1,6 +1,6 @@
 import { SlotStateLedger } from './slot-state-ledger.js'
 
-/** The record of one ring's state transfers, which the monitors of all its members share. */
+/** Records the state transfers of one ring. The monitors of all ring members share one instance. */
 export class RingStateLedger {
   readonly name: string
   readonly drainMs: number

@@ -79,7 +79,7 @@ export abstract class SafetyCheckAdapter extends SimulationKernel implements Che
     if (running !== undefined) this.noteChange(running.engine, index, member, from, to)
   }
 
-  /** Whether a node is currently running a cluster member. */
+  /** Returns true if the node's process is running and has a cluster member. */
   up(index: number): boolean {
     return this.engines[index] !== undefined
   }
@@ -120,8 +120,8 @@ export abstract class SafetyCheckAdapter extends SimulationKernel implements Che
   abstract clockOf(index: number): number
 
   /**
-   * Always 0. A user's code may set any number of timers, so the limit on pending events (check
-   * S19) does not apply.
+   * Always returns 0, which disables the limit on pending events (check S19). The limit cannot
+   * apply here because a user's code may set any number of timers.
    */
   override get waiting(): number {
     return 0

@@ -16,7 +16,8 @@ export interface SimulateOptions {
   /** Number of simulated nodes, from 1 to 1,000. Each node runs one process at a time. */
   readonly nodes: number
   /**
-   * The protocol timing profile that members use, unless they pass their own when they join.
+   * The protocol timing profile that members use, unless a member specifies its own profile when it
+   * joins.
    *
    * @default 'lan'
    */
@@ -118,7 +119,7 @@ const NON_FATAL_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KIND
  */
 const LIFECYCLE_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
 
-/** Returns the kinds of random faults to choose from when `swarm.kinds` is not set. */
+/** Returns the kinds from which random faults are chosen when `swarm.kinds` is not set. */
 export function defaultFaultKinds({ program }: SimulateOptions): readonly FaultKind[] {
   return program === undefined ? NON_FATAL_KINDS : [...NON_FATAL_KINDS, ...LIFECYCLE_KINDS]
 }

@@ -8,8 +8,8 @@ const LINK_MS = 1
 /** A call fails if the store has not responded within this many milliseconds. */
 const TIMEOUT_MS = 5_000
 /**
- * A promise that never settles. It is returned to code whose process has exited, so that the code
- * stops there.
+ * A promise that never settles. It is returned to code whose simulated process has exited, so that
+ * the code never continues past its `await`.
  */
 export const NEVER: Promise<never> = new Promise(() => {})
 /** Maximum number of slots in a ring. */
@@ -125,7 +125,7 @@ export class SimulatedDatabase {
   }
 
   /**
-   * Runs an operation on the store, simulating the latency of the request and the response, and the
+   * Runs an operation on the simulated database, with network latency in both directions and a
    * timeout.
    */
   private call<T>(act: () => T): Promise<T> {

@@ -21,8 +21,8 @@ import { runIn, currentContext, type ProcessContext } from './process-context.js
 
 /**
  * The safety checks that apply to user simulations. S20 (a paused process sends nothing) is omitted
- * because the test's own code can make a paused engine send. S26 is omitted because a transport may
- * add bytes to datagrams.
+ * because the test code can make a paused engine send packets. S26 (traffic counters are accurate)
+ * is omitted because a transport may add bytes to datagrams.
  */
 const CHECKS = SAFETY.filter(({ name }) => !['S20', 'S26'].includes(name))
 
@@ -38,7 +38,10 @@ const MAX_REAL_WAITS = 1_000
 
 /** How long `checkLeaks` waits for a leftover resource to be released, in virtual milliseconds. */
 const LEAK_MS = 120_000
-/** Largest injected network delay under which handoffs must still be lossless, in milliseconds. */
+/**
+ * The largest injected network delay at which handoffs must still preserve all slot state, in
+ * milliseconds.
+ */
 const MAX_PLANNED_DELAY_MS = 50
 
 /** Whether gyre must survive this fault without losing any state. */
@@ -165,8 +168,8 @@ export class SimulatedWorld extends UserProcessManager {
       throw new SimError('USAGE', `until: expected a timeout in milliseconds, got ${withinMs}`)
     }
     const end = this.now + withinMs
-    // A plain boolean is not awaited, because other code could run in between and change the
-    // result.
+    // Await the condition only if it returned a promise. Awaiting a plain boolean would let other
+    // code run first, and the condition might then no longer hold.
     for (let held = holds(); !(typeof held === 'boolean' ? held : await held); held = holds()) {
       if (this.now >= end) {
         const what = `until: the condition was still false after ${withinMs} ms: ${String(holds)}`

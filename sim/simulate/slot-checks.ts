@@ -36,7 +36,10 @@ export class SlotChecks {
   private readonly members = new Set<RingMember>()
   /** For each ring, the ids of the voters that have left it at any point in the run. */
   private readonly votersGone = new Map<RingStateLedger, Set<string>>()
-  /** Whether every change so far was planned and allowed a lossless handoff. */
+  /**
+   * True as long as every change has been planned and has allowed slots to be handed off without
+   * losing state.
+   */
   private isPlanned = true
 
   constructor(world: SafetyCheckAdapter, report: Report) {
@@ -45,14 +48,17 @@ export class SlotChecks {
   }
 
   /**
-   * Records an unplanned event. From then on, gyre may lose slot state as long as it reports the
-   * loss.
+   * Records an unplanned event, such as a crash. From then on, gyre is allowed to lose slot state,
+   * provided that it reports the loss.
    */
   disturb(): void {
     this.isPlanned = false
   }
 
-  /** Wraps the factory of a process's ownership drivers, in order to see which slots it owns. */
+  /**
+   * Wraps the factory that creates a process's ownership drivers, so that the checks can see which
+   * slots the process owns.
+   */
   driverOf(instance: UserProcess, create: OwnershipDriverFactory): OwnershipDriverFactory {
     return (surroundings, options) => {
       const { name, settings } = options
@@ -119,7 +125,9 @@ export class SlotChecks {
     for (const member of this.membersOf(instance)) this.remove(member)
   }
 
-  /** Checks that no slot state has been lost and that every open slot runs its workers. */
+  /**
+   * Checks that no slot state has been lost, and that the workers of every open slot are running.
+   */
   look(): void {
     const stalledMs = Math.max(...this.world.truth.stalledUntil) / 1_000
     for (const ledger of this.ledgers.values()) {
@@ -201,8 +209,8 @@ export class SlotChecks {
   }
 
   /**
-   * Whether a lossless handoff is possible. That requires a successor, state transfer hooks on
-   * every member, and a quorum of voters that has never left.
+   * Returns true if slots can be handed off without losing state. This requires a successor, state
+   * transfer hooks on every member, and a quorum of voters that have never left the ring.
    */
   private canTransferState(ledger: RingStateLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
@@ -222,8 +230,8 @@ export class SlotChecks {
 
   private remove(member: RingMember): void {
     const { isLeaving, instance, ledger } = member.monitor
-    // Check here as well, because a member can start and finish leaving between two periodic
-    // checks.
+    // The periodic check is not enough, because a member can start and finish leaving between two
+    // of its runs.
     if (!isLeaving || !instance.alive || !this.canTransferState(ledger)) this.disturb()
     member.monitor.closed()
     this.members.delete(member)
@@ -239,8 +247,8 @@ export class SlotChecks {
 }
 
 /**
- * Returns the time allowed for a slot to open on its new owner. Waiting for the previous hook, the
- * transfer and `acquire` may each take `drainMs`.
+ * Returns the time allowed for a slot to open on its new owner. Each of the three steps may take
+ * `drainMs`: waiting for the previous hook, transferring the state, and running `acquire`.
  */
 function graceMs({ drainMs }: RingStateLedger): number {
   return 3 * drainMs + SLACK_MS

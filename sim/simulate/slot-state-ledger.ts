@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { Reason } from '../../lib/ownership/index.js'
 
-/** A period in which one process owns a slot. A cancelled handoff does not interrupt it. */
+/**
+ * A continuous period in which one process owns a slot. A cancelled handoff does not end the
+ * period.
+ */
 export interface Tenure {
   readonly index: number
   readonly reason: Reason
@@ -29,7 +32,10 @@ interface StateCopy {
 export interface Loss {
   readonly index: number
   readonly isReported: boolean
-  /** Whether the conditions of a lossless handoff held for this slot. */
+  /**
+   * True if gyre should have preserved the state, because no hook for this slot failed or ran too
+   * long.
+   */
   readonly isAvoidable: boolean
   readonly what: string
 }
@@ -45,16 +51,22 @@ export function digestOf(bytes: Uint8Array): string {
 export class SlotStateLedger {
   /** When gyre last reported a `STATE_LOST` fault for this slot. */
   reportedMs: number = -Infinity
-  /** When a hook last failed in a way that gyre is not required to survive. */
+  /** The last time that a hook failed in a way that allows gyre to lose the slot's state. */
   hookFailedMs: number = -Infinity
   /** When a process last gained or lost ownership of the slot. */
   private changedMs = 0
   private readonly owners = new Set<Tenure>()
   private readonly copies = new Set<StateCopy>()
-  /** The digests of packed states that no `acquire` has received yet. */
+  /**
+   * The digests of the states that `release` has returned and that no `acquire` hook has received
+   * yet.
+   */
   private readonly undelivered: string[] = []
 
-  /** Whether a state returned by `release` has neither arrived nor been recorded as lost. */
+  /**
+   * True if a state returned by `release` has not yet reached the next owner and has not been
+   * recorded as lost.
+   */
   get isInTransit(): boolean {
     return [...this.copies].some(({ packedMs }) => packedMs !== undefined)
   }
@@ -70,7 +82,10 @@ export class SlotStateLedger {
     tenure.endedMs = this.changedMs = nowMs
   }
 
-  /** Records a call of `release`. The returned function takes the result of a successful call. */
+  /**
+   * Records a call to the `release` hook. If the hook succeeds, pass its result to the returned
+   * function.
+   */
   pack(tenure: Tenure, nowMs: number): (state: unknown) => void {
     const copy = this.heldBy(tenure) ?? { tenure }
     copy.packedMs ??= nowMs
@@ -87,7 +102,8 @@ export class SlotStateLedger {
    */
   open(tenure: Tenure, digest: string | undefined): boolean {
     const held = this.heldBy(tenure)
-    // A failed `release` left the old state in place, and this `acquire` overwrites it.
+    // If this owner still holds an older copy of the state, then a `release` failed, and this
+    // `acquire` overwrites that copy.
     if (held !== undefined) held.digest = ''
     if (held !== undefined) held.packedMs ??= this.changedMs
     this.copies.add({ tenure })
@@ -100,8 +116,8 @@ export class SlotStateLedger {
   }
 
   /**
-   * Returns the states that should have arrived by now, and stops tracking them. Returns an empty
-   * list if ownership changed after `quietSinceMs`.
+   * Returns the slot states that should have reached the next owner by now but have not, and stops
+   * tracking them. Returns an empty list if ownership changed after `quietSinceMs`.
    */
   losses(quietSinceMs: number): Loss[] {
     if (this.changedMs > quietSinceMs) return []
@@ -111,14 +127,15 @@ export class SlotStateLedger {
       const next = [...this.owners].find((other) => {
         return other !== tenure && (endedMs < Infinity || other.fromMs > fromMs)
       })
-      // The slot stayed with its owner, but the owner has reported this copy as lost or reopened
-      // the slot without it.
+      // A copy is also lost if the slot never moved, but its owner reported the state as lost or
+      // reopened the slot without the state.
       const isDropped =
         endedMs === Infinity &&
         (this.reportedMs >= packedMs || (digest !== undefined && this.hasNewer(copy)))
       if (next === undefined && !tenure.isShutDown && !isDropped) return []
       this.copies.delete(copy)
-      // A member that never knew of an earlier owner cannot tell a loss from a cold start.
+      // A new owner that never knew of a previous owner assumes that the slot is new, so it cannot
+      // be expected to report a loss.
       const isColdStart = next?.reason === 'join' && packedMs === Infinity && !tenure.isShutDown
       if (isColdStart || tenure.isFinalized) return []
       const atRiskMs = Math.min(packedMs, endedMs, next?.fromMs ?? Infinity)
@@ -136,7 +153,10 @@ export class SlotStateLedger {
     return [...this.copies].find((copy) => copy.tenure === tenure && copy.digest === undefined)
   }
 
-  /** Whether the same owner has opened the slot again without this copy. */
+  /**
+   * Returns true if the owner of this copy has since reopened the slot with a different copy of the
+   * state.
+   */
   private hasNewer(copy: StateCopy): boolean {
     const held = this.heldBy(copy.tenure)
     return held !== undefined && held.packedMs === undefined

@@ -32,7 +32,8 @@ export function sweepFaults(mode: Mode, seed: number): Fault[] {
   const soon = (): number => FIRST_CHANGE_MS + below(burstMs)
   const faults: Fault[] = []
 
-  // A member that leaves or crashes restarts 5 s later. Node 0 stays, and so does a quorum of voters.
+  // Choose the nodes that may leave or crash, which restart 5 s later. Node 0 always keeps running,
+  // and in `majority` mode so does a quorum of voters.
   const mayStop = all.slice(mode === 'majority' ? 2 : 1)
   const crashing = below(3) === 0 ? oneOf(mayStop) : -1
   for (const node of mayStop) {

@@ -61,8 +61,9 @@ function ringOptions(node: SimulatedNode, mode: Mode): ClusterRingOptions {
 
 /** A service that counts requests per slot in memory, and uses every kind of callback. */
 async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
-  // Members that open an `available` ring before they have all met can take the same slot, as in a
-  // partition. The first start therefore waits for all members, as docs/guides/state-transfer.md advises.
+  // If members open an `available` ring before they have discovered each other, two of them can
+  // take the same slot, as they would during a partition. On its first start, a process therefore
+  // waits for all members, as docs/guides/state-transfer.md advises.
   const minMembers = node.disk.has('started') ? 1 : NODES
   node.disk.set('started', true)
   const cluster = await node.join({ leaveMs: LEAVE_MS, minMembers })
@@ -73,7 +74,8 @@ async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
     release: ({ slot }) => {
       const count = counts.get(slot)
       counts.delete(slot)
-      // The random suffix makes each packed state unique, so that the checks can tell them apart.
+      // The random suffix makes each serialised state unique, so that the checks can tell the
+      // states apart.
       return count === undefined ? undefined : Buffer.from(`${count} ${crypto.randomUUID()}`)
     },
     acquire: ({ slot }, state) => void counts.set(slot, Number.parseInt(String(state ?? 0), 10)),

@@ -42,14 +42,15 @@ const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
 export type Disk = Map<string, unknown>
 
 /**
- * Manages the processes of a user's simulation: starting them, joining, pausing and stopping them.
+ * Manages the processes of a user's simulation. It starts, pauses and stops them, and joins them to
+ * a cluster.
  */
 export abstract class UserProcessManager extends SafetyCheckAdapter {
   /** @internal */
   readonly storeTrouble: LeaseStoreFaults = new LeaseStoreFaults()
   /**
-   * @internal One injector per node if the plan contains a `misbehave` fault. Otherwise the list is
-   * empty.
+   * @internal Holds one fault injector per node if the plan contains a `misbehave` fault, and is
+   * empty otherwise.
    */
   readonly callbackFaults: CallbackFaultInjector[] = []
   protected slotChecks: SlotChecks | undefined
@@ -306,8 +307,8 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   }
 
   /**
-   * Wraps the user's callbacks. The checks wrap the injected faults, so they see each callback as
-   * gyre does.
+   * Wraps the user's callbacks for fault injection and for the checks. The checks form the outer
+   * layer, so they observe the same behaviour as gyre does, including the injected faults.
    */
   private wrapCallbacks(instance: UserProcess, cluster: Cluster, leaveMs: number): void {
     const injector: CallbackFaultInjector | undefined = this.callbackFaults[instance.index]

@@ -57,9 +57,7 @@ export class HeapScheduler implements Scheduler {
     return true
   }
 
-  /**
-   * Writes only the next event to `out`, because the later ones are expensive to find in a heap.
-   */
+  /** Writes only the next event to `out`, because later events are expensive to find in a heap. */
   peek(out: Int32Array): number {
     if (this.size === 0 || out.length === 0) return 0
     out[0] = this.payloads[0]

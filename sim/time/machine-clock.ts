@@ -17,8 +17,8 @@ export class MachineClock {
   private time = 0
   private wakesAt = 0
   /**
-   * The production clock, which derives the process's time from the machine's monotonic, wall and
-   * uptime clocks.
+   * The same clock class that production uses. It derives the process's time from the machine's
+   * monotonic, wall and uptime clocks.
    */
   private readonly steady: SteadyClock
   /**
@@ -72,8 +72,8 @@ export class MachineClock {
 
   /** Returns the virtual time, in microseconds, at which local time reaches `ms` milliseconds. */
   timeOf(ms: number): number {
-    // The process does not detect very short suspensions, so its clock lags by their total
-    // duration.
+    // The process cannot detect very short suspensions, so its clock lags by the total duration of
+    // the undetected ones.
     const unseenUs = Math.max(0, this.suspendedUs - 1_000 * this.steady.suspendedMs)
     return Math.ceil(this.since + (ms * 1_000 + unseenUs - this.base) / this.rate)
   }
@@ -103,7 +103,7 @@ export class MachineClock {
     this.since = this.thawsAt = sleep.from + sleep.us
   }
 
-  /** Records a pause, and returns the part of it that does not overlap an earlier pause. */
+  /** Records a pause, and returns the time span by which it extends any earlier pause. */
   private sleep(time: number, us: number): { readonly from: number; readonly us: number } {
     const from = Math.max(time, this.wakesAt)
     this.wakesAt = Math.max(from, time + us)

@@ -7,7 +7,8 @@ export interface Scheduler {
   /** The number of pending events. */
   readonly length: number
   /**
-   * The time of the event that `next` removed last. `kind` and `value` belong to the same event.
+   * The time of the event most recently removed by `next`. `kind` and `value` describe the same
+   * event.
    */
   readonly time: number
   readonly kind: number

@@ -8,7 +8,8 @@ const MASK = BUCKETS - 1
 /** The time span of one level 2 bucket, in microseconds. */
 const HIGH_US = 2 ** (2 * BITS)
 /**
- * The sizes, in 32-bit words, of one level's occupancy bitmap and of the summary of that bitmap.
+ * The size of one level's bitmap of non-empty buckets, in 32-bit words. The next constant is the
+ * size of the summary bitmap, which has one bit per word.
  */
 const WORDS = BUCKETS >> 5
 const SUMMARY = WORDS >> 5
@@ -36,8 +37,8 @@ export class TimingWheel implements Scheduler {
   value = 0
   length = 0
   /**
-   * The current window of level 0, given as time / 2²⁴ (`high`) and as a bucket of level 1
-   * (`middle`).
+   * The time window that level 0 currently covers. `high` is the window's start time divided by
+   * 2²⁴, and `middle` is the window's bucket in level 1.
    */
   private high = 0
   private middle = 0

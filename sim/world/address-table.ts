@@ -45,11 +45,13 @@ export function indexAt(endpoint: Endpoint): number {
 const HIDDEN_PORT = 9_000
 
 /**
- * Maps endpoints to nodes. Each node has its default endpoint (see `endpointAt`) unless that has
- * been reassigned.
+ * Maps endpoints to nodes. Each node is found at its default endpoint (see `endpointAt`), unless
+ * that endpoint has been reassigned.
  */
 export class AddressTable {
-  /** The endpoints that have been reassigned, each with the index of its current node. */
+  /**
+   * The endpoints that have been reassigned, each mapped to the index of the node that now uses it.
+   */
   private readonly moved = new Map<Endpoint, number>()
   /**
    * The advertised endpoints that are unreachable, each with the index of the node that advertises

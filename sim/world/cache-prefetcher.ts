@@ -1,7 +1,10 @@
 import type { MemberDirectory, SwimNode, MemberIndex } from '../../lib/core/index.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 
-/** Smaller simulations do not prefetch, because their data already fits in the CPU cache. */
+/**
+ * Simulations with fewer nodes than this do not prefetch, because their data already fits in the
+ * CPU cache.
+ */
 export const MIN_NODES_FOR_PREFETCH = 2_000
 /**
  * A timer event is not prefetched if the node's deadline is more than this many milliseconds away,
@@ -10,13 +13,13 @@ export const MIN_NODES_FOR_PREFETCH = 2_000
 const SOON_MS = 5
 
 /**
- * Loads the data of the nodes that will run next into the CPU cache. With thousands of nodes, an
- * event spends more time waiting for memory than computing. Prefetching lets the loads of many
- * nodes overlap, and does not affect the results. Without it, runs with 10,000 nodes took 1.3 times
- * as long.
+ * Loads the data of the nodes that will run next into the CPU cache. With thousands of nodes,
+ * processing an event takes more time waiting for memory than computing. Prefetching overlaps the
+ * memory accesses of many nodes, and does not affect the results. Without prefetching, runs with
+ * 10,000 nodes took 1.3 times as long.
  *
- * The engine's prefetch methods must read the same fields as its input handlers. If they get out of
- * date, runs become slower but stay correct.
+ * The engine's prefetch methods must read the same fields as its input handlers. If the two
+ * diverge, runs become slower but stay correct.
  */
 export class CachePrefetcher {
   private readonly processes: readonly SimulatedSwimProcess[]

@@ -12,8 +12,9 @@ interface WakeScheduler {
 }
 
 /**
- * Limits processes to a share of one core. Unlike a fixed delay per input, a budget also charges for
- * what a process sends, so a process that reacts to overload with more traffic becomes slower still.
+ * Limits processes to a share of one CPU core. Unlike a fixed delay per input, this limit also
+ * charges CPU time for sending. A process that responds to overload by sending more traffic
+ * therefore slows down even further.
  */
 export class CpuBudgets {
   private readonly timeline: WakeScheduler
@@ -38,7 +39,8 @@ export class CpuBudgets {
    * share` microseconds.
    */
   charge(index: number, us: number): void {
-    // This runs for every datagram, and most simulations limit no process.
+    // Skip the map lookup if no process is limited. That is the usual case, and this method runs
+    // for every datagram.
     const budget = this.limited.size === 0 ? undefined : this.limited.get(index)
     if (budget === undefined) return
     const { machine, share } = budget

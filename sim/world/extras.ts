@@ -1,12 +1,15 @@
 import type { Datagram, Observer } from './observer.js'
 
-/** The name that `World.clusterOf` returns for the processes of a prelude's second cluster. */
+/**
+ * The name that `World.clusterOf` returns for the second cluster, which reuses the addresses of
+ * killed members during the warm-up phase.
+ */
 export const SECOND_CLUSTER = 'the second cluster'
 
 /**
- * Wraps an observer so that it does not see the events of a prelude's extra processes, whose
+ * Wraps an observer so that it does not see the events of the temporary warm-up processes, whose
  * indexes start at `nodes`. Checks and measurements keep state for each pair of nodes, which would
- * be too expensive for hundreds of extra processes.
+ * be too expensive for hundreds of temporary processes.
  */
 export function withoutExtras(observer: Observer, nodes: number): Observer {
   const filtered: Observer = { fault: observer.fault?.bind(observer) }
@@ -27,8 +30,8 @@ export function withoutExtras(observer: Observer, nodes: number): Observer {
     changed: changed && ((index, ...change) => void (index < nodes && changed(index, ...change))),
     unheard: unheard && ((source, target) => void (source < nodes && unheard(source, target))),
     streamed: streamed && ((source, ...rest) => void (source < nodes && streamed(source, ...rest))),
-    // This hook needs no filter, because the extra processes exit before any fault modifies a
-    // datagram.
+    // The `touched` hook needs no filter, because the temporary processes exit before any fault
+    // modifies a datagram.
     touched: observer.touched?.bind(observer),
   }
 }

@@ -3,8 +3,8 @@ import type { LeaseStoreFaults } from './lease-store-faults.js'
 import type { Memory } from './world-options.js'
 
 /**
- * The operations through which faults are injected. Both the engines of `gyre sim` and the
- * processes of `simulate()` support them.
+ * The operations for injecting faults. Both the scenarios of `gyre sim` and the simulations of
+ * `simulate()` support these operations.
  */
 export interface Faultable {
   readonly nodes: number
@@ -53,8 +53,8 @@ export interface Faultable {
 }
 
 /**
- * Additional faults that only the engines of `gyre sim` support. For example, the processes of
- * `simulate()` cannot change their addresses.
+ * Additional faults that are supported only in the scenarios of `gyre sim`. For example, a process
+ * in `simulate()` cannot change its address.
  */
 export interface FaultableEngines extends Faultable {
   takeOver(index: number, from: number, seed?: number): void

@@ -13,8 +13,8 @@ import {
 } from '../../lib/core/index.js'
 
 /**
- * The number of disputed members that share a block. One observer's entries in a block fill two
- * cache lines.
+ * The number of members per block. Blocks store the members about which observers disagree, and one
+ * observer's entries in a block fill two cache lines.
  */
 const BLOCK = 16
 
@@ -55,13 +55,19 @@ const NO_ADDRESS: Address = {
 export class MembershipViewStorage {
   readonly directory: MemberDirectory
   private readonly nodes: number
-  /** A flag for each observer whose table is in use. `active` is the number of such observers. */
+  /**
+   * A flag for each observer that indicates whether its member table is in use. `active` is the
+   * number of tables in use.
+   */
   private readonly inUse: Uint8Array
   private active = 0
   private words: Int32Array
-  /** For each undisputed member, an index into its list in `addresses`. */
+  /**
+   * For each member about which all observers agree, the index of its current address in
+   * `addresses`.
+   */
   private addressOf: Int32Array
-  /** For each undisputed member, the address on which all observers agree. */
+  /** For each member about which all observers agree, its current address. */
   private readonly agreed: Address[] = []
   /**
    * The endpoint strings from `agreed`, kept in a separate array because every datagram needs one.
@@ -74,9 +80,9 @@ export class MembershipViewStorage {
   private readonly blocks: Int32Array[] = []
   private placesUsed = 0
   /**
-   * For each disputed member, the highest status word (packed incarnation and state) that any
-   * observer holds, the number of observers that hold it, and the number of observers that do not
-   * know the member.
+   * Three values for each member about which the observers disagree: the highest status word
+   * (packed incarnation and state) that any observer holds, the number of observers that hold that
+   * word, and the number of observers that do not know the member.
    */
   private latest: Int32Array
   private holders: Int32Array
@@ -119,15 +125,18 @@ export class MembershipViewStorage {
     return { live: endpoints.length, viewLow: view.low, viewHigh: view.high }
   }
 
-  /** Marks an observer's table as in use. This is only allowed before the first disagreement. */
+  /**
+   * Marks an observer's table as in use. This is allowed only until the observers first disagree
+   * about a member.
+   */
   admit(observer: number): void {
     this.inUse[observer] = 1
     this.active++
   }
 
   /**
-   * Marks an observer's table as unused, and ends any dispute in which the remaining observers
-   * agree.
+   * Marks an observer's table as unused. Members about which the remaining observers all agree go
+   * back to being stored only once.
    */
   retire(observer: number): void {
     if (this.inUse[observer] !== 1) return
@@ -247,7 +256,10 @@ export class MembershipViewStorage {
     this.absent[subject] = known ? 0 : this.active
   }
 
-  /** Ends the dispute about a member if all observers hold the same status and address. */
+  /**
+   * Goes back to storing a member only once if all observers now hold the same status and address
+   * for it.
+   */
   private settle(subject: number): void {
     const { active } = this
     const agreed = this.holders[subject] === active || this.absent[subject] === active

@@ -25,7 +25,7 @@ import {
   type SocketListener,
 } from './virtual-socket.js'
 
-/** A process that has not joined after this time retries with another member. */
+/** If a process has not joined after this time, it tries to join through another member. */
 const JOIN_RETRY_US = 1_000_000
 const SEEDS = 0x73656564
 
@@ -37,11 +37,11 @@ export class ProcessConnections implements SocketHost, Dialer {
   readonly ends: Set<VirtualSocket> = new Set()
   /** True if the host or a firewall refuses incoming connections. */
   refuses = false
-  /** The conversations of the current process instance, created on first use. */
+  /** Manages the TCP exchanges of the current process instance. It is created on first use. */
   private current: TcpExchangeManager | undefined
   /**
-   * The sockets that were open when the host crashed. Their peers are reset after the host
-   * restarts.
+   * The sockets that were open when the host crashed. Once the host has restarted, the other end of
+   * each socket receives a reset.
    */
   private abandoned: VirtualSocket[] = []
   private readonly process: SimulatedSwimProcess
@@ -162,8 +162,9 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 
   /**
-   * Periodically syncs with a random node that should be a member but is missing, as a real cluster
-   * does with its seeds. This merges clusters that have forgotten each other or have never met.
+   * Periodically syncs with a random node that should be a member but is missing, in the same way
+   * that a real member periodically contacts its seeds. This merges clusters that have forgotten
+   * each other or have never met.
    */
   watchSeeds(boot: number = this.process.boot): void {
     const { process, processes } = this

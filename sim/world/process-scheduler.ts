@@ -65,7 +65,7 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Returns the node that should start the cluster if all running nodes are still waiting to join.
+   * If all running nodes are still waiting to join, returns the node that should found the cluster.
    * Returns undefined if the cluster already has a member.
    */
   founderOf(index: number): number | undefined {
@@ -175,8 +175,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Handles a timer event. The event is ignored if another one has superseded it, and rescheduled
-   * if it fires before the engine's deadline.
+   * Handles a timer event. The event is ignored if a newer timer event has replaced it, and is
+   * rescheduled if it fires before the engine's deadline.
    */
   protected wake(index: number, thaws: boolean): void {
     if (thaws) return this.thaw(index)

@@ -2,8 +2,8 @@ import { draw } from '../network/draw.js'
 import { MachineClock } from '../time/machine-clock.js'
 
 /**
- * The default size of a socket receive buffer on Linux, and the minimum that one datagram occupies
- * in it, both in bytes.
+ * The default size of a socket receive buffer on Linux, in bytes. The next constant is the minimum
+ * space that one datagram occupies in that buffer.
  */
 const RECEIVE_BUFFER_BYTES = 212_992
 const DATAGRAM_CHARGE = 768
@@ -46,8 +46,9 @@ export class SimulatedMachine {
   }
 
   /**
-   * Queues an input. For a datagram, `length` is its size, and the result is false if the receive
-   * buffer is full. Pass 0 for timers and TCP data, which are never dropped.
+   * Queues an input. For a datagram, pass its size as `length`. The method returns false if the
+   * datagram does not fit in the receive buffer. For timers and TCP data, which are never dropped,
+   * pass 0.
    */
   defer(length: number, run: () => void): boolean {
     const bytes = length === 0 ? 0 : Math.max(DATAGRAM_CHARGE, length)
@@ -82,8 +83,8 @@ export class SimulatedMachine {
   }
 
   /**
-   * Returns the delay, in microseconds, with which the timer for `deadline` fires. This models a
-   * busy event loop.
+   * Returns how late the timer for `deadline` fires, in microseconds. The delay models a busy event
+   * loop.
    */
   lateUs(seed: number, index: number, deadline: number): number {
     if (this.jitterUs === 0) return 0

@@ -4,8 +4,8 @@ import type { MemberRecordCache } from './member-record-cache.js'
 import { EPOCH_SECONDS, type Memory } from './world-options.js'
 
 /**
- * The state that a process has persisted, which consists of its own incarnation and the members
- * that it knew.
+ * The state that a process has persisted. It consists of the process's own incarnation and the
+ * members that the process knew.
  */
 export interface SavedState {
   readonly incarnation: number
@@ -23,7 +23,10 @@ export class SimulatedSwimProcess {
   /** The number of times that the process has been started. */
   boot = 0
   endpoint: core.Endpoint
-  /** The state that was persisted at the last start, and at the last exit. */
+  /**
+   * The state that the process persisted when it last started. The next field holds the state that
+   * it persisted when it last exited.
+   */
   savedAtBoot: SavedState | undefined
   savedAtEnd: SavedState | undefined
   /**

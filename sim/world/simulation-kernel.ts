@@ -18,17 +18,17 @@ const THAW = 2
 const ACTION = 3
 
 /**
- * Limits the number of events that may occur at the same virtual time, as a base value plus an
- * allowance per node. The run is aborted beyond that limit, because nodes that keep responding to
- * each other with zero latency would loop forever.
+ * The maximum number of events at a single instant of virtual time is this base value plus an
+ * allowance per node. A run that exceeds the maximum is aborted, because nodes that keep responding
+ * to each other with zero latency would loop forever.
  */
 const MAX_EVENTS_PER_INSTANT = 50_000
 const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
 /**
  * The number of upcoming events whose data is prefetched in one batch. The batch is small so that
- * the data is still in the CPU cache when it is needed, and so that few new events are scheduled in
- * between.
+ * the data is still in the CPU cache when it is needed, and so that few newly scheduled events run
+ * ahead of the prefetched ones.
  */
 const PREFETCH_EVENTS = 32
 
@@ -38,7 +38,8 @@ export const REJECTED = -2
 export interface KernelOptions {
   readonly nodes: number
   /**
-   * The total number of processes, including the extra processes of a prelude. Defaults to `nodes`.
+   * The total number of processes, including the temporary processes of the warm-up phase. Defaults
+   * to `nodes`.
    */
   readonly capacity?: number
   readonly seed: number
@@ -64,7 +65,7 @@ export abstract class SimulationKernel {
   readonly network: Network
   readonly truth: GroundTruth
   readonly nodes: number
-  /** The total number of processes, including the extra processes of a prelude. */
+  /** The total number of processes, including the temporary processes of the warm-up phase. */
   readonly capacity: number
   readonly seed: number
   /** The number of events processed so far. */

@@ -10,7 +10,8 @@ const DATA_RETRY_US = 200_000
 /** The connection fails if a segment cannot be delivered within this time. */
 const RETRANSMISSION_LIMIT_US = 30_000_000
 /**
- * The idle time after which a TCP keep-alive detects that the peer no longer knows the connection.
+ * The idle time after which a TCP keep-alive detects that the connection no longer exists on the
+ * peer's host.
  */
 const KEEP_ALIVE_US = 30_000_000
 /** The time that a firewall's reset takes to reach the sender. */
@@ -86,7 +87,9 @@ export class VirtualSocket {
   private closed = false
   /** True if the peer closed the connection cleanly (FIN), as opposed to a reset or a timeout. */
   isFinished = false
-  /** True if a firewall has reset this socket, so that its host no longer knows the connection. */
+  /**
+   * True if a firewall has reset this socket, so that the connection no longer exists on this host.
+   */
   private isForgotten = false
   /** The segments that have not been sent successfully yet. They are sent one at a time. */
   private readonly queue: Segment[] = []
@@ -125,8 +128,9 @@ export class VirtualSocket {
       cancel()
       near.when(tell)
     }
-    // Abandon the socket only inside the callback. A paused process runs the callback when it
-    // resumes, and an abandoned socket would drop it.
+    // Abandon the socket inside the timeout callback, not before it. A paused process runs the
+    // callback only when it resumes, and a socket that was already abandoned would discard the
+    // callback.
     const cancel = kernel.after(withinMs * 1_000, () => {
       end(() => (near.abandon(), events.unanswered()))
     })
@@ -140,8 +144,8 @@ export class VirtualSocket {
         return
       }
       other.ends.add(far)
-      // The kernel accepts a connection even while the process is paused. The process only receives
-      // the connection if the SYN-ACK gets through.
+      // The operating system accepts a connection even while the process is paused. However, the
+      // connection is passed to the process only if the SYN-ACK is delivered.
       const accept = (): void => {
         kernel.cpu.charge(other.index, CPU_COST_US.connection)
         other.accept(far)
@@ -170,15 +174,15 @@ export class VirtualSocket {
   }
 
   /**
-   * Called when the owning process is killed. Its kernel sends a single FIN, which is not
-   * retransmitted.
+   * Called when the process that owns this socket is killed. The operating system sends a single
+   * FIN, which is not retransmitted.
    */
   kill(): void {
     this.abandon()
     this.tell(() => this.peer.finish())
   }
 
-  /** Responds with a reset to a segment for a connection that this host no longer knows. */
+  /** Sends a reset in response to a segment for a connection that no longer exists on this host. */
   private reset(): void {
     this.abandon()
     this.tell(() => this.peer.end())
@@ -203,8 +207,8 @@ export class VirtualSocket {
   }
 
   /**
-   * Schedules the keep-alive timeout through which the peer discovers that this host no longer
-   * knows the connection.
+   * Schedules the keep-alive timeout, which lets the peer discover that the connection no longer
+   * exists on this host.
    */
   revive(): void {
     this.kernel.after(KEEP_ALIVE_US, () => this.peer.end())
@@ -243,8 +247,8 @@ export class VirtualSocket {
   }
 
   /**
-   * Handles a firewall's reset of this end only. The peer finds out when it next sends data, or
-   * through a keep-alive.
+   * Handles a firewall reset that closes only this end of the connection. The peer finds out when
+   * it next sends data or a keep-alive.
    */
   private reject(): void {
     this.end()

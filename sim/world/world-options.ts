@@ -34,24 +34,24 @@ export interface WorldOptions {
    */
   readonly start?: 'together' | 'empty'
   /**
-   * The numbers of extra processes for a prelude. Their indexes follow those of the regular nodes.
-   * The `members` come first and belong to the cluster of node 0. The `strangers` form a second
-   * cluster with the same name but no common seed.
+   * The numbers of temporary processes for the warm-up phase. Their indexes follow those of the
+   * regular nodes. The `members` come first and join the cluster of node 0. The `strangers` form a
+   * second cluster that has the same name but shares no seed with the first.
    */
   readonly extras?: { readonly members: number; readonly strangers: number }
   /** Observers to register from the start, such as checks, measurements and exporters. */
   readonly observers?: readonly Observer[]
   /**
-   * The implementation of the event queue. Both produce identical runs, and `heap` exists to verify
-   * that.
+   * The implementation of the event queue. Both implementations produce identical runs, and `heap`
+   * exists only to verify the timing wheel.
    *
    * @default 'wheel'
    */
   readonly scheduler?: 'wheel' | 'heap'
   /**
-   * How member tables are stored when the nodes start together. `shared` uses memory in proportion
-   * to the nodes' disagreements. `dense` gives each node its own table, as in production. Both
-   * produce identical runs.
+   * How member tables are stored when the nodes start together. `shared` stores identical records
+   * only once, so it uses less memory. `dense` gives each node its own table, as in production.
+   * Both layouts produce identical runs.
    *
    * @default 'shared'
    */
@@ -62,8 +62,8 @@ export interface WorldOptions {
    */
   readonly clusterOf?: (index: number) => string
   /**
-   * If true, each process periodically tries to reach missing members, as a real cluster does with
-   * its seeds. This option has no effect above 256 nodes.
+   * If true, each process periodically tries to reach missing members, in the same way that a real
+   * member periodically contacts its seeds. This option has no effect above 256 nodes.
    *
    * @default true
    */

@@ -16,8 +16,9 @@ import { MembershipViewStorage } from './membership-view-storage.js'
 import { EPOCH_SECONDS, type Memory, type WorldOptions } from './world-options.js'
 
 /**
- * Up to this many nodes keep idle TCP connections to each other to detect killed processes. To save
- * memory, larger simulations compute a node's watchers only when it is killed.
+ * In simulations with up to this many nodes, members keep idle TCP connections open to detect
+ * killed processes. To save memory, larger simulations omit the connections, and work out which
+ * members to notify only when a node is killed.
  */
 const MAX_WATCHING_NODES = 256
 /**
@@ -77,13 +78,15 @@ export class World extends ProcessScheduler implements FaultableEngines {
     if (options.start !== 'empty') this.startTogether()
   }
 
-  /** Registers an observer for all future events, except those of a prelude's extra processes. */
+  /**
+   * Registers an observer for all future events, except those of the temporary warm-up processes.
+   */
   override observe(observer: Observer): void {
     this.observeAll(this.capacity > this.nodes ? withoutExtras(observer, this.nodes) : observer)
   }
 
   /**
-   * @internal Registers an observer for all future events, including those of a prelude's extra
+   * @internal Registers an observer for all future events, including those of the temporary warm-up
    * processes.
    */
   observeAll(observer: Observer): void {
@@ -289,7 +292,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
     this.unschedule(index)
     process.engine = new core.SwimNode({
       protocol: this.protocol,
-      // A prelude's second cluster uses the same name as the first cluster.
+      // The second cluster of the warm-up phase uses the same name as the first cluster.
       cluster: this.clusterOf(index < this.nodes ? index : 0),
       id: this.id(index),
       endpoint,
@@ -322,8 +325,9 @@ export class World extends ProcessScheduler implements FaultableEngines {
   }
 
   /**
-   * Finds the members that would be watching this node, and notifies them that the connection has
-   * closed. Large simulations use this instead of keeping the connections open.
+   * Notifies the members that would normally hold an idle connection to this node that the
+   * connection has closed. Large simulations call this method instead of keeping the connections
+   * open.
    */
   private resetWatchers(index: number): void {
     const hash = (of: number): number => this.directory.hash(of as core.MemberIndex)

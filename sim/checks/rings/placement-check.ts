@@ -22,7 +22,7 @@ export class PlacementCheck {
   private readonly simulatedRing: SimulatedRing
   private readonly report: Report
   private readonly last: (PlacementSnapshot | undefined)[] = []
-  /** The nodes whose `minority` flag was wrong at the previous check, one second ago. */
+  /** The nodes whose `minority` flag was wrong when this check last ran, one second ago. */
   private readonly miscounts = new Set<number>()
   /**
    * Caches the slot owners that a newly created ring computes, keyed by the list of participants.
@@ -169,8 +169,8 @@ export class PlacementCheck {
     }
     for (const { slot, from, to } of diff(before.assignment, assignment)) {
       if (to === joined[0] || from === left[0]) continue
-      // The load bound requires the move if the old owner is now full, or if the new owner was full
-      // before.
+      // A move is forced by the load bound if the old owner is now at capacity, or if the new owner
+      // was at capacity before the change.
       const forced =
         full(assignment.owners, from, participants.length) ||
         full(before.assignment.owners, to, before.participants.length)

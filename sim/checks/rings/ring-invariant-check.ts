@@ -21,7 +21,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   private readonly placement: PlacementCheck
   private readonly slotOwnership: SlotOwnershipCheck
   /**
-   * The longest time between a request to change the voters and the moment when all members knew
+   * The longest time that any change of voters has taken, from the request until all members knew
    * the new voters.
    */
   private votersMs = 0
@@ -78,7 +78,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     this.slotOwnership.contested(slot)
   }
 
-  /** Resets the ownership measurements at the end of the prelude. */
+  /** Resets the ownership measurements at the end of the warm-up phase (the prelude). */
   endPrelude(isFaultFree: boolean): void {
     this.slotOwnership.endPrelude(isFaultFree)
   }
@@ -130,8 +130,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
     before.update([...new Set([...node.ringMembers.participants, from])].map((id) => ({ id })))
-    // If the first replica does not take the slots in time, the member that the placement selects
-    // may take them instead.
+    // If the first replica does not take over the slots in time, the member to which the placement
+    // assigns them may take them over instead.
     if (node.ringMembers.isOverdue(world.clockOf(node.index), from)) return
     for (const slot of slots) {
       const [owner, replica] = before.ownersOfSlot(slot)

@@ -38,8 +38,8 @@ export interface CheckedRing {
    */
   readonly isExclusive: boolean
   /**
-   * True if the run has only planned joins and leaves. Slots must then never have zero or two
-   * owners.
+   * True if the run contains only planned joins and leaves. In such a run, a slot must never be
+   * unowned or have two owners.
    */
   readonly isFaultFree: boolean
   /**
@@ -56,8 +56,8 @@ export interface CheckedRing {
 }
 
 /**
- * Maximum time for every slot to have exactly one owner again, assuming that leases last
- * `DEFAULT_LEASE_MS`.
+ * Maximum time until every slot has exactly one owner again after a failure, assuming a lease
+ * duration of `DEFAULT_LEASE_MS`.
  */
 const MAX_RECOVERY_MS = 10_000
 const DEFAULT_LEASE_MS = 3_000
@@ -81,8 +81,8 @@ const MAX_IN_FLIGHT_MS = 1_000
  */
 const OPENING_MS = 10_000
 /**
- * A request that fails sooner than this may simply have coincided with a handoff, so it is not
- * reported.
+ * Minimum time that a failed request must have waited before the failure is reported. A request
+ * that gives up sooner may simply have coincided with a handoff.
  */
 const MIN_LOOKUP_MS = 1_000
 /** Maximum time for which two members that were never partitioned may both own a slot. */
@@ -119,9 +119,9 @@ export class SlotOwnershipCheck {
   private checkedRing: CheckedRing
   private readonly report: Report
   /**
-   * For each slot, the nodes that own it and the time at which each acquired it. The three arrays
-   * below record since when each slot has had no owner, since when it has had two, and whether it
-   * is being handed off.
+   * For each slot, the nodes that own it, with the time at which each node acquired it. The next
+   * three arrays record when the slot became unowned, when it gained a second owner, and whether a
+   * handoff is in progress.
    */
   private readonly holders: Map<number, number>[]
   private readonly unownedSince: Float64Array
@@ -144,9 +144,15 @@ export class SlotOwnershipCheck {
    */
   private readonly conflictReportedAt: Float64Array
   private readonly supersededAt: Float64Array
-  /** Tracks which pairs of nodes have been disturbed by faults. Undefined in large simulations. */
+  /**
+   * Tracks which pairs of nodes have been affected by faults. Large simulations skip this tracking,
+   * so the field is undefined there.
+   */
   private disturbances: NodePairHealthTracker | undefined
-  /** Tracks how long the cluster has been fully connected. Undefined in large simulations. */
+  /**
+   * Tracks how long the cluster has been fully connected. Large simulations skip this tracking, so
+   * the field is undefined there.
+   */
   private connectivity: ConnectivityTracker | undefined
 
   constructor(checkedRing: CheckedRing, report: Report) {
@@ -165,8 +171,8 @@ export class SlotOwnershipCheck {
   }
 
   /**
-   * Resets the measurements at the end of the prelude, and starts the checks that depend on
-   * connectivity.
+   * Resets the measurements at the end of the warm-up phase (the prelude), and starts the checks
+   * that depend on connectivity.
    */
   endPrelude(isFaultFree: boolean): void {
     this.checkedRing = { ...this.checkedRing, isFaultFree }
@@ -191,7 +197,8 @@ export class SlotOwnershipCheck {
     from: string | undefined,
     reason: Reason,
   ): void {
-    // If a handoff was cancelled, the member has been the owner all along.
+    // The reason `kept` means that a handoff was cancelled. The member never stopped being the
+    // owner, so there is nothing to record.
     if (reason === 'kept' && this.holders[slots[0]].has(member.index)) return
     if (reason === 'failure') this.checkTakeover(member, slots, from as string)
     for (const slot of slots) {
@@ -242,8 +249,8 @@ export class SlotOwnershipCheck {
   }
 
   /**
-   * Checks for violations that arise from the passage of time alone, because leases are renewed and
-   * expire without any change of owner. Called several times per second.
+   * Checks for violations that can occur without a change of owner, for example when a lease is
+   * renewed or expires. This method is called several times per second.
    */
   sample(): void {
     const { checkedRing, disturbances } = this
@@ -300,7 +307,9 @@ export class SlotOwnershipCheck {
     return this.checkedRing.world.time / 1_000
   }
 
-  /** Starts measuring the time without an owner as soon as the first member has opened the ring. */
+  /**
+   * Starts measuring how long slots are unowned, as soon as the first member has opened the ring.
+   */
   private open(): void {
     const [first] = this.checkedRing.members()
     if (first === undefined) return
@@ -313,8 +322,8 @@ export class SlotOwnershipCheck {
   }
 
   /**
-   * Verifies that at most one member may currently act for each slot (R8), and that its term is not
-   * lower than an earlier one (R7).
+   * Verifies that at most one member may currently act as the owner of each slot (R8), and that the
+   * slot's ownership term never decreases (R7).
    */
   private checkSingleOwner(): void {
     const acting = new Map<number, CheckedMember>()
@@ -368,7 +377,8 @@ export class SlotOwnershipCheck {
   }
 
   /**
-   * Verifies that no other node may still act for a slot that has just been acquired (R8 and R12).
+   * Verifies that when a member acquires a slot, no other node can still act as the owner of that
+   * slot (R8 and R12).
    */
   private checkOverlap(member: CheckedMember, other: number, slot: number): void {
     const { isExclusive, isFaultFree, world } = this.checkedRing
@@ -393,8 +403,8 @@ export class SlotOwnershipCheck {
     )
     if (epoch !== this.epoch) this.votersMs = this.now
     this.epoch = epoch
-    // A change of voters that was requested during the faults may complete after they end, so the
-    // wait restarts with each change.
+    // A change of voters that was requested during a fault may complete after the fault has ended.
+    // Each change of voters therefore restarts the time allowed for recovery.
     const votersMs = this.now - this.votersMs
     if (
       connectivity === undefined ||
@@ -415,8 +425,8 @@ export class SlotOwnershipCheck {
   }
 
   /**
-   * Verifies that every case of two owners is reported as a conflict (R16). Mode `available` allows
-   * two owners after a partition, but the application must be notified.
+   * Verifies that gyre reports a conflict whenever a slot has two owners (R16). The `available`
+   * mode allows two owners after a partition, but the application must be notified.
    */
   private checkConflictsReported(): void {
     for (let slot = 0; slot < this.checkedRing.slots; slot++) {

@@ -62,8 +62,9 @@ export const RING_NAME = 'ring'
 const STATES = ['alive', 'suspect', 'faulty', 'left'] as const
 
 /**
- * The ring membership of one process instance. It runs the production ownership code on top of the
- * engine's membership view, and sends ring messages in the engine's datagrams.
+ * Represents one process instance as a member of the simulated ring. This class runs the production
+ * ownership code on top of the engine's membership view, and sends ring messages in the engine's
+ * datagrams.
  */
 export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   readonly index: number
@@ -197,8 +198,8 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     if (member !== core.NO_MEMBER) detour(this.deps.world, this.index, member, bytes)
   }
 
-  // The methods below implement the application's handoff hooks. In the simulation, they do no work
-  // and only take a random time.
+  // The methods below implement the application's handoff hooks. The simulated hooks do no work,
+  // and simply finish after a random delay.
 
   prepare(from: string, move: number): void {
     const { runtime, ownershipDriver } = this
@@ -246,7 +247,10 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
 
   votersChanged(): void {}
 
-  /** The simulation ignores this event too, so it reuses the empty handler above. */
+  /**
+   * The simulation ignores the `bootstrappedWithout` event, so the empty `votersChanged` handler is
+   * reused for it.
+   */
   readonly bootstrappedWithout: () => void = this.votersChanged
 
   failed(error: unknown): void {

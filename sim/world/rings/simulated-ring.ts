@@ -20,7 +20,7 @@ export interface RingObserver extends Partial<RingMemberEvents> {
 
 /** How long a process keeps responding after it has left the cluster, in microseconds. */
 const LINGER_US = 2_000_000
-/** The interval at which a new process is polled until it has joined, in microseconds. */
+/** The interval at which the simulator checks whether a new process has joined, in microseconds. */
 const JOIN_POLL_US = 10_000
 
 /**
@@ -111,8 +111,8 @@ export class SimulatedRing implements RingMemberEvents {
   }
 
   /**
-   * Opens the ring on a process once it has joined the cluster. Before that, the process knows no
-   * members with which to share the slots.
+   * Opens the ring on a process once the process has joined the cluster. Until then, the process
+   * knows of no other members to share the slots with.
    */
   private begin(index: number, boot: number = this.world.process(index).boot): void {
     const { world, plan } = this
@@ -151,7 +151,7 @@ function settingsOf(world: World, plan: RingPlan): RingSettings {
 }
 
 /**
- * Returns true if `observer` considers `subject` faulty or departed, or does not know it at all.
+ * Returns true if `observer` considers `subject` faulty or departed, or has no record of `subject`.
  */
 export function isConsideredGone(world: World, observer: number, subject: number): boolean {
   const standing = world.standing(observer, subject)

@@ -32,7 +32,10 @@ export class VoterDiskWriter {
     this.memory = memory
   }
 
-  /** Persists the current state after any write in progress has finished, and then calls `then`. */
+  /**
+   * Waits for any write in progress, persists the current voter state, and finally calls the `then`
+   * callback.
+   */
   whenKept(then: (isKept: boolean) => void): void {
     this.waiting.push(then)
     if (!this.isWriting) this.write()
